@@ -15,7 +15,7 @@ use crate::interface::premises::Premises;
 use crate::interface::problem::{Answer, Span};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::values::clock::{Clock, Sway};
-use crate::values::corrections::Correction;
+use crate::values::corrections::Corrections;
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
 use crate::values::time::{Duration, Time};
@@ -116,7 +116,9 @@ pub(crate) struct Common<'a> {
     /// The nodes of each region.
     pub(crate) regions: &'a BTreeMap<String, Vec<NodeId>>,
     /// What this run has repaired.
-    pub(crate) corrections: &'a [Correction],
+    pub(crate) corrections: Corrections,
+    /// Whether a message may have to wait for a write.
+    pub(crate) has_slow_disks: bool,
 }
 
 /// One call of a handler, as the kernel sees it: what the node can read, and where its actions go.

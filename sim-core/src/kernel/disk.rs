@@ -31,6 +31,11 @@ impl DiskModel {
         let instant = latencies.iter().all(Latency::is_zero);
         Self { latencies, crash_keeps: spec.crash_keeps, instant }
     }
+
+    /// Whether a write is durable at once, as long as nothing is wrong with the disk.
+    pub(crate) const fn is_instant(&self) -> bool {
+        self.instant
+    }
 }
 
 /// What is wrong with a disk.

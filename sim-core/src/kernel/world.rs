@@ -67,7 +67,7 @@ use crate::kernel::service::Service;
 use crate::results::exploration::{Bounds, Position};
 use crate::results::outcome::{Outcome, ViolationEvent};
 use crate::results::trace::{EventKind, NodeState, Trace};
-use crate::values::corrections::Correction;
+use crate::values::corrections::{Correction, Corrections};
 use crate::values::digest::Digest;
 use crate::values::id::{ClientId, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Key, Ratio, Stream, Streams};
@@ -477,6 +477,7 @@ impl<'a> World<'a> {
             let clock = clock_of(&setup.clock, node, clock_key);
             Node::new(node, clock)
         };
+        let disks = DiskModel::new(&setup.disk, facts.records);
         let (nemesis, planned) = Nemesis::new(setup, &streams);
         let horizon = Time::ZERO + setup.horizon;
         let mut world = Self {
@@ -486,7 +487,9 @@ impl<'a> World<'a> {
                 cluster,
                 mutant: setup.mutant.as_deref(),
                 regions: &setup.network.regions,
-                corrections: &setup.corrections,
+                corrections: Corrections::of(&setup.corrections),
+                has_slow_disks: !disks.is_instant()
+                    || setup.faults.iter().any(|spec| matches!(spec.fault, Fault::Disk { .. })),
             },
             setup,
             contract,
@@ -521,7 +524,7 @@ impl<'a> World<'a> {
             ),
             held: Vec::new(),
             letters: Store::new(),
-            disks: DiskModel::new(&setup.disk, facts.records),
+            disks,
             node_key,
             disk_key: streams.key(Stream::Disks),
             cost: Cost::new(setup, facts.messages),

@@ -22,7 +22,7 @@ use crate::interface::protocol::{
 };
 use crate::kernel::host::ProtocolHost;
 use crate::values::clock::Clock;
-use crate::values::corrections::Correction;
+use crate::values::corrections::{Correction, Corrections};
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Draw, Stream, Streams};
 use crate::values::time::{Duration, Time};
@@ -114,7 +114,13 @@ impl<P: Protocol> TestCluster<P> {
         let config = Cow::Owned(config);
         let mut test = Self {
             host: ProtocolHost::with(config, application, Some(monitor)),
-            common: Common { cluster, mutant, regions: &NO_REGIONS, corrections: &Correction::ALL },
+            common: Common {
+                cluster,
+                mutant,
+                regions: &NO_REGIONS,
+                corrections: Corrections::of(&Correction::ALL),
+                has_slow_disks: false,
+            },
             now: Time::ZERO,
             nodes: nodes.collect(),
             in_flight: Vec::new(),
@@ -387,13 +393,12 @@ impl<P: Protocol> TestCluster<P> {
                 Effect::Indicate { answers, indication }
             }
             Action::Announce(announced) => Effect::Announce(announced),
-            Action::WaitFor(_) => unreachable!("it is no effect of its own"),
+            Action::WaitFor(_) => unreachable!("disks are durable at once"),
         }
     }
 
     fn perform(&mut self, node: NodeId, actions: Vec<Action>) {
-        // Disks are durable at once.
-        for action in actions.into_iter().filter(|it| !matches!(it, Action::WaitFor(_))) {
+        for action in actions {
             let effect = self.effect(node, action);
             self.note(format_args!("  {node} {effect:?}"));
             let node_state = &mut self.nodes[node.index()];

@@ -51,3 +51,18 @@ impl Correction {
         Self::AsPublished,
     ];
 }
+
+/// Corrections as a set, since protocols ask for them at each message.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Corrections(u32);
+
+impl Corrections {
+    pub(crate) fn of(corrections: &[Correction]) -> Self {
+        Self(corrections.iter().fold(0, |set, it| set | 1 << *it as u32))
+    }
+
+    #[inline]
+    pub(crate) const fn has(self, correction: Correction) -> bool {
+        self.0 & 1 << correction as u32 != 0
+    }
+}

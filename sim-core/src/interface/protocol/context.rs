@@ -66,7 +66,7 @@ impl<P: Protocol> Context<'_, P> {
 
     /// Returns whether this run has a repair that changes what the protocol does.
     pub fn has(&self, correction: Correction) -> bool {
-        self.call.common.corrections.contains(&correction)
+        self.call.common.corrections.has(correction)
     }
 
     /// Returns the node of the cluster that is nearest to a client on the network.
@@ -220,7 +220,7 @@ impl<P: Protocol> Context<'_, P> {
     /// a command that a majority has on its disks, or a proposal that counts only with the votes of others.
     #[inline]
     pub fn wait_for(&mut self, mark: DiskMark) {
-        if self.has(Correction::AsPublished) {
+        if self.call.common.has_slow_disks && self.has(Correction::AsPublished) {
             self.push(Action::WaitFor(mark));
         }
     }
