@@ -107,6 +107,11 @@ pub(super) fn spread(wanted: &[(f64, f64)], top: f64, bottom: f64) -> Vec<f64> {
     centres
 }
 
+/// What readers call a protocol. The variant of EPaxos has its own name, since its fast path is another one.
+pub(super) fn protocol(name: &str) -> &str {
+    if name == "epaxos" { "EPaxos*" } else { name }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

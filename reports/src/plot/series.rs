@@ -234,7 +234,7 @@ pub(crate) fn labels(runs: &Runs, points: &[&Point], except: &[&str]) -> Vec<Str
     let label = |point: &&Point| {
         let mut parts = Vec::new();
         if protocols || (!scripts && params.is_empty()) {
-            parts.push(clean(&point.protocol));
+            parts.push(clean(super::label::protocol(&point.protocol)));
         }
         if scripts {
             parts.push(clean(&point.fault_script));
@@ -293,7 +293,7 @@ fn listed(value: &str) -> String {
 
 /// The protocols and the fault script of these points, for a title: "raft, pbft under crash".
 pub(super) fn subject<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> String {
-    let protocols = few(points.clone().map(|point| &*point.protocol), "protocols");
+    let protocols = few(points.clone().map(|point| super::label::protocol(&point.protocol)), "protocols");
     let scripts = points.map(|point| &*point.fault_script).filter(|name| !name.is_empty());
     match few(scripts, "fault scripts").as_str() {
         "" => clean(&protocols),
@@ -362,6 +362,8 @@ mod tests {
 
     #[test]
     fn labels_name_what_differs_and_nothing_else() {
+        let named = ["raft", "epaxos"].map(|name| point(name, "calm", &["5", "0"]));
+        assert_eq!(subject(named.iter()), "raft, EPaxos* under calm");
         check(&[point("raft", "crash", &["0", "5", "1"])], &["raft"]);
         check(
             &[point("raft", "crash", &["0", "5", "1"]), point("pbft", "crash", &["0", "4", "1"])],

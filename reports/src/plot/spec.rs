@@ -85,7 +85,7 @@ impl Key {
 
     fn cell(self, point: &Point) -> &str {
         match self {
-            Self::Protocol => &point.protocol,
+            Self::Protocol => super::label::protocol(&point.protocol),
             Self::Script => &point.fault_script,
             Self::Param(index) => &point.params[index],
         }

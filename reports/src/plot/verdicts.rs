@@ -111,7 +111,7 @@ fn matrix(runs: &Runs) -> Matrix<Tally> {
     };
     let mut matrix = Matrix::<Tally>::default();
     for point in points {
-        matrix.entry(&point.protocol, &column_of(point)).add(runs, point);
+        matrix.entry(super::label::protocol(&point.protocol), &column_of(point)).add(runs, point);
     }
     matrix
 }
