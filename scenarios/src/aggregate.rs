@@ -388,12 +388,17 @@ fn scripted(outcome: &Outcome, setup: &Setup) -> Vec<Scripted> {
     let fixed = outcome.strikes.iter().filter_map(|strike| {
         let spec = setup.faults.get(strike.fault)?;
         let When::At(at) = spec.when else { return None };
-        (at.min == at.max).then(|| Scripted {
+        // A moment that is drawn from a short span is shown from the beginning of that span.
+        let (span, early) = (at.max.saturating_sub(at.min), at.min.as_millis_f64());
+        let drawn = if span.is_zero() { String::new() } else { format!(" (within {span})") };
+        let late = if span.is_zero() { 0.0 } else { strike.at.as_millis_f64() - early };
+        let is_once = spec.every.is_none() && spec.rate.is_none();
+        (span.is_zero() || is_once && span * 4 <= at.min).then(|| Scripted {
             kind: spec.fault.kind().name(),
             // As the scenario says it: who is struck differs from run to run.
-            label: spec.fault.to_string(),
-            from_ms: strike.at.as_millis_f64(),
-            to_ms: strike.ended.map(|ended| ended.as_millis_f64()),
+            label: format!("{}{drawn}", spec.fault),
+            from_ms: strike.at.as_millis_f64() - late,
+            to_ms: strike.ended.map(|ended| ended.as_millis_f64() - late),
         })
     });
     fixed.collect()

@@ -45,7 +45,16 @@ pub(crate) fn carries(point: &Point, fold: &Aggregate) -> Option<bool> {
     is_carried(sample.iter().copied())
 }
 
-fn is_carried(sample: impl Iterator<Item = Observation>) -> Option<bool> {
+/// Whether requests pile up at a point without faults, whatever was varied.
+#[cfg(feature = "command-line")]
+pub(crate) fn is_overloaded(point: &Point, fold: &Aggregate) -> bool {
+    let is_calm = point.entry.about.is_service && point.simulation.setup().faults.is_empty();
+    let sample = fold.samples.get(Metrics::CARRIED).filter(|_| is_calm && fold.broken.is_empty());
+    sample.and_then(|sample| is_carried(sample.iter().copied())) == Some(false)
+}
+
+/// Whether the median run keeps up with its load.
+pub(crate) fn is_carried(sample: impl Iterator<Item = Observation>) -> Option<bool> {
     middle_of(CensoredSample::new(sample).ended()).map(|median| median >= LEAST)
 }
 

@@ -9,14 +9,10 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use include_dir::{Dir, include_dir};
-use sim_core::settings::{Origin, Settings};
-use sim_core::setup::Setup;
-use sim_core::simulation::Entry;
-use sim_core::time::Duration;
+use sim_core::settings::Origin;
 
 use crate::diagnostic::{Diagnostic, draw, nearest};
 use crate::error::Error;
-use crate::guard::shielded;
 use crate::registry;
 use crate::sources::Sources;
 
@@ -144,30 +140,9 @@ pub const PROTOCOL: &str = "protocol:";
 /// The default scenario of the protocol of this name.
 fn by_protocol(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix(PROTOCOL).unwrap_or(reference);
-    let entry = registry::entries().iter().find(|entry| entry.name == name)?;
-    let nodes = SIZES.into_iter().find(|nodes| runs_with(entry, *nodes)).unwrap_or(SIZES[0]);
-    let text = format!(
-        "horizon = \"{HORIZON}\"\nliveness_timeout = \"{LIVENESS_TIMEOUT}\"\n\n\
-         [protocol]\nkind = \"{name}\"\nnodes = {nodes}\n"
-    );
+    registry::entries().iter().find(|entry| entry.name == name)?;
+    let text = format!("protocol = \"{name}\"\n");
     Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
-}
-
-/// Numbers of nodes for the default scenario of a protocol; the first that it accepts is taken.
-const SIZES: [u32; 9] = [5, 4, 3, 2, 6, 7, 8, 9, 10];
-
-/// The horizon of the default scenario of a protocol.
-const HORIZON: Duration = Duration::from_secs(30);
-
-/// Its liveness timeout: with that of some protocols, the horizon would be too short for a verdict.
-const LIVENESS_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Whether a protocol with default settings accepts this number of nodes.
-fn runs_with(entry: &Entry, nodes: u32) -> bool {
-    let setup = Setup::new(nodes, HORIZON);
-    let empty = Settings::empty();
-    let errors = shielded(|| (entry.build)(&empty, &empty, setup).map(|it| it.config_errors()));
-    matches!(errors, Ok(Ok(errors)) if errors.is_empty())
 }
 
 fn file(path: &Path) -> Result<Found, Error> {

@@ -71,7 +71,7 @@ pub fn read(
 ) -> Result<Chart, Diagnostic> {
     let condition = condition(settings, &[], points)?;
     let rest = settings.split(&["where"]).1;
-    let keys: Keys = rest
+    let mut keys: Keys = rest
         .read()
         .map_err(|error| Diagnostic::of_settings(&error.under(&format!("chart[{index}]")), root))?;
     let at = |key: &str| settings.get(key).map_or(settings.origin, |value| value.origin);
@@ -79,15 +79,20 @@ pub fn read(
     let places: Vec<_> =
         points.iter().flat_map(|point| place_metrics(point.simulation.setup())).collect();
     let known = entries(points.iter());
-    for metric in keys.metrics() {
-        if Verdict::ALL.iter().all(|verdict| verdict.word() != metric) {
-            known_metric(metric, at("y"), &known, &places)?;
+    let column = |name: &str| match Verdict::ALL.iter().find(|verdict| verdict.word() == name) {
+        Some(verdict) => Ok(verdict.word()),
+        None => {
+            let name = crate::phrase::metric(name).unwrap_or(name);
+            known_metric(name, at("y"), &known, &places).map(|metric| metric.name)
         }
-    }
+    };
+    let columns = keys.metrics().into_iter().map(column).collect::<Result<Vec<_>, _>>()?;
+    keys.y = keys.y.and(Some(columns.join(",")));
     let varied = varied(points);
     for (key, text) in [("x", &keys.x), ("series", &keys.series), ("panels", &keys.panels)] {
         for name in text.iter().flat_map(|text| list(text)) {
-            let is_metric = || known_metric(name, at(key), &known, &places).is_ok();
+            let is_metric =
+                || known_metric(name, at(key), &known, &places).is_ok_and(|it| it.name == name);
             if path(name, &varied).is_none() && !(key == "x" && is_metric()) {
                 let title = format!("`{}` is not varied", clean(name));
                 let names: Vec<&str> = varied.iter().map(String::as_str).collect();
@@ -198,7 +203,7 @@ pub(crate) fn varied(points: &[Point]) -> Vec<String> {
 
 /// The path that a name means: the whole, or its last part if no other ends so.
 pub(crate) fn path<'a>(name: &str, varied: &'a [String]) -> Option<&'a String> {
-    let whole = varied.iter().find(|path| *path == name);
+    let whole = varied.iter().find(|path| *path == crate::setting_names::stored(name));
     let is_end = |path: &&String| path.rsplit('.').next() == Some(name);
     let mut ends = varied.iter().filter(is_end);
     whole.or_else(|| ends.next().filter(|_| ends.next().is_none()))

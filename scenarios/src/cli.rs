@@ -11,9 +11,9 @@ use crate::results::ENGINE;
 #[expect(deprecated, reason = "programs may use the old name")]
 pub use crate::renamed::Kind;
 pub use arguments::{
-    CheckArgs, CompareArgs, CompletionsArgs, EndingArgs, ExplainArgs, ExploreArgs, FrontierArgs,
-    FuzzArgs, ListArgs, ManArgs, MergeArgs, OverArgs, ReplayArgs, ReportArgs, RunArgs,
-    ScenarioArgs, ShrinkArgs, SweepArgs, TestArgs, TraceArgs, ViewArgs,
+    CheckArgs, CompareArgs, CompletionsArgs, EndingArgs, ExplainArgs, ExploreArgs, FmtArgs,
+    FrontierArgs, FuzzArgs, KeepArgs, ListArgs, ManArgs, MergeArgs, OverArgs, ReplayArgs,
+    ReportArgs, RunArgs, ScenarioArgs, ShrinkArgs, SweepArgs, TestArgs, TraceArgs, ViewArgs,
 };
 pub use words::{Color, Export, Format, Topic};
 
@@ -49,13 +49,14 @@ pub const FIRST_SCREEN: &str = "\
 Does your cluster keep its promises when nodes crash, links fail and clients
 pile up? Synod simulates it under many seeds, and keeps the runs that fail.
 
-  synod raft crash=leader                    does it hold? (a protocol or a file)
-  synod compare raft pbft rate=100/s,1000/s  which is better, and by how much?
-  synod fuzz mine.toml                       is there a bug? (found, made small, kept)
-  synod trace mine.toml                      what happened in a run?
-  synod explain failover_ms                  what does a word mean? what is set, and where?
+  synod raft crash=leader    does it hold? (a protocol or a scenario file)
+  synod compare raft pbft    which is better, and by how much?
+  synod fuzz mine.toml       is there a bug? (found, made small, kept)
+  synod trace                what happened in the last failure?
+  synod explain              protocols, faults, settings and metrics by name
 
-All commands: synod help --all";
+All commands: synod help --all
+Begin with:   synod raft crash=leader";
 
 /// What to do.
 #[derive(Subcommand, Debug)]
@@ -75,7 +76,7 @@ pub enum Command {
     /// Compare protocols, scenarios or stored sweeps, paired by seed.
     #[command(after_help = COMPARE_EXAMPLES)]
     Compare(CompareArgs),
-    /// Show every event of one run.
+    /// Tell what happened in one run: its story, or every event.
     #[command(
         after_help = "Examples:\n  synod trace seed-case --seed 7 --from 1s --to 2s --node n0\n  synod \
                       trace seed-case --export mermaid --to 100ms --out trace.mmd\n  synod trace seed-case --seed 7 \
@@ -114,6 +115,9 @@ pub enum Command {
         after_help = "Examples:\n  synod check register.edn\n  synod check queue.log --model queue"
     )]
     Check(CheckArgs),
+    /// Rewrite scenario files in the short form; their results stay.
+    #[command(after_help = "Examples:\n  synod fmt old.toml\n  synod fmt tests/ --check")]
+    Fmt(FmtArgs),
     /// List protocols, scenarios, faults, metrics and more.
     List(ListArgs),
     /// Show every setting of a scenario and where it was set, or what a word means.
@@ -186,5 +190,5 @@ Examples:
   synod compare raft pbft --faults raft/leader-crash --seeds 0..300
   synod compare job.toml
   synod compare agents/faulty-share --by protocol.rule
-  synod compare a.toml b.toml --metric failover_ms:p50
-  synod compare results/main results/branch --fail-on unavailable_ms:p99:+5%";
+  synod compare a.toml b.toml --metric failover=p50
+  synod compare results/main results/branch --fail-on 'outage=p99 +5%'";

@@ -11,7 +11,7 @@ use sim_core::simulation::Entry;
 
 use crate::cli::{Cli, Color, Command, Format};
 use crate::error::Error;
-use crate::terminal::{Terminal, Volume};
+use crate::terminal::{Terminal, Volume, wrapped};
 use crate::{cli, command, guard, registry, short_form};
 
 /// The whole command line, as the `main` of a program with these protocols.
@@ -30,9 +30,13 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
         return ExitCode::from(70);
     }
     let words: Vec<OsString> = env::args_os().collect();
-    if words.len() == 1 {
-        anstream::println!("{}", registry::typed(cli::FIRST_SCREEN));
-        return ExitCode::from(2);
+    let asks_help =
+        matches!(&words[..], [_, only] if ["help", "-h", "--help"].iter().any(|it| only == it));
+    if words.len() == 1 || asks_help {
+        let shown = Terminal::new(Volume::Normal).exact(&registry::typed(cli::FIRST_SCREEN));
+        return ExitCode::from(
+            shown.map_or_else(|error| error.code(), |()| if asks_help { 0 } else { 2 }),
+        );
     }
     let is_full_help =
         words[1..].iter().map(|word| word.to_str()).eq([Some("help"), Some("--all")]);
@@ -41,7 +45,8 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
     let words = match short_form::write_out(&words, &cli::command()) {
         Ok(Some(written)) => {
-            written.told.iter().for_each(|line| terminal.note(line));
+            let asked = written.asked.iter().map(|asked| format!("asked    {asked}"));
+            asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
             written.words
         }
         Ok(None) => words,
@@ -93,6 +98,7 @@ pub fn run(cli: Cli) -> u8 {
         Command::Check(args) => command::check::check(&args, cli.format, &mut terminal),
         #[cfg(feature = "charts")]
         Command::Frontier(args) => command::frontier::frontier(&args, cli.format, &mut terminal),
+        Command::Fmt(args) => command::fmt::fmt(&args, &mut terminal),
         Command::List(args) => command::list::list(&args, cli.format, &mut terminal),
         Command::Explain(args) => command::explain::explain(&args, cli.format, &mut terminal),
         #[cfg(feature = "charts")]

@@ -340,8 +340,9 @@ impl Threshold {
     /// # Errors
     /// What is wrong with it.
     pub fn read(text: &str) -> Result<Self, String> {
-        let shape = "write metric:stat:limit, as in unavailable_ms:p99:+5%";
-        let mut parts = text.splitn(3, ':');
+        let shape = "write a metric, a statistic and a limit, as in 'outage=p99 +5%'";
+        let long = crate::phrase::with_colons(text);
+        let mut parts = long.splitn(3, ':');
         let (Some(metric), Some(stat), Some(limit)) = (parts.next(), parts.next(), parts.next())
         else {
             return Err(format!("`{text}` is not a threshold: {shape}"));

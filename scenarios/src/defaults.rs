@@ -10,10 +10,10 @@ use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json};
 use sim_core::simulation::Entry;
 
-/// The version that holds where a scenario names none.
+/// The version that holds where a scenario in the long form names none.
 pub const DEFAULTS: u32 = 7;
 
-/// The latest version, which a scenario can ask for before it becomes the usual one.
+/// The latest version, which holds for the short form.
 pub(crate) const NEWEST: u32 = 8;
 
 /// A value that some version changed.
@@ -36,8 +36,8 @@ pub(crate) enum Change {
     SelectiveLiars,
     /// Draws switch on what the scenario has off.
     DrawsFromZero,
-    /// Timeouts that are not set outlast a round trip of the network.
-    FitsNetwork,
+    /// Nodes, distances, costs, timeouts and times follow from what the scenario says.
+    Derives,
 }
 
 /// The version since which each of them holds.
@@ -50,7 +50,7 @@ const CHANGES: [(Change, u32); 9] = [
     (Change::SpreadsRequests, 6),
     (Change::SelectiveLiars, 6),
     (Change::DrawsFromZero, 7),
-    (Change::FitsNetwork, 8),
+    (Change::Derives, 8),
 ];
 
 /// Settings that draws change only since a version.

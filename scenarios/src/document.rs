@@ -187,6 +187,43 @@ pub fn splice(
     Ok(())
 }
 
+/// The text of a setting, if it is one.
+pub(crate) fn text_of(settings: &Settings) -> Option<&str> {
+    if let Value::Text(text) = &settings.value { Some(text) } else { None }
+}
+
+/// A text as a setting.
+pub(crate) fn word(text: &str, origin: Origin) -> Settings {
+    Settings { value: Value::Text(text.to_owned()), origin }
+}
+
+/// A table whose keys were all written at one place.
+pub(crate) fn table<const N: usize>(origin: Origin, entries: [(&str, Settings); N]) -> Settings {
+    let fields = entries.map(|(key, settings)| (key.to_owned(), Field { key: origin, settings }));
+    Settings { value: Value::Table(fields.into()), origin }
+}
+
+/// The items of a list; none of anything else.
+pub(crate) fn items(settings: &Settings) -> &[Settings] {
+    if let Value::List(items) = &settings.value { items } else { &[] }
+}
+
+/// The same, to be changed.
+pub(crate) fn items_mut(settings: &mut Settings) -> &mut [Settings] {
+    if let Value::List(items) = &mut settings.value { items } else { &mut [] }
+}
+
+/// An entry of a table, to be changed.
+pub(crate) fn entry_mut<'a>(table: &'a mut Settings, key: &str) -> Option<&'a mut Settings> {
+    let Value::Table(fields) = &mut table.value else { return None };
+    fields.get_mut(key).map(|field| &mut field.settings)
+}
+
+/// Takes an entry out of a table.
+pub(crate) fn take(table: &mut Settings, key: &str) -> Option<Field> {
+    if let Value::Table(fields) = &mut table.value { fields.remove(key) } else { None }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -226,6 +226,7 @@ fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> (Answ
 fn exactly(rate: Proportion, limits: [Option<f64>; 2]) -> Option<Answer> {
     let holds = match limits {
         [None, Some(max)] if max <= 0.0 => rate.hits == 0,
+        [Some(min), None] if min == 0.0_f64.next_up() => rate.hits > 0,
         [Some(min), None] if min >= 1.0 => rate.hits == rate.total,
         _ => return None,
     };

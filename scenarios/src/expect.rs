@@ -8,10 +8,12 @@ use std::fmt;
 
 use serde_json::Value as Json;
 use sim_core::fault::FaultKind;
-use sim_core::outcome::{Metric, Verdict};
+use sim_core::outcome::{Metric, Metrics, Verdict};
+use sim_core::places::place_metrics;
 use sim_core::settings::Origin;
 
-use crate::point::text;
+use crate::phrase::is_outage;
+use crate::point::{Point, text};
 
 #[cfg(feature = "charts")]
 pub(crate) use keys::{condition, entries, known_metric, meets};
@@ -132,6 +134,81 @@ impl Stat {
     }
 }
 
+impl Expectation {
+    /// The limits that one on `outage` stands for: on the time in which nobody is answered, and on the time in
+    /// which the answers in any region are late.
+    pub(crate) fn of_all_outages(self, points: &[Point]) -> Vec<Self> {
+        let Claim::Metric { stat, min, max, .. } = self.claim else { return vec![self] };
+        let mut all: Vec<Self> = Vec::new();
+        for at in &self.points {
+            let metrics =
+                Metrics::COLUMNS.iter().chain(place_metrics(points[*at].simulation.setup()));
+            for metric in metrics.filter(|it| is_outage(it.name)) {
+                let claim = Claim::Metric { metric, stat, min, max };
+                match all.iter_mut().find(|known| known.claim == claim) {
+                    Some(known) => known.points.push(*at),
+                    None => all.push(Self { claim, points: vec![*at], ..self.clone() }),
+                }
+            }
+        }
+        all
+    }
+
+    /// Whether both come from the same limit on `outage`.
+    pub(crate) fn is_part_with(&self, other: &Self) -> bool {
+        let stat = |it: &Self| match it.claim {
+            Claim::Metric { metric, stat, .. } if is_outage(metric.name) => Some(stat),
+            _ => None,
+        };
+        self.origin == other.origin && stat(self).is_some() && stat(self) == stat(other)
+    }
+}
+
+/// Makes the first expectation that of its failure, for a scenario whose failure is `known`.
+pub(crate) fn turn_round(expectations: &mut Vec<Expectation>, points: usize) {
+    let sometimes = Share::Between(Some(0.0_f64.next_up()), None);
+    match expectations.first_mut().map(|first| &mut first.claim) {
+        Some(Claim::Property { holds, .. }) if *holds => *holds = false,
+        Some(Claim::Verdict { share: share @ Share::Between(None, Some(0.0)), .. }) => {
+            *share = sometimes
+        }
+        Some(Claim::Verdict { share: share @ Share::All, .. }) => *share = Share::NotAll,
+        Some(Claim::Metric { min, max, .. }) if min.is_some() != max.is_some() => {
+            (*min, *max) = (max.map(f64::next_up), min.map(f64::next_down));
+            while expectations.get(1).is_some_and(|next| next.is_part_with(&expectations[0])) {
+                expectations.remove(1);
+            }
+        }
+        _ => expectations.insert(
+            0,
+            Expectation {
+                claim: Claim::Verdict { verdict: Verdict::Pass, share: Share::NotAll },
+                condition: Vec::new(),
+                points: (0..points).collect(),
+                margin: None,
+                origin: Origin(0),
+            },
+        ),
+    }
+}
+
+/// A limit as it was written, and whether the value itself is outside. `< 2` is kept as the number next below 2,
+/// which has more digits than anybody writes.
+pub(crate) fn as_written(limit: f64) -> (f64, bool) {
+    let is_round = |next: &f64| next.to_string().len() + 4 < limit.to_string().len();
+    let round = [limit.next_up(), limit.next_down()].into_iter().find(is_round);
+    round.map_or((limit, false), |round| (round + 0.0, true))
+}
+
+/// Limits in words: ` ≥ 1 < 2`.
+pub(crate) fn limits(ends: [Option<f64>; 2], amount: impl Fn(f64) -> String) -> String {
+    let told = ends.into_iter().zip([["≥", ">"], ["≤", "<"]]).filter_map(|(limit, signs)| {
+        let (limit, is_open) = as_written(limit?);
+        Some(format!(" {} {}", signs[usize::from(is_open)], amount(limit)))
+    });
+    told.collect()
+}
+
 /// The expectations that every scenario has, given those that it writes down, for so many points.
 pub fn sound(expectations: &[Expectation], points: usize) -> Vec<Expectation> {
     sound_but(expectations, points, &|_, _| false)
@@ -228,9 +305,13 @@ impl fmt::Display for Claim {
                 share_limits(f, *min, *max)
             }
             Self::Metric { metric, stat, min, max } => {
-                write!(f, "{} {}", metric.name, stat.word())?;
-                min.map_or(Ok(()), |min| write!(f, " ≥ {min}"))?;
-                max.map_or(Ok(()), |max| write!(f, " ≤ {max}"))
+                write!(
+                    f,
+                    "{} {}{}",
+                    metric.name,
+                    stat.word(),
+                    limits([*min, *max], |it| it.to_string())
+                )
             }
             Self::Bites { kind } => write!(f, "{} bites", kind.name()),
             Self::Reaches { mark, min, max } => {
@@ -248,8 +329,7 @@ impl fmt::Display for Claim {
 }
 
 fn share_limits(f: &mut fmt::Formatter<'_>, min: Option<f64>, max: Option<f64>) -> fmt::Result {
-    min.map_or(Ok(()), |min| write!(f, " ≥ {} %", percent(min)))?;
-    max.map_or(Ok(()), |max| write!(f, " ≤ {} %", percent(max)))
+    f.write_str(&limits([min, max], |share| format!("{} %", percent(share))))
 }
 
 /// A share in per cent, without the last digits, in which a float differs from what was written.

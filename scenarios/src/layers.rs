@@ -11,14 +11,15 @@ use sim_core::simulation::Entry;
 
 use crate::catalog;
 pub use crate::catalog::Find;
+use crate::defaults::NEWEST;
 use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{merge, splice};
 use crate::error::Error;
-use crate::registry;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::layers::*;
-use crate::setting_names::{stored, unify};
+use crate::setting_names::{short_setting, stored, unify};
 use crate::sources::Sources;
+use crate::{form, registry};
 
 /// How many files may extend each other.
 const LONGEST_CHAIN: usize = 16;
@@ -82,6 +83,8 @@ pub fn extended(
         let none = Settings { value: Value::List(Vec::new()), origin: Origin(0) };
         let _ = splice(&mut root, "corrections", Origin(0), none);
     }
+    let is_new = form::is_new(&root);
+    form::write_out(&mut root, sources, &mut wrong);
     unify_names(&mut root, sources, &mut wrong);
     if !wrong.is_empty() {
         return Err(wrong.into());
@@ -97,6 +100,11 @@ pub fn extended(
         chain.notes.extend(replaced_faults(&base, &root, sources));
         chain.ended.extend(ended_axes(&base, &root, sources));
         root = merge(base, root);
+    }
+    form::hand_down(&mut root);
+    if is_new && root.get("defaults").is_none() {
+        let newest = Settings { value: Value::Integer(NEWEST.into()), origin: Origin(0) };
+        let _ = splice(&mut root, "defaults", Origin(0), newest);
     }
     append(&mut root, &mut wrong);
     if wrong.is_empty() { Ok(root) } else { Err(wrong.into()) }
@@ -187,8 +195,13 @@ fn ended_axes(base: &Settings, own: &Settings, sources: &Sources) -> Vec<(String
     let value = |path: &str| {
         // An axis over a part of a list has no meaning when the list is another one.
         let list = path.split_once('[').and_then(|(list, _)| own.at(list));
-        let nodes = (path == "tolerates").then(|| own.at("protocol.nodes")).flatten();
-        own.at(path).or(list).or(nodes).map(|value| value.origin)
+        let nodes =
+            (path == "tolerates").then(|| own.at("protocol.nodes").or(own.get("nodes"))).flatten();
+        own.at(path)
+            .or_else(|| own.get(short_setting(path)))
+            .or(list)
+            .or(nodes)
+            .map(|value| value.origin)
     };
     let ended = |(path, origin): (String, Origin)| {
         let (here, there) = (sources.describe(value(&path)?), sources.describe(origin));
@@ -274,18 +287,9 @@ pub fn apply_profile(
     };
     let mut profile = profile.clone();
     sources.stamp(&mut profile, wanted);
-    // `seeds` is short for `sweep.seeds`: it is what profiles are mostly for.
-    let seeds = match &mut profile.value {
-        Value::Table(fields) => fields.remove("seeds"),
-        _ => None,
-    };
     *root = merge(std::mem::replace(root, Settings::empty()), profile);
+    form::hand_down(root);
     append(root, wrong);
-    if let Some(Err(reason)) =
-        seeds.map(|seeds| splice(root, "sweep.seeds", seeds.key, seeds.settings))
-    {
-        wrong.push(Diagnostic::new("E0104", reason, root.origin));
-    }
 }
 
 /// Lays a `--set key=value` over the document.
@@ -304,7 +308,7 @@ pub fn apply_set(
     };
     let key = sources.place(source, 0..path.len());
     let value = argument[path.len() + 1..].trim().trim_matches('"');
-    match path.trim() {
+    match stored(path.trim()) {
         "protocol.kind" => narrow_protocols(root, &|kind| kind == value),
         // A planted bug belongs to one protocol or a few.
         "protocol.mutant" => {

@@ -82,14 +82,18 @@ pub mod rows;
 #[doc(hidden)]
 pub mod topology;
 pub mod data;
+mod defaults;
+mod form;
+mod phrase;
+mod rewrite;
 #[doc(hidden)]
 pub mod layers;
 #[doc(hidden)]
 pub mod grid;
 mod regions;
-mod defaults;
 mod presets;
 mod pace;
+mod derived;
 #[doc(hidden)]
 pub mod tolerance;
 pub mod point;

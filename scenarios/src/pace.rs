@@ -1,6 +1,6 @@
 //! Timeouts that follow from the network: where a scenario sets none, they outlast its slowest round trip.
 
-use serde_json::Value as Json;
+use sim_core::latency::Latency;
 use sim_core::setup::NetworkSpec;
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
@@ -17,19 +17,31 @@ const PACED: &str = "x-paced";
 /// How many round trips a timeout lasts at the least: what is sent at its end has the time for a second attempt.
 const ROUND_TRIPS: u64 = 3;
 
+/// The random bits of a delay that one in a hundred exceeds.
+const SLOWEST: u64 = u64::MAX / 100 * 99;
+
 /// A time of a protocol that follows the network.
-struct PacedTime {
-    key: String,
-    usual: DurationRange,
+pub(crate) struct PacedTime {
+    pub(crate) key: String,
+    pub(crate) range: DurationRange,
+    /// Whether a node gives something up at its end.
+    pub(crate) is_timeout: bool,
+    pub(crate) has_grown: bool,
     outlasts: bool,
 }
 
-/// How long a question and its answer take between the regions that are furthest apart, but for one in a hundred.
-pub(crate) fn slowest_round_trip(network: &NetworkSpec) -> Duration {
-    round_trip(network, u64::MAX / 100 * 99)
+/// The delay that one in a hundred exceeds.
+pub(crate) fn slowest(latency: &Latency) -> Duration {
+    latency.sample(SLOWEST)
 }
 
-/// How long they usually take there.
+/// How long a question and its answer take between the nodes that are furthest apart, but for one in a hundred.
+pub(crate) fn slowest_round_trip(network: &NetworkSpec) -> Duration {
+    let links = network.links.iter().filter_map(|link| link.latency.as_ref());
+    links.map(|latency| slowest(latency) * 2).fold(round_trip(network, SLOWEST), Duration::max)
+}
+
+/// How long they usually take between the regions that are furthest apart.
 pub(crate) fn usual_round_trip(network: &NetworkSpec) -> Duration {
     round_trip(network, u64::MAX / 2)
 }
@@ -39,42 +51,33 @@ fn round_trip(network: &NetworkSpec, bits: u64) -> Duration {
     network.latency.sample(bits) * 2 + between.unwrap_or_default()
 }
 
-/// The times of a protocol that follow the network, from its schema.
-fn times(entry: &Entry) -> Vec<PacedTime> {
-    let own = schemas(entry);
-    let times = own.iter().filter_map(|(key, schema)| {
-        let outlasts = !schema[OUTLASTS].is_null();
-        if !outlasts && schema[PACED] != true {
-            return None;
-        }
-        let usual = schema["default"].as_str()?.parse().ok()?;
-        Some(PacedTime { key: key.clone(), usual, outlasts })
-    });
-    times.collect()
+/// Whether a node gives something up when the time of this setting ends.
+pub(crate) fn is_timeout(entry: &Entry, key: &str) -> bool {
+    schemas(entry).get(key).is_some_and(|schema| schema[OUTLASTS] == true)
 }
 
-/// The times of a protocol that are too short for this network, by path, as they fit it. All grow by the same
-/// factor, so that a heartbeat remains a third of its timeout. Agents are ready so far `apart`. `is_set` says which
-/// the scenario sets.
+/// The times of a protocol that the scenario leaves open, as they fit an `exchange` of this length. All grow by the
+/// same factor, so that a heartbeat remains a third of its timeout. Agents are ready so far `apart`.
 pub(crate) fn fitted(
     entry: &Entry,
-    network: &NetworkSpec,
+    exchange: Duration,
     apart: Duration,
     is_set: impl Fn(&str) -> bool,
-) -> Vec<(String, Json)> {
-    let times = times(entry);
-    let free: Vec<&PacedTime> = times.iter().filter(|time| !is_set(&time.key)).collect();
-    let needed = (slowest_round_trip(network) * ROUND_TRIPS + apart).as_nanos();
-    let shortest = free.iter().filter(|time| time.outlasts).map(|time| time.usual.min.as_nanos());
-    let factor = shortest.map(|least| needed.div_ceil(least.max(1))).max().unwrap_or(1);
-    if factor <= 1 {
-        return Vec::new();
-    }
-    let grown = free.into_iter().map(|PacedTime { key, usual, .. }| {
-        let DurationRange { min, max } = *usual;
-        let grown = DurationRange { min: min * factor, max: max * factor };
-        let written = if min == max { grown.min.to_string() } else { grown.to_string() };
-        (format!("protocol.{key}"), Json::from(written))
+) -> Vec<PacedTime> {
+    let own = schemas(entry);
+    let free = own.iter().filter(|(key, _)| !is_set(key)).filter_map(|(key, schema)| {
+        let (outlasts, is_timeout) = (!schema[OUTLASTS].is_null(), schema[OUTLASTS] == true);
+        let range = schema["default"].as_str()?.parse().ok()?;
+        let time = PacedTime { key: key.clone(), range, is_timeout, has_grown: false, outlasts };
+        (outlasts || schema[PACED] == true).then_some(time)
     });
-    grown.collect()
+    let mut free: Vec<PacedTime> = free.collect();
+    let needed = (exchange * ROUND_TRIPS + apart).as_nanos();
+    let shortest = free.iter().filter(|time| time.outlasts).map(|time| time.range.min.as_nanos());
+    let factor = shortest.map(|least| needed.div_ceil(least.max(1))).max().unwrap_or(1);
+    for time in free.iter_mut().filter(|_| factor > 1) {
+        time.range = DurationRange { min: time.range.min * factor, max: time.range.max * factor };
+        time.has_grown = true;
+    }
+    free
 }

@@ -23,11 +23,12 @@ use sim_core::time::{Duration, DurationRange};
 use crate::data::DRAWN;
 pub use crate::defaults::DEFAULTS;
 use crate::defaults::{Change, Defaults, NEWEST, schemas};
+use crate::derived::{self, Derived, Timing};
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
 use crate::grid::{Axis, combination};
 use crate::tolerance::Tolerance;
-use crate::{presets, regions, registry};
+use crate::{form, presets, regions, registry};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -54,6 +55,8 @@ pub struct Point {
     /// Which `[[fault]]` of the document each entry of the schedule comes from: a profile stands for
     /// many.
     pub places: Vec<usize>,
+    /// What the scenario left open.
+    pub(crate) derived: Derived,
 }
 
 /// The document of a point. The points of a sweep share theirs, since there may be many.
@@ -124,6 +127,11 @@ impl Point {
     pub fn param(&self, path: &str) -> Option<Json> {
         let place = self.params.iter().position(|(known, _)| known == path)?;
         Some(self.understood[place].clone().unwrap_or_else(|| plain(&self.params[place].1)))
+    }
+
+    /// The version of its defaults.
+    pub fn defaults(&self) -> u32 {
+        self.document().get("defaults").and_then(|it| it.read().ok()).unwrap_or(DEFAULTS)
     }
 
     /// The kind of its faults, if they are all of one.
@@ -198,8 +206,8 @@ fn section<T: DeserializeOwned>(
 pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
     let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     let table = root.get("protocol").ok_or_else(|| {
-        Diagnostic::new("E0109", "the table [protocol] is missing", root.origin)
-            .label("write [protocol] with `kind` and `nodes`")
+        Diagnostic::new("E0109", "the key `protocol` is missing", root.origin)
+            .label("write protocol = \"raft\"")
             .help("synod list protocols")
     })?;
     if !matches!(table.value, Value::Table(_)) {
@@ -244,7 +252,9 @@ pub fn build(
     if is_first_format {
         fill_in_first_defaults(&mut document);
     }
+    regions::all_alike(&mut document);
     regions::deal_out(&mut document);
+    form::faults(&mut document);
     let entry = protocol_of(&document).map_err(|error| wrong.push(error)).ok();
     wrong.extend(entry.and_then(|entry| presets::write_out(&mut document, entry, defaults).err()));
     let own = entry.map(schemas);
@@ -255,18 +265,12 @@ pub fn build(
             let _ = splice(&mut document, &path, Origin(0), settings(value));
         }
     }
-    if defaults.has(Change::FitsNetwork)
-        && let Some(entry) = entry
-        && let Some(network) = section(&document, "network", &mut Vec::new())
-    {
-        let is_set = |key: &str| document.at(&format!("protocol.{key}")).is_some();
-        let ready: Option<DurationRange> = document
-            .at("workload.ready_after")
-            .and_then(|written| serde_json::from_value(plain(written)).ok());
-        let apart = ready.map_or(Duration::ZERO, |range| range.max.saturating_sub(range.min));
-        for (path, value) in crate::pace::fitted(entry, &network, apart, is_set) {
-            let _ = splice(&mut document, &path, Origin(0), settings(&value));
-        }
+    section::<Timing>(&document, Timing::KEY, &mut wrong);
+    let derives = entry.filter(|_| defaults.has(Change::Derives));
+    let derived = derives.map(|entry| derived::fill_in(&mut document, entry, &mut wrong));
+    // Without a protocol nothing follows, and all of it would be called missing.
+    if derived.is_none() && defaults.has(Change::Derives) {
+        return Err(wrong);
     }
     let root = &document;
     let (setup, places) = setup(root, defaults, &mut wrong).unzip();
@@ -322,6 +326,7 @@ pub fn build(
         allow_unsafe,
         allowed,
         places,
+        derived: derived.unwrap_or_default(),
     })
 }
 
@@ -415,7 +420,7 @@ fn setup(
         None => {
             let title = "the key `horizon` is missing at the top";
             let error = Diagnostic::new("E0109", title, root.origin);
-            wrong.push(error.label("write horizon = \"30s\""));
+            wrong.push(error.label("write duration = \"30s\""));
             None
         }
     };

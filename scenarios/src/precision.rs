@@ -91,8 +91,11 @@ impl FromStr for Precision {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        let text = crate::phrase::with_colons(text);
         let [metric, stat, percent] = text.split(':').collect::<Vec<_>>()[..] else {
-            return Err("write metric:stat:precision, as in unavailable_ms:p99:±5%".into());
+            return Err(
+                "write a metric, a statistic and a precision, as in 'outage=p99 ±5%'".into()
+            );
         };
         let known = registry::metrics().into_iter().map(|(metric, _)| metric).collect::<Vec<_>>();
         let found = known.iter().find(|known| known.name == metric).ok_or_else(|| {

@@ -11,6 +11,9 @@ use crate::terminal::Terminal;
 /// Failures that are told at once; the others are counted.
 const TOLD: u64 = 5;
 
+/// Seconds after which a failure is worth telling before the end.
+const LONG_S: f64 = 10.0;
+
 /// Runs between two counts beside the bar: nobody reads faster.
 const RUNS_PER_MESSAGE: u64 = 32;
 
@@ -25,6 +28,7 @@ pub struct Progress<'a> {
     kept: u64,
     passed: u64,
     failed: u64,
+    told: u64,
     told_at: (f64, u64),
 }
 
@@ -48,7 +52,19 @@ impl<'a> Progress<'a> {
         let on_terminal = !bar.is_hidden();
         let watch = Stopwatch::start();
         let (taken, kept, passed, failed, told_at) = (0, 0, 0, 0, (0.0, 0));
-        Self { terminal, bar, on_terminal, watch, total, taken, kept, passed, failed, told_at }
+        Self {
+            terminal,
+            bar,
+            on_terminal,
+            watch,
+            total,
+            taken,
+            kept,
+            passed,
+            failed,
+            told: 0,
+            told_at,
+        }
     }
 
     /// What any thread calls that has made a run.
@@ -71,7 +87,10 @@ impl<'a> Progress<'a> {
             Verdict::Inconclusive => {}
             _ => {
                 self.failed += 1;
-                if self.failed <= TOLD {
+                // A short sweep begins with its answer.
+                let is_long = self.terminal.is_verbose() || self.watch.seconds() > LONG_S;
+                if self.told < TOLD && is_long {
+                    self.told += 1;
                     self.tell(&failure());
                 }
             }
@@ -89,8 +108,8 @@ impl<'a> Progress<'a> {
     /// Ends the display.
     pub fn finish(&self) {
         self.bar.finish_and_clear();
-        if self.failed > TOLD {
-            self.terminal.note(&format!("  … and {} more", self.failed - TOLD));
+        if self.told > 0 && self.failed > self.told {
+            self.terminal.note(&format!("  … and {} more", self.failed - self.told));
         }
     }
 

@@ -7,6 +7,7 @@ use sim_core::settings::{Field, Settings, Value};
 use sim_core::setup::{LinkSpec, NetworkSpec, Setup};
 
 use crate::diagnostic::Diagnostic;
+use crate::document::{entry_mut, text_of};
 
 /// Writes `regions = ["eu", "us"]` out as a table: the nodes go to the regions in turn. Anything else
 /// stays as it is.
@@ -43,6 +44,26 @@ pub(crate) fn deal_out(document: &mut Settings) {
         && let Some(field) = fields.get_mut("regions")
     {
         field.settings = table;
+    }
+}
+
+/// The most regions for which one `round_trip` is written out.
+const MOST_ALIKE: usize = 200;
+
+/// Each two of these names.
+pub(crate) fn pairs(names: &[String]) -> impl Iterator<Item = (&String, &String)> {
+    names.iter().enumerate().flat_map(|(at, one)| names[at + 1..].iter().map(move |it| (one, it)))
+}
+
+/// Writes `round_trip = "80ms"` out for each two regions.
+pub(crate) fn all_alike(document: &mut Settings) {
+    let names = crate::form::regions(document);
+    let trip = entry_mut(document, "network").and_then(|it| entry_mut(it, "round_trip"));
+    if let Some(trip) = trip.filter(|_| (2..=MOST_ALIKE).contains(&names.len()))
+        && let Some(time) = text_of(trip)
+    {
+        let all = pairs(&names).map(|(one, other)| serde_json::json!([one, other, time]));
+        *trip = crate::data::settings_at(&all.collect(), trip.origin);
     }
 }
 

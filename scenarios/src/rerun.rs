@@ -72,6 +72,28 @@ pub fn check(folder: &Path, run: u64) -> Result<(), Error> {
     sample.check(&recipe.engines, jobs, &AtomicBool::new(false)).map(|_| ())
 }
 
+/// The first run of a sweep that failed, or else its first one; of those with this seed, if one is given.
+pub(crate) fn most_telling(folder: &Path, seed: Option<u64>) -> Result<u64, Error> {
+    let path = folder.join("runs.csv");
+    let refused = |error| Error::from(reports::Error::of_csv(&path, error));
+    let mut reader = reports::row::open_table(&path).map_err(|error| refused(error.into()))?;
+    let header = reader.headers().map_err(refused)?.clone();
+    let columns = ["run_id", "seed", "verdict"].map(|name| header.iter().position(|it| it == name));
+    let mut first = None;
+    for record in reader.records() {
+        let record = record.map_err(refused)?;
+        let [run, own, verdict] =
+            columns.map(|at| at.and_then(|at| record.get(at)).unwrap_or_default());
+        let run = run.parse().ok().filter(|_| seed.is_none() || own.parse().ok() == seed);
+        if let Some(run) = run.filter(|_| !["pass", "inconclusive"].contains(&verdict)) {
+            return Ok(run);
+        }
+        first = first.or(run);
+    }
+    let message = format!("{} has no such run", path.display());
+    first.ok_or(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() })
+}
+
 /// That `verb` was given the folder of a sweep and no run of it.
 pub fn which(verb: &str, folder: &Path) -> Error {
     let shown = folder.display();

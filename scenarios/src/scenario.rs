@@ -14,9 +14,10 @@ use sim_core::settings::{Origin, Settings, Value};
 use crate::catalog::{self, Found};
 #[cfg(feature = "charts")]
 use crate::chart::{self, Chart};
-use crate::defaults::DEFAULTS;
+use crate::defaults::{DEFAULTS, NEWEST};
+use crate::derived::{Timing, usual_nodes};
 use crate::diagnostic::{Diagnostic, draw, nearest};
-use crate::document::splice;
+use crate::document::{splice, text_of};
 use crate::draw::{Draw, MOST_DRAWS};
 use crate::error::Error;
 use crate::exclude::{self, Exclusion};
@@ -25,7 +26,9 @@ use crate::grid::{self, Axis};
 use crate::layers::{Chain, LayerError, apply_profile, apply_set, extended, key_of, unify_names};
 use crate::point::{self, Document, Point, Swept, plain};
 use crate::seeds::Seeds;
+use crate::setting_names::SHORT;
 use crate::sources::Sources;
+use crate::{form, phrase};
 
 /// What the command line lays over the files.
 #[derive(Clone, Debug, Default)]
@@ -67,6 +70,8 @@ pub struct Scenario {
     pub points: Vec<Point>,
     /// The settings of each excluded point, by the paths of the axes.
     pub excluded: Vec<Json>,
+    /// The failure that it is known to show.
+    pub known: Option<String>,
     /// What people should know before it is run, a line each.
     pub notes: Vec<String>,
 }
@@ -74,8 +79,11 @@ pub struct Scenario {
 /// The seeds of a scenario that names none.
 const DEFAULT_SEEDS: Seeds = Seeds::Range(0, 100);
 
+/// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
+const QUICK: &str = "ci";
+
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 31] = [
+pub(crate) const KEYS: [&str; 34] = [
     "adversary",
     "allow_unsafe",
     "append",
@@ -93,9 +101,11 @@ pub(crate) const KEYS: [&str; 31] = [
     "fault",
     "gst",
     "horizon",
+    "known",
     "limits",
     "linger",
     "liveness_timeout",
+    "matrix",
     "name",
     "network",
     "order",
@@ -105,6 +115,7 @@ pub(crate) const KEYS: [&str; 31] = [
     "protocol",
     "recovery",
     "sweep",
+    "timing",
     "title",
     "workload",
 ];
@@ -206,11 +217,45 @@ fn load_with<'a>(
             }
         }
     }
-    if wrong.is_empty() {
-        Ok((scenarios, sources))
-    } else {
-        Err(Error::Invalid(draw(wrong, &sources, coloured)))
+    if !wrong.is_empty() {
+        return Err(Error::Invalid(draw(wrong, &sources, coloured)));
     }
+    // The scenarios of a suite have nothing to do with each other.
+    let together = if profiles == Profiles::WhereTheyAre { 1 } else { scenarios.len().max(1) };
+    for group in scenarios.chunks_mut(together) {
+        let again = |_, scenario: &Scenario, timing: String| {
+            let mut overrides = overrides.clone();
+            overrides.set.push(timing);
+            read(&scenario.reference, Some(&scenario.files), &overrides, profiles, &mut sources)
+        };
+        share_timing(group, again).map_err(|error| match error {
+            LayerError::Error(error) => error,
+            LayerError::Wrong(wrong) => Error::Invalid(draw(wrong, &sources, coloured)),
+        })?;
+    }
+    Ok((scenarios, sources))
+}
+
+/// Gives all points the times that the slowest of them needs. `again` reads the scenario of a place with one more
+/// `--set`.
+pub(crate) fn share_timing<E>(
+    scenarios: &mut [Scenario],
+    mut again: impl FnMut(usize, &Scenario, String) -> Result<Scenario, E>,
+) -> Result<(), E> {
+    // A longer timeout moves the faults, and these move the end of the load.
+    for _ in 0..2 {
+        let points = scenarios.iter().flat_map(|scenario| &scenario.points);
+        let Some(shared) = points.filter_map(|it| it.derived.timing).reduce(Timing::and) else {
+            break;
+        };
+        for (place, scenario) in scenarios.iter_mut().enumerate() {
+            if scenario.points.iter().any(|it| it.derived.timing.is_some_and(|own| own != shared)) {
+                let timing = format!("{}={}", Timing::KEY, point::inline(&json!(shared)));
+                *scenario = again(place, scenario, timing)?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Reads a scenario that is all in this text; `shown` says where the text stands.
@@ -320,26 +365,36 @@ fn read(
     let mut wrong = Vec::new();
     let is_there = |name: &&str| root.get("profile").is_some_and(|has| has.get(name).is_some());
     let lenient = profiles == Profiles::WhereTheyAre;
-    let profile = overrides.profile.as_deref().filter(|name| !lenient || is_there(name));
-    apply_profile(&mut root, profile, sources, &mut wrong);
+    let is_quick = overrides.profile.as_deref() == Some(QUICK) && !is_there(&QUICK);
+    let profile =
+        overrides.profile.as_deref().filter(|name| !lenient || is_quick || is_there(name));
+    apply_profile(&mut root, profile.filter(|_| !is_quick), sources, &mut wrong);
     for argument in &overrides.set {
         apply_set(&mut root, argument, sources, &mut wrong);
     }
+    if chain.files.last().is_some_and(|file| file.starts_with(catalog::PROTOCOL)) {
+        earlier_default_scenario(&mut root);
+    }
+    form::each_region(&mut root, &mut wrong);
+    phrase::write_out(&mut root, sources, &mut wrong);
     let mut read_text = |key: &str| {
         root.get(key).and_then(|value| point::read::<String>(value, key, &root, &mut wrong))
     };
     let name = read_text("name").unwrap_or(stem);
-    let title = read_text("title");
+    let (title, failure) = (read_text("title"), read_text("known"));
     wrong.extend(unknown_keys(&root));
     let (mut axes, exclusions, seeds) = sweep(&root, &mut wrong);
+    let seeds = if is_quick { seeds.tenth() } else { seeds };
     let draws = draws(&root, &mut wrong);
     axes.splice(0..0, protocol_axis(&root, &mut wrong));
     // Who sets a key means that value, even where the file sweeps over it.
     let decides = |path: &str, axis: &Axis| {
         path == axis.path || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
     };
-    let is_fixed =
-        |axis: &Axis| overrides.set.iter().any(|argument| decides(key_of(argument), axis));
+    let is_fixed = |axis: &Axis| {
+        let mut set = overrides.set.iter().filter(|it| !it.contains(form::EACH_REGION));
+        set.any(|argument| decides(key_of(argument), axis))
+    };
     let mut fixed: Vec<String> =
         axes.iter().filter(|axis| is_fixed(axis)).map(|axis| axis.path.clone()).collect();
     axes.retain(|axis| !fixed.contains(&axis.path));
@@ -384,7 +439,6 @@ fn read(
         wrong.extend(idle.map(|(exclusion, _)| exclusion.without_effect()));
     }
     let mut notes = chain.notes;
-    notes.extend(default_scenario(reference, &shown, &points));
     if !excluded.is_empty() {
         let out = (excluded.len(), grid::count(&axes));
         notes.push(exclude::summary(&exclusions, &counts, out, sources));
@@ -398,6 +452,9 @@ fn read(
             continue;
         }
         match expect::read(settings, index, (written, &points), &root) {
+            Ok(expectation) if settings.get("metric").and_then(text_of) == Some(phrase::OUTAGE) => {
+                expectations.extend(expectation.of_all_outages(&points));
+            }
             Ok(expectation) => expectations.push(expectation),
             Err(error) => wrong.push(error),
         }
@@ -410,6 +467,9 @@ fn read(
     let per_year = per_year(&root, if lacks_points { &[] } else { &points }, &mut wrong);
     // Where a swept setting was given another value, what is expected of the others is void.
     expectations.retain(|expectation| !expectation.points.is_empty());
+    if failure.is_some() {
+        expect::turn_round(&mut expectations, points.len());
+    }
     let is_liveness =
         |point: usize, name: &str| points[point].simulation.liveness().contains(&name);
     expectations.extend(expect::sound_but(&expectations, points.len(), &is_liveness));
@@ -431,6 +491,7 @@ fn read(
         #[cfg(feature = "charts")]
         charts,
         per_year,
+        known: failure,
         points,
         excluded,
         notes,
@@ -465,24 +526,25 @@ fn per_year(
     found
 }
 
-/// That a protocol was named, and what is run of it.
-fn default_scenario(reference: &str, shown: &str, points: &[Point]) -> Option<String> {
-    let protocol = shown.strip_prefix(catalog::PROTOCOL)?;
-    let setup = points.first()?.simulation.setup();
-    Some(format!(
-        "scenario {reference}: default scenario of the protocol {protocol}, {} nodes for {}",
-        setup.nodes, setup.horizon
-    ))
+/// Fills in what the name of a protocol stood for before these settings were derived.
+fn earlier_default_scenario(root: &mut Settings) {
+    let defaults = root.get("defaults").and_then(|it| it.read::<u32>().ok());
+    let entry = point::protocol_of(root).ok().filter(|_| defaults.is_some_and(|it| it < NEWEST));
+    let Some(entry) = entry else { return };
+    let earlier =
+        json!({ "horizon": "30s", "patience": "10s", "protocol": { "nodes": usual_nodes(entry) } });
+    *root = crate::document::merge(point::settings(&earlier), root.clone());
 }
 
 fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
     let Value::Table(fields) = &root.value else { return Vec::new() };
+    let names: Vec<&str> = KEYS.into_iter().chain(SHORT.map(|(name, _)| name)).collect();
     let strange = fields.iter().filter(|(key, _)| !KEYS.contains(&key.as_str()));
     strange
         .map(|(key, field)| {
             let title = format!("unknown key `{}` at the top", crate::diagnostic::clean(key));
-            let error = Diagnostic::unknown("E0107", title, field.key, key, &KEYS);
-            match nearest(key, &KEYS) {
+            let error = Diagnostic::unknown("E0107", title, field.key, key, &names);
+            match nearest(key, &names) {
                 Some(_) => error,
                 None => error.help(format!(
                     "synod schema lists the keys of version {}; other versions may have other keys",
@@ -620,6 +682,7 @@ impl Grid<'_> {
                 made.excluded.push(self.swept(index));
                 continue;
             }
+            let written = (!shares).then(|| document.clone());
             match point::build(self.name, document, params) {
                 Ok(point) if shares => {
                     let document = Document::Swept(Arc::clone(&sweep), index);
@@ -628,7 +691,9 @@ impl Grid<'_> {
                         self.draw(from, &mut made.points, wrong);
                     }
                 }
-                Ok(point) => made.points.push(point),
+                Ok(point) => made.points.push(point.with_document(Document::Whole(Arc::new(
+                    written.unwrap_or_else(Settings::empty),
+                )))),
                 Err(_) if misplaced => {}
                 Err(errors) => errors.into_iter().for_each(|error| push_new(wrong, error)),
             }
@@ -760,6 +825,9 @@ pub fn resolved_point(scenario: &Scenario, point: &Point, seed: u64, evaluated: 
     let mut root = alone(scenario, point, &seed.to_string());
     if let Some(expectations) = point.document().get("expect").filter(|_| evaluated) {
         root["expect"] = plain(expectations);
+    }
+    if let Some(known) = scenario.known.as_ref().filter(|_| evaluated) {
+        root["known"] = json!(known);
     }
     written(&root)
 }

@@ -18,7 +18,7 @@ use sim_core::workload::Workload;
 
 use crate::defaults::NEWEST;
 use crate::expect;
-use crate::setting_names::NAMES;
+use crate::setting_names::{NAMES, SHORT};
 
 /// The schema, in draft 7, which editors understand.
 pub fn of_scenarios(entries: &[Entry]) -> Json {
@@ -29,11 +29,12 @@ pub fn of_scenarios(entries: &[Entry]) -> Json {
         definitions.insert(protocol(entry), with_common_keys(config, entry));
         definitions.insert(workload(entry), with_pace(load, &mut generator));
     }
-    let properties = properties(&mut generator, entries);
+    let mut properties = properties(&mut generator, entries);
     definitions.extend(generator.take_definitions(true));
     name_limits(&mut definitions);
     allow_files(&mut definitions);
     name_keys(&mut definitions);
+    allow_short_form(&mut properties, &mut definitions, entries);
     let workloads = entries.iter().map(|entry| {
         when(
             &json!({ "protocol": of_kind(entry) }),
@@ -53,6 +54,38 @@ pub fn of_scenarios(entries: &[Entry]) -> Json {
     let mut schema = Schema::try_from(whole.take()).expect("an object is a schema");
     RemoveRefSiblings::default().transform(&mut schema);
     schema.to_value()
+}
+
+/// Adds what only the short form of a file has.
+fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries: &[Entry]) {
+    fn or(schema: &mut Json, other: &Json) {
+        let description = schema["description"].as_str().unwrap_or_default().to_owned();
+        *schema = json!({ "description": description, "anyOf": [schema.take(), other] });
+    }
+    for (name, path) in SHORT {
+        top[name] = json!({ "description": format!("Short for `{path}`.") });
+    }
+    top["nodes"] = nodes();
+    top["duration"] = top["horizon"].clone();
+    top["horizon"] = deprecated(&top["duration"], "duration");
+    let name = json!({ "enum": entries.iter().map(|entry| entry.name).collect::<Vec<_>>() });
+    or(&mut top["protocol"], &json!({ "anyOf": [name, { "type": "array", "items": name }] }));
+    let lines = top["expect"]["items"].clone();
+    or(&mut top["expect"], &lines);
+    or(&mut top["append"]["properties"]["expect"], &lines);
+    let named = json!({ "type": ["string", "integer", "array"] });
+    let more = [
+        ("FaultSpec", "kind", json!({ "const": crate::form::LIE })),
+        ("FaultSpec", "target", named.clone()),
+        ("FaultSpec", "from", named.clone()),
+        ("FaultSpec", "to", named),
+        ("NetworkSpec", "round_trip", json!({ "type": "string" })),
+    ];
+    for (definition, key, other) in more {
+        let schema =
+            definitions.get_mut(definition).and_then(|it| it.get_mut("properties")?.get_mut(key));
+        schema.into_iter().for_each(|schema| or(schema, &other));
+    }
 }
 
 /// Lets keys of given operations have names.
@@ -298,7 +331,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "defaults": {
             "type": "integer",
             "enum": (1..=NEWEST).collect::<Vec<_>>(),
-            "description": "Which defaults hold for missing keys: 1 those of the first release (clients at their nodes, linger 0s), 2 profiles without link faults and with instant disks, 3 drawn settings near those of the scenario, 4 fewer drawn settings, 5 drawn requests at the start, liars that never tell the truth, and presets of Raft whose members count when they are appended, 6 drawn settings that leave alone what is 0, 7 those of today, 8 PBFT with up to 100 requests in a block, as other Byzantine logs have.",
+            "description": "Which defaults hold for missing keys: 8 in the short form, 7 in the long one, 1 those of the first release.",
         },
         "check": {
             "type": "array",
@@ -340,6 +373,15 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         },
         "workload": { "type": "object", "description": "Requests of the clients and their times." },
         "sweep": sweep(),
+        "matrix": {
+            "type": "object",
+            "description": "Settings with the values that they take in turn; `exclude` lists combinations that are left out.",
+        },
+        "known": {
+            "type": "string",
+            "description": "Says that the first expectation is known to fail. The scenario reports this, and fails when it is gone.",
+        },
+        "timing": section(generator.subschema_for::<crate::derived::Timing>(), "Least values from which open times follow; a command gives all its points the same."),
         "per_year": {
             "type": "object",
             "description": "How often each kind of fault happens in a year, by which the answer tells the minutes without an answer in time.",

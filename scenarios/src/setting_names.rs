@@ -11,6 +11,32 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 pub const NAMES: [(&str, &str); 2] =
     [("liveness_timeout", "patience"), ("limits.fault_events", "limits.strikes")];
 
+/// Settings with a short name, at the top of a file, in its matrix and on the command line.
+pub(crate) const SHORT: [(&str, &str); 17] = [
+    ("batch", "protocol.batch"),
+    ("bug", "protocol.mutant"),
+    ("clients", "workload.clients"),
+    ("duration", "horizon"),
+    ("keys", "workload.keys"),
+    ("latency", "network.latency"),
+    ("like", "protocol.like"),
+    ("loss", "network.loss"),
+    ("message_cost", "cost.receive"),
+    ("nodes", "protocol.nodes"),
+    ("rate", "workload.rate"),
+    ("reads", "workload.reads"),
+    ("regions", "network.regions"),
+    ("round_trip", "network.round_trip"),
+    ("seeds", "sweep.seeds"),
+    ("sync", "disk.sync"),
+    ("timeout", "workload.timeout"),
+];
+
+/// The name of a setting for people: its short one, or else its path.
+pub(crate) fn short_setting(path: &str) -> &str {
+    SHORT.iter().find(|(_, long)| *long == path).map_or(path, |(name, _)| name)
+}
+
 /// One setting that was written under both of its names in one table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WrittenTwice {
@@ -22,7 +48,11 @@ pub struct WrittenTwice {
 
 /// The stored path of a setting.
 pub fn stored(path: &str) -> &str {
-    NAMES.iter().find(|(current, _)| *current == path).map_or(path, |(_, stored)| stored)
+    NAMES
+        .iter()
+        .chain(&SHORT)
+        .find(|(current, _)| *current == path)
+        .map_or(path, |(_, stored)| stored)
 }
 
 /// A message in the names that were used in the line of text that it is about.

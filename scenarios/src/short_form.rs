@@ -3,66 +3,40 @@
 //! `synod raft loss=0%,5% crash=leader` is written out as `synod sweep raft --over network.loss=0%,5% --set
 //! 'append.fault=[…]'`, which is then read like any other.
 
+mod word;
+
 use std::ffi::OsString;
-use std::fmt;
 use std::path::Path;
 
 use clap::Command;
-use sim_core::fault::{FaultKind, Profile};
+use serde_json::json;
 
+use self::word::{Word, is_varied};
 use crate::catalog::{self, PROTOCOL};
 use crate::diagnostic::{clean, nearest};
+use crate::document::items;
 use crate::error::Error;
+use crate::point::inline;
 use crate::registry;
+use crate::scenario::{self, Overrides};
 
-/// Settings with a short name; all others are written out.
-const SHORT: [(&str, &str); 14] = [
-    ("batch", "protocol.batch"),
-    ("bug", "protocol.mutant"),
-    ("clients", "workload.clients"),
-    ("keys", "workload.keys"),
-    ("latency", "network.latency"),
-    ("like", "protocol.like"),
-    ("loss", "network.loss"),
-    ("message_cost", "cost.receive"),
-    ("nodes", "protocol.nodes"),
-    ("rate", "workload.rate"),
-    ("reads", "workload.reads"),
-    ("regions", REGIONS),
-    ("sync", "disk.sync"),
-    ("timeout", "workload.timeout"),
-];
-
-/// The setting that takes a list: `a,b` is one value of it, and `a,b;a,c` are two.
-const REGIONS: &str = "network.regions";
+/// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
+const LISTS: [&str; 5] =
+    ["network.regions", "workload.options", "workload.opinions", "adversary.messages", "check"];
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
 
-/// What a protocol without a file runs on, unless something else is written: setting, value and words for it.
-const ASSUMED: [(&str, &str, &str); 5] = [
-    ("defaults", "8", ""),
-    ("network.latency", "500us..5ms", "0.5–5 ms between nodes"),
-    ("network.fifo", "true", ""),
-    ("cost.receive", "20us", "20 µs of processor a message"),
-    ("disk.sync", "1ms..5ms", "1–5 ms a write to disk"),
-];
+/// The sweep that `trace` looks at if it is given nothing.
+const LAST_SWEEP: &str = "results/latest";
 
 /// A command line that was written out.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct WrittenOut {
     /// All words, the program first.
     pub(crate) words: Vec<OsString>,
-    /// What people are told of it: what was understood, and what it assumes.
-    pub(crate) told: Vec<String>,
-}
-
-/// The options that were found for the words of a line.
-#[derive(Default)]
-struct Options {
-    set: Vec<String>,
-    over: Vec<String>,
-    faults: usize,
+    /// What was understood, if it is more than a name.
+    pub(crate) asked: Option<String>,
 }
 
 /// Writes a command line out; `None` if it has no short form in it.
@@ -79,69 +53,75 @@ pub(crate) fn write_out(
     if first == "help" || named.is_none() && is_misspelt(first, command) {
         return Ok(None);
     }
-    let everyday = command.find_subcommand(EVERYDAY);
-    let Some(chosen) = named.or(everyday) else { return Ok(None) };
+    let Some(chosen) = named.or_else(|| command.find_subcommand(implied(first, words))) else {
+        return Ok(None);
+    };
     let has = |option: &str| chosen.get_arguments().any(|it| it.get_long() == Some(option));
     if !has("set") {
         return Ok(None);
     }
     let from = place + usize::from(named.is_some());
+    let (mut scenarios, mut meant, mut taken) = (Vec::new(), Vec::new(), Vec::new());
     let places = positionals(words, from, chosen);
-    let (mut options, mut scenarios, mut taken) = (Options::default(), Vec::new(), Vec::new());
-    for place in places {
-        let Some(word) = words[place].to_str() else { continue };
-        match understood(word, scenarios.is_empty()) {
-            Some(meaning) => taken.push((place, meaning?)),
-            None => scenarios.push(word),
+    for (place, text) in places.iter().filter_map(|at| Some((*at, words[*at].to_str()?))) {
+        // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
+        let is_name = scenarios.is_empty()
+            || ["test", EVERYDAY].contains(&first) && catalog::find(text, None).is_ok();
+        if word::read(text, is_name, &mut meant)? {
+            taken.push(place)
+        } else {
+            scenarios.push(text)
         }
     }
-    if named.is_some() && taken.is_empty() {
+    let missing = match first {
+        "trace" => Some(LAST_SWEEP),
+        "explain" => Some(crate::command::explain::OVERVIEW),
+        _ => None,
+    };
+    if let Some(missing) = missing.filter(|_| places.is_empty() && !words.contains(&"--".into())) {
+        return Ok(Some(WrittenOut { words: [words, &[missing.into()]].concat(), asked: None }));
+    }
+    if named.is_some() && meant.is_empty() {
         return Ok(None);
     }
-    let are_protocols = scenarios.iter().all(|name| is_protocol(name));
-    for (_, meaning) in &taken {
-        options.add(meaning, are_protocols, &scenarios)?;
-    }
-    if let Some(over) = options.over.first().filter(|_| !has("over")) {
-        let message =
-            format!("`{}` makes one run, but `{}` has several values", first, clean(over));
+    let Overrides { set, over, .. } = options(&meant, &scenarios);
+    if let Some(over) = over.first().filter(|_| !has("over")) {
+        let message = format!(
+            "`{}` takes one value of a setting, but `{}` has several",
+            chosen.get_name(),
+            clean(over)
+        );
         return Err(Error::Usage { message, next: format!("synod {}", scenarios.join(" ")) });
     }
-    let mut told = Vec::new();
-    let is_set = |key: &str| {
-        let names = |word: &String| word.split_once('=').is_some_and(|(path, _)| path == key);
-        options.set.iter().chain(&options.over).any(names)
-            || words.iter().filter_map(|word| word.to_str()).any(|word| names(&word.to_owned()))
-    };
-    if are_protocols {
-        let open: Vec<_> = ASSUMED.iter().filter(|(key, ..)| !is_set(key)).collect();
-        let said: Vec<&str> = open.iter().map(|it| it.2).filter(|it| !it.is_empty()).collect();
-        told.push(format!("assumed  {}", said.join(" · ")));
-        options.set.splice(0..0, open.iter().map(|(key, value, _)| format!("{key}={value}")));
-    }
-    let is_taken = |place: usize| taken.iter().any(|(other, _)| *other == place);
     let mut long: Vec<OsString> = words[..from].to_vec();
-    if named.is_none() {
-        long.push(EVERYDAY.into());
-    }
-    let rest = words.iter().enumerate().skip(from).filter(|(place, _)| !is_taken(*place));
-    long.extend(rest.map(|(_, word)| match word.to_str() {
-        // A scenario of the catalogue may have the name of a protocol.
-        Some(name) if scenarios.contains(&name) && is_protocol(name) => {
-            format!("{PROTOCOL}{}", name.trim_start_matches(PROTOCOL)).into()
+    long.extend(named.is_none().then(|| chosen.get_name().into()));
+    let rest = words.iter().enumerate().skip(from).filter(|(place, _)| !taken.contains(place));
+    long.extend(rest.map(|(place, word)| match word.to_str() {
+        Some(name) if places.contains(&place) && !words.contains(&"--faults".into()) => {
+            reference(name).into()
         }
         _ => word.clone(),
     }));
-    for (flag, values) in [("--over", &options.over), ("--set", &options.set)] {
+    for (flag, values) in [("--over", &over), ("--set", &set)] {
         long.extend(values.iter().flat_map(|value| [flag.into(), value.into()]));
     }
-    let asked = scenarios.iter().map(|name| clean(name));
-    let asked: Vec<String> = asked.chain(taken.iter().map(|it| it.1.to_string())).collect();
-    // A file by itself was understood as it stands.
-    if !taken.is_empty() || are_protocols {
-        told.insert(0, format!("asked    {}", asked.join(" · ")));
+    let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
+    let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
+    Ok(Some(WrittenOut { words: long, asked }))
+}
+
+/// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.
+fn implied(first: &str, words: &[OsString]) -> &'static str {
+    let has =
+        |flag: &str| words.iter().any(|it| it.to_string_lossy().split('=').next() == Some(flag));
+    let is_folder = Path::new(first).is_dir() && catalog::find(first, None).is_err();
+    if is_folder || has("--junit") || has("--github") {
+        "test"
+    } else if has("--seed") {
+        "run"
+    } else {
+        EVERYDAY
     }
-    Ok(Some(WrittenOut { words: long, told }))
 }
 
 /// The places of the words that are neither options nor their values.
@@ -171,141 +151,66 @@ fn positionals(words: &[OsString], from: usize, command: &Command) -> Vec<usize>
 /// Whether a first word is rather a command that is misspelt than a scenario.
 fn is_misspelt(word: &str, command: &Command) -> bool {
     let commands: Vec<&str> = command.get_subcommands().map(Command::get_name).collect();
-    nearest(word, &commands).is_some() && catalog::find(word, None).is_err()
+    nearest(word, &commands).is_some()
+        && !Path::new(word).exists()
+        && catalog::find(word, None).is_err()
 }
 
-/// Whether a word names a protocol, and no file.
-fn is_protocol(name: &str) -> bool {
-    let name = name.strip_prefix(PROTOCOL).unwrap_or(name);
-    !Path::new(name).exists() && registry::entries().iter().any(|entry| entry.name == name)
+/// What a name stands for: a protocol, also if a scenario of the catalogue is called so.
+fn reference(name: &str) -> String {
+    let is_protocol =
+        !Path::new(name).exists() && registry::entries().iter().any(|it| it.name == name);
+    let is_hidden =
+        is_protocol && catalog::find(name, None).is_ok_and(|it| !it.shown.starts_with(PROTOCOL));
+    format!("{}{name}", if is_hidden { PROTOCOL } else { "" })
 }
 
-/// What a word means that is no scenario.
-#[derive(Debug, PartialEq, Eq)]
-enum Meaning {
-    Setting { path: String, value: String },
-    Fault { table: String, values: Vec<String> },
+/// How many faults a scenario has before words add theirs. What is wrong with it is told when it is run.
+fn own_faults(name: &str) -> Option<usize> {
+    let name = (name != "-").then(|| reference(name))?;
+    let (read, _) = scenario::load(&[name], &Overrides::default(), false).ok()?;
+    Some(items(read.first()?.points.first()?.document().get("fault")?).len())
 }
 
-/// What a word means; `None` if it names a scenario.
-fn understood(word: &str, is_first: bool) -> Option<Result<Meaning, Error>> {
-    let kind = |name: &str| FaultKind::ALL.iter().find(|info| info.name == name);
-    let Some((key, value)) = word.split_once('=') else {
-        let is_schedule = Profile::ALL.iter().any(|(_, name, _)| *name == word);
-        return match kind(word) {
-            _ if is_first => None,
-            _ if is_schedule => {
-                let table = format!("{{ profile = \"{word}\", until = \"10s\" }}");
-                Some(Ok(Meaning::Fault { table, values: Vec::new() }))
-            }
-            Some(info) => Some(Ok(fault(info.example, None))),
-            None => None,
-        };
-    };
-    let is_key = |c: char| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c);
-    if !key.chars().all(is_key) || key.is_empty() || Path::new(word).exists() {
-        return None;
-    }
-    let short = SHORT.iter().find(|(name, _)| *name == key).map(|(_, path)| *path);
-    if let Some(path) = short.or_else(|| key.contains('.').then_some(key)) {
-        return Some(Ok(Meaning::Setting { path: path.to_owned(), value: value.to_owned() }));
-    }
-    if let Some(info) = kind(key) {
-        return Some(Ok(fault(info.example, Some(value))));
-    }
-    let names = SHORT.iter().map(|(name, _)| *name);
-    let names: Vec<&str> = names.chain(FaultKind::ALL.iter().map(|info| info.name)).collect();
-    let near = nearest(key, &names).map(|near| format!("; did you mean `{near}`?"));
-    let message = format!(
-        "`{}` is neither a short name of a setting nor a kind of fault{}",
-        clean(key),
-        near.unwrap_or_default()
-    );
-    let next = format!(
-        "write it out, such as protocol.{0}={1} or workload.{0}={1}",
-        clean(key),
-        clean(value)
-    );
-    Some(Err(Error::Usage { message, next }))
-}
-
-/// The fault of an example, at another time, with the values for whom or what it names first.
-fn fault(example: &str, value: Option<&str>) -> Meaning {
-    let pairs: Vec<(&str, &str)> =
-        example.split(", ").filter_map(|it| it.split_once(" = ")).collect();
-    let aim = pairs.iter().find(|(key, _)| *key == "target").or_else(|| pairs.get(1));
-    let aim = aim.map_or("target", |(key, _)| *key);
-    let values: Vec<String> =
-        value.into_iter().flat_map(|value| value.split(',')).map(str::to_owned).collect();
-    let written = pairs.iter().map(|(key, usual)| match (*key, values.first()) {
-        ("at", _) if *usual == "\"5s\"" => "at = \"3s\"".to_owned(),
-        (key, Some(value)) if key == aim && usual.starts_with('"') => {
-            format!("{key} = \"{}\"", value.replace('"', ""))
-        }
-        (key, Some(value)) if key == aim => format!("{key} = {value}"),
-        (key, _) => format!("{key} = {usual}"),
-    });
-    let table = format!("{{ {} }}", written.collect::<Vec<_>>().join(", "));
-    let varied = if values.len() > 1 { values } else { Vec::new() };
-    Meaning::Fault { table, values: varied.into_iter().map(|it| format!("{aim}={it}")).collect() }
-}
-
-impl fmt::Display for Meaning {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Setting { path, value } => write!(f, "{path} = {}", clean(value)),
-            Self::Fault { table, values } => {
-                let others = values.iter().skip(1);
-                let others: String = others.map(|value| format!(", or {}", clean(value))).collect();
-                write!(f, "fault {}{others}", clean(table))
-            }
-        }
-    }
-}
-
-impl Options {
-    fn add(
-        &mut self,
-        meaning: &Meaning,
-        are_protocols: bool,
-        scenarios: &[&str],
-    ) -> Result<(), Error> {
-        match meaning {
-            Meaning::Setting { path, value } if path == REGIONS => {
-                let list = |names: &str| {
-                    let quoted = names.split(',').map(|name| format!("\"{}\"", name.trim()));
-                    format!("[{}]", quoted.collect::<Vec<_>>().join(", "))
+/// The options that the words stand for.
+fn options(words: &[Word], scenarios: &[&str]) -> Overrides {
+    let (mut laid, mut faults) = (Overrides::default(), 0);
+    for word in words {
+        match word {
+            Word::Setting { path, value }
+                if (LISTS.contains(&&**path) || value.contains(';'))
+                    && !value.starts_with(['[', '{', '"']) =>
+            {
+                let item = |text: &str| {
+                    text.trim().parse::<i64>().map_or_else(|_| json!(text.trim()), Into::into)
                 };
-                let lists: Vec<String> = value.split(';').map(list).collect();
-                let chosen = if lists.len() > 1 { &mut self.over } else { &mut self.set };
+                let lists: Vec<String> = value
+                    .split_terminator(';')
+                    .map(|it| inline(&it.split(',').map(item).collect()))
+                    .collect();
+                let chosen = if lists.len() > 1 { &mut laid.over } else { &mut laid.set };
                 chosen.push(format!("{path}={}", lists.join(",")));
             }
-            Meaning::Setting { path, value } => {
-                let is_varied = value.contains(',') && !value.starts_with(['[', '{', '"'])
-                    || value.contains("..") && value.contains(':');
-                let chosen = if is_varied { &mut self.over } else { &mut self.set };
-                chosen.push(format!("{path}={value}"));
+            Word::Setting { path, value } => {
+                let is_axis =
+                    is_varied(value) && path != "sweep.seeds" || path == crate::grid::TOLERATES;
+                if is_axis { &mut laid.over } else { &mut laid.set }
+                    .push(format!("{path}={value}"));
             }
-            Meaning::Fault { table, values } => {
-                self.set.push(format!("append.fault=[{table}]"));
-                if let Some((aim, _)) = values.first().and_then(|first| first.split_once('=')) {
-                    // The faults of a file come first, and nobody here has counted them.
-                    if !are_protocols {
-                        let message =
-                            "a fault with several values needs a protocol and no file".to_owned();
-                        let next =
-                            format!("synod {} --over 'fault[0].{aim}=…'", scenarios.join(" "));
-                        return Err(Error::Usage { message, next });
-                    }
-                    let each = values.iter().filter_map(|value| value.split_once('='));
-                    let each: Vec<&str> = each.map(|(_, value)| value).collect();
-                    self.over.push(format!("fault[{}].{aim}={}", self.faults, each.join(",")));
+            Word::Expectation { name, phrase } => {
+                laid.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
+            }
+            Word::Fault { keys, varied } => {
+                laid.set.push(format!("append.fault={}", inline(&json!([keys]))));
+                for (key, values) in varied {
+                    let own = scenarios.first().and_then(|name| own_faults(name)).unwrap_or(0);
+                    laid.over.push(format!("fault[{}].{key}={values}", own + faults));
                 }
-                self.faults += 1;
+                faults += 1;
             }
         }
-        Ok(())
     }
+    laid
 }
 
 #[cfg(test)]
@@ -316,9 +221,7 @@ mod tests {
         let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
         let written = write_out(&words, &crate::cli::command()).expect("words that are known");
         let words = written.map_or(words, |written| written.words);
-        let words: Vec<String> =
-            words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        words.join(" ")
+        words.join(" ".as_ref()).to_string_lossy().into_owned()
     }
 
     #[test]
@@ -328,6 +231,7 @@ mod tests {
             "synod -q run raft",
             "synod list faults",
             "synod swep raft",
+            "synod test crash pause",
         ] {
             assert_eq!(long(line), line);
         }
@@ -335,6 +239,8 @@ mod tests {
             long("synod -q voting/tie --seeds 0..3"),
             "synod -q sweep voting/tie --seeds 0..3"
         );
+        assert_eq!(long("synod raft --seed 3"), "synod run raft --seed 3");
+        assert_eq!(long("synod trace --run 3"), "synod trace --run 3 results/latest");
     }
 
     #[test]
@@ -343,27 +249,20 @@ mod tests {
         let expected = "synod sweep voting/tie -o out --over workload.rate=1/s,2/s --set network.loss=5% --set \
                         protocol.timeout=1s";
         assert_eq!(told, expected);
-        let crash = "append.fault=[{ kind = \"crash\", target = \"n1\", at = \"3s\", restart_after = \"1s\" }]";
+        let crash = r#"--over fault[1].for=1s,2s --set append.fault=[{ for = "1s", kind = "crash", target = "n1" }]"#;
         assert_eq!(
-            long("synod run voting/tie crash=n1"),
-            format!("synod run voting/tie --set {crash}")
+            long("synod raft/leader-crash crash=n1 for=1s,2s"),
+            format!("synod sweep raft/leader-crash {crash}")
+        );
+        assert!(
+            long("synod raft regions=a,b;a,c")
+                .ends_with(r#"--over network.regions=["a", "b"],["a", "c"]"#)
         );
     }
 
     #[test]
     fn the_name_of_a_protocol_stands_for_it_and_not_for_a_scenario_of_that_name() {
-        assert!(long("synod pbft").starts_with("synod sweep protocol:pbft "));
-    }
-
-    #[test]
-    fn a_protocol_without_a_file_runs_on_what_is_told() {
-        let words: Vec<OsString> = ["synod", "raft", "latency=1ms"].map(OsString::from).into();
-        let written =
-            write_out(&words, &crate::cli::command()).expect("known").expect("a short form");
-        assert!(
-            written.told.iter().any(|line| line.contains("20 µs") && !line.contains("0.5–5 ms"))
-        );
-        assert!(written.words.contains(&"network.latency=1ms".into()));
+        assert_eq!(long("synod pbft"), "synod sweep protocol:pbft");
     }
 
     #[test]

@@ -45,6 +45,13 @@ impl Sources {
         Origin(self.places.len() as u32)
     }
 
+    /// The same place under a number that is higher than all so far.
+    pub(crate) fn again(&mut self, origin: Origin) -> Origin {
+        let Some(at) = (origin.0 as usize).checked_sub(1) else { return origin };
+        self.places.push(self.places[at].clone());
+        Origin(self.places.len() as u32)
+    }
+
     /// The text and the place in it; `None` for what nobody wrote.
     pub fn find(&self, origin: Origin) -> Option<(&Source, Range<usize>)> {
         let place = self.places.get((origin.0 as usize).checked_sub(1)?)?;

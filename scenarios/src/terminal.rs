@@ -254,8 +254,14 @@ pub fn wrapped(text: &str, indent: &str, width: usize) -> Vec<String> {
     let margin = text.len() - text.trim_start().len();
     let mut line = text[..margin].to_owned();
     let mut is_empty = true;
-    for word in text[margin..].split(' ') {
-        if !is_empty && columns(&line) + 1 + columns(word) > width {
+    let mut words = text[margin..].split(' ').peekable();
+    while let Some(word) = words.next() {
+        // A unit stays with its number.
+        let is_unit = |next: &&&str| {
+            ["s", "ms", "µs", "%"].contains(&next.trim_end_matches([',', '.', ';', ':', ')']))
+        };
+        let unit = words.peek().filter(is_unit).map_or(0, |unit| 1 + columns(unit));
+        if !is_empty && columns(&line) + 1 + columns(word) + unit > width {
             lines.push(std::mem::replace(&mut line, indent.to_owned()));
             is_empty = true;
         }

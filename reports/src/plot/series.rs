@@ -293,7 +293,8 @@ fn listed(value: &str) -> String {
 
 /// The protocols and the fault script of these points, for a title: "raft, pbft under crash".
 pub(super) fn subject<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> String {
-    let protocols = few(points.clone().map(|point| super::label::protocol(&point.protocol)), "protocols");
+    let protocols =
+        few(points.clone().map(|point| super::label::protocol(&point.protocol)), "protocols");
     let scripts = points.map(|point| &*point.fault_script).filter(|name| !name.is_empty());
     match few(scripts, "fault scripts").as_str() {
         "" => clean(&protocols),

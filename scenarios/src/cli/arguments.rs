@@ -68,7 +68,7 @@ pub struct SweepArgs {
     #[arg(
         long,
         value_name = "DIR",
-        conflicts_with_all = ["scenarios", "over", "set", "profile", "out"]
+        conflicts_with_all = ["scenarios", "over", "set", "profile", "out", "save"]
     )]
     pub resume: Option<PathBuf>,
     /// Seeds: 0..1000, 0..=999, 17,42 or @file.
@@ -99,9 +99,9 @@ pub struct SweepArgs {
     /// Run only shard I of N, e.g. 0/4; `synod merge` checks the expectations.
     #[arg(long, value_name = "I/N")]
     pub shard: Option<Shard>,
-    /// Stop when a statistic is this precise at every point, e.g. `unavailable_ms:p99:±5%`. A shard makes
+    /// Stop when a statistic is this precise at every point, e.g. 'outage=p99 ±5%'. A shard makes
     /// its part of the next round of seeds, and `synod merge` tells whether another one is needed.
-    #[arg(long, value_name = "METRIC:STAT:±P%")]
+    #[arg(long, value_name = "METRIC=STAT ±P%")]
     pub until_ci: Option<Precision>,
     #[command(flatten)]
     /// What follows when all is made.
@@ -109,6 +109,29 @@ pub struct SweepArgs {
     /// Estimate the time and size of the sweep from a few pilot runs; write nothing.
     #[arg(long)]
     pub dry_run: bool,
+    #[command(flatten)]
+    /// What is kept beside the answer.
+    pub keep: KeepArgs,
+}
+
+/// What is kept beside the answer.
+#[derive(Args, Clone, Debug, Default)]
+pub struct KeepArgs {
+    /// Write the scenario that this command line stands for.
+    #[arg(long, value_name = "FILE")]
+    pub save: Option<PathBuf>,
+    /// Draw the metric of this name, or else the answer, e.g. latency.pdf; also .svg and .png.
+    #[cfg(feature = "charts")]
+    #[arg(long, value_name = "FILE", value_parser = picture)]
+    pub chart: Option<PathBuf>,
+}
+
+#[cfg(feature = "charts")]
+fn picture(text: &str) -> Result<PathBuf, String> {
+    let is_known = [".pdf", ".svg", ".png"].iter().any(|ending| text.ends_with(ending));
+    is_known
+        .then(|| text.into())
+        .ok_or_else(|| "write a name such as latency.pdf, .svg or .png".into())
 }
 
 /// What follows when all runs are there.
@@ -289,15 +312,21 @@ pub struct CompareArgs {
     #[command(flatten)]
     /// What is laid over the scenarios.
     pub laid: OverArgs,
-    /// Metric to compare instead of the defaults: its mean, or another statistic (failover_ms:p50).
-    #[arg(long, value_name = "METRIC[:STAT]")]
+    /// Metric to compare instead of the defaults: its mean, or another statistic (failover=p50).
+    #[arg(long, value_name = "METRIC[=STAT]")]
     pub metric: Vec<String>,
-    /// Exit with 12 if the whole interval lies beyond a limit, e.g. unavailable_ms:p99:+5%.
-    #[arg(long, value_name = "METRIC:STAT:LIMIT")]
+    /// Exit with 12 if the whole interval lies beyond a limit, e.g. 'outage=p99 +5%'.
+    #[arg(long, value_name = "METRIC=STAT LIMIT")]
     pub fail_on: Vec<String>,
     #[command(flatten)]
     /// On how many threads.
     pub threads: ThreadArgs,
+    /// Run a tenth of the seeds, for a first look.
+    #[arg(long)]
+    pub quick: bool,
+    #[command(flatten)]
+    /// What is kept beside the answer.
+    pub keep: KeepArgs,
     /// Write compare.csv to this folder.
     #[arg(short, long, value_name = "DIR")]
     pub out: Option<PathBuf>,
@@ -309,6 +338,12 @@ pub struct TraceArgs {
     #[command(flatten)]
     /// The run.
     pub run: RunArgs,
+    /// Which run of a sweep, whose folder stands in the place of the scenario; by default its first failure.
+    #[arg(long = "run", value_name = "RUN", value_parser = whole, conflicts_with_all = ["seed", "set", "profile"])]
+    pub number: Option<u64>,
+    /// Show every step instead of the story.
+    #[arg(long)]
+    pub all: bool,
     /// Save the run to this file for `synod replay`, and do not show it.
     #[arg(
         long,
@@ -416,9 +451,23 @@ pub struct ShrinkArgs {
     #[command(flatten)]
     /// On how many threads.
     pub threads: ThreadArgs,
+    /// Mark the failure as known: the file then reports it, and fails when it is gone.
+    #[arg(long, value_name = "TEXT")]
+    pub known: Option<String>,
     /// File for the shrunk scenario; stdout by default.
     #[arg(short, long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+}
+
+/// Arguments of `fmt`.
+#[derive(Args, Debug)]
+pub struct FmtArgs {
+    /// Files or folders.
+    #[arg(required = true, value_name = "PATH")]
+    pub paths: Vec<String>,
+    /// Write nothing; exit with 12 if a file would change.
+    #[arg(long)]
+    pub check: bool,
 }
 
 /// Arguments of `list`.
@@ -466,7 +515,7 @@ pub struct ManArgs {
 pub struct ReportArgs {
     /// Folder of a sweep, e.g. results/latest.
     pub dir: PathBuf,
-    /// Chart to draw in place of the usual ones, with the keys that `chart` has in a scenario, e.g.
+    /// Chart to draw in place of the usual ones, as a metric or with the keys that `chart` has in a scenario, e.g.
     /// --chart 'y = "unavailable_ms", x = "network.loss", width = "85mm"'. Can be repeated.
     #[arg(long, value_name = "KEYS")]
     pub chart: Vec<String>,

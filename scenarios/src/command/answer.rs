@@ -52,7 +52,7 @@ pub fn of_sweep(plan: &Plan, folds: &[Aggregate], evaluated: &[Vec<Evaluation>])
 }
 
 /// The highest rate of requests that each service carries, where the rate was varied.
-fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
+pub(super) fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
     let mut told: Vec<String> = Vec::new();
     for (point, fold) in plan.points.iter().zip(folds) {
         let Some(Capacity { carried, beyond }) = fold.capacity else { continue };
@@ -70,7 +70,7 @@ fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
 }
 
 /// What clients got: how many of their requests were answered, or why none was.
-fn clients(plan: &Plan, folds: &[Aggregate]) -> String {
+pub(super) fn clients(plan: &Plan, folds: &[Aggregate]) -> String {
     let total: u64 = folds.iter().map(|fold| fold.runs).sum();
     let sum = |of: fn(&Requests) -> u64| folds.iter().map(|fold| of(&fold.requests)).sum::<u64>();
     let (answered, unanswered) = (sum(|it| it.answered), sum(|it| it.unanswered));

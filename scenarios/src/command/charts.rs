@@ -26,6 +26,12 @@ use crate::terminal::Terminal;
 /// # Errors
 /// What is wrong with it.
 pub(super) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
+    let long = crate::phrase::with_colons(text);
+    let text = match long.split_once(':') {
+        _ if text.contains(['"', '\'']) => text.to_owned(),
+        Some((metric, stat)) => format!("y = {metric:?}, stat = {stat:?}"),
+        None => format!("y = {long:?}"),
+    };
     let mut sources = Sources::default();
     let source = sources.add("--chart", format!("chart = [{{ {text} }}]"));
     let chart = sources.parse(source).and_then(|root| {

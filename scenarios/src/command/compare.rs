@@ -12,13 +12,17 @@ use crate::error::Error;
 use crate::evaluate::worst;
 use crate::expect::Stat;
 use crate::results::ENGINE;
+use crate::scenario::Overrides;
 use crate::terminal::Terminal;
 
 mod sides;
+mod running;
 mod answer;
 mod print;
+mod brief;
 
 use self::sides::Prepared;
+use super::screen;
 
 /// Makes or reads the runs of every side and says how far each is from the first.
 ///
@@ -30,7 +34,15 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
     let prepared = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
-    let sides = sides::run(prepared, super::threads::jobs(args.threads.jobs, terminal), terminal)?;
+    let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
+    let laid = Overrides { set, over: args.over.clone(), profile };
+    if let Some(file) = &args.keep.save {
+        if args.faults.is_some() {
+            return Err(usage("--save cannot be used with --faults".into()));
+        }
+        super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
+    }
+    let (sides, plan) = running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let code = worst(limits);
@@ -44,8 +56,23 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
             "exit_code": code,
         }))?;
     } else {
-        let lines = print::human(&sides, &rows, &thresholds, terminal.width());
-        lines.iter().try_for_each(|line| terminal.line(line))?;
+        let (mut screen, topic) = brief::screen(&sides, &rows);
+        screen.block(print::held(&rows, &thresholds));
+        if terminal.is_verbose() {
+            screen.block(print::human(&sides, &rows, terminal.width()));
+        }
+        let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
+        screen.block(screen::assumed(points.iter(), topic));
+        screen.print(terminal)?;
+        let is_calm = points.iter().all(|it| it.simulation.setup().faults.is_empty());
+        if is_calm && plan.is_some() && args.faults.is_none() && args.by.is_none() {
+            screen::next(
+                &format!("compare {} crash=n0", screen::typed(args.sides.iter(), &laid)),
+                terminal,
+            )?;
+        } else if !terminal.is_verbose() {
+            terminal.line("next     the same with -v, for intervals and other metrics")?;
+        }
     }
     if let Some(dir) = &args.out {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
@@ -77,6 +104,7 @@ fn metrics(
         }
     };
     for asked in &args.metric {
+        let asked = &crate::phrase::with_colons(asked);
         match asked.split_once(':') {
             None => add(asked, Stat::Mean, true),
             Some((metric, stat)) => add(metric, stat_of(stat).map_err(usage)?, true),

@@ -18,6 +18,7 @@ use crate::terminal::{Terminal, plural, wrapped};
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest, manifest};
+use super::screen::{self, sweep::Swept};
 use super::summary;
 use crate::precision::{Adaptive, Found};
 
@@ -40,6 +41,8 @@ pub struct Judged {
     code: u8,
     /// What is printed for programs once it is drawn.
     document: Option<Json>,
+    /// What people may type next.
+    next: Option<String>,
 }
 
 /// Judges what was gathered, and says what it shows.
@@ -83,13 +86,30 @@ pub fn conclude(
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
         document["answer"] = json!(super::answer::of_sweep(plan, folds, &evaluated));
-        return Ok(Judged { code, document: Some(document) });
+        return Ok(Judged { code, document: Some(document), next: None });
     }
-    let lines = lines(finished, &evaluated, &kept, (terminal.width(), terminal.is_verbose()));
-    lines.iter().try_for_each(|line| terminal.line(line))?;
-    terminal.exact(&format!("\n  results  {}", folder.dir().display()))?;
-    comparison(plan, recipe).map_or(Ok(()), |command| terminal.exact(&command))?;
-    Ok(Judged { code, document: None })
+    let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
+    swept.screen().print(terminal)?;
+    let dir = super::quoted(&folder.dir().to_string_lossy());
+    let next = Some(swept.next(&dir, &recipe.overrides)).filter(|_| result.made == plan.runs());
+    if terminal.is_verbose() {
+        let lines = lines(finished, &evaluated, &kept, terminal.width());
+        lines.iter().try_for_each(|line| terminal.line(line))?;
+        terminal.line("")?;
+        comparison(plan, recipe).map_or(Ok(()), |command| terminal.exact(&command))?;
+    } else {
+        let stopped = result.adaptive.iter().flat_map(|adaptive| adapted(plan, adaptive));
+        stopped
+            .flat_map(|it| wrapped(&it, "  ", screen::WIDTH))
+            .try_for_each(|line| terminal.line(&line))?;
+        if let Some(file) = failures::smallest(&kept) {
+            terminal.exact(&format!("smallest {}", file.display()))?;
+        }
+    }
+    if terminal.is_verbose() || args.no_figures || !cfg!(feature = "charts") {
+        terminal.exact(&format!("results  {}", folder.dir().display()))?;
+    }
+    Ok(Judged { code, document: None, next })
 }
 
 impl Judged {
@@ -108,6 +128,7 @@ impl Judged {
             document["folder"] = json!(folder.dir());
             terminal.document(&document)?;
         }
+        self.next.map_or(Ok(()), |next| screen::next(&next, terminal))?;
         Ok(self.code)
     }
 
@@ -133,17 +154,20 @@ impl Judged {
             document["page"] = json!(page);
             terminal.document(&document)?;
         } else if let Some(rendered) = rendered {
-            terminal.exact(&super::report::drawn(rendered, folder.dir()))?;
+            if terminal.is_verbose() {
+                terminal.exact(super::report::drawn(rendered, folder.dir()).trim_start())?;
+            }
             if let Some(page) = page {
-                terminal.exact(&format!("  report   {}", page.display()))?;
+                terminal.exact(&format!("report   {}", page.display()))?;
             }
             rendered.warnings.iter().for_each(|warning| terminal.detail(warning));
-        } else {
+        } else if terminal.is_verbose() {
             let dir = super::quoted(&folder.dir().to_string_lossy());
             let program = crate::registry::program();
-            terminal.exact(&format!("  charts   {program} report {dir}"))?;
+            terminal.exact(&format!("charts   {program} report {dir}"))?;
         }
         drawn.transpose()?;
+        self.next.map_or(Ok(()), |next| screen::next(&next, terminal))?;
         Ok(self.code)
     }
 }
@@ -156,19 +180,18 @@ fn json_of(mut document: Json, folder: &Folder, rendered: Option<&reports::Rende
     document
 }
 
-/// What people are told.
+/// The details that `-v` adds.
 fn lines(
     finished: &Finished<'_>,
     evaluated: &[Vec<Evaluation>],
     kept: &[FailureReport<'_>],
-    (width, is_verbose): (usize, bool),
+    width: usize,
 ) -> Vec<String> {
     let Finished { plan, recipe, folder, gathered: result, .. } = *finished;
     let Overrides { set, profile, .. } = recipe.overrides.clone();
     let laid = OverArgs { set, profile };
     let answer = super::answer::of_sweep(plan, &result.folds, evaluated);
     let mut lines = wrapped(&answer, "", width);
-    lines.extend(super::yearly::table(plan, &result.folds));
     lines.extend(super::answer::regions(plan, &result.folds));
     lines.extend([String::new(), title(plan)]);
     lines.extend(summary::stamps(plan));
@@ -179,7 +202,7 @@ fn lines(
         summary::points(plan, &result.folds, width),
         summary::expectations(plan, evaluated),
         wrap(summary::ineffective_faults(plan, &result.folds)),
-        wrap(super::judged::coverage(plan, &result.folds, is_verbose)),
+        wrap(super::judged::untested(plan, &result.folds)),
         wrap(super::marks::lines(&result.folds)),
         result.adaptive.as_ref().map_or_else(Vec::new, |adaptive| adapted(plan, adaptive)),
         failures::lines(&result.failures, kept, plan, folder, &laid),
@@ -209,7 +232,7 @@ fn comparison(plan: &Plan, recipe: &PlanFile) -> Option<String> {
     let has_several = |axis: &&Axis| axis.values.len() > 1;
     let axes = || scenario.axes.iter().filter(has_several);
     if axes().any(|axis| PROTOCOL_AXES.contains(&axis.path.as_str())) {
-        return Some(format!("  compare  {command}"));
+        return Some(format!("compare  {command}"));
     }
     // Names rather than numbers: what is chosen and not what is endured.
     let is_name = |value: &Settings| match &value.value {
@@ -218,7 +241,7 @@ fn comparison(plan: &Plan, recipe: &PlanFile) -> Option<String> {
     };
     let names = axes().find(|axis| axis.values.iter().all(is_name));
     let axis = names.or_else(|| axes().find(|axis| axis.path != TOLERATES))?;
-    Some(format!("  compare  {command} --by {}", super::quoted(&axis.path)))
+    Some(format!("compare  {command} --by {}", super::quoted(&axis.path)))
 }
 
 fn adapted(plan: &Plan, adaptive: &Adaptive) -> Vec<String> {

@@ -4,11 +4,10 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
-use sim_core::fault::FaultKind;
-use sim_core::protocol::Assumptions;
 use sim_core::settings::{Origin, Settings, Value};
-use sim_core::simulation::Simulation;
 
+use super::assumptions::{live, safe};
+use super::glossary;
 use crate::catalog;
 use crate::cli::{ExplainArgs, Format};
 use crate::diagnostic::{clean, did_you_mean};
@@ -19,9 +18,12 @@ use crate::point::{Point, inline, plain, text};
 use crate::quorums;
 use crate::results;
 use crate::scenario::{self, Overrides, Scenario, alone, written};
-use crate::setting_names::{NAMES, stored};
+use crate::setting_names::stored;
 use crate::sources::Sources;
 use crate::terminal::{Terminal, aligned};
+
+/// What `explain` is asked if it is asked nothing.
+pub(crate) const OVERVIEW: &str = "words";
 
 /// Shows the scenario as it would be run.
 ///
@@ -32,13 +34,21 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
     let overrides =
         Overrides { set: laid.set.clone(), over: args.over.clone(), profile: laid.profile.clone() };
     let references = [args.scenario.scenario.clone()];
-    // Each kind of fault has a scenario of its name, which programs may ask for.
-    let is_fault = FaultKind::ALL.iter().any(|info| info.name == references[0]);
-    let is_plain = format == Format::Human && args.section.is_none() && laid.set.is_empty();
+    // Faults and protocols also name scenarios, which programs may ask for.
+    let is_plain = format == Format::Human
+        && args.section.is_none()
+        && laid.set.is_empty()
+        && args.over.is_empty()
+        && laid.profile.is_none()
+        && !terminal.is_verbose();
     // Standard input can be read only once.
     let is_text = references[0] == "-" || Path::new(&references[0]).exists();
-    if !is_text && (is_fault && is_plain || catalog::find(&references[0], None).is_err()) {
-        let lines = word(&references[0]);
+    if !is_text && (is_plain || catalog::find(&references[0], None).is_err()) {
+        let lines = if references[0] == OVERVIEW {
+            glossary::overview()
+        } else {
+            glossary::meanings(&references[0])
+        };
         if !lines.is_empty() {
             return lines.iter().try_for_each(|line| terminal.line(line)).map(|()| 0);
         }
@@ -87,7 +97,11 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
     let rows: Vec<Vec<String>> = settings
         .iter()
         .map(|(path, value)| {
-            let from = sources.describe(origin(&written, path));
+            let derived = first.derived.assumed.iter().find(|it| it.path == *path);
+            let from = derived.map_or_else(
+                || sources.describe(origin(&written, path)),
+                |it| it.reason.to_owned(),
+            );
             vec![format!("{path} = {}", inline(value)), format!("# {from}")]
         })
         .collect();
@@ -96,16 +110,6 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         about(&plan, scenario, first, &sources).lines().try_for_each(|line| terminal.line(line))?;
     }
     Ok(0)
-}
-
-/// What a word means that names no scenario: a fault, a metric, a setting, or an earlier name of one.
-fn word(word: &str) -> Vec<String> {
-    let last = |path: &'static str| path.rsplit('.').next().unwrap_or(path);
-    let renamed = NAMES.iter().find(|(_, old)| [*old, last(old)].contains(&word));
-    let now = renamed
-        .map(|(now, _)| format!("{} is the earlier name of `{now}`; both work", clean(word)));
-    let meanings = super::list::meanings(renamed.map_or(word, |(now, _)| last(now)));
-    now.into_iter().chain(meanings).collect()
 }
 
 /// The axes, the expectations and the contract.
@@ -145,56 +149,6 @@ fn axis_words(axis: &Axis) -> String {
         _ => text(&plain(value)),
     };
     format!("{}: {}", axis.path, axis.values.iter().map(value).collect::<Vec<_>>().join(", "))
-}
-
-/// Assumptions in words.
-pub(super) fn assumed(assumptions: &Assumptions) -> String {
-    let most = |count: u32, what: &str| match count {
-        u32::MAX => format!("any number of {what}"),
-        0 => format!("no {what}"),
-        count => format!("at most {count} {what}"),
-    };
-    let Assumptions { byzantine, forgetful, .. } = *assumptions;
-    let untrusted = match byzantine == forgetful && (1..u32::MAX).contains(&byzantine) {
-        // Together they are no more.
-        true => most(byzantine, "Byzantine or amnesiac"),
-        false => format!("{}, {}", most(byzantine, "Byzantine"), most(forgetful, "amnesiac")),
-    };
-    let mut words =
-        format!("with {untrusted}, {} nodes", most(assumptions.faulty, "permanently faulty"));
-    if let Some(drift) = assumptions.clock_drift {
-        words += &format!(", clock rates at most {drift} apart");
-    }
-    if let Some(delay) = assumptions.synchrony {
-        words += &format!(", every message delivered within {delay}");
-    }
-    words
-}
-
-/// What safety assumes, in words.
-pub(super) fn safe(simulation: &dyn Simulation) -> String {
-    let limits = simulation.premises();
-    let mut words = assumed(&simulation.contract().safety);
-    if let Some(most) = limits.clock_offset {
-        words += &format!(", wall clocks at most {most} apart");
-    }
-    if let Some(most) = limits.asked_within {
-        words += &format!(", each node asked within {most}");
-    }
-    words
-}
-
-/// What liveness assumes, in words.
-pub(super) fn live(simulation: &dyn Simulation) -> String {
-    let limits = simulation.premises();
-    let mut words = assumed(&simulation.contract().liveness);
-    for (is_assumed, what) in [
-        (limits.all_asked, ", a request at each node"),
-        (limits.reliable, ", neither lost messages nor crashes"),
-    ] {
-        words += if is_assumed { what } else { "" };
-    }
-    words
 }
 
 /// Where a resolved setting was written: at its path, or as the short form of a table around it.
@@ -290,6 +244,18 @@ pub fn resolved(plan: &Plan, index: usize) -> String {
             let other = point.resolved()["workload"].take();
             workload.retain(|key, value| other.get(key) == Some(value));
         }
+    }
+    // So it is with all that was derived: it is derived again.
+    if !first.derived.assumed.is_empty() && !scenario.axes.is_empty() {
+        let sweep = root["sweep"].take();
+        root = plain(&first.document());
+        (root["name"], root["sweep"]) = (json!(scenario.name), sweep);
+        if let Some(axis) = scenario.axes.iter().find(|axis| axis.path == "protocol") {
+            root["protocol"] = axis.values.iter().map(plain).collect();
+        }
+    }
+    if let Some(known) = &scenario.known {
+        root["known"] = json!(known);
     }
     if !scenario.excluded.is_empty() {
         root["sweep"]["exclude"] = scenario.excluded.iter().cloned().collect();

@@ -6,7 +6,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value as Json, json};
-use sim_core::outcome::{Outcome, Verdict};
 
 use crate::cli::OverArgs;
 use crate::error::Error;
@@ -17,27 +16,14 @@ use crate::registry;
 use crate::results::Folder;
 use crate::run_file::{RunFile, one_point, text_of};
 use crate::scenario::Scenario;
-use crate::shrink::{self, MOST_TRIES, OTHERS, Task, headline, sentence, written};
-use crate::sweep::RunResult;
+use crate::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
 use crate::terminal::{Terminal, plural};
 
+pub use super::failure::Failure;
 use super::outcome::with_options;
 use super::quoted;
 use super::trace::{Shown, traced};
 pub use crate::renamed::failures::*;
-
-/// A run that failed, as it is told at once.
-pub struct Failure {
-    run: u64,
-    point: usize,
-    seed: u64,
-    verdict: Verdict,
-    events: u64,
-    what: String,
-    witness: String,
-    /// What it shows, if that can be shown again.
-    shown: Option<shrink::Failure>,
-}
 
 /// How many failures are kept and told.
 const KEPT: usize = 5;
@@ -45,47 +31,10 @@ const KEPT: usize = 5;
 /// Events of the longest run that a sweep keeps as a trace: to make one takes memory for all steps.
 const MOST_EVENTS: u64 = 1_000_000;
 
-impl Failure {
-    /// The failure of a run, if it is one.
-    pub fn of(made: &RunResult) -> Option<Self> {
-        let Outcome { seed, verdict, events, .. } = made.outcome;
-        if matches!(verdict, Verdict::Pass | Verdict::Inconclusive) {
-            return None;
-        }
-        let unstable = verdict == Verdict::Nondeterministic;
-        let breach = made.outcome.first_violation().filter(|_| !unstable);
-        let what = match breach {
-            Some(breach) => {
-                let assumed = if breach.assumptions_held { "" } else { ", assumptions exceeded" };
-                format!("{} @ {} s{assumed}", breach.property, breach.at)
-            }
-            None => crate::diagnostic::clean(&made.outcome.reason),
-        };
-        let witness = breach.map_or_else(String::new, |breach| breach.witness.clone());
-        let shown = shrink::Failure::of(&made.outcome);
-        Some(Self { run: made.run, point: made.point, seed, verdict, events, what, witness, shown })
-    }
-
-    /// Whether another run showed the same.
-    fn is_like(&self, other: &Self) -> bool {
-        (self.verdict, &self.shown) == (other.verdict, &other.shown)
-    }
-
-    /// One line on it.
-    pub fn line(&self, plan: &Plan) -> String {
-        let point = &plan.points[self.point];
-        let label = point.label();
-        let space = if label.is_empty() { "" } else { " " };
-        let protocol = point.entry.name;
-        let (run, seed, verdict) = (self.run, self.seed, self.verdict);
-        format!("  ✗ {verdict}  {protocol} {label}{space}seed={seed} (run {run})  {}", self.what)
-    }
-}
-
 /// The failures of a sweep: the first run of each sort, and how many there are in all.
 #[derive(Default)]
 pub struct Failures {
-    first: Vec<Failure>,
+    pub(super) first: Vec<Failure>,
     count: u64,
     /// The events of all runs, failed or not.
     pub events: u64,
@@ -207,7 +156,10 @@ impl FailureStore<'_> {
             Shrinks::Never => 0,
             Shrinks::Briefly => {
                 let each = events.max(1) * shrink::SEEDS_OF_A_TRY;
-                (self.events.max(FEW_EVENTS) / each).min(MOST_TRIES)
+                // What went beyond the assumptions has its explanation, and is worth a tenth of the time.
+                let is_bug = failure.shown.as_ref().is_some_and(|it| it.assumptions_held);
+                (self.events.max(FEW_EVENTS) / if is_bug { each } else { each * 10 })
+                    .min(MOST_TRIES)
             }
             Shrinks::Fully => MOST_TRIES,
         };
@@ -228,18 +180,18 @@ impl FailureStore<'_> {
         (most_tries, terminal): (u64, &Terminal),
     ) -> Result<Smaller, Error> {
         let (run, seed) = (failure.run, failure.seed);
-        terminal.note(&format!("  shrinking run {run}"));
+        terminal.detail(&format!("  shrinking run {run}"));
         let limits = Vec::new();
         let task = Task { point, seed, others: OTHERS, most_tries, limits };
         let changed = |_| Error::Internal("the run passes when it is repeated".into());
         let shrunk = shrink::on_threads(&task, self.jobs, &|_, _| {})?.map_err(changed)?;
-        if !shrunk.is_finished {
+        if !shrunk.is_finished && (self.shrinks == Shrinks::Fully || terminal.is_verbose()) {
             let sweep = quoted(&self.folder.dir().to_string_lossy());
             let more = MOST_TRIES * if self.shrinks == Shrinks::Fully { 4 } else { 1 };
             terminal.warn(&format!("stopped shrinking after {} tries", shrunk.tries));
             terminal.next(&format!("synod shrink {sweep} --run {run} --tries {more}"));
         }
-        let (file, text) = (dir.join("shrunk.toml"), written(point, seed, &shrunk));
+        let (file, text) = (dir.join("shrunk.toml"), regression_test(point, seed, &shrunk, None));
         fs::write(&file, &text).map_err(Error::io("write", &file))?;
         let (scenario, point) = one_point(&text).map_err(Error::Internal)?;
         let (trace, diagram) = (dir.join("shrunk.trace"), dir.join("shrunk.mmd"));
@@ -308,6 +260,11 @@ pub fn lines(
         lines.push(format!("  … and {more} more run{} in failures.csv", plural(more)));
     }
     lines
+}
+
+/// The first failure that was made small, as a file that can be kept as a test.
+pub(super) fn smallest<'a>(told: &'a [FailureReport<'_>]) -> Option<&'a Path> {
+    told.iter().find_map(|it| Some(it.kept.as_ref()?.smaller.as_ref()?.file.as_path()))
 }
 
 /// The same for programs.

@@ -7,18 +7,19 @@ use rayon::prelude::*;
 use serde_json::json;
 use sim_core::outcome::Outcome;
 
+use super::screen::{self, Screen};
 use crate::cli::{Format, FuzzArgs, OverArgs};
 use crate::diagnostic::clean;
 use crate::error::Error;
 use crate::guard::guarded;
 use crate::scenario::{self, Overrides, Scenario};
-use crate::shrink::{self, Failure, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
+use crate::shrink::{self, Failure, MOST_TRIES, OTHERS, Task, regression_test, sentence};
 use crate::terminal::{Terminal, plural, wrapped};
 
 /// The ways, with what each lays over the scenario; `{end}` is a third of its horizon.
 const WAYS: [(&str, &[&str]); 6] = [
     ("as the scenario is", &[]),
-    ("delays that differ", &["network.latency=500us..80ms"]),
+    ("delays that differ", &["network.latency=500us..80ms", "network.fifo=false"]),
     ("faults of all kinds", &["append.fault=[{ profile = \"chaos\", until = \"{end}\" }]"]),
     ("faults at chosen moments", &["append.fault=[{ profile = \"reactive\", until = \"{end}\" }]"]),
     (
@@ -69,7 +70,7 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
             }))?;
             return Ok(0);
         }
-        wrapped(&said, "", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
+        wrapped(&said, "", screen::WIDTH).iter().try_for_each(|line| terminal.line(line))?;
         return Ok(0);
     };
     let point = &found.scenario.points[found.point];
@@ -82,7 +83,7 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
     };
     let shrunk = shrink::on_threads(&task, jobs, &|_, _| {})?;
     let shrunk = shrunk.map_err(|_| Error::Internal("a failing run did not fail again".into()))?;
-    let text = regression_test(point, found.seed, &shrunk);
+    let text = regression_test(point, found.seed, &shrunk, None);
     let reason = clean(&shrunk.failure.reason);
     let file = keep(&found.scenario, &reason, &text)?;
     let code = if shrunk.failure.verdict == sim_core::outcome::Verdict::Stalled { 11 } else { 10 };
@@ -95,16 +96,24 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
         return Ok(code);
     }
     let ending = plural(runs);
-    let said = format!("Found: {reason} is broken ({}; {runs} run{ending}).", found.way);
-    let lines = [Some(said), witness, Some(sentence(&shrunk.after)), Some(headline(&shrunk))];
-    for (place, line) in lines.into_iter().flatten().enumerate() {
-        let indent = if place == 0 { "" } else { "  " };
-        let line = format!("{indent}{line}");
-        wrapped(&line, indent, terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
-    }
+    let mut screen = Screen::default();
+    screen.say("✗", &format!("Found: {reason} is broken ({}; {runs} run{ending}).", found.way));
+    witness.iter().for_each(|witness| screen.say(" ", witness));
+    let (before, after) = (&shrunk.before, &shrunk.after);
+    screen.say(
+        " ",
+        &format!(
+            "Smallest case: {}; {} requests, {} events (of {}).",
+            sentence(after),
+            after.operations,
+            after.events,
+            before.events
+        ),
+    );
+    screen.print(terminal)?;
     let name = super::quoted(&file.to_string_lossy());
-    terminal.exact(&format!("\n  kept     {name}, a test that fails until this is mended"))?;
-    terminal.hint(&format!("synod trace {name}"));
+    terminal.exact(&format!("\nkept     {name}, a test that fails until this is mended"))?;
+    screen::next(&format!("trace {name}"), terminal)?;
     Ok(code)
 }
 

@@ -217,6 +217,9 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         let is_counted = !plan.scenario_of(index).per_year.is_empty();
         let wanted = wanted.chain(is_counted.then_some(Metrics::IN_TIME));
         let wanted = wanted.chain(capacity::is_loaded(point).then_some(Metrics::CARRIED));
+        let of_service = [Metrics::CARRIED, Metrics::LATENCY, crate::phrase::UNAVAILABLE];
+        let wanted = wanted
+            .chain(of_service.into_iter().filter(|_| is_small && point.entry.about.is_service));
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
         if index >= SHOWN {
             // The summary does not get so far, and a histogram for each metric takes the most memory.

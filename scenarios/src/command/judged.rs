@@ -1,6 +1,7 @@
 //! What was kept, and what was not judged, of runs and of sweeps.
 
 use serde_json::{Value as Json, json};
+use sim_core::fault::FaultKind;
 use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
 
 use crate::aggregate::{Aggregate, Tested};
@@ -31,7 +32,7 @@ pub(super) fn lines(outcome: &Outcome) -> Vec<String> {
 }
 
 /// What a run did not judge. Requests that were under way when it ended are in every run.
-fn unjudged(outcome: &Outcome) -> Vec<String> {
+pub(super) fn unjudged(outcome: &Outcome) -> Vec<String> {
     let open: Vec<&str> = (outcome.properties.iter())
         .filter(|known| known.judgement == Judgement::NotJudged && known.promised)
         .map(|known| known.property)
@@ -59,51 +60,50 @@ fn reason(reason: &str) -> &str {
 /// That more nodes were out of use than the protocol survives, if there were.
 pub(super) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
     let (nodes, survives) = (point.simulation.setup().nodes, point.simulation.contract().liveness);
-    let what = if out.down == out.nodes { "down" } else { "out of use" };
-    (out.nodes > survives.faulty).then(|| {
+
+    let what = match point.only_fault() {
+        _ if out.down == out.nodes => "down",
+        Some(FaultKind::Corrupt) => "lying",
+        Some(FaultKind::Partition) => "cut off",
+        _ => "out of use",
+    };
+    let survives = if what == "lying" {
+        crate::tolerance::Tolerance::of(&point.simulation.contract()).byzantine
+    } else {
+        survives.faulty
+    };
+    (out.nodes > survives).then(|| {
         let are = if out.nodes == 1 { "is" } else { "are" };
         format!(
             "{} of {nodes} servers {are} {what}, and {} survives {}",
-            out.nodes, point.entry.name, survives.faulty
+            out.nodes, point.entry.name, survives
         )
     })
 }
 
-/// What a sweep did not put to the test: the weightiest in one line, and all of it for who asks for more.
-pub(super) fn coverage(plan: &Plan, folds: &[Aggregate], is_verbose: bool) -> Vec<String> {
-    let mut lines = untested(plan, folds);
-    let more = lines.len().saturating_sub(1);
-    if more > 0 && !is_verbose {
-        lines.truncate(1);
-        lines[0] += &format!(" ({more} more with -v)");
-    }
-    lines
+/// What a sweep did not put to the test.
+pub(super) fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+    let runs: u64 = folds.iter().map(|fold| fold.runs).sum();
+    let never = never(plan, folds).into_iter().filter(|_| runs > 0);
+    let never = never.map(|(protocol, never)| {
+        format!("  ! {protocol}: never in {runs} runs: {}", never.join(", "))
+    });
+    weightiest(folds).into_iter().chain(never).collect()
 }
 
-fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+/// Promises that a sweep hardly put to the test.
+pub(super) fn weightiest(folds: &[Aggregate]) -> Vec<String> {
     let mut lines = Vec::new();
-    let mut tell = |line: String| {
-        if !lines.contains(&line) {
-            lines.push(line);
-        }
-    };
-    let runs: u64 = folds.iter().map(|fold| fold.runs).sum();
-    if runs == 0 {
-        return Vec::new();
-    }
-    let exceeded: u64 = folds.iter().map(|fold| fold.exceeded).sum();
-    if exceeded == runs {
-        tell("  ! no run stayed within the assumptions of its protocol".to_owned());
+    if folds.iter().all(|fold| fold.exceeded == fold.runs) && folds.iter().any(|fold| fold.runs > 0)
+    {
+        lines.push("  ! no run stayed within the assumptions of its protocol".to_owned());
     }
     for (property, tested) in properties(folds) {
         let judged = tested.kept + tested.broken;
-        if tested.promised && judged * 10 < (judged + tested.not_judged) * 9 {
-            let all = judged + tested.not_judged;
-            tell(format!("  ! {property} could be judged in {judged} of {all} runs"));
+        let all = judged + tested.not_judged;
+        if tested.promised && judged * 10 < all * 9 {
+            lines.push(format!("  ! {property} could be judged in {judged} of {all} runs"));
         }
-    }
-    for (protocol, never) in never(plan, folds) {
-        tell(format!("  ! {protocol}: never in {runs} runs: {}", never.join(", ")));
     }
     lines
 }

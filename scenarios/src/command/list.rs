@@ -80,15 +80,38 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
         };
         rows(*topic).into_iter().filter(named).flat_map(told).collect::<Vec<_>>()
     };
+    let entries = || crate::registry::entries().iter();
+    let protocol = entries().filter(|it| it.name == word).flat_map(|it| protocols::human(it, true));
+    let mut own: Vec<(Vec<&str>, String)> = Vec::new();
+    for entry in entries() {
+        let all = keys::of_protocol(entry).into_iter().chain(keys::of_workload(entry));
+        let settings = all.map(|key| key.general_row()).filter(|row| row[0] == word);
+        let settings = settings.map(|row| format!("{} Default: {}", row[3], row[2]));
+        let is_checked = entry.properties.contains(&word) || entry.all_invariants().contains(&word);
+        for meaning in
+            settings.chain(is_checked.then(|| "A promise that is checked in each run.".to_owned()))
+        {
+            match own.iter_mut().find(|(_, known)| *known == meaning) {
+                Some((names, _)) => names.push(entry.name),
+                None => own.push((vec![entry.name], meaning)),
+            }
+        }
+    }
+    let own = own
+        .into_iter()
+        .map(|(names, meaning)| format!("{word} (of {})\n  {meaning}", names.join(", ")));
     let general = keys::general().into_iter().flat_map(|(section, keys)| {
         let named = keys.into_iter().map(|key| key.general_row()).filter(|row| row[0] == word);
+        let named = named.filter(|row| !row[3].is_empty() && !row[3].starts_with("Short for"));
         named.map(move |row| format!("{word} (key of {section})\n  {}", row[3])).collect::<Vec<_>>()
     });
     TOPICS
         .iter()
-        .filter(|topic| **topic != Topic::Scenarios)
+        .filter(|topic| ![Topic::Scenarios, Topic::Protocols].contains(topic))
         .flat_map(in_topic)
         .chain(general)
+        .chain(protocol)
+        .chain(own)
         .collect()
 }
 

@@ -2,8 +2,7 @@
 
 pub(crate) mod threads;
 mod outcome;
-pub mod trace;
-pub mod failures;
+mod failure;
 pub mod tables;
 pub mod marks;
 mod naming;
@@ -12,16 +11,25 @@ pub mod answer;
 mod judged;
 pub mod manifest;
 pub mod summary;
+mod screen;
+mod save;
+pub mod trace;
+pub mod failures;
 pub mod run;
-pub mod compare;
 pub mod shrink;
 pub mod replay;
 #[cfg(feature = "charts")]
 mod charts;
 #[cfg(feature = "charts")]
+mod figure;
+#[cfg(feature = "charts")]
 pub mod report;
+pub mod compare;
 #[cfg(feature = "charts")]
 pub mod page;
+mod assumptions;
+pub mod list;
+mod glossary;
 pub mod explain;
 pub mod explore;
 pub mod fuzz;
@@ -33,13 +41,14 @@ pub mod conclude;
 pub mod sweep;
 pub mod merge;
 pub mod test;
-pub mod list;
+pub mod fmt;
 pub mod schema;
 pub mod completions;
 pub mod man;
 
 use crate::catalog::PROTOCOL;
 use crate::cli::OverArgs;
+use crate::derived::Timing;
 use crate::error::Error;
 use crate::point::Point;
 use crate::registry;
@@ -77,12 +86,13 @@ fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenari
 /// Says which scenario a name stands for, and what else people should know before it is run.
 fn announce(scenario: &Scenario, terminal: &Terminal) {
     let Scenario { reference, shown, .. } = scenario;
-    // The default scenario of a protocol has a note of its own.
     if shown != reference && !shown.starts_with(PROTOCOL) {
         let is_protocol = registry::entries().iter().any(|entry| entry.name == reference);
         let other = format!("  (for the protocol with its defaults: {PROTOCOL}{reference})");
-        let other = if is_protocol { other } else { String::new() };
-        terminal.note(&format!("scenario {reference}: {shown}{other}"));
+        match is_protocol {
+            true => terminal.note(&format!("scenario {reference}: {shown}{other}")),
+            false => terminal.detail(&format!("scenario {reference}: {shown}")),
+        }
     }
     scenario.notes.iter().for_each(|note| terminal.note(note));
 }
@@ -116,6 +126,11 @@ fn trace_command(scenario: &Scenario, point: &Point, laid: &OverArgs, seed: u64)
     words.push(format!("--seed {seed}"));
     words.extend(laid.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
     words.extend(laid.set.iter().map(|set| format!("--set {}", quoted(set))));
+    // Alone, the point would have times of its own.
+    if let Some(timing) = point.document().get(Timing::KEY) {
+        let timing = crate::point::inline(&crate::point::plain(timing));
+        words.push(format!("--set {}", quoted(&format!("{}={timing}", Timing::KEY))));
+    }
     if scenario.axes.iter().any(|axis| axis.path == "protocol") {
         words.push(format!("--set protocol.kind={}", point.entry.name));
     }

@@ -13,10 +13,11 @@ use crate::guard::{guarded, shielded};
 use crate::point::Point;
 use crate::scenario::Scenario;
 use crate::table::{assumptions, class_word};
-use crate::terminal::{Terminal, aligned, painted};
+use crate::terminal::{Terminal, aligned, painted, wrapped};
 
 pub use super::outcome::verdict_mark;
 use super::outcome::{broken, concluded};
+use super::screen;
 
 /// Makes one run and shows it; the exit code is by what the scenario expects of verdicts.
 ///
@@ -36,16 +37,30 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
         terminal.document(&document)?;
         return Ok(code);
     }
-    super::stamps(&point).iter().try_for_each(|stamp| terminal.line(stamp))?;
     let decided = decided(&point, seed);
-    human(&scenario.name, &point, &outcome, decided)
-        .iter()
-        .try_for_each(|line| terminal.line(line))?;
-    for evaluation in &judgements {
-        let mark = painted(evaluation.answer.mark());
-        terminal.line(&format!("expected  {mark} {}", evaluation.expectation.claim))?;
+    screen::run::screen(&point, &outcome, decided.clone()).print(terminal)?;
+    if terminal.is_verbose() {
+        terminal.line("")?;
+        human(&scenario.name, &point, &outcome, decided)
+            .iter()
+            .try_for_each(|line| terminal.line(line))?;
     }
-    terminal.hint(&super::trace_command(&scenario, &point, laid, seed));
+    for Evaluation { answer, expectation, cells } in &judgements {
+        let (mark, claim) = (painted(answer.mark()), &expectation.claim);
+        if terminal.is_verbose() {
+            terminal.line(&format!("expected  {mark} {claim}"))?;
+        } else if *answer == Answer::Open || !matches!(claim, Claim::Sound { .. }) {
+            let found = cells
+                .first()
+                .filter(|_| *answer == Answer::Open)
+                .map(|it| format!("; {}", it.found));
+            let line = format!("expected {mark} {claim}{}", found.unwrap_or_default());
+            wrapped(&line, "           ", screen::WIDTH)
+                .iter()
+                .try_for_each(|line| terminal.line(line))?;
+        }
+    }
+    terminal.exact(&format!("next     {}", super::trace_command(&scenario, &point, laid, seed)))?;
     Ok(code)
 }
 

@@ -12,7 +12,7 @@ use crate::point::Point;
 use crate::rerun::{self, Recorded};
 use crate::results;
 use crate::scenario::Scenario;
-use crate::shrink::{self, Case, Limit, Shrunk, Task, headline, sentence, written};
+use crate::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
 use crate::table::assumptions;
 use crate::terminal::Terminal;
 
@@ -44,7 +44,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
         let more = args.tries.max(1).saturating_mul(4);
         terminal.warn(&format!("stopped after {} tries; --tries {more} allows more", shrunk.tries));
     }
-    let text = written(&point, seed, &shrunk);
+    let text = regression_test(&point, seed, &shrunk, args.known.as_deref());
     let kept = match &args.out {
         Some(out) => fs::write(out, &text).map_err(Error::io("write", out)),
         None => Ok(()),

@@ -319,6 +319,11 @@ fn some_points(expectation: &Expectation, range: &Range<usize>) -> String {
 /// Entries of `[[fault]]` that changed nothing in any run of a point, once for all points where that is
 /// so; of a profile, how many.
 pub fn ineffective_faults(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+    idle_faults(plan, folds, true)
+}
+
+/// The same; profiles that had some effect only if `in_part`.
+pub(super) fn idle_faults(plan: &Plan, folds: &[Aggregate], in_part: bool) -> Vec<String> {
     let mut idle: Vec<Idle> = Vec::new();
     for (index, (point, aggregate)) in plan.points.iter().zip(folds).enumerate() {
         if aggregate.runs == 0 {
@@ -329,7 +334,7 @@ pub fn ineffective_faults(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
         for written in entries.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
             let ((place, first), _) = written[0];
             let count = written.iter().filter(|(_, bitten)| **bitten == 0).count();
-            if count == 0 {
+            if count == 0 || count < written.len() && !in_part {
                 continue;
             }
             let (what, all) = match written.len() {

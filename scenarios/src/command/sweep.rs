@@ -36,7 +36,7 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
         return Ok(0);
     }
     let stopped = interruption();
-    terminal.note(&format!("{}  -j{jobs}", title(&plan)));
+    terminal.detail(&format!("{}  -j{jobs}", title(&plan)));
     if recipe.until.is_none() {
         too_few_seeds(&plan).iter().for_each(|line| terminal.warn(line));
     }
@@ -61,6 +61,10 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
         Some(shard) => conclude_shard(&finished, shard, format, terminal)?,
         None => {
             let judged = conclude(&finished, args.ending, format, terminal)?;
+            #[cfg(feature = "charts")]
+            if let Some(file) = &args.keep.chart {
+                super::figure::write(file, &plan, folder.dir())?;
+            }
             drop((result, plan));
             judged.draw(args.ending, &folder, terminal)?
         }
@@ -115,6 +119,9 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
         over: args.over.clone(),
         profile: args.laid.profile.clone(),
     };
+    if let Some(file) = &args.keep.save {
+        super::save::save(file, (&args.scenarios, &overrides), args.seeds.as_ref(), terminal)?;
+    }
     let (scenarios, _) = scenario::load(&args.scenarios, &overrides, Terminal::colours_errors())?;
     scenarios.iter().for_each(|scenario| super::announce(scenario, terminal));
     let seeds = args.seeds.clone().or_else(|| Some(scenarios.first()?.seeds.clone()));

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::catalog;
 use crate::cli::{Format, OverArgs, TestArgs};
+use crate::diagnostic::clean;
 use crate::error::Error;
 use crate::evaluate::{Answer, worst};
 use crate::evidence::FailingSeeds;
@@ -21,15 +22,19 @@ use crate::sources::Sources;
 use crate::stopwatch::Stopwatch;
 use crate::suite::{Suite, Tried, github, junit};
 use crate::sweep;
-use crate::terminal::{Terminal, painted, plural, wrapped};
+use crate::terminal::{Terminal, aligned, painted, plural};
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, manifest};
+use super::screen::{self, Screen};
 use super::tables::Tables;
 use super::trace::traced;
 
 /// Failing cases of a scenario that are told; the others are counted.
 const TOLD: usize = 5;
+
+/// Seconds from which on the end of a scenario is told at once.
+const SLOW_S: f64 = 2.0;
 
 /// Runs every scenario that the paths name, and judges each.
 ///
@@ -69,7 +74,10 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         drop(held);
         suites.push(suite);
         // The result begins with the answer, which is known when all have ended.
-        if let Some(suite) = suites.last().filter(|_| plans.len() > 1) {
+        if let Some(suite) = suites
+            .last()
+            .filter(|it| plans.len() > 1 && (it.seconds > SLOW_S || terminal.is_verbose()))
+        {
             let (ended, all) = (suites.len(), plans.len());
             let (name, word) = (crate::diagnostic::clean(&suite.name), suite.answer().word());
             terminal.note(&format!("  {ended}/{all} {name}: {word}"));
@@ -101,13 +109,12 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             "scenarios": suites.iter().map(Suite::json).collect::<Vec<_>>(),
         }))?;
     } else {
-        let width = terminal.width();
-        let answer = super::answer::of_suites(&suites, plans.len());
-        wrapped(&answer, "", width).iter().try_for_each(|line| terminal.line(line))?;
-        terminal.line("")?;
-        suites.iter().flat_map(lines).try_for_each(|line| terminal.line(&line))?;
-        let counts = format!("{passed} passed, {failed} failed, {inconclusive} inconclusive");
-        terminal.line(&format!("\n{counts}  (exit {code})"))?;
+        tell(&suites, &plans, terminal)?;
+        if terminal.is_verbose() {
+            terminal.line(&format!(
+                "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
+            ))?;
+        }
     }
     // What was found is told by now, whether or not a file takes it.
     if let Some(path) = &args.junit {
@@ -121,7 +128,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
 
 /// The scenarios that these paths name: files, folders with all that is below them, names of the
 /// catalogue, and folders of it.
-fn references(paths: &[String], filters: &[String]) -> Result<Vec<String>, Error> {
+pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<String>, Error> {
     let mut found = Vec::new();
     let built_in = catalog::built_in();
     for path in paths {
@@ -236,7 +243,75 @@ fn one(
     Ok(Suite::of(&tried, &repro))
 }
 
-/// What people read of a scenario as it ends.
+/// Says which scenarios failed and why, and then how each ended.
+fn tell(suites: &[Suite], plans: &[Plan], terminal: &mut Terminal) -> Result<(), Error> {
+    let mut screen = Screen::default();
+    let unmet = suites.iter().filter(|suite| suite.answer() != Answer::Holds);
+    let worst = unmet.min_by_key(|suite| suite.answer() == Answer::Open);
+    let answer = super::answer::of_suites(suites, plans.len());
+    // What can be missed matters where nothing was found.
+    let answer =
+        answer.split(" Failures in fewer").next().filter(|_| worst.is_some()).unwrap_or(&answer);
+    screen.say(worst.map_or("✓", |suite| suite.answer().mark()), answer);
+    for (suite, plan) in suites.iter().zip(plans) {
+        let (scenario, name) = (&plan.scenarios[0], clean(&suite.name));
+        if let Some((known, first)) = scenario.known.as_deref().map(clean).zip(suite.cases.first())
+        {
+            match first.answer {
+                Answer::Broken(_) => screen.say(
+                    "✗",
+                    &format!(
+                        "{name}: the known failure is gone ({known}): delete the line `known`"
+                    ),
+                ),
+                _ => screen.say("!", &format!("{name}: known failure: {known}")),
+            }
+        }
+        let Some(case) = suite.failing().find(|case| case.answer == suite.answer()) else {
+            continue;
+        };
+        let place =
+            case.place.as_ref().map_or(name, |place| format!("{}:{}", place.file, place.line));
+        let written = scenario
+            .expectations
+            .iter()
+            .find(|it| [it.to_string(), it.claim.to_string()].contains(&case.claim));
+        let told = written.map_or_else(
+            || case.found.clone(),
+            |it| screen::unmet(&it.claim, case.answer, &case.found),
+        );
+        let at = if suite.points > 1 {
+            format!(" ({})", screen::short_label(&case.point.1))
+        } else {
+            String::new()
+        };
+        screen.say(" ", &format!("{place}: expected {told}{at}"));
+        case.witness.iter().for_each(|witness| screen.say(" ", witness));
+    }
+    let row = |it: &Suite| {
+        vec![
+            format!("  {} {}", painted(it.answer().mark()), clean(&it.name)),
+            format!("{} run{}", it.runs, plural(it.runs)),
+        ]
+    };
+    screen.block(match terminal.is_verbose() {
+        true => suites.iter().flat_map(lines).collect(),
+        false => aligned(&suites.iter().map(row).collect::<Vec<_>>()),
+    });
+    screen.print(terminal)?;
+    let first = suites.iter().position(|it| worst.is_some_and(|worst| std::ptr::eq(it, worst)));
+    let name = super::quoted(&plans[first.unwrap_or(0)].scenarios[0].reference);
+    terminal.line("")?;
+    match worst.and_then(|suite| suite.failing().find_map(|case| case.repro.as_ref())) {
+        Some(repro) => terminal.exact(&format!("next     {repro}")),
+        None => screen::next(
+            &format!("{} {name}", if worst.is_some() { "sweep" } else { "fuzz" }),
+            terminal,
+        ),
+    }
+}
+
+/// The details of a scenario that `-v` adds.
 fn lines(suite: &Suite) -> Vec<String> {
     let name = crate::diagnostic::clean(&suite.name);
     let mut lines = vec![format!(

@@ -9,7 +9,7 @@ use sim_core::outcome::Outcome;
 use sim_core::time::{Duration, Time};
 use sim_core::trace::{Step, Trace};
 
-use crate::cli::{Export, Format, RunArgs, TraceArgs, ViewArgs};
+use crate::cli::{Export, Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::error::Error;
 use crate::export::history::{Form, history};
 use crate::export::past::causal_past;
@@ -17,6 +17,8 @@ use crate::export::record::{self as page, Page};
 use crate::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
 use crate::guard::shielded;
 use crate::point::Point;
+use crate::rerun::{self, Recorded};
+use crate::results;
 use crate::run_file::{RunFile, text_of};
 use crate::scenario::Scenario;
 use crate::terminal::{Terminal, painted};
@@ -30,9 +32,7 @@ use super::outcome::verdict_mark;
 /// the file takes nothing.
 pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     check(&args.view, format)?;
-    let RunArgs { scenario, seed } = &args.run;
-    let (scenario, point) = super::one(&scenario.scenario, &scenario.over, terminal)?;
-    let seed = super::seed(*seed, &scenario, terminal);
+    let (scenario, point, seed, again) = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
         let message =
             "--record writes Markdown, so it cannot be used with --format json".to_owned();
@@ -49,8 +49,49 @@ pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Resul
         let file = RunFile::of(&scenario, &point, text, &outcome, &trace);
         return save(&file, path, terminal);
     }
+    if format == Format::Human && !(args.all || args.view.is_wanted() || terminal.is_verbose()) {
+        let (screen, window) = super::screen::story::screen(&point, &outcome, &trace.steps);
+        screen.print(terminal)?;
+        return terminal.exact(&format!("next     {again} {window}")).map(|()| 0);
+    }
     let shown = Shown { name: &scenario.name, point: &point, outcome: &outcome, trace: &trace };
     shown.show(&args.view, format, terminal)
+}
+
+/// The run that is meant, of a scenario or of a stored sweep, and the command that names it.
+fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64, String), Error> {
+    let RunArgs { scenario: ScenarioArgs { scenario: name, over }, seed } = &args.run;
+    let folder = results::meant(Path::new(name));
+    if !folder.join(results::MANIFEST).is_file() {
+        if args.number.is_some() || name.ends_with("/latest") {
+            let message = format!("there is no sweep in {}", super::quoted(name));
+            return Err(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() });
+        }
+        let (scenario, point) = super::one(name, over, terminal)?;
+        let seed = super::seed(*seed, &scenario, terminal);
+        let again = super::trace_command(&scenario, &point, over, seed);
+        return Ok((scenario, point, seed, again));
+    }
+    if !over.set.is_empty() || over.profile.is_some() {
+        let message = "a stored run cannot be given other settings".to_owned();
+        return Err(Error::Usage {
+            message,
+            next: "synod trace SCENARIO --seed N, with them".into(),
+        });
+    }
+    let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed), Ok)?;
+    let Recorded { scenario, point, seed, .. } = rerun::find(&folder, run)?;
+    rerun::check(&folder, run)?;
+    let label = super::screen::short_label(&point.label());
+    terminal.note(
+        format!(
+            "asked    run {run} of {}: seed {seed} {label}",
+            crate::diagnostic::clean(&scenario.name)
+        )
+        .trim_end(),
+    );
+    let again = format!("{} trace {} --run {run}", crate::registry::program(), super::quoted(name));
+    Ok((scenario, point, seed, again))
 }
 
 /// Writes the record of a run as a page.

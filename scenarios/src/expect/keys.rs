@@ -99,6 +99,10 @@ struct Keys {
     min: Option<Limit>,
     /// Upper limit.
     max: Option<Limit>,
+    /// Lower limit that the value itself does not meet.
+    above: Option<Limit>,
+    /// Upper limit that the value itself does not meet.
+    below: Option<Limit>,
     /// Largest difference between two compared sides that counts as none, in the unit of the metric.
     margin: Option<Limit>,
     /// Confidence level of the intervals; always 0.95.
@@ -113,6 +117,13 @@ pub fn schema(generator: &mut SchemaGenerator) -> Schema {
                     a list.";
         keys.insert("where".to_owned(), json!({ "type": "object", "description": what }));
     }
+    let line = json!({
+        "type": "string",
+        "pattern": "[<>≤≥]|holds|breaks|seen|never|always|has an effect",
+        "description": "What is expected of the metric, property, verdict, mark or fault of this name.",
+        "examples": ["p99 < 2s", "holds", "seen"],
+    });
+    schema.insert("additionalProperties".to_owned(), line);
     schema
 }
 
@@ -132,7 +143,7 @@ pub fn read(
     let entries = &entries(spoken_of.iter().map(|index| &points[*index]));
     let setups = spoken_of.iter().map(|index| points[*index].simulation.setup());
     let of_places: Vec<_> = setups.flat_map(place_metrics).collect();
-    let keys: Keys = settings.read().map_err(|error| {
+    let mut keys: Keys = settings.read().map_err(|error| {
         Diagnostic::of_settings(&error.under(&format!("expect[{index}]")), root)
     })?;
     let at = |key: &str| settings.get(key).map_or(settings.origin, |value| value.origin);
@@ -163,12 +174,27 @@ pub fn read(
     {
         return Err(wrong(stray, &format!("`{stray}` cannot be used with `{subject}`")));
     }
+    for (open, closed) in [("above", "min"), ("below", "max")] {
+        if settings.get(open).is_some()
+            && (settings.get(closed).is_some() || !fitting.contains(&closed))
+        {
+            return Err(wrong(
+                open,
+                &format!("`{open}` can only stand in the place of `{closed}`"),
+            ));
+        }
+    }
+    let (is_above, is_below) = (keys.above.is_some(), keys.below.is_some());
+    (keys.min, keys.max) = (keys.min.or(keys.above), keys.max.or(keys.below));
     let holds = keys.holds.unwrap_or(true);
     let ordered = |min: Option<f64>, max: Option<f64>| match (min, max) {
         (Some(least), Some(most)) if least > most => {
             Err(wrong("min", "`min` must not be greater than `max`"))
         }
-        limits => Ok(limits),
+        _ => Ok((
+            min.map(|min| if is_above { min.next_up() } else { min }),
+            max.map(|max| if is_below { max.next_down() } else { max }),
+        )),
     };
     let mut margin = None;
     let share = |limit: Option<Limit>, key: &str| {
@@ -178,7 +204,7 @@ pub fn read(
         let found = known_metric(&metric, at("metric"), entries, &of_places)?;
         let unit = |limit: Option<Limit>, key: &str| {
             limit
-                .map(|limit| limit_of_metric(&limit, &metric))
+                .map(|limit| limit_of_metric(&limit, found.name))
                 .transpose()
                 .map_err(|label| wrong(key, &label))
         };
@@ -318,9 +344,10 @@ pub(crate) fn known_metric(
     let own = entries.iter().flat_map(|entry| entry.metrics);
     let of_places = of_places.iter().copied();
     let known: Vec<&'static Metric> = Metrics::COLUMNS.iter().chain(own).chain(of_places).collect();
-    known.iter().find(|known| known.name == metric).copied().ok_or_else(|| {
+    let names: Vec<&str> = known.iter().map(|known| known.name).collect();
+    let meant = crate::phrase::metric_among(metric, &names);
+    known.iter().find(|known| Some(known.name) == meant).copied().ok_or_else(|| {
         let title = format!("unknown metric `{}`", clean(metric));
-        let names: Vec<&str> = known.iter().map(|known| known.name).collect();
         Diagnostic::unknown("E0402", title, origin, metric, &names).help("synod list metrics")
     })
 }
@@ -371,6 +398,9 @@ fn limit_of_metric(limit: &Limit, metric: &str) -> Result<f64, String> {
         }
         Limit::Number(_) if metric.ends_with("_ms") => {
             Err("a time needs a unit, such as \"800ms\"".to_owned())
+        }
+        Limit::Text(text) if metric.ends_with("_ratio") && text.ends_with('%') => {
+            limit_of_share(limit)
         }
         Limit::Text(text) => Err(format!("`{metric}` needs a number without a unit, not `{text}`")),
         Limit::Number(number) => Ok(*number),

@@ -5,7 +5,7 @@ use sim_core::outcome::{Measure, Metric, Outcome, Verdict};
 
 use super::Failure;
 use crate::evaluate::number;
-use crate::expect::{Claim, Expectation, Stat};
+use crate::expect::{Claim, Expectation, Stat, as_written};
 
 /// A limit on a metric that an `[[expect]]` sets.
 #[derive(Clone, PartialEq, Debug)]
@@ -70,18 +70,18 @@ impl Limit {
         self.max.is_some_and(|max| value > max)
     }
 
-    /// The expectation of a single run that lies beyond this bound.
-    pub(super) fn expect_miss(&self) -> Json {
-        let limit = |limit: Option<f64>| match limit {
-            Some(limit) if self.metric.name.ends_with("_ms") => json!(format!("{limit}ms")),
-            limit => json!(limit),
-        };
-        // Of one run, every statistic is its value; the extremes need no more runs than that.
-        if self.max.is_none() {
-            json!({ "metric": self.metric.name, "stat": Stat::Min.word(), "max": limit(self.min) })
+    /// This bound as the expectation of a single run, of which every statistic is its value.
+    pub(super) fn expectation(&self) -> Json {
+        let (stat, open) =
+            if self.max.is_some() { (Stat::Max, "below") } else { (Stat::Min, "above") };
+        let (limit, is_open) = as_written(self.max.or(self.min).unwrap_or_default());
+        let key = if is_open { open } else { stat.word() };
+        let limit = if self.metric.name.ends_with("_ms") {
+            json!(format!("{limit}ms"))
         } else {
-            json!({ "metric": self.metric.name, "stat": Stat::Max.word(), "min": limit(self.max) })
-        }
+            json!(limit)
+        };
+        json!({ "metric": self.metric.name, "stat": stat.word(), key: limit })
     }
 }
 

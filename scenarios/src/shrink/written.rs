@@ -4,13 +4,15 @@ use serde_json::{Map, Value as Json, json};
 use sim_core::corrections::Correction;
 use sim_core::fault::{FaultSpec, When};
 use sim_core::outcome::Verdict;
+use sim_core::time::Duration;
 
 use super::limit::measured;
 use super::schedule::{entries, spec};
-use super::{Case, Shrunk};
+use super::{Case, Failure, Shrunk};
 use crate::defaults::DEFAULTS;
 use crate::diagnostic::clean;
-use crate::point::Point;
+use crate::guard::guarded;
+use crate::point::{self, Point};
 use crate::results::ENGINE;
 use crate::seeds::Seeds;
 use crate::table::assumptions;
@@ -54,51 +56,59 @@ fn strike(spec: &FaultSpec) -> String {
     format!("{} {when}{lasts}", spec.fault)
 }
 
-/// The scenario file: it expects what it shows.
+/// The scenario file of a failure that is known: it expects what it shows.
 pub fn written(point: &Point, seed: u64, shrunk: &Shrunk) -> String {
-    file_that(true, point, seed, shrunk)
+    regression_test(point, seed, shrunk, Some(&clean(&shrunk.failure.reason)))
 }
 
-/// The same as a regression test: it fails as long as the failure is there.
-pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk) -> String {
-    file_that(false, point, seed, shrunk)
-}
+/// Seeds of a regression test: after a change to the code, one seed takes another course.
+const SEEDS: u64 = 20;
 
-fn file_that(expects_it: bool, point: &Point, seed: u64, shrunk: &Shrunk) -> String {
-    let (failure, after) = (&shrunk.failure, &shrunk.after);
+/// The time that a regression test has after the failure, unless the liveness timeout is longer.
+const REST: Duration = Duration::from_secs(10);
+
+/// The smallest case with the time to be judged once its failure is mended, if it still fails so.
+fn lengthened(shrunk: &Shrunk) -> Option<Json> {
+    let Shrunk { after, failure, .. } = shrunk;
     let mut root = after.document.clone();
+    let read = |root: &Json| point::build("", point::settings(root), Vec::new()).ok();
+    let short =
+        read(&root).filter(|_| failure.verdict == Verdict::Unsafe && root["order"].is_null())?;
+    let (setup, workload) = (short.simulation.setup(), short.simulation.workload());
+    root["horizon"] = json!(after.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
+    if workload.until.is_none() && workload.requests.is_none() && workload.operations.is_empty() {
+        root["workload"]["until"] = json!(after.horizon);
+    }
+    let outcome = guarded(read(&root)?.simulation.as_ref(), after.seed);
+    (Failure::of(&outcome).as_ref() == Some(failure)).then_some(root)
+}
+
+/// The smallest case as a test. It fails as long as the failure is there, or, if that is `known`, when it is gone.
+pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<&str>) -> String {
+    let (failure, after) = (&shrunk.failure, &shrunk.after);
+    let longer = lengthened(shrunk);
+    let count = if longer.is_some() { SEEDS } else { 1 };
+    let mut root = longer.unwrap_or_else(|| after.document.clone());
+    known.into_iter().for_each(|known| root["known"] = json!(known));
     let name = clean(&point.scenario);
     root["name"] = json!(format!("{name}-shrunk"));
-    let seeds = match after.seed.checked_add(1) {
+    let seeds = match after.seed.checked_add(count) {
         Some(next) => Seeds::Range(after.seed, next),
         None => Seeds::List(vec![after.seed]),
     };
     root["sweep"] = json!({ "seeds": seeds.to_string() });
     let missed = shrunk.limit.as_ref().zip(after.value);
-    let broken = match (failure.verdict, missed) {
-        (_, Some((limit, _))) => limit.expect_miss(),
-        (Verdict::Panicked, _) => json!({ "verdict": failure.verdict.word() }),
-        _ if point.entry.properties.contains(&failure.reason.as_str()) => {
-            json!({ "property": failure.reason, "holds": false })
-        }
-        _ if point.entry.all_invariants().contains(&failure.reason.as_str()) => {
-            json!({ "invariant": failure.reason, "holds": false })
-        }
+    let names = [point.entry.properties, &point.entry.all_invariants()].concat();
+    let mut expectations = vec![match missed {
+        Some((limit, _)) => limit.expectation(),
+        None if names.contains(&failure.reason.as_str()) => json!({ "property": failure.reason }),
         // What every service owes has no name that a scenario could expect.
-        _ => json!({ "verdict": failure.verdict.word() }),
-    };
-    let mut expectations = vec![broken];
+        None => json!({ "verdict": failure.verdict.word(), "share": "0%" }),
+    }];
     if failure.verdict == Verdict::Inconclusive {
-        expectations.push(json!({ "verdict": failure.verdict.word() }));
+        expectations.push(json!({ "verdict": failure.verdict.word(), "min": "0%" }));
     }
     root["expect"] = expectations.into();
-    if !expects_it {
-        let broken = &mut root["expect"][0];
-        match broken["verdict"].is_null() {
-            true => broken["holds"] = json!(true),
-            false => broken["share"] = json!("0%"),
-        }
-    }
     let found = match missed {
         Some((limit, value)) => {
             format!("{} is {}; expected was {}.", limit.metric.name, measured(value), limit.text)
@@ -133,18 +143,19 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
         // A table that says nothing is left out.
         let says = |value: &&Json| !value.as_object().is_some_and(Map::is_empty);
         if let Some(value) = root.get(key).filter(says) {
-            if value.is_object() || value.is_array() {
+            if value.is_object() || value[0].is_object() {
                 text.push('\n');
             }
             text.push_str(&in_toml(key, value));
         }
     }
-    text
+    crate::rewrite::shortened(&text, None).unwrap_or(text)
 }
 
 /// The keys of a scenario in the order in which people write them.
-const ORDER: [&str; 24] = [
+const ORDER: [&str; 25] = [
     "name",
+    "known",
     "defaults",
     "corrections",
     "horizon",

@@ -22,13 +22,8 @@ const NAMED: usize = 3;
 /// that is asked for and that they have in common.
 pub(super) fn answer(sides: &[Side], rows: &[Row]) -> String {
     let mut sentences: Vec<String> = failures(sides).into_iter().collect();
-    let asked = || rows.iter().filter(|row| row.is_asked);
-    let is_told = |row: &&Row| row.is_comparable && row.found.is_ok();
-    let first = asked()
-        .find(is_told)
-        .or_else(|| asked().find(|row| row.is_comparable))
-        .or_else(|| rows.iter().find(is_told));
-    if asked().any(|row| !row.is_comparable) {
+    let first = headline(rows);
+    if rows.iter().any(|row| row.is_asked && !row.is_comparable) {
         sentences.extend(unlike(sides));
     }
     match first {
@@ -44,8 +39,18 @@ pub(super) fn answer(sides: &[Side], rows: &[Row]) -> String {
     sentences.join(" ")
 }
 
+/// A row of the first metric that is asked for and that the sides have in common.
+pub(super) fn headline(rows: &[Row]) -> Option<&Row> {
+    let asked = || rows.iter().filter(|row| row.is_asked);
+    let is_told = |row: &&Row| row.is_comparable && row.found.is_ok();
+    asked()
+        .find(is_told)
+        .or_else(|| asked().find(|row| row.is_comparable))
+        .or_else(|| rows.iter().find(is_told))
+}
+
 /// In how many runs of each side a promise broke, or nothing could be told.
-fn failures(sides: &[Side]) -> Option<String> {
+pub(super) fn failures(sides: &[Side]) -> Option<String> {
     let clause = |(word, what): (&str, &str)| {
         let counts = sides.iter().map(|side| {
             let runs = || side.points.iter().flat_map(|(_, runs)| runs.values());
@@ -76,7 +81,7 @@ fn failures(sides: &[Side]) -> Option<String> {
 }
 
 /// That an answer of one side means something else than one of another.
-fn unlike(sides: &[Side]) -> Option<String> {
+pub(super) fn unlike(sides: &[Side]) -> Option<String> {
     let kind = |side: &Side| Some(kind_of_answer(side.about.as_ref()?.problem).to_owned());
     let base = kind(&sides[0])?;
     let other = sides.iter().find(|side| kind(side).is_some_and(|kind| kind != base))?;
@@ -89,7 +94,7 @@ fn unlike(sides: &[Side]) -> Option<String> {
 }
 
 /// That the clients of one side have a longer way.
-fn clients(sides: &[Side]) -> Option<String> {
+pub(super) fn clients(sides: &[Side]) -> Option<String> {
     let on_network = |wanted: bool| {
         let has = |side: &&Side| {
             side.about.as_ref().is_some_and(|about| about.clients_on_network == wanted)
@@ -105,7 +110,7 @@ fn clients(sides: &[Side]) -> Option<String> {
 }
 
 /// How far the sides are from the first, in one metric.
-fn difference(rows: &[Row], first: &Row) -> String {
+pub(super) fn difference(rows: &[Row], first: &Row) -> String {
     let is_same = |row: &&Row| row.metric == first.metric && row.stat == first.stat;
     let rows: Vec<&Row> = rows.iter().filter(is_same).collect();
     let mut sides: BTreeMap<usize, Vec<&Row>> = BTreeMap::new();
@@ -221,7 +226,9 @@ fn at_points(rows: &[&Row]) -> String {
     let mut clauses = Vec::new();
     for up in [false, true] {
         let group: Vec<_> = apart.iter().filter(|row| rises(row) == up).collect();
-        let Some((row, Ok(found))) = group.first().map(|row| (row, &row.found)) else { continue };
+        let size = |row: &Row| row.found.as_ref().map_or(0.0, |found| found.absolute.0.abs());
+        let largest = group.iter().max_by(|one, other| size(one).total_cmp(&size(other)));
+        let Some((row, Ok(found))) = largest.map(|row| (row, &row.found)) else { continue };
         let scale = Scale::of(row);
         clauses.push(format!(
             "{} at {} of {all} points ({}: by {}{})",
@@ -344,6 +351,36 @@ pub(super) fn facts(sides: &[Side]) -> Vec<String> {
         }
     }
     lines
+}
+
+/// What differs between the sides in more than their protocols: what they survive, and settings that several have.
+pub(super) fn unequal(sides: &[Side]) -> Vec<String> {
+    let known: Vec<(&str, &About)> =
+        sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect();
+    let settings: Vec<_> = known.iter().map(|(_, about)| leaves(&about.settings)).collect();
+    let is_alike = known.iter().all(|(_, about)| about.survives == known[0].1.survives);
+    let lines = known.iter().zip(&settings).filter_map(|((label, about), own)| {
+        let survives = about.survives.iter().take(NAMED).filter(|_| !is_alike);
+        let survives = survives.map(|(nodes, tolerance)| {
+            format!("{nodes} node{} survive {tolerance}", plural(u64::from(*nodes)))
+        });
+        let differs = |(path, value): &(&String, &String)| {
+            known.iter().zip(&settings).any(|((_, other), theirs)| match theirs.get(*path) {
+                Some(theirs) => theirs != *value,
+                None => {
+                    !path.starts_with("protocol.")
+                        || other.settings["protocol"]["kind"] == about.settings["protocol"]["kind"]
+                }
+            })
+        };
+        let others = own
+            .iter()
+            .filter(differs)
+            .map(|(path, value)| format!("{}={value}", path.trim_start_matches("protocol.")));
+        let told: Vec<String> = survives.chain(others).collect();
+        (!told.is_empty()).then(|| format!("  {label}: {}", told.join("; ")))
+    });
+    lines.collect()
 }
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.

@@ -19,13 +19,8 @@ pub(super) fn limits<'a>(
     thresholds.iter().filter(|limit| limit.metric == row.metric && limit.stat == row.stat)
 }
 
-/// What people are told, in lines of at most `width` columns.
-pub(super) fn human(
-    sides: &[Side],
-    rows: &[Row],
-    thresholds: &[Threshold],
-    width: usize,
-) -> Vec<String> {
+/// The details that `-v` adds, in lines of at most `width` columns.
+pub(super) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
     let base = &sides[0];
     let wrap = |text: &str, indent: &str| wrapped(text, indent, width);
     let mut lines = wrap(&answer(sides, rows), "");
@@ -62,15 +57,21 @@ pub(super) fn human(
             of_point.iter().filter_map(|row| left_out(row)).flat_map(|it| wrap(&it, "      ")),
         );
     }
-    let evaluated =
-        rows.iter().flat_map(|row| limits(row, thresholds).map(move |limit| (row, limit)));
+
     lines.push(String::new());
     lines.extend(hidden(rows).iter().flat_map(|line| wrap(line, "      ")));
     lines.extend(wrap(
         "  ✓ better  ✗ worse  ≠ different  = not distinguishable  ? too few pairs, or unfinished runs",
         "  ",
     ));
-    for (row, limit) in evaluated {
+    lines
+}
+
+/// A line for each limit of `--fail-on`.
+pub(super) fn held(rows: &[Row], thresholds: &[Threshold]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (row, limit) in rows.iter().flat_map(|row| limits(row, thresholds).map(move |it| (row, it)))
+    {
         let (mark, word) = match limit.code(row) {
             0 => ("✓", "limit not exceeded"),
             12 => ("✗", "limit exceeded"),

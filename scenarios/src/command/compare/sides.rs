@@ -1,11 +1,9 @@
 //! The sides of a comparison: folders with tables are read, scenarios and protocols are run.
 
-use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::atomic::AtomicBool;
 
-use reports::stats::Observation;
-use sim_core::outcome::{Measure, Metrics};
+use sim_core::outcome::Metrics;
+use sim_core::places::{Place, of_place};
 
 use crate::catalog::{self, PROTOCOL};
 use crate::cli::CompareArgs;
@@ -23,7 +21,6 @@ use crate::registry;
 use crate::results;
 use crate::scenario::{self, Overrides, Scenario};
 use crate::seeds::Seeds;
-use crate::sweep;
 use crate::terminal::Terminal;
 
 use super::usage;
@@ -103,11 +100,19 @@ pub(super) fn asked(sides: &[Prepared]) -> Vec<Asked> {
 
 /// What the problems of a plan are about. Differences are taken of means: each pair counts.
 fn usual_of(plan: &Plan) -> Vec<Asked> {
-    usual(&plan.points).into_iter().map(|it| Asked { stat: Stat::Mean, ..it }).collect()
+    let mut asked = usual(&plan.points);
+    // The answer is about all clients, and not about those of the first region.
+    if let Some(place) = asked.first().and_then(|it| of_place(it.metric.name)) {
+        let name = if place.what == Place::Latency { Metrics::LATENCY } else { Metrics::OUTAGE };
+        let first = asked[0];
+        let all = Metrics::COLUMNS.iter().filter(|metric| metric.name == name);
+        asked.splice(0..0, all.map(|metric| Asked { metric, ..first }));
+    }
+    asked.into_iter().map(|it| Asked { stat: Stat::Mean, ..it }).collect()
 }
 
 /// The metrics of every run, and those of the problems.
-fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
+pub(super) fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
     Metrics::COLUMNS.iter().chain(plan.gauges.iter().copied()).map(|metric| metric.name)
 }
 
@@ -118,6 +123,7 @@ fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
 /// When one is wrong, or they are not the same points.
 pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Prepared>, Error> {
     let mut sides: Vec<Prepared> = Vec::new();
+    let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
     for reference in &meant(args) {
         let folder = results::meant(Path::new(reference));
         if folder.is_dir() && args.faults.is_none() {
@@ -127,15 +133,23 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
             sides.extend(found.into_iter().map(|(side, asked)| Prepared::Read(side, asked)));
             continue;
         }
-        for (label, scenario) in load(args, reference, terminal)? {
-            let agreed = sides.iter().find_map(|side| match side {
-                Prepared::Planned(_, plan) => Some(&plan.seeds),
-                Prepared::Read(..) => None,
-            });
-            let seeds = args.seeds.as_ref().or(agreed).unwrap_or(&scenario.seeds).clone();
-            agree(args.seeds.as_ref(), &seeds, &scenario, reference)?;
-            sides.push(Prepared::Planned(label, Plan::new(vec![scenario], Some(seeds))?));
+        for (label, (scenario, laid)) in load(args, reference, terminal)? {
+            let seeds = &scenarios.first().unwrap_or(&scenario).seeds;
+            agree(args.seeds.as_ref(), seeds, &scenario, reference)?;
+            planned.push((sides.len() + planned.len(), label, laid));
+            scenarios.push(scenario);
         }
+    }
+    scenario::share_timing(&mut scenarios, |place, scenario, timing| {
+        let mut laid = planned[place].2.clone();
+        laid.set.push(timing);
+        scenario::restore(&[scenario.recorded()], &laid, Terminal::colours_errors())
+            .map(|mut read| read.remove(0))
+    })?;
+    for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
+        let seeds = args.seeds.as_ref().unwrap_or(&scenario.seeds);
+        let seeds = if args.quick { seeds.tenth() } else { seeds.clone() };
+        sides.insert(place, Prepared::Planned(label, Plan::new(vec![scenario], Some(seeds))?));
     }
     for place in 1..sides.len() {
         let (before, rest) = sides.split_at_mut(place);
@@ -166,7 +180,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
 
 /// The references as they are meant. Some protocols share their name with a scenario: beside one that does
 /// not, the protocol is meant. A folder of results may have any name.
-fn meant(args: &CompareArgs) -> Vec<String> {
+pub(super) fn meant(args: &CompareArgs) -> Vec<String> {
     let is_protocol = |side: &String| {
         registry::entries().iter().any(|it| it.name == *side) && !Path::new(side).exists()
     };
@@ -198,13 +212,16 @@ fn agree(
     Err(Error::Usage { message, next: "add --seeds 0..300".into() })
 }
 
+/// A scenario, and what was laid over it.
+type Loaded = (Scenario, Overrides);
+
 /// The scenarios that a reference stands for, each with its name as a side: a file or a name, or
 /// under `--faults` a protocol with its defaults in the place of that scenario's.
 fn load(
     args: &CompareArgs,
     reference: &str,
     terminal: &Terminal,
-) -> Result<Vec<(String, Scenario)>, Error> {
+) -> Result<Vec<(String, Loaded)>, Error> {
     let by = args.by.as_deref().or_else(|| {
         let axis = args.over.last().filter(|_| args.sides.len() == 1);
         axis.map(|axis| key_of(axis))
@@ -219,10 +236,13 @@ fn load(
         let references = [reference.to_owned()];
         let (mut scenarios, _) =
             scenario::load(&references, &overrides, Terminal::colours_errors())?;
-        scenarios.pop().ok_or_else(|| Error::Internal("a scenario was not read".into()))
+        scenarios
+            .pop()
+            .map(|it| (it, overrides))
+            .ok_or_else(|| Error::Internal("a scenario was not read".into()))
     };
     let Some(faults) = &args.faults else {
-        let scenario = one(reference, Vec::new())?;
+        let (scenario, laid) = one(reference, Vec::new())?;
         scenario.notes.iter().for_each(|note| terminal.note(note));
         if let Some(by) = by.filter(|by| !PROTOCOL_AXES.contains(by)) {
             let values = values(&scenario, by, reference)?;
@@ -236,7 +256,7 @@ fn load(
         protocols.dedup();
         let is_swept = |axis: &Axis| PROTOCOL_AXES.contains(&axis.path.as_str());
         if !scenario.axes.iter().any(is_swept) || protocols.len() < 2 {
-            return Ok(vec![(scenario.name.clone(), scenario)]);
+            return Ok(vec![(scenario.name.clone(), (scenario, laid))]);
         }
         let side = |name: &&str| {
             let scenario = one(reference, vec![format!("protocol.kind={name}")]);
@@ -245,7 +265,7 @@ fn load(
         return protocols.iter().map(side).collect();
     };
     known_protocol(reference)?;
-    let original = one(faults, Vec::new())?;
+    let (original, _) = one(faults, Vec::new())?;
     let sweeps_protocol = original.axes.iter().any(|axis| axis.path.starts_with("protocol."));
     // Where the scenario has a table for this protocol, its number of nodes is meant.
     let own = original.points.iter().find(|point| point.entry.name == reference);
@@ -433,52 +453,4 @@ fn matched(sides: &[Prepared]) -> Result<(), Error> {
 }
 
 /// What can be compared.
-const EXAMPLE: &str = "synod compare a.toml b.toml --seeds 0..300";
-
-/// Runs the sides that were not read.
-///
-/// # Errors
-/// When the system gives no threads, or sides have no seed in common.
-pub(super) fn run(
-    prepared: Vec<Prepared>,
-    jobs: usize,
-    terminal: &Terminal,
-) -> Result<Vec<Side>, Error> {
-    let run = |side: Prepared| match side {
-        Prepared::Read(side, _) => Ok(side),
-        Prepared::Planned(label, plan) => of_plan(label, &plan, jobs, terminal),
-    };
-    let sides: Vec<Side> = prepared.into_iter().map(run).collect::<Result<_, _>>()?;
-    let base = &sides[0];
-    for other in &sides {
-        for ((_, ours), (_, theirs)) in base.points.iter().zip(&other.points) {
-            if !ours.keys().any(|seed| theirs.contains_key(seed)) {
-                let message = format!("{} and {} have no seed in common", base.label, other.label);
-                return Err(Error::Nothing { message, next: EXAMPLE.into() });
-            }
-        }
-    }
-    Ok(sides)
-}
-
-fn of_plan(label: String, plan: &Plan, jobs: usize, terminal: &Terminal) -> Result<Side, Error> {
-    terminal.note(&format!("{label}  {} runs", plan.runs()));
-    let mut points: Vec<(String, Runs)> =
-        plan.points.iter().map(|point| (point.label(), BTreeMap::new())).collect();
-    let mut take = |made: sweep::RunResult| {
-        let value = |measure| match measure {
-            Measure::None => None,
-            Measure::Value(value) => Some(Observation { value, censored: false }),
-            Measure::Censored(value) => Some(Observation { value, censored: true }),
-        };
-        let of_every_run = made.outcome.metrics.values();
-        let own = plan.gauges.iter().map(|metric| made.outcome.gauge(metric));
-        let values = of_every_run.chain(own).map(value).collect();
-        let run = Run { verdict: made.outcome.verdict.word(), values };
-        points[made.point].1.insert(made.outcome.seed, run);
-        Ok(())
-    };
-    sweep::run_in_memory(plan, jobs, &AtomicBool::new(false), &mut take)?;
-    let metrics = metrics(plan).map(str::to_owned).collect();
-    Ok(Side { label, metrics, points, about: About::of(plan) })
-}
+pub(super) const EXAMPLE: &str = "synod compare a.toml b.toml --seeds 0..300";

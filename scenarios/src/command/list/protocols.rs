@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::protocol::{Mutant, Preset};
 use sim_core::simulation::{Entry, Simulation};
 
-use crate::command::explain::{live, safe};
+use crate::command::assumptions::{live, safe};
 use crate::registry;
 use crate::sources::Sources;
 

@@ -1,0 +1,54 @@
+//! What the promises of a protocol assume, in words.
+
+use sim_core::protocol::Assumptions;
+use sim_core::simulation::Simulation;
+
+/// Assumptions in words.
+pub(super) fn assumed(assumptions: &Assumptions) -> String {
+    let most = |count: u32, what: &str| match count {
+        u32::MAX => format!("any number of {what}"),
+        0 => format!("no {what}"),
+        count => format!("at most {count} {what}"),
+    };
+    let Assumptions { byzantine, forgetful, .. } = *assumptions;
+    let untrusted = match byzantine == forgetful && (1..u32::MAX).contains(&byzantine) {
+        // Together they are no more.
+        true => most(byzantine, "Byzantine or amnesiac"),
+        false => format!("{}, {}", most(byzantine, "Byzantine"), most(forgetful, "amnesiac")),
+    };
+    let mut words =
+        format!("with {untrusted}, {} nodes", most(assumptions.faulty, "permanently faulty"));
+    if let Some(drift) = assumptions.clock_drift {
+        words += &format!(", clock rates at most {drift} apart");
+    }
+    if let Some(delay) = assumptions.synchrony {
+        words += &format!(", every message delivered within {delay}");
+    }
+    words
+}
+
+/// What safety assumes, in words.
+pub(super) fn safe(simulation: &dyn Simulation) -> String {
+    let limits = simulation.premises();
+    let mut words = assumed(&simulation.contract().safety);
+    if let Some(most) = limits.clock_offset {
+        words += &format!(", wall clocks at most {most} apart");
+    }
+    if let Some(most) = limits.asked_within {
+        words += &format!(", each node asked within {most}");
+    }
+    words
+}
+
+/// What liveness assumes, in words.
+pub(super) fn live(simulation: &dyn Simulation) -> String {
+    let limits = simulation.premises();
+    let mut words = assumed(&simulation.contract().liveness);
+    for (is_assumed, what) in [
+        (limits.all_asked, ", a request at each node"),
+        (limits.reliable, ", neither lost messages nor crashes"),
+    ] {
+        words += if is_assumed { what } else { "" };
+    }
+    words
+}

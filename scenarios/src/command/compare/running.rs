@@ -1,0 +1,112 @@
+//! Runs the sides of a comparison that were not read, as one sweep.
+
+use std::sync::atomic::AtomicBool;
+
+use reports::stats::Observation;
+use sim_core::outcome::Measure;
+
+use super::sides::{EXAMPLE, Prepared, metrics};
+use crate::cli::CompareArgs;
+use crate::comparison::{About, Run, Runs, Side};
+use crate::error::Error;
+use crate::plan::Plan;
+use crate::sweep::{self, RunResult};
+use crate::terminal::Terminal;
+
+/// All sides with their runs, and the plan of those that were run.
+///
+/// # Errors
+/// When the system gives no threads, or sides have no seed in common.
+pub(super) fn run(
+    prepared: Vec<Prepared>,
+    args: &CompareArgs,
+    terminal: &Terminal,
+) -> Result<(Vec<Side>, Option<Plan>), Error> {
+    let (mut sides, mut scenarios, mut places, mut seeds) =
+        (Vec::new(), Vec::new(), Vec::new(), None);
+    for (place, side) in prepared.into_iter().enumerate() {
+        sides.push(match side {
+            Prepared::Read(side, _) => side,
+            Prepared::Planned(label, mut plan) => {
+                let points = plan.points.iter().map(|point| (point.label(), Runs::new())).collect();
+                let about = About::of(&plan);
+                places.extend((0..plan.points.len()).map(|point| (place, point)));
+                // A chart names a side once.
+                for point in &mut plan.points {
+                    point.scenario =
+                        if label == point.entry.name { String::new() } else { label.clone() };
+                }
+                let mut scenario = plan.scenarios.remove(0);
+                (scenario.name, scenario.points, seeds) =
+                    (label.clone(), plan.points, Some(plan.seeds));
+                scenarios.push(scenario);
+                Side { label, metrics: Vec::new(), points, about }
+            }
+        });
+    }
+    #[cfg(feature = "charts")]
+    if args.keep.chart.is_some() && scenarios.len() < sides.len() {
+        let message = "--chart draws sides that are run, and no stored sweeps".to_owned();
+        return Err(Error::Usage { message, next: "synod report DIR --chart latency".into() });
+    }
+    let plan = seeds.is_some().then(|| Plan::new(scenarios, seeds)).transpose()?;
+    if let Some(plan) = &plan {
+        for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
+            sides[*side].metrics = metrics(plan).map(str::to_owned).collect();
+        }
+        make(plan, args, terminal, &mut |made| {
+            let (side, point) = places[made.point];
+            sides[side].points[point].1.insert(made.outcome.seed, run_of(plan, made));
+        })?;
+    }
+    let base = &sides[0];
+    for other in &sides {
+        for ((_, ours), (_, theirs)) in base.points.iter().zip(&other.points) {
+            if !ours.keys().any(|seed| theirs.contains_key(seed)) {
+                let message = format!("{} and {} have no seed in common", base.label, other.label);
+                return Err(Error::Nothing { message, next: EXAMPLE.into() });
+            }
+        }
+    }
+    Ok((sides, plan))
+}
+
+/// Makes the runs; for a chart, their tables are kept.
+fn make(
+    plan: &Plan,
+    args: &CompareArgs,
+    terminal: &Terminal,
+    take: &mut (dyn FnMut(&RunResult) + Send),
+) -> Result<(), Error> {
+    let (jobs, never) =
+        (crate::command::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
+    terminal.detail(&format!("{} runs", plan.runs()));
+    #[cfg(feature = "charts")]
+    if let Some(file) = &args.keep.chart {
+        let out = args.out.clone().unwrap_or_else(|| "results".into());
+        let folder = crate::results::Folder::create(&out, "compare", &crate::results::id(plan))?;
+        let mut tables = crate::command::tables::Tables::begin(plan, &folder)?;
+        sweep::run_in_memory(plan, jobs, &never, &mut |made: RunResult| {
+            take(&made);
+            tables.add(plan, &made)
+        })?;
+        tables.finish(&[])?;
+        return crate::command::figure::write(file, plan, folder.dir());
+    }
+    let mut take = |made: RunResult| {
+        take(&made);
+        Ok(())
+    };
+    sweep::run_in_memory(plan, jobs, &never, &mut take).map(drop)
+}
+
+fn run_of(plan: &Plan, made: &RunResult) -> Run {
+    let value = |measure| match measure {
+        Measure::None => None,
+        Measure::Value(value) => Some(Observation { value, censored: false }),
+        Measure::Censored(value) => Some(Observation { value, censored: true }),
+    };
+    let own = plan.gauges.iter().map(|metric| made.outcome.gauge(metric));
+    let values = made.outcome.metrics.values().chain(own).map(value).collect();
+    Run { verdict: made.outcome.verdict.word(), values }
+}

@@ -1,0 +1,57 @@
+//! A run of a sweep that failed.
+
+use sim_core::outcome::{Outcome, Verdict};
+
+use crate::plan::Plan;
+use crate::shrink;
+use crate::sweep::RunResult;
+
+/// A run that failed, as it is told at once.
+pub struct Failure {
+    pub(super) run: u64,
+    pub(super) point: usize,
+    pub(super) seed: u64,
+    pub(super) verdict: Verdict,
+    pub(super) events: u64,
+    pub(super) what: String,
+    pub(super) witness: String,
+    /// What it shows, if that can be shown again.
+    pub(super) shown: Option<shrink::Failure>,
+}
+
+impl Failure {
+    /// The failure of a run, if it is one.
+    pub fn of(made: &RunResult) -> Option<Self> {
+        let Outcome { seed, verdict, events, .. } = made.outcome;
+        if matches!(verdict, Verdict::Pass | Verdict::Inconclusive) {
+            return None;
+        }
+        let unstable = verdict == Verdict::Nondeterministic;
+        let breach = made.outcome.first_violation().filter(|_| !unstable);
+        let what = match breach {
+            Some(breach) => {
+                let assumed = if breach.assumptions_held { "" } else { ", assumptions exceeded" };
+                format!("{} @ {} s{assumed}", breach.property, breach.at)
+            }
+            None => crate::diagnostic::clean(&made.outcome.reason),
+        };
+        let witness = breach.map_or_else(String::new, |breach| breach.witness.clone());
+        let shown = shrink::Failure::of(&made.outcome);
+        Some(Self { run: made.run, point: made.point, seed, verdict, events, what, witness, shown })
+    }
+
+    /// Whether another run showed the same.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        (self.verdict, &self.shown) == (other.verdict, &other.shown)
+    }
+
+    /// One line on it.
+    pub fn line(&self, plan: &Plan) -> String {
+        let point = &plan.points[self.point];
+        let label = point.label();
+        let space = if label.is_empty() { "" } else { " " };
+        let protocol = point.entry.name;
+        let (run, seed, verdict) = (self.run, self.seed, self.verdict);
+        format!("  ✗ {verdict}  {protocol} {label}{space}seed={seed} (run {run})  {}", self.what)
+    }
+}

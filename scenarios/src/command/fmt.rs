@@ -1,0 +1,84 @@
+//! `synod fmt`: rewrites scenario files in the short form, and keeps their results.
+
+use std::fs;
+use std::path::Path;
+
+use crate::cli::FmtArgs;
+use crate::defaults::NEWEST;
+use crate::error::Error;
+use crate::expect::{Claim, Share};
+use crate::rewrite::shortened;
+use crate::scenario::{self, Overrides, Recorded};
+use crate::terminal::Terminal;
+
+/// Rewrites each file, or with `--check` names those that would change.
+///
+/// # Errors
+/// When a file is no valid scenario, or cannot be written.
+pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
+    let mut code = 0;
+    for file in super::test::references(&args.paths, &[])? {
+        let shown = super::quoted(&file);
+        if !Path::new(&file).is_file() {
+            let message = format!("{shown} is no file");
+            return Err(Error::Usage { message, next: "synod fmt FILE, or a folder".into() });
+        }
+        let (read, _) = scenario::load(
+            std::slice::from_ref(&file),
+            &Overrides::default(),
+            Terminal::colours_errors(),
+        )?;
+        let (old, defaults) = (read[0].recorded(), read[0].points[0].defaults());
+        let before = &old.files[0].text;
+        let mut new = old.clone();
+        new.files[0].text =
+            shortened(before, (defaults < NEWEST).then_some(defaults)).unwrap_or_default();
+        if new.files[0].text.lines().eq(before.lines()) {
+            continue;
+        }
+        if before.contains("\r\n") {
+            new.files[0].text = new.files[0].text.replace("\r\n", "\n").replace('\n', "\r\n");
+        }
+        if meaning(&new) != meaning(&old) {
+            terminal.line(&format!(
+                "{shown}: left as it is, since the short form would run differently"
+            ))?;
+        } else if args.check {
+            terminal.line(&format!("{shown}: not in the short form"))?;
+            code = 12;
+        } else {
+            // A full disk leaves the old file whole.
+            let target = fs::canonicalize(&file).map_err(Error::io("read", &file))?;
+            let draft = target.with_extension("toml.new");
+            let written =
+                fs::write(&draft, &new.files[0].text).and_then(|()| fs::rename(&draft, &target));
+            written.map_err(Error::io("write", &file))?;
+            let kept = format!("; defaults = {defaults} keeps its results");
+            terminal.line(&format!(
+                "{shown}: rewritten{}",
+                if defaults < NEWEST { &kept } else { "" }
+            ))?;
+        }
+    }
+    Ok(code)
+}
+
+/// What a scenario runs and expects, as it is and under each of its profiles.
+fn meaning(recorded: &Recorded) -> Vec<Option<String>> {
+    let root: toml::Table = recorded.files[0].text.parse().unwrap_or_default();
+    let profiles = root.get("profile").and_then(toml::Value::as_table).into_iter().flatten();
+    let under = |profile: Option<String>| {
+        let overrides = Overrides { profile, ..Overrides::default() };
+        let read =
+            scenario::restore(std::slice::from_ref(recorded), &overrides, false).ok()?.pop()?;
+        let points: Vec<_> = read.points.iter().map(|it| (it.label(), it.resolved())).collect();
+        let is_usual = |claim: &Claim| match claim {
+            Claim::Verdict { verdict, share: Share::All } => verdict.word() == "pass",
+            claim => *claim == Claim::Sound { waived: Vec::new() },
+        };
+        let expected = read.expectations.iter().filter(|it| !is_usual(&it.claim));
+        let expected: Vec<_> = expected.map(|it| (&it.claim, &it.points, it.margin)).collect();
+        Some(format!("{} {points:?} {expected:?}", read.seeds))
+    };
+    profiles.map(|(name, _)| Some(name.clone())).chain([None]).map(under).collect()
+}

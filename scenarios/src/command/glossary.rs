@@ -1,0 +1,86 @@
+//! What a word means: a protocol, a fault, a setting, a metric, a verdict, or an earlier name.
+
+use super::list;
+use super::screen::WIDTH;
+use crate::form::LIE;
+use crate::phrase;
+use crate::setting_names::{NAMES, SHORT, stored};
+use crate::terminal::wrapped;
+
+/// Words of answers that no list has.
+const TERMS: [(&str, &str); 10] = [
+    (
+        "assumed",
+        "settings that the scenario left open; synod explain FILE shows all, each with its reason",
+    ),
+    (
+        "inconclusive",
+        "a run that could not be judged, such as one that was too short; exit code 20",
+    ),
+    (
+        "latency",
+        "in [expect], the time from a request to its answer; \"p99 < 50ms\" must hold in each run",
+    ),
+    (
+        "outage",
+        "the longest time without service; a limit holds for all clients, and for those of each region",
+    ),
+    (
+        "overloaded",
+        "less than 95 % of the requests are answered while the load goes on, so they pile up",
+    ),
+    ("pass", "a run in which the protocol kept all promises that were put to the test"),
+    ("promise", "a property that a protocol guarantees within its assumptions, such as agreement"),
+    (
+        "seed",
+        "the number that decides all that is drawn in a run; the same seed gives the same run",
+    ),
+    (
+        "stalled",
+        "a run in which an answer, or something else that was due, did not come; exit code 11",
+    ),
+    (
+        "unsafe",
+        "a run in which something happened that must never happen, such as a lost write; exit code 10",
+    ),
+];
+
+/// The words that a command line takes.
+pub(super) fn overview() -> Vec<String> {
+    let kinds = sim_core::fault::FaultKind::ALL.iter().map(|it| it.name);
+    let groups: [(&str, Vec<&str>); 4] = [
+        ("protocols", crate::registry::entries().iter().map(|it| it.name).collect()),
+        ("settings", SHORT.map(|it| it.0).into()),
+        ("faults", kinds.chain([LIE, "chaos"]).collect()),
+        ("answers", TERMS.map(|it| it.0).into()),
+    ];
+    let lines = groups.iter().flat_map(|(title, words)| {
+        wrapped(&format!("{title:<11}{}", words.join(", ")), &" ".repeat(11), WIDTH)
+    });
+    lines.chain([format!("\nnext       {} explain WORD", crate::registry::program())]).collect()
+}
+
+/// All meanings of a word; none if it is not known.
+pub(super) fn meanings(word: &str) -> Vec<String> {
+    fn last(path: &str) -> &str {
+        path.rsplit('.').next().unwrap_or(path)
+    }
+    let mut lines: Vec<String> =
+        TERMS.iter().filter(|it| it.0 == word).map(|it| format!("{word}: {}", it.1)).collect();
+    let mut renamed = NAMES.into_iter().chain([("duration", "horizon")]);
+    let name = if let Some((now, _)) = renamed.find(|(_, old)| [*old, last(old)].contains(&word)) {
+        lines.push(format!("{word} is the earlier name of `{now}`; both work"));
+        last(now)
+    } else if SHORT.iter().any(|(name, path)| *name == word && path.contains('.')) {
+        lines.push(format!("{word} is short for the setting `{}`", stored(word)));
+        last(stored(word))
+    } else if word == LIE {
+        "corrupt"
+    } else {
+        last(word)
+    };
+    lines.extend(list::meanings(name));
+    lines
+        .extend(phrase::metric(word).filter(|it| *it != name).into_iter().flat_map(list::meanings));
+    lines.iter().flat_map(|it| it.lines()).flat_map(|line| wrapped(line, "    ", WIDTH)).collect()
+}

@@ -1,0 +1,132 @@
+//! `--save FILE`: the scenario that a command line stands for.
+
+use std::fs;
+use std::io::Write as _;
+use std::path::Path;
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::{Origin, Settings};
+
+use crate::catalog::PROTOCOL;
+use crate::defaults::NEWEST;
+use crate::document::{splice, take};
+use crate::error::Error;
+use crate::grid::axis_argument;
+use crate::layers::{apply_set, key_of};
+use crate::point::{inline, plain, settings};
+use crate::scenario::{self, Overrides};
+use crate::seeds::Seeds;
+use crate::setting_names::{SHORT, short_setting};
+use crate::shrink::in_toml;
+use crate::sources::Sources;
+use crate::terminal::Terminal;
+
+/// Writes the file, unless there is one of that name.
+pub(super) fn save(
+    file: &Path,
+    (references, laid): (&[String], &Overrides),
+    seeds: Option<&Seeds>,
+    terminal: &Terminal,
+) -> Result<(), Error> {
+    let shown = super::quoted(&file.to_string_lossy());
+    let refuse = |message: String, next: &str| Error::Usage { message, next: next.to_owned() };
+    if laid.profile.is_some() || references.iter().any(|it| it == "-") {
+        return Err(refuse(
+            "--save can write neither a profile nor standard input".into(),
+            "the same command without it",
+        ));
+    }
+    let (scenarios, _) = scenario::load(references, laid, Terminal::colours_errors())?;
+    let names: Option<Vec<&str>> =
+        scenarios.iter().map(|it| it.shown.strip_prefix(PROTOCOL)).collect();
+    let mut root = settings(&match (names.as_deref(), &scenarios[..]) {
+        (Some([one]), _) => json!({ "protocol": { "kind": one } }),
+        (Some(names), _) => {
+            json!({ "protocol": names.iter().map(|it| json!({ "kind": it })).collect::<Json>() })
+        }
+        (None, [one]) => json!({ "extends": seen_from(file, &one.shown) }),
+        _ => {
+            return Err(refuse(
+                "--save writes one scenario, and these are several".into(),
+                "synod SCENARIO --save FILE, for each",
+            ));
+        }
+    });
+    let (mut sources, mut wrong, mut added) = (Sources::default(), Vec::new(), Settings::empty());
+    for argument in &laid.set {
+        let is_added = names.is_none() && key_of(argument).starts_with("append.");
+        apply_set(
+            if is_added { &mut added } else { &mut root },
+            argument,
+            &mut sources,
+            &mut wrong,
+        );
+    }
+    if !wrong.is_empty() {
+        return Err(refuse(
+            "--save cannot change a part of an inherited list".into(),
+            "copy the scenario, and change it there",
+        ));
+    }
+    for (name, path) in SHORT.into_iter().filter(|(_, path)| !path.starts_with("protocol.")) {
+        let section = path.split_once('.').and_then(|(section, key)| {
+            Some((crate::document::entry_mut(&mut root, section)?, key))
+        });
+        if let Some(field) = section.and_then(|(section, key)| take(section, key)) {
+            let _ = splice(&mut root, name, Origin(0), field.settings);
+        }
+    }
+    let mut root = plain(&root);
+    root["append"] = plain(&added);
+    seeds.into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
+    let mut text = text(&root);
+    for (place, axis) in
+        laid.over.iter().filter_map(|it| axis_argument(it, &mut sources).ok()).enumerate()
+    {
+        let key = toml_edit::Key::new(short_setting(&axis.path));
+        let values = inline(&axis.values.iter().map(plain).collect());
+        text += &format!("{}{key} = {values}\n", if place == 0 { "\n[matrix]\n" } else { "" });
+    }
+    let short =
+        |defaults| crate::rewrite::shortened(&text, defaults).unwrap_or_else(|| text.clone());
+    let source = sources.add("", short(None));
+    let is_new = sources.parse(source).is_ok_and(|it| crate::form::is_new(&it));
+    let defaults = scenarios[0].points[0].defaults();
+    let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
+    match fs::File::create_new(file).and_then(|mut it| it.write_all(text.as_bytes())) {
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(refuse(
+            format!("{shown} exists, and is not overwritten"),
+            "--save with another name",
+        )),
+        written => written
+            .map(|()| terminal.note(&format!("saved    {shown}")))
+            .map_err(Error::io("write", file)),
+    }
+}
+
+/// A document as text: its plain values, then its tables.
+fn text(root: &Json) -> String {
+    let entries = root.as_object().into_iter().flatten().filter(|(_, it)| **it != json!({}));
+    let mut parts: Vec<String> = entries.map(|(key, value)| in_toml(key, value)).collect();
+    parts.sort_by_key(|part| {
+        (part.starts_with('['), !part.contains("[protocol]"), part.starts_with("[[expect"))
+    });
+    parts
+        .iter()
+        .map(|part| if part.starts_with('[') { format!("\n{part}") } else { part.clone() })
+        .collect()
+}
+
+/// How a file names a scenario that the command line called `shown`.
+fn seen_from(file: &Path, shown: &str) -> String {
+    let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
+    let (Ok(folder), Ok(base)) = (fs::canonicalize(folder), fs::canonicalize(shown)) else {
+        return shown.to_owned();
+    };
+    let common =
+        folder.ancestors().enumerate().find_map(|(up, it)| Some((up, base.strip_prefix(it).ok()?)));
+    common.map_or_else(
+        || base.display().to_string(),
+        |(up, rest)| format!("{}{}", "../".repeat(up), rest.display()),
+    )
+}

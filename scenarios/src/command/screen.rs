@@ -1,0 +1,93 @@
+//! The first screen of a command: its answer, a few facts, what was assumed, and the next command.
+
+mod assumed;
+pub(super) mod run;
+pub(super) mod story;
+mod figures;
+pub(super) mod sweep;
+
+use crate::catalog::PROTOCOL;
+use crate::derived::spoken;
+use crate::error::Error;
+use crate::question::{short, unit};
+use crate::registry;
+use crate::scenario::Overrides;
+use crate::setting_names::short_setting;
+use crate::terminal::{Terminal, painted, wrapped};
+
+pub(super) use assumed::{Topic, assumed};
+pub(super) use figures::unmet;
+
+/// The columns of a first screen.
+pub(super) const WIDTH: usize = 80;
+
+/// What is printed, from the top.
+#[derive(Default)]
+pub(super) struct Screen {
+    lines: Vec<String>,
+}
+
+impl Screen {
+    /// Adds a sentence behind a mark, or behind a blank.
+    pub(super) fn say(&mut self, mark: &str, sentence: &str) {
+        self.lines.extend(wrapped(&format!("{} {sentence}", painted(mark)), "  ", WIDTH));
+    }
+
+    /// Adds lines as they are, after an empty one.
+    pub(super) fn block(&mut self, lines: Vec<String>) {
+        self.lines.extend((!lines.is_empty()).then(String::new));
+        self.lines.extend(lines);
+    }
+
+    pub(super) fn print(&self, terminal: &mut Terminal) -> Result<(), Error> {
+        self.lines.iter().try_for_each(|line| terminal.line(line))
+    }
+}
+
+/// Prints the last line. A command is never broken, so that it can be copied.
+pub(super) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
+    terminal.exact(&format!("next     {} {words}", registry::program()))
+}
+
+/// A value of a metric with its unit: long times in seconds, shares in per cent.
+pub(super) fn amount(metric: &str, value: f64) -> String {
+    match unit(metric) {
+        " ms" => spoken(value),
+        // Rounded down, since 100 % says all.
+        _ if reports::stats::is_share(metric) && value < 1.0 && value > 0.999 => {
+            "99.9 %".to_owned()
+        }
+        _ if reports::stats::is_share(metric) => format!("{} %", short(value * 100.0)),
+        unit => format!("{}{unit}", short(value)),
+    }
+}
+
+/// Scenarios and what was laid over them, as the plain words of a command.
+pub(super) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
+    let word = |flag: &str, argument: &String| match argument.split_once('=') {
+        Some((path, value))
+            if !value.contains(['[', '{', '"', '<', '>'])
+                && value.contains(',') == (flag == "--over") =>
+        {
+            super::quoted(&format!("{}={value}", short_setting(path)))
+        }
+        _ => format!("{flag} {}", super::quoted(argument)),
+    };
+    let names = references.map(|name| super::quoted(name.trim_start_matches(PROTOCOL)));
+    let words = names
+        .chain(laid.set.iter().map(|it| word("--set", it)))
+        .chain(laid.over.iter().map(|it| word("--over", it)))
+        .chain(laid.profile.iter().map(|it| format!("--profile {}", super::quoted(it))));
+    words.collect::<Vec<_>>().join(" ")
+}
+
+/// Settings such as `workload.rate=100/s` by their short names.
+pub(super) fn short_label(label: &str) -> String {
+    let word = |word: &str| match word.split_once('=') {
+        Some((path, value)) => {
+            format!("{}={value}", short_setting(path).rsplit('.').next().unwrap_or(path))
+        }
+        None => word.to_owned(),
+    };
+    label.split(' ').map(word).collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,135 @@
+//! The first screen of one run.
+
+use sim_core::outcome::{Measure, Outcome, Verdict};
+
+use super::{Screen, Topic, amount, assumed};
+use crate::command::answer::capitalised;
+use crate::command::judged::{blame, unjudged};
+use crate::command::naming::protocol_name;
+use crate::command::outcome::{verdict_mark, with_options};
+use crate::derived::spoken;
+use crate::diagnostic::{clean, clipped};
+use crate::point::Point;
+use crate::question::{about, is_latency, plain_words};
+use crate::terminal::aligned;
+
+/// The most faults that are listed.
+const FAULTS: usize = 6;
+
+/// The most characters of a witness; `-v` has all.
+pub(super) const WITNESS: usize = 300;
+
+/// Whether the run kept its promises, and why not.
+pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
+    let mut screen = Screen::default();
+    let (name, reason) = (protocol_name(point), clean(&outcome.reason));
+    let breach = outcome
+        .first_violation()
+        .filter(|_| matches!(outcome.verdict, Verdict::Unsafe | Verdict::Stalled));
+    let said = match (outcome.verdict, breach) {
+        (verdict, Some(breach)) => format!(
+            "{} is broken after {} ({verdict}): {}.",
+            breach.property,
+            spoken(breach.at.as_millis_f64()),
+            clipped(&clean(&with_options(&breach.witness, point)), WITNESS)
+        ),
+        (Verdict::Pass, _) => format!("{name} kept its promises with seed {}.", outcome.seed),
+        (Verdict::Inconclusive, _) => {
+            format!("Not known: this run could not be judged ({reason}).")
+        }
+        (verdict, _) => format!("{name} {verdict}: {reason}."),
+    };
+    screen.say(verdict_mark(outcome.verdict), &said);
+    if breach.is_some_and(|it| !it.assumptions_held) {
+        screen.say(" ", &beyond(blame(point, outcome.out_of_use), &name));
+    }
+    for stamp in crate::command::stamps(point) {
+        screen.say(" ", &stamp);
+    }
+    screen
+}
+
+/// That a failure is no bug of the protocol.
+pub(super) fn beyond(blame: Option<String>, protocol: &str) -> String {
+    blame.unwrap_or_else(|| format!("More went wrong than {protocol} promises to survive")) + "."
+}
+
+/// A measure for people; nothing where there is none.
+fn measured(metric: &str, measure: Measure) -> Option<String> {
+    match measure {
+        Measure::None => None,
+        Measure::Value(value) => Some(amount(metric, value)),
+        Measure::Censored(value) => Some(format!("more than {}", amount(metric, value))),
+    }
+}
+
+/// What the clients got.
+pub(super) fn served(outcome: &Outcome) -> Option<String> {
+    let metrics = &outcome.metrics;
+    let (Measure::Value(asked @ 1.0..), Measure::Value(answered)) =
+        (metrics.ops_count, metrics.ops_ok_count)
+    else {
+        return None;
+    };
+    let mut told = format!("{answered} of {asked} requests were answered");
+    for (words, measure) in
+        [("half within", metrics.decide_p50_ms), ("the slowest after", metrics.decide_max_ms)]
+    {
+        if let Measure::Value(time) = measure {
+            told += &format!(", {words} {}", spoken(time));
+        }
+    }
+    Some(told + ".")
+}
+
+/// The screen of `run`; `decided` is what the nodes came to, where that has a name.
+pub(in crate::command) fn screen(
+    point: &Point,
+    outcome: &Outcome,
+    decided: Option<(&str, String)>,
+) -> Screen {
+    let mut screen = verdict(point, outcome);
+    let decided = decided.map(|(title, text)| format!("{}: {}", capitalised(title), clean(&text)));
+    decided.into_iter().chain(served(outcome)).for_each(|it| screen.say(" ", &it));
+    let open = unjudged(outcome);
+    if !open.is_empty() && outcome.breaches.is_empty() {
+        screen.say("?", &format!("Not judged: {}.", open.join("; ")));
+    }
+    if outcome.strikes.is_empty() {
+        screen.say(" ", "No fault struck in this run, so it says nothing about faults.");
+    }
+    let faults = outcome.strikes.iter().take(FAULTS).map(|strike| {
+        let end =
+            strike.ended.map_or_else(|| "the end".to_owned(), |at| spoken(at.as_millis_f64()));
+        let idle = if strike.changed == 0 { " (no effect)" } else { "" };
+        vec![
+            format!("  {} to {end}", spoken(strike.at.as_millis_f64())),
+            clipped(&strike.label, 44) + idle,
+        ]
+    });
+    let mut lines = aligned(&faults.collect::<Vec<_>>());
+    lines.extend(
+        outcome
+            .strikes
+            .len()
+            .checked_sub(FAULTS + 1)
+            .map(|more| format!("  … and {} more faults", more + 1)),
+    );
+    screen.block(lines);
+
+    let own: Vec<&str> = about(point).iter().map(|metric| metric.name).collect();
+    let is_told =
+        |name: &str| own.contains(&name) || ["failover_ms", "msgs_per_op_ratio"].contains(&name);
+    let figures = outcome.measures().filter(|(metric, _)| is_told(metric.name)).filter_map(
+        |(metric, measure)| {
+            Some(vec![
+                format!("  {}", clipped(plain_words(metric.name), 58)),
+                measured(metric.name, measure)?,
+            ])
+        },
+    );
+    screen.block(aligned(&figures.collect::<Vec<_>>()));
+    let is_calm = outcome.strikes.is_empty() && own.iter().any(|name| is_latency(name));
+    screen.block(assumed([point].into_iter(), if is_calm { Topic::Latency } else { Topic::Other }));
+    screen
+}

@@ -1,0 +1,250 @@
+//! Settings that follow from what a scenario says, and the words by which an answer names them.
+//!
+//! They are written into the document of a point, so that everything after this reads them like any other.
+
+mod timing;
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::{Origin, Settings, Value};
+use sim_core::setup::{NetworkSpec, Setup};
+use sim_core::simulation::{Entry, Simulation};
+use sim_core::time::{Duration, DurationRange};
+use sim_core::wan_latencies::TABLES;
+
+use crate::data::settings_at;
+use crate::diagnostic::{Diagnostic, clean};
+use crate::document::{items, splice, text_of};
+use crate::guard::shielded;
+use crate::{form, pace, regions};
+
+pub(crate) use timing::Timing;
+
+/// A setting that the scenario left open.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Assumed {
+    pub(crate) path: String,
+    /// How the answer names it; empty if only `explain` shows it.
+    pub(crate) words: String,
+    /// What it follows from.
+    pub(crate) reason: &'static str,
+}
+
+/// All that was derived for one point.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Derived {
+    pub(crate) assumed: Vec<Assumed>,
+    /// What its times follow from.
+    pub(crate) timing: Option<Timing>,
+}
+
+/// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
+const SIZES: [u32; 13] = [5, 4, 3, 2, 6, 7, 8, 9, 10, 11, 12, 13, 1];
+
+/// Parts of the world, and the place of the published table that stands for each.
+const PARTS: [(&str, &str); 3] = [("eu", "frankfurt"), ("us", "washington"), ("asia", "tokyo")];
+
+/// The reason of values that follow from nothing in the scenario.
+const USUAL: &str = "assumed";
+
+/// A document whose open settings are being filled in.
+struct Draft<'a> {
+    root: &'a mut Settings,
+    entry: &'a Entry,
+    assumed: Vec<Assumed>,
+}
+
+/// Fills in what a document leaves open. Mistakes in what it says are left to the readers of its sections.
+pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagnostic>) -> Derived {
+    let mut draft = Draft { root, entry, assumed: Vec::new() };
+    draft.nodes();
+    wrong.extend(draft.distances().err());
+    draft.machines();
+    draft.timeouts();
+    let timing = draft.times();
+    Derived { assumed: draft.assumed, timing }
+}
+
+/// The usual number of nodes of a protocol with default settings.
+pub(crate) fn usual_nodes(entry: &Entry) -> u32 {
+    Draft { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
+}
+
+/// A time for people, to three digits: `20 µs`, `150 ms`, `2.4 s`.
+pub(crate) fn spoken(millis: f64) -> String {
+    let (value, unit) = match millis.abs() {
+        999.5.. => (millis / 1e3, "s"),
+        0.0 | 0.1.. => (millis, "ms"),
+        _ => (millis * 1e3, "µs"),
+    };
+    let digits = usize::from(value.abs() < 100.0) + usize::from(value.abs() < 10.0);
+    let text = format!("{value:.digits$}");
+    format!(
+        "{} {unit}",
+        if digits > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }
+    )
+}
+
+/// A range of times for people: `150–300 ms`.
+fn spoken_range(range: DurationRange) -> String {
+    let [min, max] = [range.min, range.max].map(|end| spoken(end.as_millis_f64()));
+    match min.split_once(' ') {
+        _ if min == max => min,
+        Some((number, unit)) if max.split(' ').nth(1) == Some(unit) => format!("{number}–{max}"),
+        _ => format!("{min} to {max}"),
+    }
+}
+
+impl Draft<'_> {
+    fn has(&self, path: &str) -> bool {
+        self.root.at(path).is_some()
+    }
+
+    fn read<T: serde::de::DeserializeOwned>(&self, path: &str) -> Option<T> {
+        self.root.at(path)?.read().ok()
+    }
+
+    /// Sets a value unless the scenario has one.
+    fn assume(&mut self, path: &str, value: Json, words: &str, reason: &'static str) {
+        if !self.has(path)
+            && splice(self.root, path, Origin(0), settings_at(&value, Origin(0))).is_ok()
+        {
+            self.assumed.push(Assumed { path: path.to_owned(), words: words.to_owned(), reason });
+        }
+    }
+
+    /// The protocol and the workload of the document, on so many nodes that nothing happens to.
+    fn trial(&self, nodes: u32) -> Option<Box<dyn Simulation>> {
+        let empty = Settings::empty();
+        let section = |key| self.root.get(key).unwrap_or(&empty);
+        let (_, protocol) = section("protocol").split(&["kind", "nodes", "mutant"]);
+        let setup = Setup::new(nodes, Duration::LONGEST);
+        shielded(|| (self.entry.build)(&protocol, section("workload"), setup)).ok()?.ok()
+    }
+
+    fn size(&self, least: u32) -> u32 {
+        let sizes = || SIZES.into_iter().filter(|nodes| *nodes >= least);
+        let is_taken = |nodes: &u32| {
+            let errors = self.trial(*nodes).and_then(|it| shielded(|| it.config_errors()).ok());
+            errors.is_some_and(|errors| errors.iter().all(|error| error.runnable))
+        };
+        sizes().find(is_taken).or_else(|| sizes().next()).unwrap_or(least)
+    }
+
+    fn nodes(&mut self) {
+        if !self.has("protocol.nodes") {
+            let nodes = match self.root.at("network.regions").map(|it| &it.value) {
+                Some(Value::Table(regions)) if !regions.is_empty() => {
+                    regions.values().map(|it| items(&it.settings).len() as u32).sum()
+                }
+                _ => self.size(form::regions(self.root).len() as u32),
+            };
+            self.assume("protocol.nodes", json!(nodes), &format!("{nodes} nodes"), USUAL);
+        }
+        regions::deal_out(self.root);
+        let path = "protocol.first_leader";
+        let is_open = self.root.at(path).is_some_and(|it| it.origin == Origin(0));
+        let has_first = |region: &&String| {
+            let nodes = self.root.at("network.regions").and_then(|it| it.get(region));
+            nodes.map(items).unwrap_or_default().iter().any(|node| text_of(node) == Some("n0"))
+        };
+        if let Some(region) = form::regions(self.root).iter().find(has_first).filter(|_| is_open) {
+            let words = format!("first leader in {}", clean(region));
+            self.assumed.push(Assumed { path: path.to_owned(), words, reason: USUAL });
+        }
+    }
+
+    /// Takes the round trips between known places from a published table.
+    fn distances(&mut self) -> Result<(), Diagnostic> {
+        let names = form::regions(self.root);
+        let is_said =
+            ["network.round_trip", "network.matrix", "network.link"].map(|it| self.has(it));
+        if names.len() < 2 || is_said.contains(&true) {
+            return Ok(());
+        }
+        let table = &TABLES[0];
+        let part = |name: &str| PARTS.iter().find(|(part, _)| name.eq_ignore_ascii_case(part));
+        let place = |name: &str| part(name).map_or_else(|| name.to_lowercase(), |it| it.1.into());
+        let mut trips = Vec::new();
+        for (one, other) in regions::pairs(&names) {
+            let Some(time) = table.round_trip(&place(one), &place(other)) else {
+                let origin = self.root.at("network.regions").map_or(Origin(0), |it| it.origin);
+                let title = format!(
+                    "the distance between {} and {} is not known",
+                    clean(one),
+                    clean(other)
+                );
+                let known = format!("known places: {}, eu, us, asia", table.regions.join(", "));
+                let error = Diagnostic::new("E0111", title, origin).note(known);
+                return Err(error.label("add round_trip = \"80ms\" with the right time"));
+            };
+            trips.push((one, other, time));
+        }
+        let times = || trips.iter().map(|it| it.2);
+        let (min, max) = (times().min().unwrap_or_default(), times().max().unwrap_or_default());
+        let parts = names
+            .iter()
+            .filter_map(|name| part(name))
+            .map(|(part, place)| format!(", {part} as {place}"));
+        let words = format!(
+            "round trips of {}{}",
+            spoken_range(DurationRange { min, max }),
+            parts.collect::<String>()
+        );
+        self.assume("network.round_trip", json!(trips), &words, "from the table ibm-cloud");
+        Ok(())
+    }
+
+    /// Delays that differ, and processors and disks that take time.
+    fn machines(&mut self) {
+        let among = if self.has("network.regions") { "within a region" } else { "between nodes" };
+        self.assume("network.latency", json!("500us..5ms"), &format!("0.5–5 ms {among}"), USUAL);
+        // Logs and stores talk over TCP. A fault that reorders would have no effect there.
+        let reorders = |fault: &Settings| {
+            fault.get("profile").is_some() || fault.get("kind").and_then(text_of) == Some("reorder")
+        };
+        let faults = self.root.get("fault").map(items).unwrap_or_default();
+        if self.entry.about.is_service
+            && !self.has("network.reorder")
+            && !faults.iter().any(reorders)
+        {
+            self.assume("network.fifo", json!(true), "in order", "as TCP keeps it");
+        }
+        self.assume("cost.receive", json!("20us"), "20 µs a message", USUAL);
+        if self.entry.records.iter().any(|record| *record != "nothing") {
+            self.assume("disk.sync", json!("1ms..5ms"), "syncs 1–5 ms", USUAL);
+        }
+    }
+
+    /// How long a question, a write and the answer take, but for one in a hundred: on the network, and on disk.
+    fn exchange(&self) -> [Duration; 2] {
+        let network: NetworkSpec = self.read("network").unwrap_or_default();
+        let sync = self.read("disk.sync").map_or(Duration::ZERO, |sync| pace::slowest(&sync));
+        [pace::slowest_round_trip(&network), sync]
+    }
+
+    fn timeouts(&mut self) {
+        let [trip, sync] = self.exchange();
+        let ready: Option<DurationRange> = self.read("workload.ready_after");
+        let apart = ready.map_or(Duration::ZERO, |range| range.max.saturating_sub(range.min));
+        let is_set = |key: &str| self.has(&format!("protocol.{key}"));
+        let (what, slowest) = [("a round trip", trip), ("a sync", sync), ("thinking", apart)]
+            .into_iter()
+            .max_by_key(|(_, time)| *time)
+            .unwrap_or_default();
+        for time in pace::fitted(self.entry, trip.saturating_add(sync), apart, is_set) {
+            let mut words = format!("{} {}", time.key.replace('_', " "), spoken_range(time.range));
+            if time.has_grown {
+                words += &format!(", as {what} takes up to {}", spoken(slowest.as_millis_f64()));
+            }
+            // Without faults no timeout ends.
+            let words = if time.is_timeout && self.has("fault") { words } else { String::new() };
+            let path = format!("protocol.{}", time.key);
+            match time.has_grown {
+                true => {
+                    self.assume(&path, json!(time.range), &words, "from the slowest round trip")
+                }
+                false => self.assumed.push(Assumed { path, words, reason: "default" }),
+            }
+        }
+    }
+}

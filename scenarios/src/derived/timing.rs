@@ -1,0 +1,238 @@
+//! When faults strike, how long clients ask and how long a run may take, where the scenario does not say.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
+use sim_core::settings::Settings;
+use sim_core::setup::{Gst, Limits, MAX_NODES};
+use sim_core::simulation::Simulation;
+use sim_core::time::{Duration, DurationRange};
+use sim_core::workload::Workload;
+
+use super::{Draft, spoken};
+use crate::document::{items, text_of};
+use crate::pace;
+
+/// Least values from which the times of a run follow. All points of a command share the largest, so that they are
+/// compared over the same time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Timing {
+    /// Longest timeout of nodes and clients.
+    timeout: Duration,
+    /// Time of the last request.
+    until: Duration,
+    /// Time that anything due may take after the faults.
+    wait: Duration,
+}
+
+impl Timing {
+    /// Its key in a scenario.
+    pub(crate) const KEY: &'static str = "timing";
+
+    /// What is enough for both.
+    pub(crate) fn and(self, other: Self) -> Self {
+        Self {
+            timeout: self.timeout.max(other.timeout),
+            until: self.until.max(other.until),
+            wait: self.wait.max(other.wait),
+        }
+    }
+}
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Round trips that a client waits: the nine message delays of HotStuff, and a redirect.
+const CLIENT_TRIPS: u64 = 6;
+
+/// For how long faults come again that have no `until`.
+const REPEATS: Duration = Duration::from_secs(10);
+
+/// Longer times in the settings of a protocol, such as the life of a key, are nothing that a run waits for.
+const LONGEST_PERIOD: Duration = Duration::from_secs(60);
+
+/// Events that a run may take for each request and node.
+const EVENTS: u64 = 20;
+
+/// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
+fn times(time: Duration, factor: u64) -> Duration {
+    Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
+}
+
+fn rounded_up(time: Duration, step: Duration) -> Duration {
+    times(step, time.as_nanos().div_ceil(step.as_nanos()))
+}
+
+impl Draft<'_> {
+    /// Fills in the times; `None` if the protocol or the workload cannot be read.
+    pub(super) fn times(&mut self) -> Option<Timing> {
+        let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes));
+        let Some(trial) = nodes.and_then(|nodes| self.trial(nodes)) else {
+            // What is wrong is told, and not that these are missing.
+            self.moments(DurationRange::exactly(SECOND));
+            self.assume("horizon", json!(Duration::LONGEST), "", "");
+            return None;
+        };
+        let (workload, nodes) = (trial.workload(), u64::from(trial.setup().nodes));
+        let least: Timing = self.read(Timing::KEY).unwrap_or_default();
+        let (own, period) = self.longest_times(trial.as_ref());
+        let client = self.client_timeout(workload);
+        let is_service = self.entry.about.is_service;
+        let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
+
+        let written: Option<Duration> = self.read("horizon");
+        let moment = self.moment(workload, timeout, written);
+        self.moments(moment);
+        if self.has("horizon") {
+            return Some(Timing { timeout, ..least });
+        }
+
+        let faults_end = self.end_of_faults(nodes, moment.max);
+        let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
+        let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
+        let ready = workload.start + workload.ready_after.map_or(Duration::ZERO, |it| it.max);
+        let given = workload.operations.iter().map(|it| it.at).max();
+        let counted = workload.requests.map(|count| match workload.rate {
+            Some(_) => ready + times(gap, 2 * u64::from(count)),
+            None => {
+                ready
+                    + times(
+                        gap + client,
+                        u64::from(count.saturating_sub(1) / workload.clients.max(1)),
+                    )
+            }
+        });
+        let fixed = self.read("workload.until").or(given).or(counted);
+        let until = fixed.unwrap_or(faults_end.max(ready) + after).max(faults_end).max(least.until);
+        let until = rounded_up(until, SECOND);
+        if fixed.is_none() {
+            self.assume("workload.until", json!(until), "", "from the end of the faults");
+        }
+        // A client may have to ask every node once.
+        let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
+        let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
+        let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
+        self.assume("patience", json!(wait), "", "from the longest timeout");
+        let horizon = rounded_up(until + wait + Duration::from_nanos(wait.as_nanos() / 10), SECOND);
+        self.assume(
+            "horizon",
+            json!(horizon),
+            "",
+            "from the last request and the time to judge it",
+        );
+
+        let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
+        let (events, usual) = (requests.saturating_mul(EVENTS * nodes), Limits::default().events);
+        if events > usual {
+            self.assume("limits.events", json!(events.min(usual * 10)), "", "from the load");
+        }
+        Some(Timing { timeout, until, wait })
+    }
+
+    /// The longest timeout of the protocol, and the longest of all its times.
+    fn longest_times(&self, trial: &dyn Simulation) -> (Duration, Duration) {
+        let config = serde_json::to_value(trial.config()).unwrap_or_default();
+        let time = |key: &String| Some(config[key].as_str()?.parse::<DurationRange>().ok()?.max);
+        let keys = || config.as_object().into_iter().flat_map(serde_json::Map::keys);
+        let timeouts = keys().filter(|key| pace::is_timeout(self.entry, key)).filter_map(time);
+        let periods = keys().filter_map(time).filter(|time| *time <= LONGEST_PERIOD);
+        (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
+    }
+
+    fn client_timeout(&mut self, workload: &Workload) -> Duration {
+        let [trip, sync] = self.exchange();
+        let needed = times(trip.saturating_add(sync), CLIENT_TRIPS);
+        let needed = rounded_up(needed, Duration::from_millis(100)).max(workload.timeout);
+        let words = match self.entry.about.is_service && self.has("fault") {
+            true => format!("clients retry after {}", spoken(needed.as_millis_f64())),
+            false => String::new(),
+        };
+        self.assume("workload.timeout", json!(needed), &words, "from the slowest round trip");
+        self.read("workload.timeout").unwrap_or(needed)
+    }
+
+    /// When a fault strikes: within some heartbeats after the service has settled, or, where everybody asks once,
+    /// while the first messages are on their way.
+    fn moment(
+        &self,
+        workload: &Workload,
+        timeout: Duration,
+        horizon: Option<Duration>,
+    ) -> DurationRange {
+        if workload.rate.is_none() && workload.requests.is_some() {
+            let span = rounded_up(self.exchange()[0], Duration::from_millis(2));
+            return DurationRange {
+                min: workload.start,
+                max: workload.start + Duration::from_nanos(span.as_nanos() / 2),
+            };
+        }
+        let settled = rounded_up(workload.start + times(timeout.max(SECOND), 2), SECOND);
+        let end = horizon.into_iter().chain(self.read("workload.until")).min();
+        let early = end.map(|end| {
+            workload.start
+                + Duration::from_millis(end.saturating_sub(workload.start).as_nanos() / 3_000_000)
+        });
+        let min = early.map_or(settled, |early| early.min(settled));
+        let span = timeout.max(Duration::from_millis(500)).min(min);
+        DurationRange { min, max: min + Duration::from_nanos(span.as_nanos() / 2) }
+    }
+
+    fn faults(&self) -> Vec<Settings> {
+        self.root.get("fault").map(items).unwrap_or_default().to_vec()
+    }
+
+    fn moments(&mut self, moment: DurationRange) {
+        for (place, fault) in self.faults().iter().enumerate() {
+            if fault.get("profile").is_none() && fault.get("on").is_none() {
+                let lies = fault.get("kind").and_then(text_of) == Some(FaultKind::Corrupt.name());
+                // Only a node that has a role can be chosen by it.
+                let has_role = fault
+                    .get("target")
+                    .and_then(text_of)
+                    .is_some_and(|it| it.contains("leader") || it == "followers");
+                let at = if lies && !has_role { json!("0s") } else { json!(moment) };
+                self.assume(&format!("fault[{place}].at"), at, "", "from the longest timeout");
+            }
+        }
+    }
+
+    /// When the last fault has struck and, if it has an end, ended. An event is expected by the time `usual`.
+    fn end_of_faults(&mut self, nodes: u64, usual: Duration) -> Duration {
+        let mut specs: Vec<FaultSpec> = Vec::new();
+        for (place, fault) in self.faults().iter().enumerate() {
+            let path = format!("fault[{place}]");
+            if ["profile", "every", "rate"].iter().any(|key| fault.get(key).is_some()) {
+                let first = self
+                    .read(&format!("{path}.at"))
+                    .map_or(Duration::ZERO, |at: DurationRange| at.max);
+                self.assume(
+                    &format!("{path}.until"),
+                    json!(rounded_up(first + REPEATS, SECOND)),
+                    "",
+                    super::USUAL,
+                );
+            }
+            specs.extend(self.read::<FaultSpec>(&path));
+            specs.extend(
+                self.read::<ProfileSpec>(&path).into_iter().flat_map(|it| it.faults(REPEATS)),
+            );
+        }
+        let end = |spec: &FaultSpec| {
+            let first = match spec.when {
+                When::At(at) => at.max,
+                When::On { after, .. } => usual + after,
+            };
+            let lasts = match &spec.fault {
+                Fault::Deploy { down, pause, .. } => times(down.max + *pause, nodes),
+                _ => spec.lasts.map_or(Duration::ZERO, |lasts| lasts.max),
+            };
+            first.max(spec.until.unwrap_or_default()) + lasts
+        };
+        let gst = match self.read("gst") {
+            Some(Gst::At(at)) => at,
+            _ => Duration::ZERO,
+        };
+        specs.iter().map(end).fold(gst, Duration::max)
+    }
+}

@@ -1,0 +1,154 @@
+//! One plain word of a command line: a setting, a fault or an expectation.
+
+use std::fmt;
+use std::path::Path;
+
+use serde_json::{Map, Value as Json, json};
+use sim_core::fault::{FaultKind, KindInfo, Profile};
+
+use crate::diagnostic::{clean, nearest};
+use crate::error::Error;
+use crate::form::LIE;
+use crate::point::text;
+use crate::scenario::KEYS;
+use crate::setting_names::{SHORT, short_setting, stored};
+
+/// What a word means that is no scenario.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Word {
+    Setting {
+        path: String,
+        value: String,
+    },
+    Expectation {
+        name: String,
+        phrase: String,
+    },
+    /// The keys of a fault, and those of them that take several values.
+    Fault {
+        keys: Map<String, Json>,
+        varied: Vec<(String, String)>,
+    },
+}
+
+fn kind(name: &str) -> Option<&'static KindInfo> {
+    let name = if name == LIE { FaultKind::Corrupt.name() } else { name };
+    FaultKind::ALL.iter().find(|info| info.name == name)
+}
+
+/// Whether a value stands for several.
+pub(super) fn is_varied(value: &str) -> bool {
+    value.contains(',') && !value.starts_with(['[', '{', '"'])
+        || value.contains("..") && value.contains(':')
+}
+
+/// Adds what a word means to those before it; `false` if it names a scenario.
+pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result<bool, Error> {
+    if Path::new(word).exists() {
+        return Ok(false);
+    }
+    let Some((key, value)) = word.split_once('=') else {
+        let schedule = Profile::ALL.iter().any(|(_, name, _)| *name == word).then(|| Word::Fault {
+            keys: Map::from_iter([("profile".to_owned(), json!(word))]),
+            varied: Vec::new(),
+        });
+        let meant = schedule.or_else(|| Some(Word::fault(word, kind(word)?, None)));
+        return Ok(meant.filter(|_| !is_first).map(|it| before.push(it)).is_some());
+    };
+    if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
+        return Ok(false);
+    }
+    let is_setting = key.contains('.') || KEYS.contains(&key) || key == crate::grid::TOLERATES;
+    if !is_setting && value.contains(['<', '>', '≤', '≥']) {
+        before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
+    } else if is_setting || stored(key) != key {
+        before.push(Word::Setting { path: stored(key).to_owned(), value: value.to_owned() });
+    } else if let Some(fault) = before.last_mut().filter(|it| it.takes(key)) {
+        fault.set(key, value);
+    } else {
+        before.push(Word::fault(key, kind(key).ok_or_else(|| unknown(key, value))?, Some(value)));
+    }
+    Ok(true)
+}
+
+fn unknown(key: &str, value: &str) -> Error {
+    let names = SHORT.iter().map(|(name, _)| *name).chain(FaultKind::ALL.iter().map(|it| it.name));
+    let near = nearest(key, &names.collect::<Vec<_>>()).map(|it| format!("; did you mean `{it}`?"));
+    let (key, value) = (clean(key), clean(value));
+    let next = match key.as_str() {
+        "at" | "for" => format!("put it right behind its fault: crash=leader {key}={value}"),
+        _ if crate::phrase::metric(&key).is_some() => {
+            format!("for a limit, write {key}='max < {value}'")
+        }
+        _ => format!("write it out, such as protocol.{key}={value} or workload.{key}={value}"),
+    };
+    let message = format!(
+        "`{key}` is neither a short name of a setting nor a kind of fault{}",
+        near.unwrap_or_default()
+    );
+    Error::Usage { message, next }
+}
+
+impl Word {
+    /// The example of a kind of fault, with this value for its target or else for its first key.
+    fn fault(name: &str, info: &KindInfo, value: Option<&str>) -> Self {
+        let example: Json =
+            toml::from_str(&format!("it = {{ {} }}", info.example)).unwrap_or_default();
+        let mut keys = example["it"].as_object().cloned().unwrap_or_default();
+        keys.insert("kind".to_owned(), json!(name));
+        keys.retain(|key, _| !["at", "set"].contains(&key.as_str()));
+        // An end that nobody asked for would turn a no into a yes.
+        let stays =
+            [FaultKind::Crash, FaultKind::Partition, FaultKind::OneWay].contains(&info.kind);
+        let lasts = keys.remove("restart_after").or_else(|| keys.remove("for"));
+        keys.extend(lasts.filter(|_| !stays).map(|lasts| ("for".to_owned(), lasts)));
+        let aim = info.knobs.iter().find(|it| **it == "target").or(info.knobs.first());
+        let mut fault = Self::Fault { keys, varied: Vec::new() };
+        value.into_iter().for_each(|value| fault.set(aim.unwrap_or(&"at"), value));
+        fault
+    }
+
+    /// Whether it is a fault with this key.
+    fn takes(&self, key: &str) -> bool {
+        let Self::Fault { keys, .. } = self else { return false };
+        let info = keys.get("kind").and_then(Json::as_str).and_then(kind);
+        ["at", "for", "every", "until"].contains(&key)
+            || info.is_some_and(|it| it.knobs.contains(&key))
+    }
+
+    fn set(&mut self, key: &str, value: &str) {
+        let Self::Fault { keys, varied } = self else { return };
+        let first = if is_varied(value) { value.split(',').next().unwrap_or(value) } else { value };
+        let read = toml::from_str::<Json>(&format!("it = {first}"));
+        keys.insert(key.to_owned(), read.map_or_else(|_| json!(first), |mut it| it["it"].take()));
+        varied.extend(is_varied(value).then(|| (key.to_owned(), value.to_owned())));
+    }
+}
+
+impl fmt::Display for Word {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Setting { path, value } => write!(f, "{} {}", short_setting(path), clean(value)),
+            Self::Expectation { name, phrase } => write!(f, "expect {name} {}", clean(phrase)),
+            Self::Fault { keys, varied } => {
+                let value = |key: &str| match (varied.iter().find(|it| it.0 == key), keys.get(key)?)
+                {
+                    (Some((_, values)), _) => Some(clean(values).replace(',', " or ")),
+                    (None, value) => Some(text(value)),
+                };
+                let first = ["profile", "kind", "target"];
+                f.write_str(&first.into_iter().filter_map(value).collect::<Vec<_>>().join(" "))?;
+                if keys.get("target").is_some_and(Json::is_number) {
+                    f.write_str(" of the nodes")?;
+                }
+                for key in keys.keys().filter(|key| !first.contains(&key.as_str())) {
+                    write!(f, ", {key} {}", value(key).unwrap_or_default())?;
+                }
+                let can_end =
+                    self.takes("restart_after") || self.takes("groups") || self.takes("from");
+                let ends = keys.contains_key("for") || keys.contains_key("restart_after");
+                f.write_str(if can_end && !ends { ", for good" } else { "" })
+            }
+        }
+    }
+}
