@@ -472,9 +472,12 @@ fn checked(root: &Settings, setup: &Setup, wrong: &mut Vec<Diagnostic>) -> Vec<S
     let Some(Value::List(expectations)) = root.get("expect").map(|it| &it.value) else {
         return names;
     };
+    // These are always checked.
+    let invariants = protocol_of(root).map(Entry::all_invariants).unwrap_or_default();
     for expectation in expectations {
         if let Some(Value::Text(name)) = expectation.get("property").map(|it| &it.value)
             && !names.contains(name)
+            && !invariants.contains(&name.as_str())
         {
             names.push(name.clone());
         }

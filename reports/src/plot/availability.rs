@@ -71,6 +71,11 @@ impl<'a> View<'a> {
         let mut buckets: Vec<&TimelineRow> =
             tables.timeline.iter().filter(|row| row.point_id == of.point.id).collect();
         buckets.sort_by(|a, b| a.t_ms.total_cmp(&b.t_ms));
+        // A long time without requests would look like one without service.
+        let asked = buckets.iter().rposition(|row| row.due_count > 0).map_or(0, |last| last + 1);
+        if asked * 10 < buckets.len() * 9 {
+            buckets.truncate(asked.max(1));
+        }
         let end = |row: &&TimelineRow| (row.t_ms + row.bucket_ms) / 1000.0;
         let horizon = buckets.iter().map(end).fold(0.0, f64::max);
         let faults = tables.faults.iter().filter(|row| row.point_id == of.point.id);

@@ -295,7 +295,8 @@ fn listed(value: &str) -> String {
 pub(super) fn subject<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> String {
     let protocols =
         few(points.clone().map(|point| super::label::protocol(&point.protocol)), "protocols");
-    let scripts = points.map(|point| &*point.fault_script).filter(|name| !name.is_empty());
+    let named = points.filter(|point| point.fault_script != point.protocol);
+    let scripts = named.map(|point| &*point.fault_script).filter(|name| !name.is_empty());
     match few(scripts, "fault scripts").as_str() {
         "" => clean(&protocols),
         scripts => clean(&format!("{protocols} under {scripts}")),

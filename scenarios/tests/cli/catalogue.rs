@@ -26,12 +26,10 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
         let name = scenario["name"].as_str().expect("a name");
         assert_ne!(scenario["title"], "", "{name} has a title");
         let words = ["sweep", name, "-q", "-j", "1"];
-        let has_few = texts[name].contains("[profile.ci]");
-        let few = has_few.then(|| desk.synod(&[&words[..], &["--profile", "ci"]].concat()));
+        let few = desk.synod(&[&words[..], &["--profile", "ci"]].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
-        let is_enough = |code: i32| code != 20 || is_drawn;
-        let said = few.filter(|said| is_enough(said.code)).unwrap_or_else(|| desk.synod(&words));
+        let said = if few.code != 20 || is_drawn { few } else { desk.synod(&words) };
         let mut failure = String::new();
         if said.code != 0 && !(said.code == 20 && is_drawn) {
             let _ = writeln!(failure, "{name} exits with {}\n{}{}", said.code, said.out, said.err);

@@ -16,6 +16,7 @@ mod newcomer;
 mod numbers;
 mod page;
 mod pages;
+mod questions;
 mod records;
 mod relations;
 mod replay;
