@@ -14,6 +14,7 @@ use sim_core::fault::{FaultKind, When};
 use sim_core::outcome::{
     Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome, Verdict,
 };
+use sim_core::places::{Place, of_place};
 use sim_core::setup::{Gst, Setup};
 use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, Time};
@@ -332,6 +333,8 @@ impl Aggregate {
                 continue;
             }
             let censored = censored || is_part && metric.name.ends_with("_count");
+            let censored =
+                censored && !(is_late_at_the_end(outcome, value) && is_of_region(metric.name));
             if let Some(headline) = self.headlines.get_mut(metric.name) {
                 headline.values.record(value, censored);
                 if !metric.may_be_censored {
@@ -356,6 +359,17 @@ impl Aggregate {
     pub fn timeline(&self) -> impl Iterator<Item = Slice> {
         self.timeline.slices()
     }
+}
+
+fn is_of_region(metric: &str) -> bool {
+    of_place(metric).is_some_and(|it| it.what == Place::Outage)
+}
+
+/// Whether an outage lacks its end only because the last request was answered late, with no other after it.
+fn is_late_at_the_end(outcome: &Outcome, outage_ms: f64) -> bool {
+    let Metrics { ops_pending_count, decide_max_ms, .. } = outcome.metrics;
+    ops_pending_count == Measure::Value(0.0)
+        && matches!(decide_max_ms, Measure::Value(slowest) if outage_ms <= 2.0 * slowest)
 }
 
 /// The horizon at which liveness is checked in a run with these faults, if the scenario says how

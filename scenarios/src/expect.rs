@@ -143,7 +143,7 @@ impl Expectation {
         for at in &self.points {
             let metrics =
                 Metrics::COLUMNS.iter().chain(place_metrics(points[*at].simulation.setup()));
-            for metric in metrics.filter(|it| is_outage(it.name)) {
+            for metric in metrics.filter(|it| is_outage(it.name) && it.name != Metrics::OUTAGE) {
                 let claim = Claim::Metric { metric, stat, min, max };
                 match all.iter_mut().find(|known| known.claim == claim) {
                     Some(known) => known.points.push(*at),

@@ -21,7 +21,7 @@ use crate::registry::meaning;
 use crate::terminal::{fitted, painted};
 
 /// The most rows of the table; failures come first.
-const ROWS: usize = 16;
+const ROWS: usize = 24;
 
 /// The runs of a sweep, point by point.
 #[derive(Clone, Copy)]
@@ -69,7 +69,10 @@ fn name(metric: &str) -> String {
 /// A claim as a line of `[expect]` says it.
 fn claimed(claim: &Claim) -> String {
     let Claim::Metric { metric, stat, min, max } = claim else { return claim.to_string() };
-    let ends = limits([*min, *max], |limit| amount(metric.name, limit));
+    let [lower, upper] =
+        [[*min, None], [None, *max]].map(|end| limits(end, |limit| amount(metric.name, limit)));
+    let ends =
+        format!("{lower}{}{upper}", if min.is_some() && max.is_some() { " and" } else { "" });
     match metric.name.strip_prefix("decide_").and_then(|it| it.strip_suffix("_ms")) {
         Some(of) if ["max", "min"].contains(&stat.word()) => {
             format!("{of} latency{ends} in each run")
@@ -99,11 +102,16 @@ impl Points<'_> {
         if self.plan.scenarios.len() > 1 && point.scenario != point.entry.name {
             words.push(clean(&point.scenario));
         }
-        if all.iter().any(|other| protocol_name(other) != protocol_name(point)) {
+        let is_named = !words.is_empty();
+        let others = || all.iter().filter(|other| !is_named || other.scenario == point.scenario);
+        if others().any(|other| protocol_name(other) != protocol_name(point)) {
             words.push(protocol_name(point));
         }
         let document = point.document();
-        for (path, written) in point.params.iter().filter(|(path, _)| path != "protocol.kind") {
+        let differs = |path: &str| others().any(|other| other.param(path) != point.param(path));
+        for (path, written) in
+            point.params.iter().filter(|(path, _)| path != "protocol.kind" && differs(path))
+        {
             let kind = path
                 .strip_suffix(".target")
                 .and_then(|it| document.at(it)?.get("kind"))
@@ -135,10 +143,17 @@ impl Points<'_> {
             .any(|it| it.entry.about.is_service && !it.simulation.setup().faults.is_empty());
         let general = [UNAVAILABLE, Metrics::LATENCY].into_iter().filter(|_| struck);
         let mut names: Vec<&str> = Vec::new();
-        for name in own
-            .map(|it| it.metric.name)
-            .chain(general)
-            .chain(usual(points).iter().map(|it| it.metric.name))
+        let limited = self.plan.scenarios.iter().flat_map(|it| &it.expectations).filter_map(|it| {
+            match it.claim {
+                Claim::Metric { metric, .. } => Some(metric.name),
+                _ => None,
+            }
+        });
+        let usual: Vec<&str> = usual(points).iter().map(|it| it.metric.name).collect();
+        let is_special = |name: &&str| of_place(name).is_none() && !name.starts_with("decide_");
+        let special = limited.chain(usual.iter().copied()).filter(is_special);
+        for name in
+            own.map(|it| it.metric.name).chain(special).chain(general).chain(usual.iter().copied())
         {
             let is_measured =
                 self.folds.iter().any(|it| it.samples.get(name).is_some_and(|it| !it.is_empty()));

@@ -164,6 +164,10 @@ impl Swept<'_> {
         if let Some(at) = all.clone().find(|at| points.is_cut_off(*at)) {
             return Some(format!("clients that are cut off get no answer{}", points.at(at)));
         }
+        let undecided: u64 = self.folds.iter().map(|fold| fold.requests.undecided_runs).sum();
+        if undecided > 0 {
+            return Some(format!("no decision was reached in {undecided} of {} runs", self.runs()));
+        }
         let at = all.find(|at| points.is_overloaded(*at))?;
         Some(format!("requests pile up, as the load is too high{}", points.at(at)))
     }
@@ -278,7 +282,7 @@ impl Swept<'_> {
         if is_beyond {
             screen.say(" ", &beyond(blamed, &protocol_name(point)));
         }
-        is_blamed
+        is_blamed && failure.verdict == Verdict::Stalled
     }
 
     fn is_calm(&self) -> bool {
@@ -305,8 +309,8 @@ impl Swept<'_> {
             .or_else(|| Some(points.sentence(headline.as_ref()?)));
         own.into_iter().for_each(|it| screen.say(" ", &it));
         let lacks = |fold: &Aggregate| {
-            fold.requests.undecided_runs > 0
-                || fold.requests.unanswered * 100 > fold.requests.answered
+            fold.requests.undecided_runs == 0
+                && fold.requests.unanswered * 100 > fold.requests.answered
         };
         if self.failure().is_none() && folds.iter().any(lacks) {
             screen.say("!", &format!("{}.", clients(plan, folds)));
@@ -319,7 +323,7 @@ impl Swept<'_> {
         };
         let named: Vec<&Case> = cases.iter().filter(is_named).take(LINES).collect();
         named.iter().for_each(|it| screen.say(it.evaluation.answer.mark(), &it.told(points)));
-        if named.len() < cases.len() {
+        if named.len() < cases.len() && !named.is_empty() {
             let held = cases.iter().filter(|it| it.evaluation.answer == Answer::Holds).count();
             screen.say(
                 " ",
