@@ -232,6 +232,6 @@ mod tests {
             ["loss", "protocol.nodes"].map(found),
             [Some("network.loss"), Some("protocol.nodes")]
         );
-        assert_eq!(["keys", "delay"].map(found), [None, None]);
+        assert_eq!(["keys", "delay"].map(found), [Some("workload.keys"), None]);
     }
 }

@@ -544,7 +544,7 @@ mod tests {
     #[test]
     fn what_is_no_threshold_is_told_how_to_write_one() {
         for (text, says) in [
-            ("failover_ms", "metric:stat:limit"),
+            ("failover_ms", "a statistic and a limit"),
             ("failover_ms:max:+5%", "mean, p50, p90 or p99"),
             ("failover_ms:p99:5", "not a limit"),
             ("failover_ms:p99:+x%", "not a limit"),

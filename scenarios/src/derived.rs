@@ -64,6 +64,23 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     Derived { assumed: draft.assumed, timing }
 }
 
+/// Fills in nothing but the moments of faults, which have no earlier default.
+pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
+    let is_open =
+        |fault: &Settings| {
+// A fault that nobody wrote comes from `shrink`, which has to keep its time.
+fault.origin != Origin(0) && ["at", "on", "profile"].iter().all(|key| fault.get(key).is_none()) };
+    if root.get("horizon").is_some()
+        && root.get("fault").is_some_and(|it| items(it).iter().any(is_open))
+    {
+        let mut copy = root.clone();
+        Draft { root: &mut copy, entry, assumed: Vec::new() }.times();
+        if let Some(faults) = crate::document::take(&mut copy, "fault") {
+            let _ = splice(root, "fault", faults.key, faults.settings);
+        }
+    }
+}
+
 /// The usual number of nodes of a protocol with default settings.
 pub(crate) fn usual_nodes(entry: &Entry) -> u32 {
     Draft { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
@@ -210,6 +227,10 @@ impl Draft<'_> {
             self.assume("network.fifo", json!(true), "in order", "as TCP keeps it");
         }
         self.assume("cost.receive", json!("20us"), "20 µs a message", USUAL);
+        // Where clients are no nodes, a request is no message, and would cost nothing.
+        if !self.entry.clients_on_network && let Some(cost) = self.read::<Duration>("cost.receive") {
+            self.assume("cost.request", json!(cost), "", "as any message");
+        }
         if self.entry.records.iter().any(|record| *record != "nothing") {
             self.assume("disk.sync", json!("1ms..5ms"), "syncs 1–5 ms", USUAL);
         }

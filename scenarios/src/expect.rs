@@ -167,6 +167,8 @@ impl Expectation {
 /// Makes the first expectation that of its failure, for a scenario whose failure is `known`.
 pub(crate) fn turn_round(expectations: &mut Vec<Expectation>, points: usize) {
     let sometimes = Share::Between(Some(0.0_f64.next_up()), None);
+    // The failure may be in every run.
+    expectations.retain(|it| it.claim != Claim::Verdict { verdict: Verdict::Pass, share: sometimes });
     match expectations.first_mut().map(|first| &mut first.claim) {
         Some(Claim::Property { holds, .. }) if *holds => *holds = false,
         Some(Claim::Verdict { share: share @ Share::Between(None, Some(0.0)), .. }) => {
@@ -203,7 +205,8 @@ pub(crate) fn as_written(limit: f64) -> (f64, bool) {
 /// Limits in words: ` ≥ 1 < 2`.
 pub(crate) fn limits(ends: [Option<f64>; 2], amount: impl Fn(f64) -> String) -> String {
     let told = ends.into_iter().zip([["≥", ">"], ["≤", "<"]]).filter_map(|(limit, signs)| {
-        let (limit, is_open) = as_written(limit?);
+        let (round, is_open) = as_written(limit?);
+        let (limit, is_open) = (round, is_open && (round < limit?) == (signs[1] == ">"));
         Some(format!(" {} {}", signs[usize::from(is_open)], amount(limit)))
     });
     told.collect()

@@ -272,6 +272,7 @@ pub fn build(
     if derived.is_none() && defaults.has(Change::Derives) {
         return Err(wrong);
     }
+    entry.into_iter().for_each(|entry| derived::fill_in_moments(&mut document, entry));
     let root = &document;
     let (setup, places) = setup(root, defaults, &mut wrong).unzip();
     let places = places.unwrap_or_default();

@@ -73,7 +73,10 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
     let lines = top["expect"]["items"].clone();
     or(&mut top["expect"], &lines);
     or(&mut top["append"]["properties"]["expect"], &lines);
-    let named = json!({ "type": ["string", "integer", "array"] });
+    let named = {
+        let region = json!({ "type": "string", "pattern": "^([A-Za-z0-9_.-]+|each region)$" });
+        json!({ "anyOf": [region, { "type": "integer" }, { "type": "array", "items": region }] })
+    };
     let more = [
         ("FaultSpec", "kind", json!({ "const": crate::form::LIE })),
         ("FaultSpec", "target", named.clone()),
@@ -462,7 +465,9 @@ mod tests {
         let schema = of_scenarios(protocols::REGISTRY);
         let mut keys: Vec<_> = schema["properties"].as_object().unwrap().keys().collect();
         keys.sort();
-        assert_eq!(keys, scenario::KEYS.iter().collect::<Vec<_>>());
+        let mut read: Vec<&str> = scenario::KEYS.into_iter().chain(SHORT.map(|it| it.0)).collect();
+        read.sort_unstable();
+        assert_eq!(keys, read);
     }
 
     #[test]

@@ -98,7 +98,7 @@ pub(crate) fn write_out(
     let rest = words.iter().enumerate().skip(from).filter(|(place, _)| !taken.contains(place));
     long.extend(rest.map(|(place, word)| match word.to_str() {
         Some(name) if places.contains(&place) && !words.contains(&"--faults".into()) => {
-            reference(name).into()
+            reference(name, chosen.get_name() == "test").into()
         }
         _ => word.clone(),
     }));
@@ -156,18 +156,19 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
         && catalog::find(word, None).is_err()
 }
 
-/// What a name stands for: a protocol, also if a scenario of the catalogue is called so.
-fn reference(name: &str) -> String {
+/// What a name stands for: a protocol, also if a scenario or a folder of the catalogue is called so.
+fn reference(name: &str, takes_folders: bool) -> String {
     let is_protocol =
         !Path::new(name).exists() && registry::entries().iter().any(|it| it.name == name);
-    let is_hidden =
-        is_protocol && catalog::find(name, None).is_ok_and(|it| !it.shown.starts_with(PROTOCOL));
+    let is_hidden = is_protocol
+        && (takes_folders
+            || catalog::find(name, None).is_ok_and(|it| !it.shown.starts_with(PROTOCOL)));
     format!("{}{name}", if is_hidden { PROTOCOL } else { "" })
 }
 
 /// How many faults a scenario has before words add theirs. What is wrong with it is told when it is run.
 fn own_faults(name: &str) -> Option<usize> {
-    let name = (name != "-").then(|| reference(name))?;
+    let name = (name != "-").then(|| reference(name, false))?;
     let (read, _) = scenario::load(&[name], &Overrides::default(), false).ok()?;
     Some(items(read.first()?.points.first()?.document().get("fault")?).len())
 }

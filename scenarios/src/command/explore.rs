@@ -40,6 +40,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     over.set.extend(SETTINGS.map(str::to_owned));
     over.set.push(format!("check={}", json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, terminal)?;
+    let point = timeless(point);
     let seed = super::seed(args.seed, &scenario, terminal);
     let bounds = Bounds {
         timeouts: args.timeouts,
@@ -231,4 +232,22 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
         clean(&failure.witness),
     ];
     file_of(&comments, root)
+}
+
+/// The point without the costs and the order of links that were only assumed: they would hide orders, or add steps.
+fn timeless(point: Point) -> Point {
+    let mut root = point.resolved();
+    let plain = [
+        ("cost", "receive", json!("0ms")), ("cost", "request", json!("0ms")),
+        ("disk", "sync", json!("0ms")),
+        ("network", "fifo", json!(false)),
+    ];
+    for (section, key, value) in plain {
+        if point.derived.assumed.iter().any(|it| it.path == format!("{section}.{key}")) {
+            root[section][key] = value;
+        }
+    }
+    let plain = (!point.derived.assumed.is_empty())
+        .then(|| crate::point::build(&point.scenario, crate::point::settings(&root), Vec::new()));
+    plain.and_then(Result::ok).unwrap_or(point)
 }

@@ -57,7 +57,9 @@ pub(super) fn amount(metric: &str, value: f64) -> String {
         _ if reports::stats::is_share(metric) && value < 1.0 && value > 0.999 => {
             "99.9 %".to_owned()
         }
-        _ if reports::stats::is_share(metric) => format!("{} %", short(value * 100.0)),
+        _ if reports::stats::is_share(metric) && value <= 1.0 => {
+            format!("{} %", short(value * 100.0))
+        }
         unit => format!("{}{unit}", short(value)),
     }
 }

@@ -415,6 +415,7 @@ fn limit_of_share(limit: &Limit) -> Result<f64, String> {
     let number = text.strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
     number
         .filter(|number| (0.0..=100.0).contains(number))
-        .map(|number| number / 100.0)
+        // A division would miss the nearest number, which then looks like an open limit.
+        .and_then(|number| format!("{number}e-2").parse().ok())
         .ok_or_else(wrong)
 }

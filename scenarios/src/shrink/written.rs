@@ -108,6 +108,10 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     if failure.verdict == Verdict::Inconclusive {
         expectations.push(json!({ "verdict": failure.verdict.word(), "min": "0%" }));
     }
+    // Other seeds of so small a case may stall, which is not what it is about.
+    if count > 1 {
+        expectations.push(json!({ "verdict": "pass", "above": "0%" }));
+    }
     root["expect"] = expectations.into();
     let found = match missed {
         Some((limit, value)) => {

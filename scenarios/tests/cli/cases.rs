@@ -14,7 +14,7 @@ fn tried(command: &str, name: &str, more: &[&str]) -> Option<Said> {
     }
     let desk = Desk::new(&name.replace(['/', '.'], "-"));
     let path = path.to_string_lossy().into_owned();
-    Some(desk.synod(&[&[command, &path], more].concat()))
+    Some(desk.verbose(&[&[command, &path], more].concat()))
 }
 
 #[test]
@@ -82,12 +82,12 @@ fn runs_that_were_too_short_name_a_horizon_that_is_enough() {
                 protocol = { kind = \"raft\", nodes = 5 }\n\
                 [[fault]]\nkind = \"partition\"\nat = \"15s\"\ngroups = [[\"n0\", \"n1\"], [\"n2\", \"n3\"]]\n";
     desk.put("short.toml", text);
-    let said = desk.synod(&["test", "short.toml", "--seeds", "0..5"]).exits(20);
+    let said = desk.verbose(&["test", "short.toml", "--seeds", "0..5"]).exits(20);
     let (_, needed) = said.out.split_once("needs a horizon of at least ").expect("a horizon");
     let needed =
         needed.split_whitespace().next().expect("a time").trim_end_matches([')', '.', ',']);
     let set = format!("horizon={needed}");
-    desk.synod(&["test", "short.toml", "--seeds", "0..5", "--set", &set]).exits(11);
+    desk.verbose(&["test", "short.toml", "--seeds", "0..5", "--set", &set]).exits(11);
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
     let more = ["--set", regions, "--set", cut, "--seeds", "0..6", "--no-figures"];
     let said = tried("sweep", case, &more).expect("the same case").exits(0);
     let cells = |start: &str| -> Vec<String> {
-        let row = said.out.lines().find(|line| line.starts_with(start)).expect("a row");
+        let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");
         row.split("  ").map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
     };
     let eu = cells("  longest outage").iter().position(|region| region == "eu").expect("a region");
@@ -225,10 +225,10 @@ fn a_matrix_of_round_trips_is_read_and_its_empty_cell_is_named() {
         )
     };
     desk.put("m.toml", scenario("[\"eu-west-1\", \"us-east-1\", \"sa-east-1\"]"));
-    let said = desk.synod(&["run", "m.toml"]).exits(0);
+    let said = desk.verbose(&["run", "m.toml"]).exits(0);
     assert!(said.out.contains("pass"), "{}", said.out);
     desk.put("m.toml", scenario("[\"eu-west-1\", \"ap-southeast-1\", \"af-south-1\"]"));
-    let said = desk.synod(&["run", "m.toml"]).exits(3);
+    let said = desk.verbose(&["run", "m.toml"]).exits(3);
     assert!(
         said.err.contains("no round trip between af-south-1 and ap-southeast-1"),
         "{}",
@@ -286,7 +286,7 @@ fn the_ballots_of_an_election_give_its_winner_under_each_rule() {
                  workload.ballots = \"{file}\"\n"
             );
             desk.put("vote.toml", scenario);
-            let said = desk.synod(&["run", "vote.toml"]).exits(0);
+            let said = desk.verbose(&["run", "vote.toml"]).exits(0);
             let decided = said.out.lines().find(|line| line.starts_with("decided"));
             assert!(decided.is_some_and(|line| line.contains(winner)), "{rule}: {}", said.out);
         }
@@ -307,7 +307,7 @@ fn given_requests_end_in_the_state_that_they_mean() {
         "horizon = \"10s\"\nprotocol = { kind = \"crdt\", nodes = 2, type = \"rga\" }\n\
          workload.operations = \"session.json\"\n",
     );
-    let said = desk.synod(&["run", "edit.toml"]).exits(0);
+    let said = desk.verbose(&["run", "edit.toml"]).exits(0);
     assert!(said.out.contains("state     n0, n1: \"hello brave world\\n\""), "{}", said.out);
 }
 
@@ -331,10 +331,10 @@ fn a_session_without_times_needs_a_pace() {
         )
     };
     desk.put("s.toml", with("\"session.json\""));
-    let said = desk.synod(&["run", "s.toml"]).exits(3);
+    let said = desk.verbose(&["run", "s.toml"]).exits(3);
     assert!(said.err.contains("every = \"100ms\""), "{}", said.err);
     desk.put("s.toml", with("{ file = \"session.json\", every = \"500ms\" }"));
-    let said = desk.synod(&["run", "s.toml"]).exits(0);
+    let said = desk.verbose(&["run", "s.toml"]).exits(0);
     assert!(said.out.contains("state     n0, n1: \"abcd\""), "{}", said.out);
 }
 
@@ -352,18 +352,18 @@ fn requests_and_faults_of_tables_happen_when_they_say() {
                     protocol = { kind = \"raft-kv\", nodes = 3 }\n\
                     workload.operations = \"ops.csv\"\n";
     desk.put("s.toml", scenario);
-    desk.synod(&["trace", "s.toml", "--export", "text", "--out", "t.txt"]).exits(0);
+    desk.verbose(&["trace", "s.toml", "--export", "text", "--out", "t.txt"]).exits(0);
     let trace = desk.text("t.txt");
     for told in ["c0.0 put k0", "c1.0 get k0", "c1.1 put k1", "c0.1 get k0"] {
         assert!(trace.contains(told), "{told}: {trace}");
     }
-    let said = desk.synod(&["run", "s.toml"]).exits(0);
+    let said = desk.verbose(&["run", "s.toml"]).exits(0);
     assert!(said.out.contains("ops_ok_count") && said.out.contains("5 s to 8 s"), "{}", said.out);
     desk.put("ops.csv", "at_s,do\n2,jump\n");
-    let said = desk.synod(&["run", "s.toml"]).exits(3);
+    let said = desk.verbose(&["run", "s.toml"]).exits(3);
     assert!(said.err.contains("do is \"jump\", but must be \"get\" or \"put\""), "{}", said.err);
     desk.put("s.toml", scenario.replace("workload.", "workload.rate = \"5/s\"\nworkload."));
-    let said = desk.synod(&["run", "s.toml"]).exits(3);
+    let said = desk.verbose(&["run", "s.toml"]).exits(3);
     assert!(said.err.contains("`operations` and `rate` cannot both be given"), "{}", said.err);
 }
 

@@ -72,14 +72,11 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         }
     }
     expect_test::expect![[r#"
-        consensus-builder filling: "relative"
         consensus-builder method: "ahp"
-        crdt eager: true
         quorum-store claim: "no-lost-update"
         quorum-store versions: "coordinator-clock"
         raft expiry: "forwarded"
         raft reads: "read_index", "lease"
-        voting filling: "relative"
     "#]]
     .assert_eq(&missing);
 }

@@ -85,7 +85,7 @@ fn times_that_did_not_end_are_counted_and_are_no_times() {
     let metric = ["--metric", "failover_ms", "--metric", "last_decide_ms:mean"];
     let arguments =
         [&["compare", "log.toml", "lost.toml", "--seeds", "0..20"], &metric[..]].concat();
-    let said = desk.synod(&arguments).exits(0);
+    let said = desk.verbose(&arguments).exits(0);
     assert!(said.out.contains("left out as unfinished: 0 in log, 20 in lost"), "{}", said.out);
     assert!(said.out.contains("too few samples (0 < 2)"), "{}", said.out);
 }
@@ -94,12 +94,12 @@ fn times_that_did_not_end_are_counted_and_are_no_times() {
 fn protocols_meet_the_same_faults_with_their_own_defaults() {
     let desk = desk("faults");
     let arguments = ["compare", "raft", "pbft", "--faults", "raft/leader-crash", "--seeds", "0..8"];
-    let said = desk.synod(&arguments).exits(0);
+    let said = desk.verbose(&arguments).exits(0);
     assert!(said.out.contains("paired by seed against raft"), "{}", said.out);
     assert!(said.out.contains("msgs_per_op_ratio  mean  pbft"), "{}", said.out);
     assert!(said.err.contains("these axes are ignored"), "{}", said.err);
     let wrong = ["compare", "raft", "pbtf", "--faults", "raft/leader-crash"];
-    let said = desk.synod(&wrong).exits(2);
+    let said = desk.verbose(&wrong).exits(2);
     assert!(said.err.contains("did you mean `pbft`?"), "{}", said.err);
 }
 
@@ -156,15 +156,15 @@ fn the_values_of_an_axis_are_sides() {
     desk.put("rules.toml", RULES);
     let seeds = ["--seeds", "0..60"];
     let by = [&["compare", "rules.toml", "--by", "protocol.rule"], &seeds[..]].concat();
-    let said = desk.synod(&by).exits(0);
+    let said = desk.verbose(&by).exits(0);
     let answer = answer(&said);
-    assert!(answer.starts_with("Right decisions (right_ratio), mean: approval is"), "{answer}");
-    assert!(answer.contains(" points ") && answer.contains("plurality"), "{answer}");
+    assert!(answer.starts_with("→ Right decisions: plurality is better than approval"), "{answer}");
+    assert!(answer.contains(" % against "), "{answer}");
     assert!(said.out.contains("settings that differ: rule=approval"), "{}", said.out);
     // What the command line sweeps over is compared without another word.
     let over = ["compare", "rules.toml", "--over", "protocol.rule=plurality,approval"];
-    assert_eq!(desk.synod(&[&over[..], &seeds[..]].concat()).exits(0).out, said.out);
-    let wrong = desk.synod(&["compare", "rules.toml", "--by", "protocol.rul"]).exits(2);
+    assert!(desk.verbose(&[&over[..], &seeds[..]].concat()).exits(0).out.starts_with(&said.out));
+    let wrong = desk.verbose(&["compare", "rules.toml", "--by", "protocol.rul"]).exits(2);
     assert!(wrong.err.contains("did you mean `protocol.rule`?"), "{}", wrong.err);
 }
 
@@ -189,7 +189,7 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
                 [sweep]\nover.tolerates = [1, 2]\n";
     desk.put("both.toml", own + axis);
     let sweep = ["sweep", "both.toml", "--seeds", "0..3", "--no-figures"];
-    desk.synod(&sweep).exits(0);
+    desk.verbose(&sweep).exits(0);
     let runs = desk.text("results/latest/runs.csv");
     let mut lines = runs.lines().map(|line| line.split(',').collect::<Vec<_>>());
     let header = lines.next().expect("a header");
@@ -198,7 +198,7 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
     let sizes: Vec<String> =
         lines.take(4).map(|line| columns.map(|column| line[column]).join(" ")).collect();
     assert_eq!(sizes, ["raft 1 3 1", "raft 2 5 2", "pbft 1 4 1", "pbft 2 7 2"]);
-    let said = desk.synod(&["compare", "both.toml", "--seeds", "0..3"]).exits(0);
+    let said = desk.verbose(&["compare", "both.toml", "--seeds", "0..3"]).exits(0);
     for told in [
         "raft  3 nodes survive 1 crashed node, no Byzantine node; 5 nodes survive 2 crashed",
         "pbft  4 nodes survive 1 faulty node, Byzantine or crashed; 7 nodes survive 2 faulty",
@@ -206,7 +206,7 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
         assert!(said.out.contains(told), "{told}\n{}", said.out);
     }
     let wrong = ["explain", "both.toml", "--set", "protocol.kind=voting"];
-    assert!(desk.synod(&wrong).exits(3).err.contains("any number of crashes"));
+    assert!(desk.verbose(&wrong).exits(3).err.contains("any number of crashes"));
 }
 
 #[test]
@@ -240,11 +240,11 @@ fn what_the_seeds_cannot_tell_is_named_before_and_after() {
                 protocol.nodes = 5\nfault = [{ profile = \"chaos\" }]\n\
                 [[expect]]\nmetric = \"failover_ms\"\nstat = \"p99\"\nmax = \"90s\"\n";
     desk.put("chaos.toml", text);
-    let said = desk.synod(&["compare", "chaos.toml", "--seeds", "0..12"]).exits(0);
+    let said = desk.verbose(&["compare", "chaos.toml", "--seeds", "0..12"]).exits(0);
     let hidden = "too small to be seen in these runs: differences up to ";
     assert!(said.out.replace("\n      ", " ").contains(hidden), "{}", said.out);
     let sweep = ["sweep", "chaos.toml", "--seeds", "0..12", "--no-figures"];
-    let said = desk.synod(&sweep).exits(20);
+    let said = desk.verbose(&sweep).exits(20);
     let limit =
         "chaos: 12 seeds cannot decide failover_ms p99 ≤ 90000 (needs 368); use --seeds 0..368";
     assert!(said.err.contains(limit), "{}", said.err);

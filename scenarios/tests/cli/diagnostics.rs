@@ -69,7 +69,7 @@ fn a_misspelt_key_at_the_top_is_found() {
             4 | limit = 3
               | ^^^^^ did you mean `limits`?
               |
-              = note: expected one of: adversary, allow_unsafe, append, budget, chart, check, clock, corrections, cost, defaults, delta, disk, expect, extends, fault, gst, horizon, limits, linger, liveness_timeout, name, network, order, patience, per_year, profile, protocol, recovery, sweep, title, workload
+              = note: expected one of: adversary, allow_unsafe, append, batch, budget, bug, chart, check, clients, clock, corrections, cost, defaults, delta, disk, duration, expect, extends, fault, gst, horizon, keys, known, latency, like, limits, linger, liveness_timeout, loss, matrix, message_cost, name, network, nodes, order, patience, per_year, profile, protocol, rate, reads, recovery, regions, round_trip, seeds, sweep, sync, timeout, timing, title, workload
               = help: after the fix: synod explain vote.toml
 
             1 error. Nothing was run.
@@ -151,7 +151,7 @@ fn an_expectation_of_a_property_that_there_is_not_is_an_error() {
 
 #[test]
 fn a_key_that_means_nothing_for_a_fault_is_shown_itself() {
-    let to = "[[fault]]\nat = \"1s\"\nkind = \"crash\"\ntarget = \"n1\"\nfor = \"2s\"\n[network]";
+    let to = "[[fault]]\nat = \"1s\"\nkind = \"crash\"\ntarget = \"n1\"\nwork = \"2s\"\n[network]";
     check(
         "stray_fault_key",
         "[network]",
@@ -160,8 +160,8 @@ fn a_key_that_means_nothing_for_a_fault_is_shown_itself() {
             error[E0110]: wrong value for `fault[0]`
               --> vote.toml:13:1
                |
-            13 | for = "2s"
-               | ^^^ `for` does not apply to this crash fault
+            13 | work = "2s"
+               | ^^^^ `work` does not apply to this crash fault
                |
                = help: after the fix: synod explain vote.toml
 

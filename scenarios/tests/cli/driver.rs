@@ -106,6 +106,12 @@ impl Desk {
         Said::of(self.command(arguments).output().expect("the program"))
     }
 
+    /// Runs it with the details that follow a first screen.
+    pub(crate) fn verbose(&self, arguments: &[&str]) -> Said {
+        let loud = arguments.iter().copied().filter(|word| !["-q", "-v"].contains(word));
+        self.synod(&loud.chain(["-v"]).collect::<Vec<_>>())
+    }
+
     /// Runs the program there with this on its standard input.
     pub(crate) fn synod_reading(&self, arguments: &[&str], input: &[u8]) -> Said {
         let mut command = self.command(arguments);

@@ -305,7 +305,7 @@ fn a_sweep_that_is_precise_enough_stops_at_the_same_seed_on_any_number_of_thread
         let arguments = ["sweep", "log.toml", "--no-figures", "--no-fail", "--seeds", "0..230"];
         let more = ["--set", "network.loss=1%", "-o", out, "-j", jobs];
         let near = ["--set", "workload.clients_at=node"];
-        desk.synod(&[&arguments[..], &more, &near, &["--until-ci", until]].concat()).exits(0)
+        desk.verbose(&[&arguments[..], &more, &near, &["--until-ci", until]].concat()).exits(0)
     };
     for (out, jobs) in [("one", "1"), ("three", "3"), ("three", "2")] {
         let said = sweep(out, jobs, "decide_mean_ms:mean:±10%");
@@ -319,7 +319,7 @@ fn a_sweep_that_is_precise_enough_stops_at_the_same_seed_on_any_number_of_thread
     assert_eq!((&said["seeds"], &said["complete"]), (&"0..100".into(), &true.into()));
     let said = sweep("one", "2", "decide_mean_ms:p99:0.01%");
     assert!(said.out.contains("was not reached at every point in 230 seeds"), "{}", said.out);
-    desk.synod(&["sweep", "log.toml", "--until-ci", "decide_mean:p99:1%"]).exits(2);
+    desk.verbose(&["sweep", "log.toml", "--until-ci", "decide_mean:p99:1%"]).exits(2);
 }
 
 #[cfg(target_os = "linux")]

@@ -31,7 +31,7 @@ fn kept(desk: &Desk, out: &str) -> BTreeMap<String, Vec<u8>> {
 }
 
 fn sweep(desk: &Desk, seeds: &str, more: &[&str]) -> Said {
-    desk.synod(&[&["sweep", LIARS, "--seeds", seeds, "--no-figures"], more].concat()).exits(0)
+    desk.verbose(&[&["sweep", LIARS, "--seeds", seeds, "--no-figures"], more].concat()).exits(0)
 }
 
 /// What a line of the program, beginning like this, tells to type.
@@ -61,7 +61,7 @@ fn the_first_run_of_a_broken_promise_is_told_with_its_witness_and_replays() {
     assert!(diagram.contains("agreement"), "it ends with the violation:\n{diagram}");
     let two =
         ["sweep", LIARS, "raft/lost-majority", "--seeds", "0..2", "--no-figures", "-o", "two"];
-    let said = desk.synod(&two);
+    let said = desk.verbose(&two);
     let names: Vec<String> = kept(&desk, "two").into_keys().collect();
     let both = ["0/diagram.mmd", "0/trace.trace", "1/diagram.mmd", "1/trace.trace"];
     assert_eq!(names, both, "agreement of the one, termination of the other:\n{}", said.out);
@@ -82,7 +82,7 @@ fn a_sweep_can_shrink_what_it_found_and_a_run_of_it_can_be_shrunk_later() {
     let desk = Desk::new("failures-shrunk");
     let plain = sweep(&desk, "0..3", &[]);
     let later = types(&desk, &told(&plain, "small   synod")[..]).exits(0);
-    let same = desk.synod(&["shrink", LIARS, "--seed", "0"]).exits(0);
+    let same = desk.verbose(&["shrink", LIARS, "--seed", "0"]).exits(0);
     assert_eq!(later.out, same.out, "of a sweep's folder and of the scenario");
     let said = sweep(&desk, "0..3", &["--shrink"]);
     let names: Vec<String> = kept(&desk, "results").into_keys().collect();
@@ -92,10 +92,10 @@ fn a_sweep_can_shrink_what_it_found_and_a_run_of_it_can_be_shrunk_later() {
     for part in ["shrunk  4 nodes; corrupt", "horizon 20s→", " tries\n", "small   synod"] {
         assert_eq!(said.out.contains(part), part != "small   synod", "{part} in\n{}", said.out);
     }
-    desk.synod(&["replay", "results/latest/failures/0/shrunk.trace"]).exits(0);
+    desk.verbose(&["replay", "results/latest/failures/0/shrunk.trace"]).exits(0);
     let copied = told(&said, "test    cp");
     assert!(copied[0].ends_with("/0/shrunk.toml") && copied[1] == "tests/", "{copied:?}");
-    desk.synod(&["sweep", "results/latest/failures/0/shrunk.toml", "--no-figures"]).exits(0);
+    desk.verbose(&["sweep", "results/latest/failures/0/shrunk.toml", "--no-figures"]).exits(0);
 }
 
 #[test]

@@ -453,7 +453,7 @@ fn every_node_that_a_file_names_is_struck() {
     let desk = Desk::new("judged-targets");
     let crash = "[[fault]]\nkind = \"crash\"\ntarget = [\"n0\", \"n1\"]\nat = \"5s\"\n";
     desk.put("two.toml", format!("horizon = \"20s\"\n{RAFT}\n{crash}"));
-    let said = desk.synod(&["run", "two.toml"]);
+    let said = desk.verbose(&["run", "two.toml"]);
     assert!(said.out.contains("crash {n0, n1}  2 nodes crashed"), "{}", said.out);
 }
 
@@ -463,7 +463,7 @@ fn a_value_in_a_file_ends_the_axis_that_it_inherits() {
     let axis = "[sweep]\nover.\"protocol.nodes\" = [3, 7]\n";
     desk.put("parent.toml", format!("horizon = \"5s\"\n{RAFT}\n{axis}"));
     desk.put("child.toml", "extends = \"parent.toml\"\n[protocol]\nnodes = 5\n");
-    let said = desk.synod(&["sweep", "child.toml", "--seeds", "0..2", "--no-figures"]);
+    let said = desk.verbose(&["sweep", "child.toml", "--seeds", "0..2", "--no-figures"]);
     assert!(said.out.contains("1 point"), "{}", said.out);
     assert!(said.err.contains("ends the axis over `protocol.nodes`"), "{}", said.err);
 }

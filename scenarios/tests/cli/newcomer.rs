@@ -49,7 +49,7 @@ fn a_wrong_name_is_told_with_the_nearest_that_there_is() {
                 &["mutant `V99` does not exist"],
             ),
             (&["run", "vote.toml", "--set", "network.los=1%"], 3, &["did you mean `loss`?"]),
-            (&["run", "vote.toml", "--profile", "ci"], 3, &["no profiles", "[profile.ci]"]),
+            (&["run", "vote.toml", "--profile", "short"], 3, &["no profiles", "[profile.short]"]),
             (
                 &["run", "vote.toml", "--set", "fault=[{kind='crsh',target='n0',at='1s'}]"],
                 3,
@@ -144,15 +144,15 @@ fn what_is_taken_for_something_else_is_told_what_it_is() {
 #[test]
 fn a_folder_of_results_stands_for_the_latest_sweep_in_it() {
     let desk = desk("latest");
-    let report = desk.synod(&["report", "good"]).exits(0);
+    let report = desk.verbose(&["report", "good"]).exits(0);
     assert!(report.out.contains("drawn    good/latest/figures/"), "{}", report.out);
-    desk.synod(&["replay", "good", "--run", "0"]).exits(0);
-    let compared = desk.synod(&["compare", "good", "vote.toml", "--seeds", "0..5"]).exits(0);
+    desk.verbose(&["replay", "good", "--run", "0"]).exits(0);
+    let compared = desk.verbose(&["compare", "good", "vote.toml", "--seeds", "0..5"]).exits(0);
     assert!(compared.out.contains("paired by seed against good/latest"), "{}", compared.out);
-    let resumed = desk.synod(&["sweep", "--resume", "good", "--no-figures"]).exits(0);
+    let resumed = desk.verbose(&["sweep", "--resume", "good", "--no-figures"]).exits(0);
     assert!(resumed.err.contains("10 of 10 runs were already stored"), "{}", resumed.err);
-    desk.synod(&["sweep", "vote.toml", "--seeds", "0..2", "--no-figures"]).exits(0);
-    desk.synod(&["report", "latest"]).exits(0);
+    desk.verbose(&["sweep", "vote.toml", "--seeds", "0..2", "--no-figures"]).exits(0);
+    desk.verbose(&["report", "latest"]).exits(0);
 }
 
 #[test]
@@ -258,21 +258,21 @@ fn what_may_not_be_read_is_told_with_the_command_that_allows_it() {
 fn what_was_found_is_told_even_where_no_file_takes_it() {
     let desk = Desk::with_vote("told");
     let shrink = ["shrink", "voting/two-liars-split", "--tries", "5", "-q", "-o", "new/small.toml"];
-    let said = desk.synod(&shrink).exits(74);
+    let said = desk.verbose(&shrink).exits(74);
     assert!(said.err.contains("next: mkdir -p new"), "{}", said.err);
     desk.put("small.toml", &said.out);
     desk.synod(&["explain", "small.toml"]).exits(0);
     let suite = ["test", "vote.toml", "--seeds", "0..3", "--junit", "new/junit.xml"];
-    let said = desk.synod(&suite).exits(74);
+    let said = desk.verbose(&suite).exits(74);
     assert!(said.out.contains("1 passed, 0 failed"), "{}", said.out);
     desk.put("file", "");
     let compare = ["compare", "vote.toml", "vote.toml", "--seeds", "0..3", "-o", "file"];
-    let said = desk.synod(&compare).exits(74);
+    let said = desk.verbose(&compare).exits(74);
     assert!(said.out.contains("paired by seed against vote"), "{}", said.out);
     let sweep = ["sweep", "vote.toml", "--seeds", "0..3", "-o", "out"];
-    desk.synod(&[&sweep[..], &["--no-figures"]].concat()).exits(0);
+    desk.verbose(&[&sweep[..], &["--no-figures"]].concat()).exits(0);
     desk.put("out/latest/figures", "");
-    let said = desk.synod(&sweep).exits(74);
+    let said = desk.verbose(&sweep).exits(74);
     assert!(said.out.contains("✓ all runs pass  3 of 3"), "{}", said.out);
     assert!(said.err.contains("cannot write") && said.err.contains("next: "), "{}", said.err);
 }
@@ -314,14 +314,14 @@ fn a_question_in_plain_words_is_a_sweep() {
         desk.synod(&["raft", "crash=leader", "loss=0%,5%", "--seeds", "0..6", "--no-figures"]);
     let said = said.exits(0);
     assert!(
-        said.err.starts_with("asked    raft · fault { kind = \"crash\", target = \"leader\""),
+        said.err.starts_with("asked    raft · crash leader, for good · loss 0%,5%"),
         "{}",
         said.err
     );
-    assert!(said.err.contains("assumed  0.5–5 ms between nodes"), "{}", said.err);
-    assert!(said.out.contains("at loss=5%"), "{}", said.out);
+    assert!(said.out.contains("0.5–5 ms between nodes"), "{}", said.out);
+    assert!(said.out.contains("  loss=5% "), "{}", said.out);
     let compared = desk.synod(&["compare", "raft", "multi-paxos", "rate=50/s", "--seeds", "0..6"]);
-    assert!(compared.exits(0).err.contains("workload.rate = 50/s"));
+    assert!(compared.exits(0).err.contains("rate 50/s"));
     let said = desk.synod(&["raft", "crsh=leader"]).exits(2);
     assert!(said.err.contains("did you mean `crash`?"), "{}", said.err);
     assert!(desk.synod(&[]).exits(2).out.contains("synod raft crash=leader"));
@@ -336,12 +336,12 @@ fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
         ("patience", "earlier name of `liveness_timeout`"),
         ("election_timeout", "stands for election"),
     ] {
-        let said = desk.synod(&["explain", word]).exits(0);
+        let said = desk.verbose(&["explain", word]).exits(0);
         assert!(said.out.contains(meaning), "{word}: {}", said.out);
     }
-    let said = desk.synod(&["explain", "ben-or", "--set", "protocol.retransmit=0s"]).exits(0);
+    let said = desk.verbose(&["explain", "ben-or", "--set", "protocol.retransmit=0s"]).exits(0);
     assert!(said.out.contains("a request at each node, neither lost messages"), "{}", said.out);
-    assert!(desk.synod(&["explain", "no-such-word"]).err.contains("neither a file"));
-    let said = desk.synod(&["voting/tie", "--seeds", "0..40", "--quick", "--no-figures"]);
+    assert!(desk.verbose(&["explain", "no-such-word"]).err.contains("neither a file"));
+    let said = desk.verbose(&["voting/tie", "--seeds", "0..40", "--quick", "--no-figures"]);
     assert!(said.out.contains("× 4 seeds"), "{}", said.out);
 }

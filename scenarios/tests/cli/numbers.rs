@@ -44,7 +44,7 @@ seeds = "0..6"
 fn the_clients_of_each_region_have_a_latency_of_their_own() {
     let desk = Desk::new("regions");
     desk.put("regions.toml", REGIONS);
-    let said = desk.synod(&["sweep", "regions.toml", "--no-figures"]).exits(0).out;
+    let said = desk.verbose(&["sweep", "regions.toml", "--no-figures"]).exits(0).out;
     for run in runs(&desk).iter().filter(|run| run["protocol"] == "epaxos") {
         for (region, nearest) in [("eu", 90.0), ("us", 90.0), ("asia", 140.0)] {
             let found = number(run, &format!("decide_p50_{region}_ms")).expect("a latency");
@@ -97,7 +97,7 @@ fn shares_that_hardly_vary_are_told_apart() {
          workload = { rate = \"50/s\", until = \"6s\", deadline = \"20ms\" }\nsweep.seeds = \"0..60\"\n",
     );
     let over = "network.loss=0.5%,3%";
-    let said = desk.synod(&["compare", "loss.toml", "--over", over, "--metric", "in_time_ratio"]);
+    let said = desk.verbose(&["compare", "loss.toml", "--over", over, "--metric", "in_time_ratio"]);
     let said = said.exits(0).out;
     assert!(said.contains("✗"), "{said}");
 }
@@ -111,16 +111,23 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
          sweep = { seeds = \"0..20\", over.\"network.loss\" = [\"0%\", \"10%\"] }\n\
          [[protocol]]\nkind = \"raft\"\nnodes = 3\n[[protocol]]\nkind = \"pbft\"\nnodes = 4\n",
     );
-    desk.synod(&["sweep", "both.toml", "--no-figures", "--no-fail"]).exits(0);
+    desk.verbose(&["sweep", "both.toml", "--no-figures", "--no-fail"]).exits(0);
     let compare = |more: &[&str]| {
         let words = ["compare", "results/latest", "--metric", "decide_p50_ms:p50"];
-        desk.synod(&[&words[..], more].concat())
+        desk.verbose(&[&words[..], more].concat())
     };
     let said = compare(&[]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
     assert!(words.join(" ").contains("pbft is"), "{said}");
-    desk.synod(&["sweep", "both.toml", "--set", "protocol.kind=raft", "--no-figures", "--no-fail"])
-        .exits(0);
+    desk.verbose(&[
+        "sweep",
+        "both.toml",
+        "--set",
+        "protocol.kind=raft",
+        "--no-figures",
+        "--no-fail",
+    ])
+    .exits(0);
     let said = compare(&["--by", "network.loss"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
     assert!(words.join(" ").contains("network_loss_pct=10 is"), "{said}");
@@ -132,7 +139,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
 fn three_runs_are_told_as_what_they_are() {
     let desk = Desk::with_log("three_runs");
     let words = ["sweep", "log.toml", "--seeds", "0..3", "--over", "network.loss=0%,5%"];
-    let said = desk.synod(&words).exits(0).out;
+    let said = desk.verbose(&words).exits(0).out;
     assert!(said.contains("in 3 runs, too few for a median: 5 are needed"), "{said}");
     assert!(desk.path("results/latest/figures/fig-answer.svg").exists(), "{said}");
 }
@@ -201,7 +208,7 @@ x = "throughput_per_s"
 y = "decide_p50_ms"
 "#,
     );
-    let said = desk.synod(&["sweep", "load.toml"]).exits(0).out;
+    let said = desk.verbose(&["sweep", "load.toml"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
     let words = words.join(" ");
     let found = words.split("Highest load carried: raft-kv ").nth(1).expect(&words);
@@ -213,12 +220,12 @@ y = "decide_p50_ms"
     let chart = std::fs::read_to_string(desk.path("results/latest/figures/fig-chart.csv"));
     assert_eq!(chart.expect("data").lines().count(), 4, "{said}");
     // What was found is kept: nothing is run again, and the same is said.
-    let again = desk.synod(&["sweep", "load.toml"]).exits(0).out;
+    let again = desk.verbose(&["sweep", "load.toml"]).exits(0).out;
     assert!(again.contains(&said[..said.find("load  3 points").expect("a title")]), "{again}");
     // What other seeds found says nothing of these.
     let found = || std::fs::read_to_string(desk.path("results/latest/capacity.csv")).expect("it");
     assert!(found().contains("0..5"), "{}", found());
-    desk.synod(&["sweep", "load.toml", "--seeds", "50..56", "--no-figures"]).exits(0);
+    desk.verbose(&["sweep", "load.toml", "--seeds", "50..56", "--no-figures"]).exits(0);
     assert!(found().contains("50..55"), "{}", found());
 }
 

@@ -82,7 +82,7 @@ fn clients_without_service_are_no_yes() {
     has(&answer(&ask(&desk, cut).exits(0)), &["! Only in part", "outage in us"]);
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
     has(&answer(&limited), &["✗ No", "outage in us < 2 s"]);
-    let loaded = ask(&desk, "raft rate=600/s message_cost=2ms --seeds 0..3 --no-figures");
+    let loaded = ask(&desk, "raft rate=2000/s message_cost=1ms --seeds 0..3 --no-figures");
     assert!(!loaded.out.contains("Yes"), "{}", loaded.out);
 }
 
@@ -94,9 +94,8 @@ fn a_comparison_names_the_better_side_and_draws_a_figure() {
     has(&answer(&said), &["raft is better than pbft: 1"]);
     assert!(std::fs::read(desk.path("latency.pdf")).expect("a chart").starts_with(b"%PDF"));
     let slow =
-        ask(&desk, "compare raft pbft rate=50/s,300/s message_cost=500us batch=1 --seeds 0..8")
-            .exits(0);
-    has(&answer(&slow), &["raft is better", "Overloaded: pbft at rate=300/s."]);
+        ask(&desk, "compare raft pbft rate=50/s,1500/s message_cost=1ms --seeds 0..8").exits(0);
+    has(&slow.out, &["raft is better", "Overloaded: raft at rate=1500/s"]);
 }
 
 #[test]

@@ -237,7 +237,7 @@ fn a_sweep_says_how_many_runs_it_made_twice() {
     let desk = Desk::with_vote("verify");
     let sweep = |verify: &[&str]| {
         let sweep = ["sweep", "vote.toml", "--seeds", "0..200", "--no-figures"];
-        desk.synod(&[&sweep[..], verify].concat()).exits(0)
+        desk.verbose(&[&sweep[..], verify].concat()).exits(0)
     };
     assert!(sweep(&[]).out.contains("verified 2 of 200 runs: identical"));
     // Runs that are kept are not made again, and so not twice either.
@@ -245,7 +245,7 @@ fn a_sweep_says_how_many_runs_it_made_twice() {
     assert!(fresh("some", "5%").contains("verified 10 of 200 runs: identical"));
     assert!(!fresh("none", "0%").contains("verified"));
     let resume = ["sweep", "--resume", "none", "--seeds", "0..400", "--verify", "5%"];
-    let said = desk.synod(&[&resume[..], &["--no-figures"]].concat()).exits(0);
+    let said = desk.verbose(&[&resume[..], &["--no-figures"]].concat()).exits(0);
     assert!(said.out.contains("verified 10 of 200 runs: identical"), "{}", said.out);
-    desk.synod(&["sweep", "vote.toml", "--verify", "5"]).exits(2);
+    desk.verbose(&["sweep", "vote.toml", "--verify", "5"]).exits(2);
 }

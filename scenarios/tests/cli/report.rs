@@ -25,21 +25,21 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
     let desk = Desk::new("asked_charts");
     let chart = "[[chart]]\ny = \"msgs_count\"\nx = \"loss\"\nwidth = \"85mm\"\n";
     desk.put("loss.toml", format!("{LOSS}\n{chart}"));
-    let said = desk.synod(&["sweep", "loss.toml", "-o", "out"]).exits(0);
+    let said = desk.verbose(&["sweep", "loss.toml", "-o", "out"]).exits(0);
     assert!(said.out.contains("charts   1 drawn, 0 without data"), "{}", said.out);
     let series: BTreeSet<String> =
         rows(&desk, "chart").into_iter().map(|row| row[2].clone()).collect();
     assert_eq!(series.len(), 2, "a curve for each heartbeat: {series:?}");
     assert!(desk.text("out/latest/figures/fig-chart.svg").contains("width=\"321"));
     // With one loss rate there is nothing to draw over it, and the sweep runs all the same.
-    desk.synod(&["sweep", "loss.toml", "--set", "network.loss=5%", "-o", "one"]).exits(0);
+    desk.verbose(&["sweep", "loss.toml", "--set", "network.loss=5%", "-o", "one"]).exits(0);
     let keys = "y = \"msgs_count\", x = \"heartbeat\", panels = \"network.loss\"";
-    desk.synod(&["report", "out/latest", "--chart", keys]).exits(0);
+    desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
     let panels: BTreeSet<String> =
         rows(&desk, "chart").into_iter().map(|row| row[1].clone()).collect();
     assert_eq!(panels.len(), 2, "a panel for each loss rate: {panels:?}");
     let keys = "kind = \"latency-cdf\", width = \"85mm\", where = { \"network.loss\" = \"5%\" }";
-    desk.synod(&["report", "out/latest", "--chart", keys]).exits(0);
+    desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
     assert!(desk.text("out/latest/figures/fig-latency-cdf.svg").contains("width=\"321"));
     let series: BTreeSet<String> =
         rows(&desk, "latency-cdf").into_iter().map(|row| row[1].clone()).collect();
@@ -52,7 +52,7 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
         ("kind = \"latency-cfd\"", "did you mean `latency-cdf`?"),
         ("kind = \"verdicts\", y = \"unsafe\"", "the chart verdicts has its own `y`"),
     ] {
-        let said = desk.synod(&["report", "out/latest", "--chart", keys]).exits(3);
+        let said = desk.verbose(&["report", "out/latest", "--chart", keys]).exits(3);
         assert!(said.err.contains(error), "{keys}: {}", said.err);
     }
 }

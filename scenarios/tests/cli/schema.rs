@@ -92,7 +92,7 @@ fn an_old_name_of_a_setting_is_valid_and_marked_as_deprecated() {
 #[test]
 fn every_shell_completes_every_verb_and_every_verb_has_its_page() {
     let desk = Desk::new("manual");
-    let help = desk.synod(&["--help"]).exits(0).out;
+    let help = desk.synod(&["help", "--all"]).exits(0).out;
     let commands = help.split("Commands:\n").nth(1).and_then(|rest| rest.split("\n\n").next());
     let verbs: Vec<&str> = commands
         .expect("a list of commands")

@@ -7,30 +7,30 @@ use crate::driver::{Desk, LOG, VOTE};
 fn the_name_of_a_protocol_stands_for_a_scenario_of_it() {
     let desk = Desk::new("protocol_names");
     for entry in protocols::REGISTRY {
-        let said = desk.synod(&["run", &format!("protocol:{}", entry.name)]).exits(0);
+        let said = desk.verbose(&["run", &format!("protocol:{}", entry.name)]).exits(0);
         assert!(said.out.contains("✓ pass"), "{}: {}", entry.name, said.out);
     }
     let note = "scenario raft: default scenario of the protocol raft, 5 nodes for 30s\n";
-    let said = desk.synod(&["run", "raft"]).exits(0);
+    let said = desk.verbose(&["run", "raft"]).exits(0);
     assert!(said.err.starts_with(note), "{}", said.err);
     let trace = ["trace", "raft", "--to", "10ms"];
-    assert!(desk.synod(&trace).exits(0).err.contains(note));
-    assert!(desk.synod(&["explain", "raft"]).exits(0).err.contains(note));
+    assert!(desk.verbose(&trace).exits(0).err.contains(note));
+    assert!(desk.verbose(&["explain", "raft"]).exits(0).err.contains(note));
     let sweep = ["sweep", "raft", "--seeds", "0..3", "--no-figures", "--set", "protocol.nodes=3"];
-    let said = desk.synod(&sweep).exits(0);
+    let said = desk.verbose(&sweep).exits(0);
     assert!(said.err.contains("3 nodes for 30s"), "{}", said.err);
     // Its folder needs no other file.
     let resume = ["sweep", "--resume", "latest", "--seeds", "0..4", "--no-figures"];
-    desk.synod(&resume).exits(0);
+    desk.verbose(&resume).exits(0);
 }
 
 #[test]
 fn a_scenario_and_a_file_come_before_a_protocol_of_the_same_name() {
     let desk = Desk::new("protocol_name_taken");
-    let said = desk.synod(&["run", "abd"]).exits(0);
+    let said = desk.verbose(&["run", "abd"]).exits(0);
     assert!(said.err.contains("scenario abd: catalog:register/abd"), "{}", said.err);
     desk.put("raft", VOTE);
-    assert!(desk.synod(&["run", "raft"]).exits(0).out.starts_with("vote  voting"));
+    assert!(desk.verbose(&["run", "raft"]).exits(0).out.contains("vote  voting"));
 }
 
 #[test]
@@ -38,11 +38,11 @@ fn a_single_run_takes_the_first_seed_of_its_scenario() {
     let desk = Desk::new("own_seeds");
     desk.put("vote.toml", format!("{VOTE}\n[sweep]\nseeds = \"7..9\"\n"));
     for verb in ["run", "trace"] {
-        let said = desk.synod(&[verb, "vote.toml"]).exits(0);
-        assert!(said.out.starts_with("vote  voting  seed 7"), "{}", said.out);
+        let said = desk.verbose(&[verb, "vote.toml"]).exits(0);
+        assert!(said.out.contains("vote  voting  seed 7"), "{}", said.out);
         assert!(said.err.contains("seed 7, the first of 7..9"), "{}", said.err);
-        let said = desk.synod(&[verb, "vote.toml", "--seed", "0"]).exits(0);
-        assert!(said.out.starts_with("vote  voting  seed 0"), "{}", said.out);
+        let said = desk.verbose(&[verb, "vote.toml", "--seed", "0"]).exits(0);
+        assert!(said.out.contains("vote  voting  seed 0"), "{}", said.out);
         assert!(!said.err.contains("the first of"), "{}", said.err);
     }
 }

@@ -5,7 +5,7 @@ use crate::driver::Desk;
 const LIARS: &str = "voting/two-liars-split";
 
 #[test]
-fn what_is_left_breaks_the_same_property_and_a_sweep_of_it_is_content() {
+fn what_is_left_breaks_the_same_property_and_a_sweep_of_it_fails() {
     let desk = Desk::new("shrink");
     let said = desk.synod(&["shrink", LIARS, "--seed", "0", "-o", "small.toml"]).exits(0);
     assert!(said.out.contains("corrupt") && said.out.contains("horizon 20s→"), "{}", said.out);
@@ -13,17 +13,16 @@ fn what_is_left_breaks_the_same_property_and_a_sweep_of_it_is_content() {
     for part in [
         "# Shrunk from two-liars-split, seed 0",
         "assumptions exceeded",
-        "property = \"agreement\"",
-        "holds = false",
+        "agreement = \"holds\"",
         "kind = \"corrupt\"",
     ] {
         assert!(text.contains(part), "no `{part}` in\n{text}");
     }
     // What has its default value is not written down.
     assert!(!text.contains("delta") && !text.contains("[limits]"), "{text}");
-    let sweep = desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(0);
-    assert!(sweep.out.contains("✓ agreement breaks in some run"), "{}", sweep.out);
-    assert!(sweep.out.contains("assumptions exceeded"), "{}", sweep.out);
+    let sweep = desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(10);
+    assert!(sweep.out.contains("agreement: n"), "{}", sweep.out);
+    assert!(sweep.out.contains("voting survives 1"), "{}", sweep.out);
 }
 
 #[test]
@@ -33,7 +32,7 @@ fn the_result_is_the_same_bytes_on_one_thread_and_on_four() {
         desk.synod(&["shrink", LIARS, "--seed", "3", "--seeds", "0..5", "-j", jobs]).exits(0).out
     };
     let one = left("1");
-    assert!(one.contains("[[expect]]"), "{one}");
+    assert!(one.contains("[expect]"), "{one}");
     assert_eq!(one, left("4"));
 }
 
@@ -44,7 +43,7 @@ fn a_run_that_stalls_is_shrunk_to_one_that_stalls() {
     desk.synod(&words).exits(0);
     let text = desk.text("s.toml");
     assert!(text.contains("# stalled: ") && text.contains("seeds = \"1..2\""), "{text}");
-    let sweep = desk.synod(&["sweep", "s.toml", "--no-figures"]).exits(0);
+    let sweep = desk.synod(&["sweep", "s.toml", "--no-figures"]).exits(11);
     assert!(sweep.out.contains("1 of 1"), "{}", sweep.out);
 }
 
@@ -54,7 +53,7 @@ fn tries_are_bounded_and_what_was_found_by_then_is_kept() {
     let words = ["shrink", LIARS, "--seed", "0", "--tries", "3", "-o", "small.toml"];
     let said = desk.synod(&words).exits(0);
     assert!(said.err.contains("stopped after 3 tries; --tries 12"), "{}", said.err);
-    desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(0);
+    desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(10);
 }
 
 #[test]
@@ -80,7 +79,7 @@ fn programs_are_told_what_people_are() {
     );
     let events = |case: &str| document[case]["events"].as_u64().expect("a count");
     assert!(events("after") <= events("before"), "{document}");
-    assert!(document["document"].as_str().is_some_and(|text| text.contains("[protocol]")));
+    assert!(document["document"].as_str().is_some_and(|text| text.contains("protocol = ")));
 }
 
 #[test]
@@ -103,12 +102,9 @@ fn a_run_beyond_an_expected_limit_is_shrunk_to_one_that_is_beyond_it_too() {
         found.is_some_and(|line| line.ends_with("expected was failover_ms p99 ≤ 20.")),
         "{text}"
     );
-    assert!(text.contains("min = \"20ms\""), "{text}");
-    desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(0);
-    // The same scenario with the limit that it misses.
-    let missed = text.replace("min = \"20ms\"", "max = \"20ms\"");
-    desk.put("missed.toml", missed);
-    desk.synod(&["sweep", "missed.toml", "--no-figures"]).exits(12);
+    assert!(text.contains("failover = \"max <= 20ms\""), "{text}");
+    desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(12);
+    desk.synod(&["sweep", "small.toml", "known=slow", "--no-figures"]).exits(0);
     // A run of a stored sweep has the limits of its point.
     let sweep = ["sweep", "log.toml", "--seeds", "0..2", "--no-figures", "--no-fail"];
     desk.synod(&sweep).exits(0);
@@ -128,8 +124,9 @@ fn a_run_in_which_nobody_is_answered_is_shrunk_to_one_that_stalls() {
                   [[fault]]\nkind = \"pause\"\nat = \"0s\"\ntarget = \"all\"\npermanent = true\n";
     desk.put("silent.toml", silent);
     desk.synod(&["shrink", "silent.toml", "--seed", "0", "-o", "s.toml"]).exits(0);
-    assert!(desk.text("s.toml").contains("verdict = \"stalled\""), "{}", desk.text("s.toml"));
-    desk.synod(&["test", "s.toml"]).exits(0);
+    assert!(desk.text("s.toml").contains("stalled = \"never\""), "{}", desk.text("s.toml"));
+    desk.synod(&["test", "s.toml"]).exits(11);
+    desk.synod(&["test", "s.toml", "known=silent"]).exits(0);
 }
 
 #[test]
@@ -140,7 +137,7 @@ fn fuzzing_keeps_a_test_that_fails_until_the_bug_is_mended() {
     desk.put("store.toml", store);
     let fuzz = ["fuzz", "store.toml", "--events", "3000000"];
     let said = desk.synod(&fuzz).exits(10);
-    assert!(said.out.starts_with("Found: regularity is broken"), "{}", said.out);
+    assert!(said.out.starts_with("✗ Found: regularity is broken"), "{}", said.out);
     let kept = desk.text("store-regularity.toml");
     desk.synod(&["test", "store-regularity.toml"]).exits(10);
     let mended = ["--set", "protocol.read_quorum=2", "--set", "protocol.write_quorum=2"];

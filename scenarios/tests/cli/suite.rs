@@ -35,21 +35,23 @@ fn timeless(out: &str) -> String {
 #[test]
 fn a_suite_has_a_line_for_each_scenario_and_a_place_for_each_failure() {
     let desk = suite("suite");
-    let said = desk.synod(&["test", "cases", "--seeds", "0..20", "-j", "1"]).exits(12);
+    let said = desk.verbose(&["test", "cases", "--seeds", "0..20", "-j", "1"]).exits(12);
     expect![[r#"
-        1 of 2 scenarios failed: late. Failures in fewer than 17 % of the runs can be missed (20 seeds at
-        the least).
+        ✗ 1 of 2 scenarios failed: late.
+          cases/deep/late.toml:16: expected p50 latency ≤ 1 ms in each run, but it is
+          T ms
 
         ✗ late  1 point × seeds 0..20  T s
             ✗ cases/deep/late.toml:16  decide_p50_ms max ≤ 1: T  (p0 voting)
                 seed 5  synod trace cases/deep/late.toml --seed 5
         ✓ good  1 point × seeds 0..20  T s
 
+        next     synod trace cases/deep/late.toml --seed 5
         1 passed, 1 failed, 0 inconclusive  (exit 12)"#]]
     .assert_eq(&timeless(&said.out));
     assert!(!desk.path("results").exists(), "nothing is kept unless it is asked for");
-    desk.synod(&["trace", "cases/deep/late.toml", "--seed", "5"]).exits(0);
-    desk.synod(&["test", "cases", "--seeds", "0..20", "--no-fail", "-o", "kept"]).exits(0);
+    desk.verbose(&["trace", "cases/deep/late.toml", "--seed", "5"]).exits(0);
+    desk.verbose(&["test", "cases", "--seeds", "0..20", "--no-fail", "-o", "kept"]).exits(0);
     assert_eq!(desk.text("kept/latest/runs.csv").lines().count(), 21);
     assert!(desk.path("kept/late").is_dir() && desk.path("kept/good").is_dir());
 }
@@ -84,7 +86,7 @@ fn the_worst_scenario_decides_and_filters_choose() {
 fn what_did_not_run_long_enough_to_tell_is_not_passed() {
     let desk = suite("open");
     desk.put("open.toml", format!("{VOTE}{}", BROKEN.replace("max\"", "p99\"")));
-    let said = desk.synod(&["test", "open.toml", "vote.toml", "--seeds", "0..9"]).exits(20);
+    let said = desk.verbose(&["test", "open.toml", "vote.toml", "--seeds", "0..9"]).exits(20);
     assert!(said.out.contains("\n1 passed, 0 failed, 1 inconclusive  (exit 20)"), "{}", said.out);
     assert!(said.out.contains("too few samples (9 < 299)"), "{}", said.out);
 }
@@ -141,7 +143,7 @@ fn a_control_that_breaks_nowhere_fails_once() {
         "control.toml",
         "extends = \"log.toml\"\nname = \"control\"\n[[expect]]\nverdict = \"pass\"\nholds = false\n",
     );
-    let said = desk.synod(&["test", "control.toml", "--seeds", "0..4"]).exits(10);
+    let said = desk.verbose(&["test", "control.toml", "--seeds", "0..4"]).exits(10);
     assert!(said.out.contains("control.toml:3  not all runs pass"), "{}", said.out);
     assert!(said.out.contains("--seed 0"), "{}", said.out);
 }
@@ -151,7 +153,7 @@ fn a_profile_is_laid_over_those_that_have_it_and_some_must() {
     let desk = suite("profiles");
     let short = "\n[profile.short]\nseeds = \"0..3\"\nhorizon = \"4s\"\n";
     desk.put("cases/deep/late.toml", VOTE.replace("\"vote\"", "\"late\"") + BROKEN + short);
-    let said = desk.synod(&["test", "cases", "--profile", "short", "-o", "kept"]).exits(12);
+    let said = desk.verbose(&["test", "cases", "--profile", "short", "-o", "kept"]).exits(12);
     for part in ["good  1 point × seeds 0..100 ", "late  1 point × seeds 0..3 "] {
         assert!(said.out.contains(part), "{part} is missing:\n{}", said.out);
     }
@@ -163,7 +165,7 @@ fn a_profile_is_laid_over_those_that_have_it_and_some_must() {
         let text = std::fs::read_to_string(manifest).expect("a manifest");
         assert_eq!(text.contains("\"profile\": \"short\""), has, "{name}: {text}");
     }
-    let said = desk.synod(&["test", "cases", "--profile", "shorter"]).exits(3);
+    let said = desk.verbose(&["test", "cases", "--profile", "shorter"]).exits(3);
     assert!(
         said.err.contains("no profile `shorter`") && said.err.contains("short"),
         "{}",

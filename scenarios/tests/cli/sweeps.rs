@@ -120,13 +120,13 @@ fn several_protocols_are_an_axis() {
         "[[protocol]]\nkind = \"raft\"\nnodes = 3\n[[protocol]]\nkind = \"voting\"\nnodes = 3\n";
     desk.put("both.toml", format!("horizon = \"2s\"\n{raft}"));
     let arguments = ["sweep", "both.toml", "--seeds", "0..2", "--no-figures", "--no-fail"];
-    desk.synod(&arguments).exits(0);
+    desk.verbose(&arguments).exits(0);
     let runs = desk.text("results/latest/runs.csv");
     let protocols: Vec<&str> =
         runs.lines().skip(1).filter_map(|line| line.split(',').nth(3)).collect();
     assert_eq!(protocols, ["raft", "voting", "raft", "voting"]);
-    let said = desk.synod(&["run", "both.toml", "--set", "protocol.kind=voting"]);
-    assert!(said.out.starts_with("both  voting  seed 0"), "{}", said.out);
+    let said = desk.verbose(&["run", "both.toml", "--set", "protocol.kind=voting"]);
+    assert!(said.out.contains("both  voting  seed 0"), "{}", said.out);
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn expectations_decide_the_exit_code() {
     let sweep = |expectations: &str, more: &[&str]| {
         desk.put("log.toml", format!("{LOG}\n{expectations}"));
         let all = [&["sweep", "log.toml", "--seeds", "0..40", "--no-figures"], more].concat();
-        desk.synod(&all)
+        desk.verbose(&all)
     };
     let dead = ["--set", "network.loss=100%"];
     sweep("", &[]).exits(0);
@@ -193,7 +193,7 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
                 truth = { competence = [\"75%\"] }\n\
                 [sweep]\nseeds = \"0..60\"\nover.\"protocol.rule\" = [\"unanimity\", \"plurality\"]\n";
     desk.put("rules.toml", text);
-    let said = desk.synod(&["sweep", "rules.toml", "--no-figures"]).exits(0);
+    let said = desk.verbose(&["sweep", "rules.toml", "--no-figures"]).exits(0);
     assert!(said.out.contains("right_ratio (mean)"), "{}", said.out);
     assert!(!said.out.contains("msgs_per_op_ratio (mean)"), "more than 1: {}", said.out);
     let answer = said.out.lines().take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
@@ -220,13 +220,13 @@ fn a_failure_is_told_with_the_command_that_shows_it() {
     let desk = Desk::with_log("reproduce");
     let arguments =
         ["sweep", "log.toml", "--seeds", "0..9", "--over", "network.loss=0%,100%", "--no-figures"];
-    let said = desk.synod(&arguments).exits(11);
+    let said = desk.verbose(&arguments).exits(11);
     assert!(said.out.contains("… and 8 more runs in failures.csv"), "{}", said.out);
     let repro = said.out.lines().find_map(|line| line.trim().strip_prefix("repro   synod "));
     let repro = repro.unwrap_or_else(|| panic!("{}", said.out));
     assert!(repro.ends_with("/failures/1/trace.trace"), "{repro}");
     let words: Vec<&str> = repro.split(' ').collect();
-    assert!(desk.synod(&words).exits(11).out.contains("✗ stalled"));
+    assert!(desk.verbose(&words).exits(11).out.contains("✗ stalled"));
     let failures = desk.text("results/latest/failures.csv");
     assert_eq!(failures.lines().next(), Some("run_id,property,class,at_ms,assumptions,witness"));
     assert!(failures.lines().skip(1).all(|line| line.contains(",liveness,")), "{failures}");
@@ -394,7 +394,7 @@ fn an_expectation_may_speak_of_the_profile_of_faults_that_is_swept() {
              where.\"fault[0].profile\" = \"chaos\"\n"
         ),
     );
-    let said = desk.synod(&["sweep", "log.toml", "--seeds", "0..2", "--no-figures"]).exits(12);
+    let said = desk.verbose(&["sweep", "log.toml", "--seeds", "0..2", "--no-figures"]).exits(12);
     let line = "✗ msgs_count max ≤ 0 where fault[0].profile = chaos";
     assert!(said.out.contains(line) && said.out.contains("profile=calm"), "{}", said.out);
 }
@@ -413,11 +413,11 @@ fn an_expectation_may_speak_of_some_points_only() {
         )
     };
     desk.put("vote.toml", text("100.0"));
-    let said = desk.synod(&["sweep", "vote.toml", "--no-figures"]).exits(0);
+    let said = desk.verbose(&["sweep", "vote.toml", "--no-figures"]).exits(0);
     let line = "✓ msgs_per_op_ratio max ≤ 100 where network.loss = 0%";
     assert!(said.out.contains(line), "{}", said.out);
-    desk.synod(&["sweep", "vote.toml", "--no-figures", "--set", "network.loss=100%"]).exits(0);
-    desk.synod(&["run", "vote.toml"]).exits(0);
+    desk.verbose(&["sweep", "vote.toml", "--no-figures", "--set", "network.loss=100%"]).exits(0);
+    desk.verbose(&["run", "vote.toml"]).exits(0);
     desk.put("vote.toml", text("0.5"));
-    desk.synod(&["sweep", "vote.toml", "--no-figures"]).exits(12);
+    desk.verbose(&["sweep", "vote.toml", "--no-figures"]).exits(12);
 }

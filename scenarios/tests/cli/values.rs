@@ -84,13 +84,13 @@ fn what_strikes_nothing_is_said_to_have_changed_nothing() {
         "[[fault]]\nat = \"1ms\"\nkind = \"restart\"\ntarget = \"n0\"",
     ] {
         with(&desk, lines);
-        let said = desk.synod(&["run", "vote.toml"]).exits(20);
+        let said = desk.verbose(&["run", "vote.toml"]).exits(20);
         assert!(said.out.contains("no effect"), "{lines}: {}", said.out);
         assert!(said.out.contains("inconclusive: vacuous"), "{lines}: {}", said.out);
     }
     let twice = "[[fault]]\nat = \"1ms\"\nkind = \"crash\"\ntarget = \"n0\"\n";
     with(&desk, &format!("{twice}{}", twice.replace("1ms", "2ms")));
-    let said = desk.synod(&["run", "vote.toml"]);
+    let said = desk.verbose(&["run", "vote.toml"]);
     assert!(said.out.contains("crash {}    no effect"), "{}", said.out);
 }
 
@@ -98,7 +98,7 @@ fn what_strikes_nothing_is_said_to_have_changed_nothing() {
 fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written() {
     let desk = Desk::new("idle_profile");
     with(&desk, "[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n[[fault]]\nprofile = \"chaos\"");
-    let out = desk.synod(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
+    let out = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
     let said: Vec<_> = out.lines().filter(|line| line.contains("no effect in any")).collect();
     assert_eq!(said.len(), 2, "{out}");
     assert!(said[0].contains("fault[0] (heal) had no effect"), "{out}");
@@ -122,7 +122,7 @@ fn a_schedule_without_end_ends_at_its_bound() {
     let endless = "[[fault]]\nat = \"1ms\"\nevery = \"1ns\"\nkind = \"crash\"\ntarget = \"n0\"\n\
                    restart_after = \"1ns\"";
     with(&desk, endless);
-    let said = desk.synod(&["run", "vote.toml"]).exits(20);
+    let said = desk.verbose(&["run", "vote.toml"]).exits(20);
     assert!(said.out.contains("inconclusive: strikes"), "{}", said.out);
 }
 
@@ -130,7 +130,7 @@ fn a_schedule_without_end_ends_at_its_bound() {
 fn a_mesh_that_does_not_fit_is_ended_before_memory_is() {
     let desk = Desk::with_vote("mesh");
     let set = ["--set", "protocol.nodes=100000", "--set", "workload.opinions=[\"yes\"]"];
-    let said = desk.synod(&[&["run", "vote.toml"], &set[..]].concat()).exits(20);
+    let said = desk.verbose(&[&["run", "vote.toml"], &set[..]].concat()).exits(20);
     assert!(said.out.contains("inconclusive: memory"), "{}", said.out);
 }
 

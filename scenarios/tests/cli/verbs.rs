@@ -9,7 +9,7 @@ fn a_run_shows_verdict_faults_with_their_witness_and_metrics() {
     let desk = Desk::new("run_shows");
     let fault = "[[fault]]\nat = \"1ms\"\nkind = \"partition\"\ntarget = \"n0\"\n";
     desk.put("vote.toml", VOTE.replace("[network]", &format!("{fault}[network]")));
-    let said = desk.synod(&["run", "vote.toml", "--seed", "7"]);
+    let said = desk.verbose(&["run", "vote.toml", "--seed", "7"]);
     for part in
         ["vote  voting  seed 7", "verdict   ", "messages lost at the partition", "msgs_count"]
     {
@@ -48,12 +48,12 @@ fn the_same_seed_is_the_same_run_and_another_is_not() {
 fn a_trace_can_be_narrowed_by_time_node_and_kind() {
     let desk = Desk::with_vote("trace");
     let trace = |more: &[&str]| {
-        let said = desk.synod(&[&["trace", "vote.toml", "--seed", "1"], more].concat()).exits(0);
+        let said = desk.verbose(&[&["trace", "vote.toml", "--seed", "1"], more].concat()).exits(0);
         let is_step = |line: &&str| {
             line.starts_with(|c: char| c.is_ascii_digit()) && !line.contains(" steps")
         };
         let steps: Vec<String> = said.out.lines().filter(is_step).map(str::to_owned).collect();
-        assert!(said.out.starts_with("vote  voting  seed 1  ✓ pass"), "{}", said.out);
+        assert!(said.out.contains("vote  voting  seed 1  ✓ pass"), "{}", said.out);
         steps
     };
     let all = trace(&[]);
@@ -70,10 +70,10 @@ fn a_trace_can_be_narrowed_by_time_node_and_kind() {
     assert_eq!(early.len() + late.len(), all.len());
     let sends = trace(&["--kind", "send", "--node", "n2"]);
     assert_eq!(sends.len(), 4, "{sends:#?}");
-    desk.synod(&["trace", "vote.toml", "--from", "2s", "--to", "1s"]).exits(2);
-    desk.synod(&["trace", "vote.toml", "--node", "n9"]).exits(2);
+    desk.verbose(&["trace", "vote.toml", "--from", "2s", "--to", "1s"]).exits(2);
+    desk.verbose(&["trace", "vote.toml", "--node", "n9"]).exits(2);
     // Behind four replicas stands a client that is a node.
-    let client = desk.synod(&["trace", "pbft/steady", "--node", "n4", "--to", "1s"]).exits(0);
+    let client = desk.verbose(&["trace", "pbft/steady", "--node", "n4", "--to", "1s"]).exits(0);
     assert!(client.out.contains(" n4 ^ boots"), "{}", client.out);
 }
 
@@ -251,22 +251,22 @@ fn every_built_in_scenario_can_be_explained() {
 #[test]
 fn a_report_can_be_drawn_again_and_names_a_broken_table() {
     let desk = Desk::with_vote("report");
-    desk.synod(&["sweep", "vote.toml", "--seeds", "0..20", "--no-figures"]).exits(0);
+    desk.verbose(&["sweep", "vote.toml", "--seeds", "0..20", "--no-figures"]).exits(0);
     assert!(!desk.path("results/latest/points.csv").exists());
-    let said = desk.synod(&["report", "results/latest"]).exits(0);
+    let said = desk.verbose(&["report", "results/latest"]).exits(0);
     assert!(said.out.contains("drawn    results/latest/figures/fig-verdicts.svg"), "{}", said.out);
     assert!(desk.path("results/latest/points.csv").exists());
     // A sweep says in one line what its report says in many: most charts are about other data.
     let skipped = said.out.lines().filter(|line| line.starts_with("  skipped  ")).count();
     assert!(said.out.contains("skipped  opinions: series.csv has no"), "{}", said.out);
-    let swept = desk.synod(&["sweep", "vote.toml", "--seeds", "0..20"]).exits(0);
+    let swept = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..20"]).exits(0);
     let line = format!(", {skipped} without data: synod report results/");
     assert!(swept.out.contains(&line), "{line}\n{}", swept.out);
     let runs = desk.text("results/latest/runs.csv").replacen(",pass,", ",fine,", 1);
     desk.put("results/latest/runs.csv", runs);
-    let said = desk.synod(&["report", "results/latest"]).exits(74);
+    let said = desk.verbose(&["report", "results/latest"]).exits(74);
     assert!(said.err.contains("runs.csv:2") && said.err.contains("fine"), "{}", said.err);
-    desk.synod(&["report", "nowhere"]).exits(74);
+    desk.verbose(&["report", "nowhere"]).exits(74);
 }
 
 #[test]
@@ -274,7 +274,7 @@ fn every_example_of_the_help_names_a_scenario_that_there_is() {
     let desk = Desk::new("help-examples");
     let mut seen = 0;
     for verb in ["", "run", "sweep", "trace", "explain"] {
-        let arguments: Vec<&str> = [verb, "--help"].into_iter().filter(|w| !w.is_empty()).collect();
+        let arguments = if verb.is_empty() { ["help", "--all"] } else { [verb, "--help"] };
         let help = desk.synod(&arguments).exits(0).out;
         for example in help.lines().filter_map(|line| line.trim().strip_prefix("synod ")) {
             let words: Vec<&str> = example.split_whitespace().collect();

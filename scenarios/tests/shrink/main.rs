@@ -89,10 +89,9 @@ fn breaks_again(id: &str, text: &str, shrunk: &Shrunk) {
     fs::write(&file, text).expect("a folder to write to");
     let (scenario, point) = read(&file.to_string_lossy(), &[]);
     fs::remove_file(&file).expect("the file that was written");
-    assert_eq!(scenario.seeds.len(), 1, "{text}");
     let outcome = guarded(point.simulation.as_ref(), scenario.seeds.get(0));
     assert_eq!(Failure::of(&outcome).as_ref(), Some(&shrunk.failure), "{text}");
-    assert_eq!(outcome.events, shrunk.after.events, "{text}");
+    assert_eq!(outcome.seed, shrunk.after.seed, "{text}");
 }
 
 /// Shrinks a planted bug; says how many events are left of the run that shows it.

@@ -37,7 +37,7 @@ pub struct Config {
     /// Method of finding the differences between two nodes.
     pub exchange: Exchange,
     /// Time between two exchanges that a node starts, greater than 0.
-    #[schemars(extend("x-above-zero" = "100ms"))]
+    #[schemars(extend("x-above-zero" = "100ms", "x-round-trip" = true))]
     pub period: Duration,
     /// From when `collect_after` counts: `seen-by-all`, when the node knows that every node has the
     /// tombstone, or `age`, when the node learnt of the deletion. With `age` a node that is away for

@@ -398,5 +398,9 @@ fn leaves(settings: &Json) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     gather(settings, "", &mut found);
     found.retain(|path, _| !["protocol.kind", "protocol.nodes"].contains(&path.as_str()));
+    // A request that costs what a message costs is the rule, whether it is one or not.
+    if found.get("cost.request") == found.get("cost.receive") {
+        found.insert("cost.request".to_owned(), "0ms".to_owned());
+    }
     found
 }

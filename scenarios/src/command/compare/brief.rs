@@ -28,9 +28,9 @@ fn is_overloaded(side: &Side, point: usize) -> bool {
         .about
         .as_ref()
         .is_some_and(|it| it.settings["fault"].as_array().is_none_or(Vec::is_empty));
-    let has_failed = side.points[point].1.values().any(|run| run.verdict == "stalled");
+
     is_calm
-        && !has_failed
+        && side.points[point].1.values().any(|run| run.verdict != "stalled")
         && is_carried(sample(side, point, Metrics::CARRIED).into_iter()) == Some(false)
 }
 
@@ -151,7 +151,9 @@ impl Table<'_> {
 /// The screen up to what was assumed, and what its answer is about.
 pub(super) fn screen(sides: &[Side], rows: &[Row]) -> (Screen, Topic) {
     let (mut screen, mut topic) = (Screen::default(), Topic::Other);
-    failures(sides).into_iter().for_each(|it| screen.say("✗", &it));
+    failures(sides)
+        .into_iter()
+        .for_each(|it| screen.say(if it.starts_with("Nothing") { "?" } else { "✗" }, &it));
     if rows.iter().any(|row| row.is_asked && !row.is_comparable) {
         unlike(sides).into_iter().for_each(|it| screen.say("!", &it));
     }

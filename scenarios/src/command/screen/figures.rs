@@ -77,6 +77,7 @@ fn claimed(claim: &Claim) -> String {
         Some(of) if ["max", "min"].contains(&stat.word()) => {
             format!("{of} latency{ends} in each run")
         }
+        Some(of) => format!("{} over runs of the {of} latency{ends}", stat.word()),
         _ => format!("{} {}{ends}", stat.word(), name(metric.name)),
     }
 }
@@ -215,11 +216,8 @@ impl Points<'_> {
             .into_iter()
             .filter(is_alike)
             .flat_map(|metric| (0..self.folds.len()).filter_map(move |at| self.figure(at, metric)));
-        all.reduce(
-            |worst, it| {
-                if badness(first, it.worst) > badness(first, worst.worst) { it } else { worst }
-            },
-        )
+        let rank = |it: &Figure| [it.worst, it.middle].map(|seen| badness(first, seen));
+        all.reduce(|worst, it| if rank(&it) > rank(&worst) { it } else { worst })
     }
 
     pub(super) fn sentence(self, figure: &Figure) -> String {
@@ -271,7 +269,7 @@ impl Points<'_> {
             None => "·".to_owned(),
         };
         let (metrics, count) = (self.metrics(), self.folds.len());
-        let corner = "  median (worst)".to_owned();
+        let corner = if metrics.is_empty() { "" } else { "  median (worst)" }.to_owned();
         if count == 1 {
             let places = metrics.into_iter().filter(|it| of_place(it).is_some());
             let mut rows: Vec<_> =
