@@ -66,10 +66,11 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
 
 /// Fills in nothing but the moments of faults, which have no earlier default.
 pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
-    let is_open =
-        |fault: &Settings| {
-// A fault that nobody wrote comes from `shrink`, which has to keep its time.
-fault.origin != Origin(0) && ["at", "on", "profile"].iter().all(|key| fault.get(key).is_none()) };
+    let is_open = |fault: &Settings| {
+        // A fault that nobody wrote comes from `shrink`, which has to keep its time.
+        fault.origin != Origin(0)
+            && ["at", "on", "profile"].iter().all(|key| fault.get(key).is_none())
+    };
     if root.get("horizon").is_some()
         && root.get("fault").is_some_and(|it| items(it).iter().any(is_open))
     {
@@ -228,7 +229,9 @@ impl Draft<'_> {
         }
         self.assume("cost.receive", json!("20us"), "20 µs a message", USUAL);
         // Where clients are no nodes, a request is no message, and would cost nothing.
-        if !self.entry.clients_on_network && let Some(cost) = self.read::<Duration>("cost.receive") {
+        if !self.entry.clients_on_network
+            && let Some(cost) = self.read::<Duration>("cost.receive")
+        {
             self.assume("cost.request", json!(cost), "", "as any message");
         }
         if self.entry.records.iter().any(|record| *record != "nothing") {

@@ -168,7 +168,8 @@ impl Expectation {
 pub(crate) fn turn_round(expectations: &mut Vec<Expectation>, points: usize) {
     let sometimes = Share::Between(Some(0.0_f64.next_up()), None);
     // The failure may be in every run.
-    expectations.retain(|it| it.claim != Claim::Verdict { verdict: Verdict::Pass, share: sometimes });
+    expectations
+        .retain(|it| it.claim != Claim::Verdict { verdict: Verdict::Pass, share: sometimes });
     match expectations.first_mut().map(|first| &mut first.claim) {
         Some(Claim::Property { holds, .. }) if *holds => *holds = false,
         Some(Claim::Verdict { share: share @ Share::Between(None, Some(0.0)), .. }) => {
@@ -347,9 +348,9 @@ mod tests {
     #[test]
     fn a_share_is_told_as_it_was_written() {
         for tenths in 0..=1_000 {
-            // As it is read, where a hundred times the share is not always what was divided.
+            // As it is read, where a hundred times the share is not always what was written.
             let written = f64::from(tenths) / 10.0;
-            let share = Share::Between(Some(written / 100.0), None);
+            let share = Share::Between(format!("{written}e-2").parse().ok(), None);
             let claim = Claim::Verdict { verdict: Verdict::Pass, share };
             assert_eq!(claim.to_string(), format!("pass ≥ {written} %"));
         }

@@ -200,7 +200,11 @@ fn line_of(table: &Table) -> Option<(String, String)> {
             |closed, open| text(closed).map(|it| ("=", it)).or_else(|| Some(("", text(open)?)));
         Some(match (end("min", "above"), end("max", "below")) {
             (Some((from, min)), Some((to, max))) => format!("{min} <{from} {subject} <{to} {max}"),
-            (Some(("", min)), None) if subject == "seen" && min == "0%" && table.contains_key("verdict") => "seen".to_owned(),
+            (Some(("", min)), None)
+                if subject == "seen" && min == "0%" && table.contains_key("verdict") =>
+            {
+                "seen".to_owned()
+            }
             (Some((from, min)), None) => format!("{subject} >{from} {min}"),
             (None, Some(("=", max))) if subject == "seen" && max == "0%" => "never".to_owned(),
             (None, Some((to, max))) => format!("{subject} <{to} {max}"),

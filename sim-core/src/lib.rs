@@ -233,7 +233,9 @@ pub use self::{
     environment::{
         adversary, experiment, fault, latency, link_fault, setup, target, wan_latencies,
     },
-    interface::{coverage, message, problem, protocol, protocol_event, rising, simple, workload},
+    interface::{
+        coverage, foreign, message, problem, protocol, protocol_event, rising, simple, workload,
+    },
     kernel::queue,
     results::{exploration, outcome, places, trace},
     running::{simulation, test_cluster, trial},

@@ -238,7 +238,8 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
 fn timeless(point: Point) -> Point {
     let mut root = point.resolved();
     let plain = [
-        ("cost", "receive", json!("0ms")), ("cost", "request", json!("0ms")),
+        ("cost", "receive", json!("0ms")),
+        ("cost", "request", json!("0ms")),
         ("disk", "sync", json!("0ms")),
         ("network", "fifo", json!(false)),
     ];

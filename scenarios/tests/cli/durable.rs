@@ -356,7 +356,7 @@ fn a_locale_changes_marks_and_nothing_that_is_read_again() {
         let output = command.env("LC_ALL", locale).output().expect("the program");
         String::from_utf8(output.stdout).expect("UTF-8")
     };
-    let plain = said("C", &[]);
+    let plain = said("C", &["-v"]);
     assert!(plain.contains("<=") && !plain.contains('≤'), "{plain}");
     assert!(plain.contains("synod report 'für → alle/vote/"), "{plain}");
     // What was stored is the same for both.

@@ -55,7 +55,7 @@ fn the_clients_of_each_region_have_a_latency_of_their_own() {
     }
     let table = "time to an answer for the clients of a region, median  asia";
     assert!(said.contains(table), "{said}");
-    let row = said.lines().find(|line| line.starts_with("  epaxos ")).expect("a row");
+    let row = said.lines().rfind(|line| line.starts_with("  epaxos ")).expect("a row");
     let cells: Vec<&str> = row.split("  ").map(str::trim).filter(|it| !it.is_empty()).collect();
     assert_eq!(cells, ["epaxos", "140 ms", "90.2 ms", "90.2 ms"], "{said}");
 }

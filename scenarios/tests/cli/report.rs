@@ -45,7 +45,7 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
         rows(&desk, "latency-cdf").into_iter().map(|row| row[1].clone()).collect();
     assert_eq!(series.len(), 2, "of two of the four points: {series:?}");
     for (keys, error) in [
-        ("y = \"msgs\"", "unknown metric `msgs`"),
+        ("y = \"msg\"", "unknown metric `msg`"),
         ("y = \"msgs_count\", x = \"nodes\"", "`nodes` is not varied"),
         ("y = \"msgs_count\", width = \"85\"", "give a length with its unit"),
         ("width = \"85mm\"", "a chart needs `y` or `kind`"),

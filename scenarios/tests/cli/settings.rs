@@ -10,12 +10,7 @@ fn the_name_of_a_protocol_stands_for_a_scenario_of_it() {
         let said = desk.verbose(&["run", &format!("protocol:{}", entry.name)]).exits(0);
         assert!(said.out.contains("✓ pass"), "{}: {}", entry.name, said.out);
     }
-    let note = "scenario raft: default scenario of the protocol raft, 5 nodes for 30s\n";
-    let said = desk.verbose(&["run", "raft"]).exits(0);
-    assert!(said.err.starts_with(note), "{}", said.err);
-    let trace = ["trace", "raft", "--to", "10ms"];
-    assert!(desk.verbose(&trace).exits(0).err.contains(note));
-    assert!(desk.verbose(&["explain", "raft"]).exits(0).err.contains(note));
+    assert!(desk.synod(&["run", "raft"]).exits(0).out.contains("assumed  5 nodes"));
     let sweep = ["sweep", "raft", "--seeds", "0..3", "--no-figures", "--set", "protocol.nodes=3"];
     let said = desk.verbose(&sweep).exits(0);
     assert!(said.err.contains("3 nodes for 30s"), "{}", said.err);

@@ -70,6 +70,8 @@ pub(crate) enum Input {
     Corrupted,
     /// An operator wants a node to join the cluster, or to leave it.
     Member(NodeId, bool),
+    /// The link to a peer is whole again.
+    Reconnected(NodeId),
 }
 
 /// What a node wants done: [`Effect`](crate::interface::protocol::Effect) without its types.
@@ -105,6 +107,8 @@ pub(crate) enum Action {
     Announce(ProtocolEvent),
     /// What is said from here on waits for no later write than this.
     WaitFor(DiskMark),
+    /// A line for the trace, by its place in the store.
+    Log(u32),
 }
 
 /// What is the same for all nodes of a run.
@@ -329,6 +333,9 @@ pub(crate) trait ErasedProtocol {
     fn memory_digest(&self) -> u64;
     /// The names of all timers that were ever set, by number.
     fn timers(&self) -> Vec<String>;
+
+    /// Takes a line that a node has logged.
+    fn take_log(&mut self, slot: u32) -> String;
     /// The state of a node in the words of `Debug`; `None` while it is down.
     fn describe_state(&self, instance: InstanceId) -> Option<String>;
 

@@ -12,3 +12,4 @@ pub(crate) mod stores;
 pub(crate) mod application;
 pub mod protocol;
 pub mod simple;
+pub mod foreign;

@@ -15,6 +15,10 @@ pub struct Premises {
     pub all_asked: bool,
     /// For liveness: whether no message is lost and no node crashes, since nothing is sent twice.
     pub reliable: bool,
+    /// For all: whether each link delivers in the order of sending, as `network.fifo` makes it.
+    pub in_order: bool,
+    /// For all: whether no node restarts, since it loses all that it knew.
+    pub no_restarts: bool,
 }
 
 impl Premises {

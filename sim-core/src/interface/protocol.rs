@@ -132,6 +132,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Handles an operator's wish that `node` joins the cluster or leaves it. Every node that is up
     /// hears it, and again after each restart.
     fn on_member_change(&mut self, _node: NodeId, _joins: bool, _ctx: &mut Context<'_, Self>) {}
+    /// Handles that the link to `peer` is whole again, after a partition or a restart of the peer. Only protocols
+    /// that assume [links in order](Premises::in_order) hear this, as those have connections.
+    fn on_reconnect(&mut self, _peer: NodeId, _ctx: &mut Context<'_, Self>) {}
+
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up
     /// at its end.
     #[expect(deprecated, reason = "authors may have written the old method")]

@@ -47,9 +47,11 @@ impl Cost {
                 self.kinds[message.kind()] + self.verify * u64::from(signatures)
             }
             Input::Request(..) => self.request,
-            Input::Timer(_) | Input::Durable(_) | Input::Corrupted | Input::Member(..) => {
-                Duration::ZERO
-            }
+            Input::Timer(_)
+            | Input::Durable(_)
+            | Input::Corrupted
+            | Input::Member(..)
+            | Input::Reconnected(_) => Duration::ZERO,
         }
     }
 

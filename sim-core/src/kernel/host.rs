@@ -209,6 +209,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             Input::Request(op) => state.on_request(op, clients.request(op).clone(), ctx),
             Input::Durable(mark) => state.on_durable(mark, ctx),
             Input::Corrupted => state.on_corrupted(ctx),
+            Input::Reconnected(peer) => state.on_reconnect(peer, ctx),
             Input::Member(node, joins) => state.on_member_change(node, joins, ctx),
         });
     }
@@ -253,6 +254,10 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             state + message.map_or(0, |message| self.stores.messages.touch(message))
         };
         soon.iter().map(touch).sum()
+    }
+
+    fn take_log(&mut self, slot: u32) -> String {
+        self.stores.logs.take(slot)
     }
 
     fn timers(&self) -> Vec<String> {

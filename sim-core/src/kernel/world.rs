@@ -12,6 +12,7 @@
 
 mod client_messages;
 mod corruption;
+mod connections;
 mod cuts;
 mod exploring;
 mod nodes;

@@ -85,6 +85,16 @@ pub trait Simulation: Send + Sync {
     fn premises(&self) -> Premises {
         Premises::default()
     }
+    /// Whether two runs of one seed are meant to be the same; those in real time are not.
+    fn is_repeatable(&self) -> bool {
+        true
+    }
+
+    /// Returns how many times as long an event takes as in a protocol in Rust, for budgets in events.
+    fn slowness(&self) -> u64 {
+        1
+    }
+
     /// Returns the set-up: network, faults, disks, clocks and limits.
     fn setup(&self) -> &Setup;
     /// Returns the properties of the problem that are about liveness.

@@ -393,12 +393,18 @@ impl<P: Protocol> TestCluster<P> {
                 Effect::Indicate { answers, indication }
             }
             Action::Announce(announced) => Effect::Announce(announced),
+            Action::Log(_) => unreachable!("it is no effect"),
             Action::WaitFor(_) => unreachable!("disks are durable at once"),
         }
     }
 
     fn perform(&mut self, node: NodeId, actions: Vec<Action>) {
         for action in actions {
+            if let Action::Log(slot) = action {
+                let line = self.host.take_log(slot);
+                self.note(format_args!("  {node} log: {line}"));
+                continue;
+            }
             let effect = self.effect(node, action);
             self.note(format_args!("  {node} {effect:?}"));
             let node_state = &mut self.nodes[node.index()];

@@ -18,6 +18,7 @@ pub(crate) struct Stores<P: Protocol> {
     pub(crate) messages: MessageStore<P::Message>,
     pub(crate) timers: TimerNames<P::Timer>,
     pub(crate) records: RecordStore<P::Record>,
+    pub(crate) logs: Store<String>,
 }
 
 impl<P: Protocol> Stores<P> {
@@ -27,6 +28,7 @@ impl<P: Protocol> Stores<P> {
             messages: MessageStore::new(),
             timers: TimerNames::new(),
             records: RecordStore::new(),
+            logs: Store::new(),
         }
     }
 }
@@ -246,6 +248,12 @@ impl<P: Protocol> Context<'_, P> {
     pub fn answer(&mut self, op: OpId, indication: Indication<P>) {
         let slot = self.indications.put(indication);
         self.push(Action::Indicate { answers: Some(op), slot });
+    }
+
+    /// Adds a line to the trace of the run. Its words may differ between two runs of one seed.
+    pub fn log(&mut self, line: String) {
+        let slot = self.stores.logs.put(line);
+        self.push(Action::Log(slot));
     }
 
     /// Announces a protocol event. Panics if it names a mark that [`Protocol::MARKS`] does not

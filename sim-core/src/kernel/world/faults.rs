@@ -352,7 +352,9 @@ impl World<'_> {
     /// Ends what a strike did: mends its cut, restarts whom it took down.
     #[inline(never)]
     pub(super) fn undo(&mut self, active: usize) {
+        let broken = self.connections().filter(|link| self.is_broken(*link)).collect();
         let mended = self.network.mend(active);
+        self.reconnect(broken);
         if mended {
             self.news = true;
             self.ledger.regain_leader();

@@ -54,6 +54,8 @@ impl World<'_> {
         self.perform(instance);
         if self.nodes[instance.index()].incarnation > 0 {
             self.announce(instance, ProtocolEvent::Recovered);
+            let links = self.connections().filter(|(_, peer)| *peer == identity).collect();
+            self.reconnect(links);
         }
         if self.programmed.contains(identity) {
             self.run_program(instance);
@@ -161,6 +163,7 @@ impl World<'_> {
                     self.forget_records(instance);
                 }
                 Action::Announce(event) => self.announce(instance, event),
+                Action::Log(slot) => self.log(instance, slot),
                 Action::WaitFor(mark) => needed = mark,
             }
         }

@@ -7,6 +7,13 @@ use crate::values::id::{NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
 impl World<'_> {
+    /// Whether links may reorder or a node has restarted, where the protocol assumes otherwise.
+    pub(super) fn is_beyond_premises(&self) -> bool {
+        let Premises { in_order, no_restarts, .. } = self.facts.premises;
+        in_order && !self.setup.network.fifo
+            || no_restarts && self.nodes.iter().any(|node| node.incarnation > 0)
+    }
+
     /// Whether it matters that a node is asked now.
     pub(super) fn notes_requests(&self) -> bool {
         let Premises { asked_within, all_asked, .. } = self.facts.premises;

@@ -43,6 +43,16 @@ impl World<'_> {
         }
     }
 
+    /// Adds a line that a node has logged to the trace, if one is kept.
+    #[inline(never)]
+    pub(super) fn log(&mut self, instance: InstanceId, slot: u32) {
+        let line = self.protocol.take_log(slot);
+        if self.traced {
+            // With a value of its own, a step is compared without its words.
+            self.keep(StepKind::Landmark, Some(instance), None, (format!("log: {line}"), 1));
+        }
+    }
+
     /// Adds a step about a message on its way to the trace, if one is kept.
     #[inline]
     pub(super) fn tell(

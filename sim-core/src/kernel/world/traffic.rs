@@ -268,7 +268,7 @@ impl World<'_> {
     pub(super) fn keep_findings(&mut self) {
         if !self.findings.is_empty() {
             self.watch_premises();
-            let held = !self.safety_exceeded;
+            let held = !self.safety_exceeded && !self.is_beyond_premises();
             self.keep_findings_as([held, held]);
         }
     }

@@ -60,6 +60,7 @@ impl World<'_> {
     pub(super) fn assumptions_hold(&self, class: Class, sound: &NodeSet) -> bool {
         let liveness = self.contract.liveness;
         match class {
+            _ if self.is_beyond_premises() => false,
             Class::Safety => !self.safety_exceeded,
             Class::Liveness => {
                 let faulty = self.setup.nodes - sound.len() + self.without_request(sound);
