@@ -97,6 +97,10 @@ pub fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
     if let Some(name) = reference.strip_prefix(DATA) {
         return data(name, beside);
     }
+    if let Some(program) = reference.strip_prefix(crate::program::PLACE) {
+        let (text, shown) = (crate::program::place(program, beside)?, "the program".to_owned());
+        return Ok(Found { shown, stem: "program".to_owned(), text, folder: None });
+    }
     if reference == "-" {
         let bytes = read_limited(io::stdin(), "stdin", Path::new("stdin"))?;
         return text("stdin".into(), "stdin".into(), bytes, None);

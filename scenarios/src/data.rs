@@ -43,7 +43,26 @@ pub fn read_in(
         read_list(&mut faults.settings, rows::FAULTS, folder, find, sources)
             .map_err(|error| vec![error])?;
     }
-    read_values(root, folder, find)
+    read_values(root, folder, find)?;
+    let protocol = crate::document::entry_mut(root, "protocol");
+    protocol.map_or(Ok(()), |it| place_programs(it, folder, find)).map_err(|error| vec![error])
+}
+
+/// Gives each program the folder of its scenario, and the digests of its files.
+fn place_programs(
+    protocol: &mut Settings,
+    folder: Option<&Path>,
+    find: Find<'_>,
+) -> Result<(), Diagnostic> {
+    if let Some(reference) = crate::program::reference(protocol) {
+        let found = find(&reference, folder)
+            .map_err(|error| Diagnostic::new("E0104", error.to_string(), protocol.origin))?;
+        let keys: Json = toml::from_str(&found.text).unwrap_or_else(|_| serde_json::json!({}));
+        *protocol = crate::document::merge(protocol.clone(), settings_at(&keys, protocol.origin));
+    }
+    crate::document::items_mut(protocol)
+        .iter_mut()
+        .try_for_each(|it| place_programs(it, folder, find))
 }
 
 /// Replaces the name of a file by the list of tables in it. What is wrong with a row is then shown there.

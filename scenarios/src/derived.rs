@@ -221,9 +221,11 @@ impl Draft<'_> {
             fault.get("profile").is_some() || fault.get("kind").and_then(text_of) == Some("reorder")
         };
         let faults = self.root.get("fault").map(items).unwrap_or_default();
-        if self.entry.about.is_service
-            && !self.has("network.reorder")
-            && !faults.iter().any(reorders)
+        let is_needed = self.trial(SIZES[0]).is_some_and(|it| it.premises().in_order);
+        if is_needed
+            || self.entry.about.is_service
+                && !self.has("network.reorder")
+                && !faults.iter().any(reorders)
         {
             self.assume("network.fifo", json!(true), "in order", "as TCP keeps it");
         }

@@ -71,6 +71,7 @@ pub mod text_file;
 pub mod seeds;
 #[doc(hidden)]
 pub mod document;
+mod program;
 #[doc(hidden)]
 pub mod catalog;
 #[doc(hidden)]

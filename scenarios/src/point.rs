@@ -27,6 +27,7 @@ use crate::derived::{self, Derived, Timing};
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
 use crate::grid::{Axis, combination};
+use crate::program::{self, PROGRAM};
 use crate::tolerance::Tolerance;
 use crate::{form, presets, regions, registry};
 
@@ -223,7 +224,8 @@ pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
         return Err(Diagnostic::new("E0110", "wrong value for `protocol.kind`", kind.origin)
             .label("the name of a protocol, in quotes"));
     };
-    entry(word).ok_or_else(|| {
+    let program = || program::entry(table).filter(|_| word == PROGRAM);
+    entry(word).or_else(program).ok_or_else(|| {
         let title = format!("unknown protocol `{}`", crate::diagnostic::clean(word));
         Diagnostic::unknown("E0108", title, kind.origin, word, &names).help("synod list protocols")
     })
@@ -517,6 +519,15 @@ fn of_profile(
         faults.retain(
             |spec| !matches!(&spec.fault, Fault::Corrupt { conduct, .. } if !is_always(conduct)),
         );
+    }
+    let is_set = |path: &str, value: Value| root.at(path).is_some_and(|it| it.value == value);
+    // A program without a disk promises nothing about restarts.
+    if is_set("protocol.kind", Value::Text(PROGRAM.to_owned()))
+        && !is_set("protocol.disk", Value::Bool(true))
+    {
+        faults.retain(|spec| {
+            !matches!(spec.fault, Fault::Crash { .. } | Fault::Churn { .. } | Fault::Disk { .. })
+        });
     }
     if !defaults.has(Change::LinkFaultsOfProfiles) {
         faults.retain(|spec| !matches!(spec.fault, Fault::Weather { .. }));

@@ -21,8 +21,14 @@ use crate::registry;
 use crate::scenario::{self, Overrides};
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-const LISTS: [&str; 5] =
-    ["network.regions", "workload.options", "workload.opinions", "adversary.messages", "check"];
+const LISTS: [&str; 6] = [
+    "protocol.environment",
+    "network.regions",
+    "workload.options",
+    "workload.opinions",
+    "adversary.messages",
+    "check",
+];
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";

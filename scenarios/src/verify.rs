@@ -44,7 +44,7 @@ impl Verify {
     /// verdict is that.
     pub fn guarded(self, simulation: &dyn Simulation, seed: u64) -> Outcome {
         let mut outcome = guarded(simulation, seed);
-        if self.wants(&outcome) {
+        if self.wants(&outcome) && simulation.is_repeatable() {
             let [(one, said), (other, said_again)] = [(); 2].map(|()| {
                 shielded(|| simulation.run_with_contents(seed))
                     .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))

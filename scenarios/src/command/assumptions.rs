@@ -34,6 +34,8 @@ pub(super) fn safe(simulation: &dyn Simulation) -> String {
     if let Some(most) = limits.clock_offset {
         words += &format!(", wall clocks at most {most} apart");
     }
+    words += if limits.in_order { ", links in order" } else { "" };
+    words += if limits.no_restarts { "; loses all at a restart" } else { "" };
     if let Some(most) = limits.asked_within {
         words += &format!(", each node asked within {most}");
     }

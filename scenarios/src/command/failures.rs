@@ -143,6 +143,9 @@ impl FailureStore<'_> {
         let trace = dir.join("trace.trace");
         let plan = self.plan;
         let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
+        if !point.simulation.is_repeatable() {
+            return None;
+        }
         let made = fs::create_dir_all(&dir).map_err(Error::io("create", &dir));
         let written = made
             .and_then(|()| write(scenario, point, failure.seed, &trace, &dir.join("diagram.mmd")));
@@ -163,7 +166,9 @@ impl FailureStore<'_> {
             }
             Shrinks::Fully => MOST_TRIES,
         };
-        let shrinks = tries > 0 && failure.shown.is_some();
+        // To start programs takes long, however few the events are.
+        let is_quick = self.shrinks == Shrinks::Fully || point.simulation.slowness() == 1;
+        let shrinks = tries > 0 && failure.shown.is_some() && is_quick;
         let smaller = shrinks.then(|| self.shrink(failure, point, &dir, (tries, terminal)));
         let smaller = smaller.transpose().unwrap_or_else(|error| {
             terminal.warn(&format!("cannot shrink run {run}: {error}"));

@@ -29,6 +29,9 @@ const WAYS: [(&str, &[&str]); 6] = [
     ("liars", &["append.fault=[{ profile = \"liars\", until = \"{end}\" }]"]),
 ];
 
+/// Tries for the smallest case of a program, whose runs take long.
+const FEW_TRIES: u64 = 60;
+
 /// Runs that are made before anybody looks at them, so that the result does not depend on the threads.
 const AT_ONCE: u64 = 32;
 
@@ -78,7 +81,7 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
         point,
         seed: found.seed,
         others: OTHERS,
-        most_tries: MOST_TRIES,
+        most_tries: (MOST_TRIES / point.simulation.slowness()).max(FEW_TRIES),
         limits: Vec::new(),
     };
     let shrunk = shrink::on_threads(&task, jobs, &|_, _| {})?;
@@ -86,7 +89,7 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
     let text = regression_test(point, found.seed, &shrunk, None);
     let reason = clean(&shrunk.failure.reason);
     let file = keep(&found.scenario, &reason, &text)?;
-    let code = if shrunk.failure.verdict == sim_core::outcome::Verdict::Stalled { 11 } else { 10 };
+    let code = crate::evaluate::verdict_code(shrunk.failure.verdict);
     let witness = found.outcome.first_violation().map(|breach| clean(&breach.witness));
     if format == Format::Json {
         terminal.document(&json!({
@@ -134,8 +137,9 @@ fn search(
     let plain = load(&[])?.filter(|scenario| !scenario.points.is_empty());
     let plain = plain.ok_or_else(|| Error::Internal("a scenario without points".into()))?;
     super::announce(&plain, terminal);
+    super::repeatable(&plain.points[0])?;
     let end = plain.points[0].simulation.setup().horizon.as_nanos() / 3;
-    let share = args.events / WAYS.len() as u64;
+    let share = args.events / WAYS.len() as u64 / plain.points[0].simulation.slowness();
     for (way, laid) in WAYS {
         let laid: Vec<String> =
             laid.iter().map(|it| it.replace("{end}", &format!("{}us", end / 1_000))).collect();
@@ -191,7 +195,7 @@ fn keep(scenario: &Scenario, reason: &str, text: &str) -> Result<PathBuf, Error>
     for name in names {
         match fs::File::create_new(&name) {
             Ok(_) => {
-                return fs::write(&name, text)
+                return fs::write(&name, crate::program::kept_in(&name, text))
                     .map(|()| name.clone())
                     .map_err(Error::io("write", &name));
             }

@@ -151,3 +151,11 @@ fn quoted(word: &str) -> String {
     let word = crate::diagnostic::clean(word);
     if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
+
+/// Refuses a point whose runs cannot be made again.
+fn repeatable(point: &Point) -> Result<(), Error> {
+    point.simulation.is_repeatable().then_some(()).ok_or_else(|| Error::Usage {
+        message: "this command repeats runs, and those in real time are not repeatable".into(),
+        next: "synod trace SCENARIO, for a new run".into(),
+    })
+}

@@ -14,6 +14,7 @@ use crate::error::Error;
 use crate::grid::axis_argument;
 use crate::layers::{apply_set, key_of};
 use crate::point::{inline, plain, settings};
+use crate::program::seen_from;
 use crate::scenario::{self, Overrides};
 use crate::seeds::Seeds;
 use crate::setting_names::{SHORT, short_setting};
@@ -115,18 +116,4 @@ fn text(root: &Json) -> String {
         .iter()
         .map(|part| if part.starts_with('[') { format!("\n{part}") } else { part.clone() })
         .collect()
-}
-
-/// How a file names a scenario that the command line called `shown`.
-fn seen_from(file: &Path, shown: &str) -> String {
-    let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
-    let (Ok(folder), Ok(base)) = (fs::canonicalize(folder), fs::canonicalize(shown)) else {
-        return shown.to_owned();
-    };
-    let common =
-        folder.ancestors().enumerate().find_map(|(up, it)| Some((up, base.strip_prefix(it).ok()?)));
-    common.map_or_else(
-        || base.display().to_string(),
-        |(up, rest)| format!("{}{}", "../".repeat(up), rest.display()),
-    )
 }

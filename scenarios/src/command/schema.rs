@@ -10,6 +10,12 @@ use crate::terminal::Terminal;
 /// # Errors
 /// When it cannot be written.
 pub fn schema(terminal: &mut Terminal) -> Result<u8, Error> {
-    terminal.document(&schema::of_scenarios(registry::entries()))?;
+    terminal.document(&schema::of_scenarios(
+        &[
+            registry::entries(),
+            crate::program::entry(&sim_core::settings::Settings::empty()).copied().as_slice(),
+        ]
+        .concat(),
+    ))?;
     Ok(0)
 }

@@ -22,6 +22,7 @@ use crate::terminal::Terminal;
 /// When the scenario is wrong, the run does not fail, or the file cannot be written.
 pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let Wanted { scenario, point, place, seed } = wanted(args, terminal)?;
+    super::repeatable(&point)?;
     if let Some(out) = &args.out {
         spare(&scenario, out)?;
     }
@@ -46,7 +47,9 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
     }
     let text = regression_test(&point, seed, &shrunk, args.known.as_deref());
     let kept = match &args.out {
-        Some(out) => fs::write(out, &text).map_err(Error::io("write", out)),
+        Some(out) => {
+            fs::write(out, crate::program::kept_in(out, &text)).map_err(Error::io("write", out))
+        }
         None => Ok(()),
     };
     if format == Format::Json {

@@ -290,7 +290,10 @@ pub(crate) fn condition(
             return Err(wrong(origin, "no point has this setting"));
         }
         let wanted = plain(&field.settings);
-        let is_known = |kind: &Json| registry::entries().iter().any(|entry| *kind == entry.name);
+        let is_known = |kind: &Json| {
+            *kind == crate::program::PROGRAM
+                || registry::entries().iter().any(|entry| *kind == entry.name)
+        };
         let values = wanted.as_array().map_or(std::slice::from_ref(&wanted), Vec::as_slice);
         if path == "protocol.kind" && !values.iter().all(is_known) {
             return Err(wrong(

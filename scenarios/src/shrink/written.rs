@@ -89,6 +89,12 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     let longer = lengthened(shrunk);
     let count = if longer.is_some() { SEEDS } else { 1 };
     let mut root = longer.unwrap_or_else(|| after.document.clone());
+    // A test is for the program as it will be.
+    if let Some(keys) =
+        root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::program::PROGRAM)
+    {
+        keys.retain(|key, value| key != "files" && *value != json!([]));
+    }
     known.into_iter().for_each(|known| root["known"] = json!(known));
     let name = clean(&point.scenario);
     root["name"] = json!(format!("{name}-shrunk"));

@@ -41,7 +41,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     };
     screen.say(verdict_mark(outcome.verdict), &said);
     if breach.is_some_and(|it| !it.assumptions_held) {
-        screen.say(" ", &beyond(blame(point, outcome.out_of_use), &name));
+        screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }
     for stamp in crate::command::stamps(point) {
         screen.say(" ", &stamp);
@@ -50,8 +50,16 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
 }
 
 /// That a failure is no bug of the protocol.
-pub(super) fn beyond(blame: Option<String>, protocol: &str) -> String {
-    blame.unwrap_or_else(|| format!("More went wrong than {protocol} promises to survive")) + "."
+pub(super) fn beyond(blame: Option<String>, point: &Point) -> String {
+    let (premises, name) = (point.simulation.premises(), protocol_name(point));
+    let hint = match premises {
+        _ if premises.in_order && !point.simulation.setup().network.fifo => {
+            ": it needs links in order"
+        }
+        _ if premises.no_restarts => ": it loses all at a restart",
+        _ => "",
+    };
+    blame.unwrap_or_else(|| format!("More went wrong than {name} promises to survive{hint}")) + "."
 }
 
 /// A measure for people; nothing where there is none.

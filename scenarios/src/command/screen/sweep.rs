@@ -10,7 +10,6 @@ use crate::aggregate::Aggregate;
 use crate::command::answer::{capacities, capitalised, clients};
 use crate::command::failure::Failure;
 use crate::command::judged::{blame, weightiest};
-use crate::command::naming::protocol_name;
 use crate::command::outcome::with_options;
 use crate::command::{summary, yearly};
 use crate::diagnostic::{clean, clipped};
@@ -142,7 +141,7 @@ impl Swept<'_> {
     /// In how many runs a promise broke.
     fn failed(&self) -> Option<String> {
         let clauses = [
-            (Verdict::Nondeterministic, "a repeated run differed"),
+            (Verdict::Nondeterministic, "not repeatable: a second run differed"),
             (Verdict::Panicked, "the protocol panicked"),
             (Verdict::Unsafe, "a promise was broken (unsafe)"),
             (Verdict::Stalled, "progress stopped (stalled)"),
@@ -274,13 +273,23 @@ impl Swept<'_> {
                 Some(shown) if !failure.witness.is_empty() => {
                     format!("{}: {}", shown.reason, with_options(&failure.witness, point))
                 }
-                _ => failure.what.clone(),
+                _ => {
+                    screen.say(
+                        " ",
+                        &format!(
+                            "{} (seed {}).",
+                            clipped(&failure.what, 3 * WITNESS),
+                            failure.seed
+                        ),
+                    );
+                    return false;
+                }
             };
             screen
                 .say(" ", &format!("{} (seed {}).", clipped(&clean(&told), WITNESS), failure.seed));
         }
         if is_beyond {
-            screen.say(" ", &beyond(blamed, &protocol_name(point)));
+            screen.say(" ", &beyond(blamed, point));
         }
         is_blamed && failure.verdict == Verdict::Stalled
     }
@@ -378,6 +387,14 @@ impl Swept<'_> {
         let trace = |run: u64| format!("trace {dir} --run {run}");
         let again = typed(self.plan.scenarios.iter().map(|it| &it.reference), laid);
         let (cases, points) = (self.cases(), self.points());
+        if self.plan.points.iter().any(|it| !it.simulation.is_repeatable()) {
+            let (point, seed) = self.failure().map_or((0, 0), |it| (it.point, it.seed));
+            let laid = Overrides { over: Vec::new(), ..laid.clone() };
+            return format!(
+                "trace {} --seed {seed}",
+                typed([&self.plan.scenario_of(point).reference].into_iter(), &laid)
+            );
+        }
         if let Some(failure) = self.failure() {
             return trace(failure.run);
         }

@@ -1,0 +1,156 @@
+//! The keys of `[protocol]` for a program.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_core::digest::Digest;
+use sim_core::id::Cluster;
+use sim_core::settings::ConfigError;
+use sim_core::time::Duration;
+
+/// The most nodes, since each is a process.
+const MOST_NODES: u32 = 100;
+
+/// The most files of a folder that get a digest.
+const MOST_FILES: usize = 200;
+
+/// What clients ask, by the name of Maelstrom's workload.
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Kind {
+    Echo,
+    UniqueIds,
+    Broadcast,
+    GSet,
+    GCounter,
+    PnCounter,
+    #[serde(alias = "lin-kv")]
+    Kv,
+}
+
+/// The clock of a program.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Clock {
+    Virtual,
+    Real,
+}
+
+/// The neighbours that `topology` names.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Topology {
+    Grid,
+    Line,
+    Total,
+}
+
+/// Settings of a program.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Config {
+    /// The program and its arguments.
+    pub(crate) command: Vec<String>,
+    /// What clients ask, and what must hold.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) problem: Option<Kind>,
+    /// Folder in which the command runs, relative to the scenario.
+    pub(crate) folder: PathBuf,
+    /// Variables of its environment, as `NAME=value`.
+    pub(crate) environment: Vec<String>,
+    /// Whether it writes to a disk, and so promises to survive restarts.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) disk: bool,
+    /// Its clock: `real` for programs that never say `done`, whose runs cannot be repeated.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) time: Clock,
+    /// Neighbours that the workload `broadcast` suggests.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) topology: Topology,
+    /// Processor time that it may use on one line.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) work_limit: Duration,
+    /// Names of the coverage marks that it claims.
+    pub(crate) marks: Vec<String>,
+    /// Names of the metrics that it claims.
+    pub(crate) metrics: Vec<String>,
+    /// Digests of its files when the runs were made; Synod writes them.
+    pub(crate) files: BTreeMap<String, String>,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            command: Vec::new(),
+            problem: None,
+            folder: PathBuf::from("."),
+            environment: Vec::new(),
+            disk: false,
+            time: Clock::Virtual,
+            topology: Topology::Grid,
+            work_limit: Duration::from_secs(10),
+            marks: Vec::new(),
+            metrics: Vec::new(),
+            files: BTreeMap::new(),
+        }
+    }
+}
+
+impl Config {
+    pub(crate) fn errors(&self, cluster: Cluster) -> Vec<ConfigError> {
+        let is_name = |name: &String| {
+            !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+        };
+        let is_taken =
+            |name: &String| sim_core::outcome::Metrics::COLUMNS.iter().any(|it| it.name == name);
+        let checks = [
+            (self.command.is_empty(), "command", "write command = [\"python3\", \"node.py\"]".to_owned()),
+            (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter".to_owned()),
+            (cluster.n > MOST_NODES, "nodes", format!("a program can have at most {MOST_NODES} nodes")),
+            (self.environment.iter().any(|it| !it.contains('=')), "environment", "write each as \"NAME=value\"".to_owned()),
+            (!self.marks.iter().all(is_name), "marks", "a name has letters, digits and _".to_owned()),
+            (!self.metrics.iter().all(is_name) || self.metrics.iter().any(is_taken), "metrics", "a name has letters, digits and _, and is none of Synod's".to_owned()),
+        ];
+        let wrong = checks.into_iter().filter(|check| check.0);
+        wrong
+            .map(|(_, key, reason)| ConfigError { path: key.to_owned(), reason, runnable: false })
+            .collect()
+    }
+
+    /// The files that are no longer as they were when the runs were made.
+    pub(crate) fn changed(&self) -> Vec<&str> {
+        let differs = |(name, then): &(&String, &String)| {
+            digest(&self.folder.join(name)).as_ref() != Some(then)
+        };
+        self.files.iter().filter(differs).map(|(name, _)| name.as_str()).collect()
+    }
+}
+
+fn digest(file: &Path) -> Option<String> {
+    let bytes = file.is_file().then(|| fs::read(file).ok())??;
+    Some(format!("{:016x}", Digest::of(&bytes)))
+}
+
+/// Digests of the files that a command names, and of those beside them with the same ending, which it may import.
+pub fn digests(folder: &Path, command: &[String]) -> BTreeMap<String, String> {
+    let mut names: Vec<PathBuf> =
+        command.iter().map(PathBuf::from).filter(|it| folder.join(it).is_file()).collect();
+    for named in names.clone().iter().filter(|it| it.extension().is_some()) {
+        let beside =
+            fs::read_dir(folder.join(named).with_file_name("")).into_iter().flatten().flatten();
+        let beside = beside.map(|it| named.with_file_name(it.file_name()));
+        let mut beside: Vec<PathBuf> =
+            beside.filter(|it| it.extension() == named.extension()).collect();
+        beside.sort();
+        names.extend(beside.into_iter().take(MOST_FILES));
+    }
+    names
+        .iter()
+        .filter_map(|name| Some((name.display().to_string(), digest(&folder.join(name))?)))
+        .collect()
+}

@@ -1,0 +1,204 @@
+//! Maelstrom's workloads (`doc/workloads.md` there), as requests and answers of Synod's problems.
+
+use std::collections::BTreeSet;
+
+use problems::problem::kv::{self, Kv, Response};
+use problems::problem::rumour::{self, Rumour, RumourState, Tell};
+use serde_json::{Value, json};
+use sim_core::id::{ClientId, OpId};
+use sim_core::problem::Problem;
+
+use crate::config::Kind;
+use crate::counter::{Add, CONVERGENCE, Count, Counter};
+use crate::replies::{self, Ask, Replies};
+
+/// When a node is asked what it holds, beside what clients ask.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reads {
+    Never,
+    AfterEachLine,
+    Periodically,
+}
+
+pub(crate) trait Workload: Problem {
+    const READS: Reads = Reads::Never;
+
+    /// The properties that a program has to keep.
+    fn promise(kind: Kind) -> Vec<&'static str>;
+
+    fn ask(kind: Kind, op: OpId, request: &Self::Request) -> Value;
+
+    /// The nearest request that Maelstrom has.
+    fn askable(request: Self::Request) -> Self::Request {
+        request
+    }
+
+    /// What an answer to the request `asked` means; `None` if it is none. `held` is what the node showed before.
+    fn understand(
+        op: OpId,
+        asked: &Value,
+        answer: &Value,
+        held: &mut BTreeSet<i64>,
+    ) -> Option<Self::Indication>;
+
+    /// What is new in the answer to a `read`; `None` if it is none.
+    fn shown(_answer: &Value, _held: &mut BTreeSet<i64>) -> Option<Vec<Self::Indication>> {
+        None
+    }
+}
+
+/// Operations of one client, in numbers that JavaScript can hold.
+const EACH: i64 = 1_000_000;
+
+/// An operation as a value. It is never 0, which some programs take for none.
+fn number(op: OpId) -> i64 {
+    (i64::from(op.client.0) + 1) * EACH + i64::from(op.sequence)
+}
+
+/// The operation of a value; `None` if no client can have sent it.
+fn operation(number: i64) -> Option<OpId> {
+    let client =
+        u32::try_from(number / EACH - 1).ok().filter(|it| *it < sim_core::setup::MAX_CLIENTS)?;
+    Some(OpId { client: ClientId(client), sequence: (number % EACH) as u32 })
+}
+
+/// Whether a second copy of a request would change anything.
+pub(crate) fn counts_twice(asked: &Value) -> bool {
+    asked["type"] == "write" || asked["type"] == "cas" || !asked["delta"].is_null()
+}
+
+/// Whether an error says that the request had no effect (`doc/protocol.md` of Maelstrom).
+pub(crate) fn is_definite(error: &Value) -> bool {
+    matches!(error["code"].as_u64(), Some(1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30))
+}
+
+fn is_ok(asked: &Value, answer: &Value) -> bool {
+    answer["type"].as_str().and_then(|it| it.strip_suffix("_ok")) == asked["type"].as_str()
+}
+
+impl Workload for Replies {
+    fn promise(kind: Kind) -> Vec<&'static str> {
+        vec![
+            if kind == Kind::Echo { replies::ECHO } else { replies::UNIQUENESS },
+            replies::TERMINATION,
+        ]
+    }
+
+    fn ask(kind: Kind, op: OpId, _: &Ask) -> Value {
+        if kind == Kind::Echo {
+            json!({ "type": "echo", "echo": replies::echo(op) })
+        } else {
+            json!({ "type": "generate" })
+        }
+    }
+
+    fn understand(_: OpId, asked: &Value, answer: &Value, _: &mut BTreeSet<i64>) -> Option<String> {
+        let key = if asked["type"] == "echo" { "echo" } else { "id" };
+        answer.get(key).filter(|_| is_ok(asked, answer)).map(Value::to_string)
+    }
+}
+
+impl Workload for Rumour {
+    const READS: Reads = Reads::AfterEachLine;
+
+    fn promise(_: Kind) -> Vec<&'static str> {
+        vec![rumour::VALIDITY, rumour::COVERAGE]
+    }
+
+    fn ask(kind: Kind, op: OpId, _: &Tell) -> Value {
+        match kind {
+            Kind::GSet => json!({ "type": "add", "element": number(op) }),
+            _ => json!({ "type": "broadcast", "message": number(op) }),
+        }
+    }
+
+    fn understand(
+        op: OpId,
+        asked: &Value,
+        answer: &Value,
+        held: &mut BTreeSet<i64>,
+    ) -> Option<RumourState> {
+        is_ok(asked, answer).then(|| {
+            held.insert(number(op));
+            RumourState::Learned { rumour: op, round: 0 }
+        })
+    }
+
+    fn shown(answer: &Value, held: &mut BTreeSet<i64>) -> Option<Vec<RumourState>> {
+        let list = answer.get("messages").or_else(|| answer.get("value"))?;
+        // Go writes an empty list as null.
+        let now: Option<BTreeSet<i64>> = serde::Deserialize::deserialize(list).ok()?;
+        let before = std::mem::replace(held, now.unwrap_or_default());
+        let new = held
+            .difference(&before)
+            .map(|it| Some(RumourState::Learned { rumour: operation(*it)?, round: 0 }));
+        new.chain(
+            before.difference(held).map(|it| Some(RumourState::Forgot { rumour: operation(*it)? })),
+        )
+        .collect()
+    }
+}
+
+impl<const FALLS: bool> Workload for Counter<FALLS> {
+    const READS: Reads = Reads::Periodically;
+
+    fn promise(_: Kind) -> Vec<&'static str> {
+        vec![CONVERGENCE]
+    }
+
+    fn ask(_: Kind, _: OpId, Add(delta): &Add) -> Value {
+        json!({ "type": "add", "delta": delta })
+    }
+
+    fn understand(_: OpId, asked: &Value, answer: &Value, _: &mut BTreeSet<i64>) -> Option<Count> {
+        is_ok(asked, answer).then_some(Count::Added)
+    }
+
+    fn shown(answer: &Value, held: &mut BTreeSet<i64>) -> Option<Vec<Count>> {
+        let value = answer["value"].as_i64()?;
+        let before = std::mem::replace(held, [value].into());
+        Some(Vec::from_iter((before != *held).then_some(Count::Shows(value))))
+    }
+}
+
+impl Workload for Kv {
+    fn promise(_: Kind) -> Vec<&'static str> {
+        vec![kv::LINEARIZABILITY, kv::VALIDITY, kv::TERMINATION]
+    }
+
+    fn ask(_: Kind, op: OpId, request: &kv::Request) -> Value {
+        match *request {
+            kv::Request::Get { key } => json!({ "type": "read", "key": key }),
+            kv::Request::Put { key } => json!({ "type": "write", "key": key, "value": number(op) }),
+            kv::Request::CompareAndSet { key, expected } => json!({
+                "type": "cas", "key": key, "from": expected.map_or(0, |it| number(it.0)), "to": number(op),
+            }),
+        }
+    }
+
+    fn understand(
+        _: OpId,
+        asked: &Value,
+        answer: &Value,
+        _: &mut BTreeSet<i64>,
+    ) -> Option<kv::Indication> {
+        let code = answer["code"].as_u64().filter(|_| answer["type"] == "error");
+        Some(kv::Indication::Answered(match (asked["type"].as_str()?, code) {
+            ("read", Some(20)) => Response::Value(None),
+            ("cas", Some(20 | 22)) => Response::Swapped(false),
+            _ if !is_ok(asked, answer) => return None,
+            ("read", _) if answer["value"].is_null() => Response::Value(None),
+            ("read", _) => Response::Value(Some(kv::Value(operation(answer["value"].as_i64()?)?))),
+            ("write", _) => Response::Written,
+            _ => Response::Swapped(true),
+        }))
+    }
+
+    /// Maelstrom's `cas` cannot expect that a key is missing.
+    fn askable(request: kv::Request) -> kv::Request {
+        match request {
+            kv::Request::CompareAndSet { key, expected: None } => kv::Request::Put { key },
+            request => request,
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Scenarios whose nodes are programs: where the command runs, and what its files were.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::{Origin, Settings, Value};
+use sim_core::simulation::Entry;
+
+use crate::error::Error;
+
+/// The `kind` of a protocol that is a program.
+pub(crate) const PROGRAM: &str = "program";
+
+/// The entry of a program with these settings; `None` if this build starts no programs.
+pub(crate) fn entry(_protocol: &Settings) -> Option<&'static Entry> {
+    #[cfg(all(unix, feature = "programs"))]
+    return Some(programs::entry(_protocol));
+    #[cfg(not(all(unix, feature = "programs")))]
+    None
+}
+
+/// What the reference to the place of a program begins with. A sweep stores the answer like a data file, so that
+/// it finds the program again from anywhere.
+pub(crate) const PLACE: &str = "program:";
+
+/// The reference to the place of a program, if this protocol is one.
+pub(crate) fn reference(protocol: &Settings) -> Option<String> {
+    protocol.get("kind").filter(|kind| kind.value == Value::Text(PROGRAM.to_owned()))?;
+    let none = Settings { value: Value::Text(".".to_owned()), origin: Origin(0) };
+    let folder: String = protocol.get("folder").unwrap_or(&none).read().ok()?;
+    let command: Vec<String> =
+        protocol.get("command").and_then(|it| it.read().ok()).unwrap_or_default();
+    // A stored run has its whole path already.
+    Path::new(&folder).is_relative().then(|| format!("{PLACE}{}", json!([folder, command])))
+}
+
+/// The keys `folder` and `files` for a reference, as TOML.
+pub(crate) fn place(reference: &str, beside: Option<&Path>) -> Result<String, Error> {
+    let (folder, _command): (String, Vec<String>) =
+        serde_json::from_str(reference).unwrap_or_default();
+    let folder = beside.unwrap_or(Path::new("")).join(folder);
+    let folder = fs::canonicalize(&folder).map_err(Error::io("find", &folder))?;
+    #[cfg(all(unix, feature = "programs"))]
+    let files = json!(programs::digests(&folder, &_command));
+    #[cfg(not(all(unix, feature = "programs")))]
+    let files = json!({});
+    let keys: Json = json!({ "folder": folder.to_string_lossy(), "files": files });
+    toml::to_string(&keys).map_err(|error| Error::Internal(error.to_string()))
+}
+
+/// How a file names a path, so that both can move together.
+#[cfg(feature = "command-line")]
+pub(crate) fn seen_from(file: &Path, path: &str) -> String {
+    let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
+    let (Ok(folder), Ok(target)) = (fs::canonicalize(folder), fs::canonicalize(path)) else {
+        return path.to_owned();
+    };
+    let common = folder
+        .ancestors()
+        .enumerate()
+        .find_map(|(up, it)| Some((up, target.strip_prefix(it).ok()?)));
+    common.map_or_else(
+        || target.display().to_string(),
+        |(up, rest)| format!("{}{}", "../".repeat(up), rest.display()),
+    )
+}
+
+/// A scenario as it is kept in this file: with its program relative to it.
+#[cfg(feature = "command-line")]
+pub(crate) fn kept_in(file: &Path, text: &str) -> String {
+    let moved = || {
+        let mut root: toml_edit::DocumentMut = text.parse().ok()?;
+        let protocol = root.get_mut("protocol")?.as_table_mut()?;
+        protocol.get("kind").filter(|kind| kind.as_str() == Some(PROGRAM))?;
+        let folder = seen_from(file, protocol.remove("folder")?.as_str()?);
+        protocol.extend((!folder.is_empty()).then(|| ("folder", toml_edit::value(folder))));
+        Some(root.to_string())
+    };
+    moved().unwrap_or_else(|| text.to_owned())
+}
