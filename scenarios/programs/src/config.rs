@@ -72,6 +72,9 @@ pub(crate) struct Config {
     /// Neighbours that the workload `broadcast` suggests.
     #[schemars(extend("x-drawn" = false))]
     pub(crate) topology: Topology,
+    /// Longest timeout of the program. When faults strike and how long a run waits follow from it.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) timeout: Duration,
     /// Processor time that it may use on one line.
     #[schemars(extend("x-drawn" = false))]
     pub(crate) work_limit: Duration,
@@ -93,6 +96,7 @@ impl Default for Config {
             disk: false,
             time: Clock::Virtual,
             topology: Topology::Grid,
+            timeout: Duration::from_millis(500),
             work_limit: Duration::from_secs(10),
             marks: Vec::new(),
             metrics: Vec::new(),

@@ -81,7 +81,8 @@ impl Sums {
         let but = |node: NodeId| match self.shown.get(&node).zip(first) {
             None => Some("has answered no read".to_owned()),
             Some((value, _)) if !(least..=most).contains(value) => {
-                Some(format!("shows {value}, but the sum is from {least} to {most}"))
+                let up_to = if least == most { String::new() } else { format!(" to {most}") };
+                Some(format!("shows {value}, but the sum is {least}{up_to}"))
             }
             Some((value, (other, its))) => {
                 (*value != its).then(|| format!("shows {value}, but {other} shows {its}"))

@@ -364,12 +364,15 @@ fn smaller(folder: &Path, most: usize) -> Option<View> {
     view((&point, seed), most, (name, note)).ok().flatten()
 }
 
-/// A run as the page shows it; `None` if it is too long.
+/// A run as the page shows it; `None` if it is too long, or cannot be made again.
 fn view(
     (point, seed): (&Point, u64),
     most: usize,
     (name, note): (String, String),
 ) -> Result<Option<View>, Error> {
+    if !point.simulation.is_repeatable() {
+        return Ok(None);
+    }
     let (outcome, trace) = traced(point, seed)?;
     let Outcome { events, verdict, .. } = outcome;
     if events > MOST_EVENTS {

@@ -13,6 +13,7 @@ use sim_core::workload::Workload;
 use super::{Draft, spoken};
 use crate::document::{items, text_of};
 use crate::pace;
+use crate::program::PROGRAM;
 
 /// Least values from which the times of a run follow. All points of a command share the largest, so that they are
 /// compared over the same time.
@@ -135,8 +136,15 @@ impl Draft<'_> {
         let config = serde_json::to_value(trial.config()).unwrap_or_default();
         let time = |key: &String| Some(config[key].as_str()?.parse::<DurationRange>().ok()?.max);
         let keys = || config.as_object().into_iter().flat_map(serde_json::Map::keys);
-        let timeouts = keys().filter(|key| pace::is_timeout(self.entry, key)).filter_map(time);
-        let periods = keys().filter_map(time).filter(|time| *time <= LONGEST_PERIOD);
+        let is_timeout = |key: &&String| {
+            pace::is_timeout(self.entry, key) || (self.entry.name == PROGRAM && *key == "timeout")
+        };
+        let timeouts = keys().filter(is_timeout).filter_map(time);
+        // The limit of a program is in processor time.
+        let periods = keys()
+            .filter(|key| *key != "work_limit")
+            .filter_map(time)
+            .filter(|time| *time <= LONGEST_PERIOD);
         (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
     }
 

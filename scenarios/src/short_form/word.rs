@@ -58,6 +58,7 @@ pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result
     if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
         return Ok(false);
     }
+    let key = if key == "protocol" && !value.starts_with('{') { "protocol.kind" } else { key };
     let is_setting = key.contains('.') || KEYS.contains(&key) || key == crate::grid::TOLERATES;
     if !is_setting && value.contains(['<', '>', '≤', '≥']) {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });

@@ -193,6 +193,9 @@ pub fn on_threads(
 /// less is at stake.
 const FEW_SEEDS: u64 = 12;
 
+/// Other seeds of a program, whose runs take long.
+const SEEDS_OF_A_PROGRAM: u64 = 3;
+
 /// The runs that a candidate takes at most: those of the other seeds, of the task and of the best case.
 pub const SEEDS_OF_A_TRY: u64 = FEW_SEEDS + 2;
 
@@ -357,6 +360,8 @@ impl Shrinker<'_> {
 
     /// The seed that fails, that of the task, and so many of those that might fail too.
     fn seeds(&self, count: u64) -> impl Iterator<Item = u64> + '_ {
+        let is_slow = self.task.point.simulation.slowness() > 1;
+        let count = if is_slow { count.min(SEEDS_OF_A_PROGRAM) } else { count };
         let others = (0..self.task.others.len().min(count)).map(|at| self.task.others.get(at));
         let own = [self.best.seed, self.task.seed];
         let fresh = move |seed: &u64| !own.contains(seed);

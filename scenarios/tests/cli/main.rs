@@ -16,6 +16,8 @@ mod newcomer;
 mod numbers;
 mod page;
 mod pages;
+#[cfg(target_os = "linux")]
+mod programs;
 mod questions;
 mod records;
 mod relations;

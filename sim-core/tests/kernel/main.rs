@@ -1,6 +1,7 @@
 //! The kernel from outside: a toy protocol under every fault, checkers against known histories.
 
 mod adversary;
+mod connections;
 mod cost;
 mod determinism;
 mod faults;

@@ -377,10 +377,19 @@ pub(super) fn unequal(sides: &[Side]) -> Vec<String> {
             .iter()
             .filter(differs)
             .map(|(path, value)| format!("{}={value}", path.trim_start_matches("protocol.")));
-        let told: Vec<String> = survives.chain(others).collect();
+        let told: Vec<String> = survives.chain(others).chain(caveat(about)).collect();
         (!told.is_empty()).then(|| format!("  {label}: {}", told.join("; ")))
     });
     lines.collect()
+}
+
+/// What no setting can make equal, which a protocol states as `x-caveat` in the schema of its settings.
+fn caveat(about: &About) -> Option<String> {
+    let entry = crate::registry::entries()
+        .iter()
+        .find(|it| about.settings["protocol"]["kind"] == it.name)?;
+    let [own, _] = (entry.keys)(&mut schemars::SchemaGenerator::default());
+    own.get("x-caveat")?.as_str().map(str::to_owned)
 }
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.

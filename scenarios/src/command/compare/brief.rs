@@ -115,8 +115,10 @@ impl Table<'_> {
                 format!(" at {}", short_label(&all[at].0)),
             ),
         };
+        let is_unsafe = self.sides[better].points[at].1.values().any(|run| run.verdict == "unsafe");
+        let is = if is_unsafe { "is unsafe, but measures" } else { "is" };
         Some(format!(
-            "{} is better than {}{often}: {figures}{place}.",
+            "{} {is} better than {}{often}: {figures}{place}.",
             self.sides[better].label, self.sides[worse].label
         ))
     }

@@ -1,0 +1,161 @@
+//! Programs as nodes: the examples, all commands on them, and programs that misbehave.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use crate::driver::{Desk, Said};
+
+const ECHO: &str = r#"
+import os, sys
+from synod_node import Node
+node, does = Node(), os.environ.get("DOES")
+
+@node.on("generate")
+def generate(request):
+    node.reply(request, id=[request["msg_id"], does or request["src"]])
+
+@node.on("echo")
+def echo(request):
+    print("last words", file=sys.stderr)
+    if does == "end": sys.exit(3)
+    if does == "stay": os.symlink(f"/proc/{os.getpid()}", "process")
+    while does in ("loop", "stay"): pass
+    while does == "flood": print("x" * 9999, file=sys.stderr)
+    if does == "text": print("hello")
+    if does == "sleep": os.read(os.pipe()[0], 1)
+    if does == "vary": node.send("n1", in_reply_to=0, noise=open("/dev/urandom", "rb").read(8).hex())
+    node.claim("is_sane", holds=does != "doubt")
+    node.claim("peers_count", value=len(node.peers))
+    node.reply(request, echo="other" if does == "lie" else request["echo"])
+
+node.run()
+"#;
+
+const SCENARIO: &str = r#"
+nodes = 2
+seeds = "0..2"
+
+[protocol]
+kind = "program"
+command = ["python3", "echo.py"]
+problem = "echo"
+metrics = ["peers_count"]
+"#;
+
+/// A desk with the examples in a folder; `None` if the interpreter is missing.
+fn desk(test: &str, interpreter: &str) -> Option<Desk> {
+    if Command::new(interpreter).arg("--version").output().is_err() {
+        eprintln!("skipped: {interpreter} is not installed");
+        return None;
+    }
+    let desk = Desk::new(test);
+    std::fs::create_dir(desk.path("own")).expect("a folder");
+    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/examples");
+    for name in ["store.py", "store.toml", "broadcast.js", "broadcast.toml"] {
+        std::fs::copy(examples.join(name), desk.path("own").join(name)).expect("an example");
+    }
+    desk.put("own/echo.py", ECHO);
+    desk.put("own/echo.toml", SCENARIO);
+    Some(desk)
+}
+
+#[track_caller]
+fn says(desk: &Desk, line: &str, code: i32, part: &str) -> Said {
+    let said = desk.synod(&line.split(' ').collect::<Vec<_>>()).exits(code);
+    let words: Vec<&str> = said.err.split_whitespace().chain(said.out.split_whitespace()).collect();
+    assert!(words.join(" ").contains(part), "no `{part}` in\n{}{}", said.err, said.out);
+    said
+}
+
+#[test]
+fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
+    let Some(desk) = desk("program-store", "python3") else { return };
+    let sweep = "sweep own/store.toml --seeds 0..8 --no-figures";
+    let said = says(&desk, &format!("{sweep} -j 1 -o one"), 0, "Yes");
+    assert!(said.err.starts_with("starts   python3 store.py"), "{}", said.err);
+    says(&desk, &format!("{sweep} -j 2 -o two"), 0, "Yes");
+    assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
+
+    let found =
+        says(&desk, &format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
+    says(&desk, "compare one/latest bug/latest", 0, "is unsafe, but");
+    let run = found.out.split_whitespace().last().expect("the next command");
+    says(&desk, &format!("shrink bug/latest --run {run} --tries 8 -o small.toml"), 0, "small.toml");
+    assert!(desk.text("small.toml").contains("folder = \"own\""));
+    says(&desk, "test small.toml", 10, "unsafe");
+
+    says(&desk, "trace own/store.toml --all", 0, "recovered 0 keys");
+    says(&desk, "trace own/store.toml --save a.trace", 0, "a.trace");
+    assert!(!says(&desk, "replay a.trace", 0, "starts").err.contains("changed"));
+    desk.put("own/store.py", desk.text("own/store.py") + "# edited\n");
+    says(&desk, "replay a.trace", 0, "changed store.py");
+}
+
+#[test]
+fn a_broadcast_without_retries_is_found_in_javascript() {
+    let Some(desk) = desk("program-broadcast", "node") else { return };
+    says(&desk, "run own/broadcast.toml", 0, "kept its promises");
+    says(&desk, "run own/broadcast.toml protocol.environment=BUG=1", 11, "has not learned");
+}
+
+#[test]
+fn each_misbehaviour_has_its_verdict_and_reason() {
+    let Some(desk) = desk("program-misbehaves", "python3") else { return };
+    for (does, code, reason) in [
+        ("end", 70, "has ended; its last lines: last words"),
+        ("loop protocol.work_limit=1s", 70, "for more than 1s"),
+        ("flood", 70, "more than 16 MiB"),
+        ("text", 70, "no JSON"),
+        ("sleep", 70, "sleeps without an answer"),
+        ("doubt", 10, "`is_sane` does not hold"),
+        ("lie", 10, "echo"),
+        ("repeat protocol.problem=unique-ids", 10, "uniqueness"),
+        (" protocol.problem=unique-ids", 0, "kept its promises"),
+        (" protocol.command=./missing", 70, "cannot be started"),
+    ] {
+        says(&desk, &format!("run own/echo.toml protocol.environment=DOES={does}"), code, reason);
+    }
+    says(
+        &desk,
+        "sweep own/echo.toml protocol.environment=DOES=vary --no-figures",
+        30,
+        "not repeatable",
+    );
+}
+
+#[test]
+fn a_claimed_metric_is_judged() {
+    let Some(desk) = desk("program-metric", "python3") else { return };
+    desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"< 2\"\n"));
+    says(&desk, "sweep own/echo.toml --no-figures", 0, "Yes");
+    says(&desk, "sweep own/echo.toml nodes=3 --no-figures", 1, "No");
+}
+
+#[test]
+fn a_program_without_a_disk_is_not_restarted_by_a_profile() {
+    let Some(desk) = desk("program-no-disk", "python3") else { return };
+    desk.put("own/echo.toml", format!("{SCENARIO}[[fault]]\nprofile = \"chaos\"\n"));
+    let crashes = |disk| {
+        let line = format!("trace own/echo.toml nodes=3 protocol.disk={disk} --all");
+        says(&desk, &line, 0, "last words").out.contains("crash")
+    };
+    assert_eq!([false, true].map(crashes), [false, true]);
+}
+
+#[test]
+fn a_busy_program_ends_when_synod_is_killed() {
+    let Some(desk) = desk("program-killed", "python3") else { return };
+    let mut command = desk.command(&["run", "own/echo.toml", "protocol.environment=DOES=stay"]);
+    let mut synod = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("synod");
+    // A process that has ended has no working directory, even before it is reaped.
+    let comes_to = |lives: bool| {
+        (0..3_000).any(|_| {
+            std::thread::sleep(Duration::from_millis(20));
+            desk.path("own/process/cwd").exists() == lives
+        })
+    };
+    assert!(comes_to(true));
+    synod.kill().and_then(|()| synod.wait()).expect("it is killed");
+    assert!(comes_to(false));
+}
