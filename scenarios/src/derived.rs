@@ -267,7 +267,7 @@ impl Draft<'_> {
             let path = format!("protocol.{}", time.key);
             match time.has_grown {
                 true => {
-                    self.assume(&path, json!(time.range), &words, "from the slowest round trip")
+                    self.assume(&path, json!(time.range), &words, "from the slowest round trip");
                 }
                 false => self.assumed.push(Assumed { path, words, reason: "default" }),
             }

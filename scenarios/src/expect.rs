@@ -173,7 +173,7 @@ pub(crate) fn turn_round(expectations: &mut Vec<Expectation>, points: usize) {
     match expectations.first_mut().map(|first| &mut first.claim) {
         Some(Claim::Property { holds, .. }) if *holds => *holds = false,
         Some(Claim::Verdict { share: share @ Share::Between(None, Some(0.0)), .. }) => {
-            *share = sometimes
+            *share = sometimes;
         }
         Some(Claim::Verdict { share: share @ Share::All, .. }) => *share = Share::NotAll,
         Some(Claim::Metric { min, max, .. }) if min.is_some() != max.is_some() => {

@@ -74,9 +74,9 @@ pub(crate) fn write_out(
         let is_name = scenarios.is_empty()
             || ["test", EVERYDAY].contains(&first) && catalog::find(text, None).is_ok();
         if word::read(text, is_name, &mut meant)? {
-            taken.push(place)
+            taken.push(place);
         } else {
-            scenarios.push(text)
+            scenarios.push(text);
         }
     }
     let missing = match first {

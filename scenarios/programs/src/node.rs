@@ -296,7 +296,7 @@ impl<W: Workload> Node<W> {
             match W::understand(op, &sent.body, &body, &mut self.held) {
                 Some(answer) => ctx.answer(op, Told(Some(answer))),
                 None if body["type"] == "error" => {
-                    ctx.log(format!("{op} gets {}", clipped(&body.to_string())))
+                    ctx.log(format!("{op} gets {}", clipped(&body.to_string())));
                 }
                 None => return Err(format!("gave no valid answer to {}", sent.body)),
             }

@@ -1,9 +1,11 @@
 //! When faults strike, how long clients ask and how long a run may take, where the scenario does not say.
 
+use protocols::problem::membership::Membership;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
+use sim_core::problem::Problem as _;
 use sim_core::settings::Settings;
 use sim_core::setup::{Gst, Limits, MAX_NODES};
 use sim_core::simulation::Simulation;
@@ -107,7 +109,8 @@ impl Draft<'_> {
         let fixed = self.read("workload.until").or(given).or(counted);
         let until = fixed.unwrap_or(faults_end.max(ready) + after).max(faults_end).max(least.until);
         let until = rounded_up(until, SECOND);
-        if fixed.is_none() {
+        // Membership is measured over the whole run, so figures per request need requests throughout.
+        if fixed.is_none() && self.entry.problem != Membership::NAME {
             self.assume("workload.until", json!(until), "", "from the end of the faults");
         }
         // A client may have to ask every node once.

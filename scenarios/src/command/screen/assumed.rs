@@ -42,7 +42,7 @@ pub(in crate::command) fn assumed<'a>(
     for Assumed { words, .. } in &named {
         match lines.last_mut() {
             Some(last) if last.chars().count() + words.chars().count() + 3 <= WIDTH => {
-                *last += &format!(" · {words}")
+                *last += &format!(" · {words}");
             }
             Some(_) => lines.extend(wrapped(&format!("{INDENT}{words}"), INDENT, WIDTH)),
             None => lines.extend(wrapped(&format!("assumed  {words}"), INDENT, WIDTH)),

@@ -250,7 +250,7 @@ impl Swept<'_> {
         screen.say(mark, &format!("{said}."));
         match failed {
             Some(failed) if !tells_failure => {
-                screen.say(" ", &format!("{}.", capitalised(&failed)))
+                screen.say(" ", &format!("{}.", capitalised(&failed)));
             }
             None if self.count(Verdict::Pass) == self.runs()
                 && first.is_none_or(|it| !it.is_usual()) =>
