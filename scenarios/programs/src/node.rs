@@ -164,7 +164,9 @@ impl<W: Workload> Node<W> {
             && !self.is_reading
             && ctx.config().time == Clock::Virtual;
         self.exchange(src, body, ctx)?;
-        if reads { self.read(ctx) } else { Ok(()) }
+        // A node that holds all that was sent can learn nothing, so the periodic read is enough.
+        let lacks = RUN.with_borrow(|run| self.held.len() < run.sent.len());
+        if reads && lacks { self.read(ctx) } else { Ok(()) }
     }
 
     fn read(&mut self, ctx: &mut Context<'_, Self>) -> Done {

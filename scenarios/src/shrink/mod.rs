@@ -228,6 +228,14 @@ impl Shrinker<'_> {
     /// While targets are still roles and draws, one seed fails as well as another and a smaller
     /// cluster as a large one; so strikes are thinned out first, and get their names in the end.
     fn all(&mut self) {
+        // Shorter runs make each later try of a program cheaper.
+        while self.task.point.simulation.slowness() > 1 {
+            let before = self.best.horizon;
+            self.pass(Self::end_early);
+            if self.best.horizon == before {
+                break;
+            }
+        }
         for pass in [
             Self::watch_no_longer,
             Self::cut_short,

@@ -92,10 +92,10 @@ fn a_sweep_can_shrink_what_it_found_and_a_run_of_it_can_be_shrunk_later() {
     for part in ["shrunk  4 nodes; corrupt", "horizon 20s→", " tries\n", "small   synod"] {
         assert_eq!(said.out.contains(part), part != "small   synod", "{part} in\n{}", said.out);
     }
-    desk.verbose(&["replay", "results/latest/failures/0/shrunk.trace"]).exits(0);
+    desk.verbose(&["replay", "results/latest/failures/0/shrunk.trace"]).exits(10);
     let copied = told(&said, "test    cp");
     assert!(copied[0].ends_with("/0/shrunk.toml") && copied[1] == "tests/", "{copied:?}");
-    desk.verbose(&["sweep", "results/latest/failures/0/shrunk.toml", "--no-figures"]).exits(0);
+    desk.verbose(&["sweep", "results/latest/failures/0/shrunk.toml", "--no-figures"]).exits(10);
 }
 
 #[test]

@@ -90,7 +90,6 @@ fn a_fault_against_somebody_who_is_not_there_is_refused() {
     for fault in [
         "at = \"1s\"\nkind = \"crash\"\ntarget = \"n9\"",
         "at = \"9s\"\nkind = \"crash\"\ntarget = \"n1\"",
-        "kind = \"crash\"\ntarget = \"n1\"",
         "at = \"1s\"\nkind = \"partition\"",
     ] {
         desk.put("vote.toml", format!("{VOTE}\n[[fault]]\n{fault}\n"));

@@ -336,7 +336,7 @@ fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
         ("patience", "earlier name of `liveness_timeout`"),
         ("election_timeout", "stands for election"),
     ] {
-        let said = desk.verbose(&["explain", word]).exits(0);
+        let said = desk.synod(&["explain", word]).exits(0);
         assert!(said.out.contains(meaning), "{word}: {}", said.out);
     }
     let said = desk.verbose(&["explain", "ben-or", "--set", "protocol.retransmit=0s"]).exits(0);

@@ -81,9 +81,9 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
         says(&desk, &format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
     says(&desk, "compare one/latest bug/latest", 0, "is unsafe, but");
     let run = found.out.split_whitespace().last().expect("the next command");
-    says(&desk, &format!("shrink bug/latest --run {run} --tries 8 -o small.toml"), 0, "small.toml");
+    says(&desk, &format!("shrink bug/latest --run {run} --tries 3 -o small.toml"), 0, "small.toml");
     assert!(desk.text("small.toml").contains("folder = \"own\""));
-    says(&desk, "test small.toml", 10, "unsafe");
+    says(&desk, "run small.toml", 10, "linearizability");
 
     says(&desk, "trace own/store.toml --all", 0, "recovered 0 keys");
     says(&desk, "trace own/store.toml --save a.trace", 0, "a.trace");
@@ -112,7 +112,7 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
         ("lie", 10, "echo"),
         ("repeat protocol.problem=unique-ids", 10, "uniqueness"),
         (" protocol.problem=unique-ids", 0, "kept its promises"),
-        (" protocol.command=./missing", 70, "cannot be started"),
+        (" protocol.command=[\"./missing\"]", 70, "cannot be started"),
     ] {
         says(&desk, &format!("run own/echo.toml protocol.environment=DOES={does}"), code, reason);
     }
@@ -127,9 +127,9 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
 #[test]
 fn a_claimed_metric_is_judged() {
     let Some(desk) = desk("program-metric", "python3") else { return };
-    desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"< 2\"\n"));
+    desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"max < 2\"\n"));
     says(&desk, "sweep own/echo.toml --no-figures", 0, "Yes");
-    says(&desk, "sweep own/echo.toml nodes=3 --no-figures", 1, "No");
+    says(&desk, "sweep own/echo.toml nodes=3 --no-figures", 12, "No");
 }
 
 #[test]

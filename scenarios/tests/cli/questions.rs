@@ -82,20 +82,20 @@ fn clients_without_service_are_no_yes() {
     has(&answer(&ask(&desk, cut).exits(0)), &["! Only in part", "outage in us"]);
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
     has(&answer(&limited), &["✗ No", "outage in us < 2 s"]);
-    let loaded = ask(&desk, "raft rate=2000/s message_cost=1ms --seeds 0..3 --no-figures");
-    assert!(!loaded.out.contains("Yes"), "{}", loaded.out);
+    let loaded = ask(&desk, "raft rate=300/s message_cost=5ms --seeds 0..3 --no-figures");
+    has(&answer(&loaded), &["✗ No", "overloaded"]);
 }
 
 #[test]
 fn a_comparison_names_the_better_side_and_draws_a_figure() {
     let desk = Desk::new("question_load");
     let said =
-        ask(&desk, "compare raft pbft rate=100/s,1000/s --seeds 0..8 --chart latency.pdf").exits(0);
+        ask(&desk, "compare raft pbft rate=100/s,300/s --seeds 0..8 --chart latency.pdf").exits(0);
     has(&answer(&said), &["raft is better than pbft: 1"]);
     assert!(std::fs::read(desk.path("latency.pdf")).expect("a chart").starts_with(b"%PDF"));
     let slow =
-        ask(&desk, "compare raft pbft rate=50/s,1500/s message_cost=1ms --seeds 0..8").exits(0);
-    has(&slow.out, &["raft is better", "Overloaded: raft at rate=1500/s"]);
+        ask(&desk, "compare raft pbft rate=10/s,300/s message_cost=5ms --seeds 0..8").exits(0);
+    has(&slow.out, &["raft is better", "Overloaded: raft at rate=300/s"]);
 }
 
 #[test]

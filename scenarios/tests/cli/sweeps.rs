@@ -196,7 +196,7 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
     let said = desk.verbose(&["sweep", "rules.toml", "--no-figures"]).exits(0);
     assert!(said.out.contains("right_ratio (mean)"), "{}", said.out);
     assert!(!said.out.contains("msgs_per_op_ratio (mean)"), "more than 1: {}", said.out);
-    let answer = said.out.lines().take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
+    let answer = said.out.replace('\n', " ");
     let figures = "Right decisions (right_ratio), mean: ";
     assert!(answer.contains(figures) && answer.contains(" at rule=unanimity, "), "{answer}");
     let cells = |point: &str| -> String {

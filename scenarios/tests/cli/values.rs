@@ -99,7 +99,8 @@ fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written()
     let desk = Desk::new("idle_profile");
     with(&desk, "[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n[[fault]]\nprofile = \"chaos\"");
     let out = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
-    let said: Vec<_> = out.lines().filter(|line| line.contains("no effect in any")).collect();
+    let details = out.lines().skip_while(|line| !line.contains("all runs pass"));
+    let said: Vec<_> = details.filter(|line| line.contains("no effect in any")).collect();
     assert_eq!(said.len(), 2, "{out}");
     assert!(said[0].contains("fault[0] (heal) had no effect"), "{out}");
     assert!(said[1].contains("fault[1] (a profile) "), "{out}");

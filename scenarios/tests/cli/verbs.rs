@@ -15,7 +15,7 @@ fn a_run_shows_verdict_faults_with_their_witness_and_metrics() {
     {
         assert!(said.out.contains(part), "{part} is missing:\n{}", said.out);
     }
-    assert!(said.err.contains("synod trace vote.toml --seed 7"), "{}", said.err);
+    assert!(said.out.contains("synod trace vote.toml --seed 7"), "{}", said.out);
 }
 
 #[test]

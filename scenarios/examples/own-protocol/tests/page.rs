@@ -57,7 +57,7 @@ fn an_engineer_comes_from_a_bug_to_a_test() {
     let count = the_page().follow(&folder, program, &[]);
     assert!(count >= 4, "only {count} commands");
     let report = fs::read_to_string(folder.join("junit.xml")).expect("what the red test wrote");
-    assert!(report.contains("expected at scenarios/smallest.toml:14"), "{report}");
+    assert!(report.contains("expected at scenarios/smallest.toml:7"), "{report}");
 }
 
 #[test]

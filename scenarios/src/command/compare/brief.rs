@@ -23,14 +23,17 @@ fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
 }
 
 /// Whether requests pile up without any fault.
-fn is_overloaded(side: &Side, point: usize) -> bool {
+fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
     let is_calm = side
         .about
         .as_ref()
         .is_some_and(|it| it.settings["fault"].as_array().is_none_or(Vec::is_empty));
 
+    // Retries can turn an overload into a stall, which another rate does not have.
+    let rest = |label: &'a str| label.split(' ').filter(|it| !it.contains("rate="));
+    let alike = side.points.iter().filter(|it| rest(&it.0).eq(rest(&side.points[point].0)));
     is_calm
-        && side.points[point].1.values().any(|run| run.verdict != "stalled")
+        && alike.flat_map(|it| it.1.values()).any(|run| run.verdict != "stalled")
         && is_carried(sample(side, point, Metrics::CARRIED).into_iter()) == Some(false)
 }
 

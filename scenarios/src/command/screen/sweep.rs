@@ -268,6 +268,12 @@ impl Swept<'_> {
         let blamed =
             fold.out_of_use.filter(|_| is_beyond).and_then(|[_, fewest]| blame(point, fewest));
         let is_blamed = blamed.is_some();
+        let setup = point.simulation.setup();
+        let work = setup.cost.receive.as_nanos().saturating_mul(setup.nodes.into());
+        let gap = point.simulation.workload().rate.map(|rate| rate.interval(1).as_nanos());
+        if failure.verdict == Verdict::Stalled && gap.is_some_and(|gap| gap <= work) {
+            screen.say("!", "Probably overloaded: requests come faster than a node can handle one message from each node.");
+        }
         if !is_blamed || failure.verdict != Verdict::Stalled {
             let told = match &failure.shown {
                 Some(shown) if !failure.witness.is_empty() => {
