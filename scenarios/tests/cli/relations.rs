@@ -375,7 +375,9 @@ fn no_drawn_settings_break_a_promise() {
 fn whoever_needs_a_request_at_each_node_is_not_called_stalled_without() {
     let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let one = "[workload]\nrequests = 1\n";
-        let stalled = run(&format!("defaults = 8\n{}", scenario(kind, nodes, "60s", one)));
+        // Negotiations end 10 s after a request is handled, which takes a moment.
+        let text = scenario(kind, nodes, "60s", one).replace("\"10s\"", "\"11s\"");
+        let stalled = run(&format!("defaults = 8\n{text}"));
         let stalled = stalled.into_iter().filter(|run| {
             run.verdict == Verdict::Unsafe
                 || run.verdict == Verdict::Stalled && run.assumptions_held
