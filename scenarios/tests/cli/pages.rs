@@ -60,7 +60,11 @@ fn follow(page: &str, test: &str) -> (Desk, usize) {
 #[test]
 fn the_guides_say_what_is_said() {
     let here = |page: &String| !FOLLOWED_ELSEWHERE.contains(&page.as_str());
-    let pages: Vec<String> = guides().into_iter().filter(here).collect();
+    let mut pages: Vec<String> = guides().into_iter().filter(here).collect();
+    if !cfg!(unix) || std::process::Command::new("python3").arg("--version").output().is_err() {
+        eprintln!("skipped: docs/your-own-program.md needs Unix and python3");
+        pages.retain(|page| page != "docs/your-own-program.md");
+    }
     // All pages that are wrong are told at once.
     let found: Vec<Result<usize, String>> = pages
         .into_par_iter()
