@@ -81,7 +81,7 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
         rows(*topic).into_iter().filter(named).flat_map(told).collect::<Vec<_>>()
     };
     let entries = || crate::registry::entries().iter();
-    let protocol = entries().filter(|it| it.name == word).flat_map(|it| protocols::human(it, true));
+    let protocol = kinds().filter(|it| it.name == word).flat_map(|it| protocols::human(it, true));
     let mut own: Vec<(Vec<&str>, String)> = Vec::new();
     for entry in entries() {
         let all = keys::of_protocol(entry).into_iter().chain(keys::of_workload(entry));
@@ -136,7 +136,7 @@ const fn name(topic: Topic) -> &'static str {
 fn human(topic: Topic, verbose: bool) -> Vec<String> {
     match topic {
         Topic::Protocols => {
-            registry::entries().iter().flat_map(|entry| protocols::human(entry, verbose)).collect()
+            kinds().flat_map(|entry| protocols::human(entry, verbose)).collect()
         }
         // Examples are long; who wants one asks for more.
         Topic::Faults if !verbose => {
@@ -395,4 +395,9 @@ fn json(topic: Topic) -> Json {
             })
             .collect(),
     }
+}
+
+/// All that `protocol.kind` can name: the protocols, and a program.
+fn kinds() -> impl Iterator<Item = &'static sim_core::simulation::Entry> {
+    registry::entries().iter().chain(crate::program::entry(&sim_core::settings::Settings::empty()))
 }

@@ -16,6 +16,13 @@ use crate::page::{Command, Page};
 const FOLLOWED_ELSEWHERE: [&str; 3] =
     ["docs/experiments.md", "docs/own-problem.md", "docs/write-a-protocol.md"];
 
+/// Pages that need a program which not every machine has.
+const NEEDS: [(&str, &str); 3] = [
+    ("docs/your-own-program.md", "python3"),
+    ("docs/programs/javascript.md", "node"),
+    ("docs/programs/go.md", "go"),
+];
+
 /// Programs whose commands build something: `the_commands_that_build_run` runs them.
 const BUILDERS: [&str; 2] = ["cargo", "valgrind"];
 
@@ -61,9 +68,11 @@ fn follow(page: &str, test: &str) -> (Desk, usize) {
 fn the_guides_say_what_is_said() {
     let here = |page: &String| !FOLLOWED_ELSEWHERE.contains(&page.as_str());
     let mut pages: Vec<String> = guides().into_iter().filter(here).collect();
-    if !cfg!(unix) || std::process::Command::new("python3").arg("--version").output().is_err() {
-        eprintln!("skipped: docs/your-own-program.md needs Unix and python3");
-        pages.retain(|page| page != "docs/your-own-program.md");
+    for (needy, program) in NEEDS {
+        if !cfg!(unix) || std::process::Command::new(program).arg("--version").output().is_err() {
+            eprintln!("skipped: {needy} needs Unix and {program}");
+            pages.retain(|page| page != needy);
+        }
     }
     // All pages that are wrong are told at once.
     let found: Vec<Result<usize, String>> = pages

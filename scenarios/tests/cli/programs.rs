@@ -55,6 +55,10 @@ fn desk(test: &str, interpreter: &str) -> Option<Desk> {
     for name in ["store.py", "store.toml", "broadcast.js", "broadcast.toml"] {
         std::fs::copy(examples.join(name), desk.path("own").join(name)).expect("an example");
     }
+    for name in ["services.py", "ids.py", "echo.sh", "echo.go"] {
+        let node = examples.join("../../tests/nodes").join(name);
+        std::fs::copy(node, desk.path("own").join(name)).expect("a node");
+    }
     desk.put("own/echo.py", ECHO);
     desk.put("own/echo.toml", SCENARIO);
     Some(desk)
@@ -158,4 +162,79 @@ fn a_busy_program_ends_when_synod_is_killed() {
     assert!(comes_to(true));
     synod.kill().and_then(|()| synod.wait()).expect("it is killed");
     assert!(comes_to(false));
+}
+
+/// Writes `own/it.toml`; `more` goes on in its `[protocol]`.
+fn scenario(desk: &Desk, command: &[&str], problem: &str, more: &str) {
+    let protocol = format!("kind = \"program\"\ncommand = {command:?}\nproblem = {problem:?}");
+    desk.put("own/it.toml", format!("nodes = 2\nseeds = \"0..2\"\n[protocol]\n{protocol}\n{more}"));
+}
+
+#[test]
+fn each_service_is_as_strong_as_its_name_says() {
+    let Some(desk) = desk("program-services", "python3") else { return };
+    for (service, problem, code, said) in [
+        ("lin-kv", "kv", 0, "kept its promises"),
+        ("seq-kv", "kv", 10, "linearizability"),
+        ("lww-kv", "kv", 10, "linearizability"),
+        ("lin-tso", "unique-ids", 0, "kept its promises"),
+    ] {
+        scenario(&desk, &["python3", "services.py"], problem, "");
+        says(&desk, &format!("run own/it.toml protocol.environment=SERVICE={service}"), code, said);
+    }
+}
+
+#[test]
+fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
+    let Some(desk) = desk("program-folder", "python3") else { return };
+    let (crash, step) = ("kind = 'crash'\nfor = '1s'", "kind = 'clock-step'\nby = '-1s'");
+    for (from, fault, code, said) in [
+        ("synced-file", crash, 0, "kept its promises"),
+        ("file", crash, 10, "uniqueness"),
+        ("clock", crash, 0, "kept its promises"),
+        ("clock", step, 10, "clock_rises"),
+    ] {
+        let more = format!("disk = true\n[[fault]]\ntarget = 'leader'\n{fault}");
+        scenario(&desk, &["python3", "ids.py"], "unique-ids", &more);
+        says(&desk, &format!("run own/it.toml nodes=1 protocol.environment=FROM={from}"), code, said);
+    }
+}
+
+#[test]
+fn a_program_in_real_time_is_judged_and_not_shrunk() {
+    let Some(desk) = desk("program-real", "sed") else { return };
+    scenario(&desk, &["sh", "echo.sh"], "echo", "time = 'real'\n[workload]\nuntil = '1s'");
+    says(&desk, "run own/it.toml", 0, "kept its promises");
+    says(&desk, "shrink own/it.toml", 2, "repeat");
+}
+
+#[test]
+fn suites_reports_and_lists_know_programs() {
+    let Some(desk) = desk("program-commands", "python3") else { return };
+    says(&desk, "explain program", 0, "work_limit");
+    desk.synod(&["test", "own/echo.toml", "--junit", "a.xml", "protocol.environment=DOES=lie"]).exits(10);
+    assert!(desk.text("a.xml").contains("type=\"unsafe\""));
+    says(&desk, "sweep own/echo.toml --no-figures -o out", 0, "Yes");
+    desk.synod(&["report", "out/latest"]).exits(0);
+    assert!(desk.text("out/latest/report.html").contains("program"));
+}
+
+#[test]
+fn go_runs_in_virtual_time_with_the_library_and_without() {
+    let Some(desk) = desk("program-go", "go") else { return };
+    let go = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/go");
+    let build = |command: &mut Command, source: &Path| {
+        let built = command.arg("-o").arg(desk.path("own/node")).arg(source).current_dir(&go).status();
+        assert!(built.expect("a compiler").success());
+    };
+    build(Command::new("go").arg("build"), Path::new("counter/main.go"));
+    scenario(&desk, &["./node"], "g-counter", "");
+    says(&desk, "run own/it.toml", 0, "kept its promises");
+    says(&desk, "run own/it.toml protocol.environment=BUG=1", 11, "convergence");
+    build(&mut Command::new(go.join("synod-go")), &desk.path("own/echo.go"));
+    scenario(&desk, &["./node"], "echo", "[expect]\nlatency = 'p50 > 30ms'");
+    for out in ["one", "two"] {
+        says(&desk, &format!("sweep own/it.toml --no-figures -o {out}"), 0, "Yes");
+    }
+    assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
 }
