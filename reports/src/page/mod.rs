@@ -211,7 +211,7 @@ impl Page<'_> {
         }
         page.push_str(VIEWER[1]);
         for View { note, document, .. } in self.views {
-            let packed = base64(&compress_to_vec(document.as_bytes(), 6));
+            let packed = base64(&compress_to_vec(document.as_bytes(), 3));
             _ = writeln!(
                 page,
                 "<script type=\"application/octet-stream\" class=\"run\" data-note=\"{}\">{packed}\

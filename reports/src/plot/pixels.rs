@@ -8,23 +8,23 @@ use tiny_skia::{Color, FillRule, Paint, Path, Pixmap, Stroke, Transform};
 /// The file of a picture without transparent pixels.
 pub(super) fn png(pixels: &Pixmap) -> Vec<u8> {
     let (width, height) = (pixels.width(), pixels.height());
-    // Eight bits each for red, green and blue; compression and filters as everywhere, no
+    // Eight bits each for red, green, blue and opacity; compression and filters as everywhere, no
     // interlacing.
-    let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &[8, 2, 0, 0, 0]].concat();
+    let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &[8, 6, 0, 0, 0]].concat();
     let rows = rows(pixels);
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
     chunk(&mut file, b"IHDR", &header);
-    chunk(&mut file, b"IDAT", &miniz_oxide::deflate::compress_to_vec_zlib(&rows, 6));
+    chunk(&mut file, b"IDAT", &miniz_oxide::deflate::compress_to_vec_zlib(&rows, 1));
     chunk(&mut file, b"IEND", &[]);
     file
 }
 
 /// The rows, each with the number of its filter before it: none, which does best for flat colours.
 fn rows(pixels: &Pixmap) -> Vec<u8> {
-    let mut rows = Vec::with_capacity(pixels.data().len());
+    let mut rows = Vec::with_capacity(pixels.data().len() + pixels.height() as usize);
     for row in pixels.data().chunks_exact(4 * pixels.width() as usize) {
         rows.push(0);
-        row.chunks_exact(4).for_each(|pixel| rows.extend_from_slice(&pixel[..3]));
+        rows.extend_from_slice(row);
     }
     rows
 }
@@ -34,17 +34,8 @@ fn chunk(file: &mut Vec<u8>, kind: &[u8; 4], data: &[u8]) {
     let from = file.len();
     file.extend(kind);
     file.extend(data);
-    let sum = checksum(&file[from..]);
+    let sum = crc32fast::hash(&file[from..]);
     file.extend(sum.to_be_bytes());
-}
-
-/// CRC-32, bit by bit.
-fn checksum(bytes: &[u8]) -> u32 {
-    !bytes.iter().fold(!0, |sum, byte| {
-        (0..8).fold(sum ^ u32::from(*byte), |sum, _| {
-            sum >> 1 ^ if sum & 1 == 1 { 0xedb8_8320 } else { 0 }
-        })
-    })
 }
 
 /// What filled outlines and lines are drawn on.
@@ -84,13 +75,13 @@ mod tests {
         pixels.fill(Color::from_rgba8(1, 2, 3, 255));
         let file = png(&pixels);
         // What every PNG without colours of its own begins and ends with.
-        let header = b"\x89PNG\r\n\x1a\n\0\0\0\x0dIHDR\0\0\0\x03\0\0\0\x02\x08\x02\0\0\0";
+        let header = b"\x89PNG\r\n\x1a\n\0\0\0\x0dIHDR\0\0\0\x03\0\0\0\x02\x08\x06\0\0\0";
         assert!(file.starts_with(header), "{file:?}");
         assert!(file.ends_with(b"\0\0\0\0IEND\xae\x42\x60\x82"), "{file:?}");
         let data = &file[header.len() + 4..file.len() - 12];
         let (length, kind) = (u32::from_be_bytes(data[..4].try_into().expect("four")), &data[4..8]);
         assert_eq!((length as usize, kind), (data.len() - 12, &b"IDAT"[..]));
         let rows = decompress_to_vec_zlib(&data[8..data.len() - 4]).expect("compressed rows");
-        assert_eq!(rows, [0, 1, 2, 3, 1, 2, 3, 1, 2, 3].repeat(2));
+        assert_eq!(rows, [0, 1, 2, 3, 255, 1, 2, 3, 255, 1, 2, 3, 255].repeat(2));
     }
 }
