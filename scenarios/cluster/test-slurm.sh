@@ -50,8 +50,12 @@ protocol = { kind = "raft", nodes = 3 }
 workload = { rate = "20/s", until = "2s" }
 sweep.seeds = "0..100"
 SCENARIO
-SCENARIO=log.toml sbatch --export=ALL --array=0-7 --cpus-per-task=1 "$here/slurm.sbatch"
+SCENARIO=log.toml sbatch --export=ALL --array=0-3 --cpus-per-task=1 "$here/slurm.sbatch"
 for _ in $(seq 240); do [ -z "$(squeue -h)" ] && break; sleep 0.5; done
 synod sweep log.toml -o whole --no-figures -q >/dev/null
+cmp results/latest/runs.csv whole/latest/runs.csv
+rm -r results results-shards/log/2
+SCENARIO=log.toml sbatch --export=ALL --array=2 --cpus-per-task=1 "$here/slurm.sbatch"
+for _ in $(seq 240); do [ -z "$(squeue -h)" ] && break; sleep 0.5; done
 cmp results/latest/runs.csv whole/latest/runs.csv
 echo "Slurm made the same bytes"

@@ -1,18 +1,40 @@
-//! Elections as people store them: PrefLib (`soc`, `soi`, `toc`, `toi`, `cat`), ABIF, BLT and tables.
+//! Elections as people store them: each format has a file, and a place in `FORMATS`.
 //!
 //! Sources: <https://preflib.github.io/PrefLib-Jekyll/format>, <https://electowiki.org/wiki/ABIF> and
 //! <https://www.opavote.com/help/overview#blt-file-format>.
 
+use schemars::JsonSchema;
+use serde::Deserialize;
+
 use crate::diagnostic::clean;
+use crate::input::{Format, Input, listed};
 use crate::sheet::Wrong;
 
 mod preflib;
 mod blt;
 mod abif;
+mod condorcet;
+mod marks;
+mod cast_votes;
+mod heading;
 mod table;
+
+/// The formats, with those first that are told most surely.
+const FORMATS: [Format<Election, Options>; 7] = [
+    preflib::FORMAT,
+    blt::FORMAT,
+    preflib::OLD_FORMAT,
+    cast_votes::FORMAT,
+    condorcet::FORMAT,
+    abif::FORMAT,
+    table::FORMAT,
+];
 
 /// The most ballots of an election.
 const MOST_BALLOTS: usize = 100_000;
+
+/// The most lines where a ballot has one, with room for an empty line after each.
+const MOST_LINES: usize = 2 * MOST_BALLOTS + 1_000;
 
 /// The options, and what each is worth to each voter; 0 for one that the ballot does not rank.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -24,7 +46,8 @@ pub struct Election {
 }
 
 /// What the numbers of a table mean that has a column for each option.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
 pub enum Cells {
     /// 1 is the best; equal numbers are a tie, and an empty cell is not ranked.
     Ranks,
@@ -32,34 +55,74 @@ pub enum Cells {
     Scores,
 }
 
+/// Election in a file, instead of `options` and `worth`.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Options {
+    /// What the numbers are, in a table with a column for each option.
+    cells: Option<Cells>,
+    /// Part of the name of the contest, in a file with several.
+    contest: Option<String>,
+    /// Whether a ballot ends at a rank with two marks; otherwise that rank is passed over.
+    overvote_exhausts: bool,
+    /// Options that are left out.
+    without: Vec<String>,
+}
+
 /// Reads an election. The format follows from the text; only the `cells` of a table may need a word.
 ///
 /// # Errors
 /// The first line that is none of the format.
 pub fn parse(text: &str, cells: Option<Cells>) -> Result<Election, Wrong> {
-    let lines = text.lines().map(str::trim).enumerate().map(|(at, line)| (at + 1, line));
-    let lines: Vec<(usize, &str)> = lines.filter(|(_, line)| !line.is_empty()).collect();
-    let is_no_remark = |(_, line): &&(usize, &str)| !line.starts_with('#');
-    let is_of_abif = lines.iter().take(3).any(|(_, line)| abif::is_ballot(line));
-    let mut election = if lines.iter().any(|(_, line)| line.starts_with("# ALTERNATIVE NAME")) {
-        preflib::read(&lines)
-    } else if lines.iter().find(is_no_remark).is_some_and(|(_, line)| blt::is_head(line)) {
-        blt::read(&lines)
-    } else if preflib::is_old(&lines) {
-        preflib::read_old(&lines)
-    } else if cells.is_some() || !is_of_abif && lines.iter().any(|(_, line)| table::is_part(line)) {
-        table::read(text, cells)
-    } else {
-        abif::read(&lines)
-    }?;
-    election.scale();
-    match election.worth.is_empty() {
-        true => Err((1, "there is no ballot; known are PrefLib, ABIF, BLT and CSV".into())),
-        false => Ok(election),
+    read(&Input::new(text), &Options { cells, ..Options::default() })
+}
+
+pub(crate) fn read(input: &Input<'_>, options: &Options) -> Result<Election, Wrong> {
+    let mut election = input.read("election", &FORMATS, options)?;
+    for name in &options.without {
+        let option =
+            election.options.iter().position(|it| it.to_lowercase() == name.to_lowercase());
+        let option = option.ok_or_else(|| {
+            (0, format!("`{name}` is none of the options {}", listed(&election.options)))
+        })?;
+        election.withdraw(option);
     }
+    let blank = election.worth.iter().filter(|row| row.iter().all(|worth| *worth == 0)).count();
+    if blank > 0 {
+        let count = election.worth.len();
+        input.note(0, &format!("{blank} of {count} ballots are blank; without a `rule` their agents take the first option"));
+    }
+    election.scale();
+    if election.worth.is_empty() { Err((1, "there is no ballot".into())) } else { Ok(election) }
+}
+
+/// The lines of a format that has a ballot on each.
+fn lines<'a>(input: &Input<'a>) -> Result<Vec<(usize, &'a str)>, Wrong> {
+    input.at_most(MOST_LINES)?;
+    Ok(input.lines().collect())
 }
 
 impl Election {
+    /// The place of an option, which is added if it is new.
+    fn option(&mut self, at: usize, name: &str) -> Result<usize, Wrong> {
+        let place = self.options.iter().position(|it| it == name).unwrap_or_else(|| {
+            self.options.push(name.to_owned());
+            self.options.len() - 1
+        });
+        self.has_room(at).map(|()| place)
+    }
+
+    fn has_room(&self, at: usize) -> Result<(), Wrong> {
+        u8::try_from(self.options.len())
+            .map(drop)
+            .map_err(|_| (at, "there are more than 255 options".to_owned()))
+    }
+
+    fn withdraw(&mut self, option: usize) {
+        self.options.remove(option);
+        self.worth.iter_mut().for_each(|row| _ = row.remove(option));
+    }
+
     /// Makes 100 of the highest worth in the file, as agents count it.
     fn scale(&mut self) {
         let highest = self.worth.iter().flatten().copied().max().unwrap_or_default().max(1);
@@ -77,14 +140,14 @@ impl Election {
                 let worth = worth.ok_or_else(|| {
                     (at, format!("option {} is unknown or ranked twice", option + 1))
                 })?;
-                *worth = u8::try_from(self.options.len() - place.min(self.options.len() - 1))
-                    .map_err(|_| (at, "there are more than 255 options".to_owned()))?;
+                *worth = (self.options.len() - place.min(self.options.len() - 1)) as u8;
             }
         }
         self.add(at, count, row)
     }
 
     fn add(&mut self, at: usize, count: usize, row: Vec<u8>) -> Result<(), Wrong> {
+        self.has_room(at)?;
         if self.worth.len().saturating_add(count) > MOST_BALLOTS {
             return Err((at, format!("there are more than {MOST_BALLOTS} ballots")));
         }
@@ -166,11 +229,39 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[-0-9A-C:>=,/{}# \"\n]{0,60}") {
+            let _ = parse(&format!("#/Weight Allowed: true\n{}", text.replace(':', "*").replace('{', "^")), None);
             let _ = (parse(&text, None), parse(&text, Some(Cells::Scores)));
+        }
+
+        #[test]
+        fn official_records_are_the_same_election(orders in prop::collection::vec(Just(vec!["A", "B", "C"]).prop_shuffle(), 1..6)) {
+            use serde_json::json;
+            let rows = |before: &str, between: &str| -> String {
+                orders.iter().map(|it| format!("{before}{}\n", it.join(between))).collect()
+            };
+            let ovals = || (0..3).flat_map(|rank| ["A", "B", "C"].map(|name| (rank, name)));
+            let head: String = ovals().map(|(rank, name)| format!(",Choice_1_1:Mayor:{}:Vote:{name}:", rank + 1)).collect();
+            let marks = |order: &Vec<&str>| ovals().fold("\n7".to_owned(), |row, it| row + if order[it.0] == it.1 { ",1" } else { ",0" });
+            let record = |order: &Vec<&str>| {
+                let mark = |(rank, name)| json!({ "ContestSelectionId": name, "SelectionPosition": [{ "Rank": rank }] });
+                let contest = json!({ "ContestId": "m", "CVRContestSelection": Vec::from_iter((1..).zip(order).map(mark)) });
+                json!({ "CurrentSnapshotId": "s", "CVRSnapshot": [{ "@id": "old" }, { "@id": "s", "CVRContest": [contest] }] })
+            };
+            let contest = json!({ "@id": "m", "ContestSelection": [{ "@id": "A" }, { "@id": "B" }, { "@id": "C" }] });
+            let records = Vec::from_iter(orders.iter().map(record));
+            let expected = parse(&rows("1: ", ">"), None).expect("ranks");
+            for text in [
+                rows("a tag || ", " > "),
+                format!("Cast Vote Record,Mayor Choice 1,Mayor Choice 2,Mayor Choice 3\n{}", rows("7,", ",")),
+                format!("Status{head}{}", String::from_iter(orders.iter().map(marks))),
+                json!({ "@type": "CVR.CastVoteRecordReport", "CVR": records, "Election": [{ "Contest": [contest] }] }).to_string(),
+            ] {
+                prop_assert_eq!(parse(&text, None), Ok(expected.clone()), "{}", text);
+            }
         }
 
         #[test]

@@ -24,8 +24,24 @@ impl Sources {
         if !errors.is_empty() {
             let mistakes = errors.into_iter().take(MISTAKES_SHOWN).map(|error| {
                 let span = error.span().unwrap_or(0..0);
-                Diagnostic::new("E0101", "invalid TOML", self.place(source, span))
-                    .label(error.message())
+                let before = text.get(..span.start).unwrap_or_default();
+                let line = text[before.rfind('\n').map_or(0, |it| it + 1)..]
+                    .lines()
+                    .next()
+                    .unwrap_or_default();
+                // Word processors and web pages put these in place of plain spaces and quotes.
+                let odd = line
+                    .chars()
+                    .find(|c| !c.is_ascii() && c.is_whitespace() || "\u{200b}“”„".contains(*c));
+                let error = Diagnostic::new("E0101", "invalid TOML", self.place(source, span))
+                    .label(error.message());
+                odd.iter().fold(error, |error, odd| {
+                    let plain = if "“”„".contains(*odd) { "quote" } else { "space" };
+                    error.note(format!(
+                        "this line has U+{:04X}, which looks like a {plain}; type a plain one",
+                        u32::from(*odd)
+                    ))
+                })
             });
             return Err(mistakes.collect());
         }

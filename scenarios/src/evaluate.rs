@@ -6,7 +6,7 @@
 
 mod enough;
 mod limits;
-mod unjudged;
+pub(crate) mod unjudged;
 
 use reports::stats::{Interval, Proportion};
 use sim_core::checker::Class;

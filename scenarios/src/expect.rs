@@ -109,6 +109,7 @@ pub enum Stat {
     /// The minimum.
     Min,
     /// The median.
+    #[serde(alias = "median")]
     P50,
     /// The 90th percentile.
     P90,

@@ -7,6 +7,7 @@ use sim_core::fault::FaultKind;
 use sim_core::time::Duration;
 
 use crate::diagnostic::clean;
+use crate::input::Input;
 use crate::sheet::{Sheet, Wrong};
 
 /// A setting that is a list of tables.
@@ -36,7 +37,15 @@ const LONGEST_PAUSE: i64 = 1_000;
 /// # Errors
 /// The first place that is none of the format.
 pub fn parse(text: &str, list: List, every: Option<Duration>) -> Result<Vec<(usize, Json)>, Wrong> {
-    let start = text.trim_start();
+    read(&Input::new(text), list, every)
+}
+
+pub(crate) fn read(
+    input: &Input<'_>,
+    list: List,
+    every: Option<Duration>,
+) -> Result<Vec<(usize, Json)>, Wrong> {
+    let (text, start) = (input.text, input.text.trim_start());
     let without_lines = |rows: Vec<Json>| rows.into_iter().map(|row| (0, row)).collect();
     let rows = if text.lines().any(|line| line.trim() == format!("[[{}]]", list.name)) {
         let document: toml::Value =
@@ -52,7 +61,7 @@ pub fn parse(text: &str, list: List, every: Option<Duration>) -> Result<Vec<(usi
             _ => named(&document, list).map(without_lines),
         }
     } else {
-        Some(table(text, list)?)
+        Some(table(input, list)?)
     };
     match rows {
         Some(rows) if !rows.is_empty() => Ok(rows),
@@ -196,12 +205,12 @@ fn is_node(name: &str) -> bool {
 }
 
 /// Reads a table with a column for each key.
-fn table(text: &str, list: List) -> Result<Vec<(usize, Json)>, Wrong> {
+fn table(input: &Input<'_>, list: List) -> Result<Vec<(usize, Json)>, Wrong> {
     let is_key = |cell: &str| Column::named(cell).key == list.key;
     let is_head = |names: &StringRecord, _: Option<&StringRecord>| {
         names.len() > 1 && names.iter().any(is_key)
     };
-    let Some(sheet) = Sheet::find(text, is_head)? else {
+    let Some(sheet) = input.sheet(is_head)? else {
         return Err((1, format!("there is no column `{}`", list.key)));
     };
     let columns: Vec<Column> = sheet.names.iter().map(Column::named).collect();
@@ -346,7 +355,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[a-d,;\t\"\n0-9:TZ{}\\[\\]é-]{0,60}") {

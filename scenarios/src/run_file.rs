@@ -284,15 +284,7 @@ impl RunFile {
             let next = "shorten the run: --set horizon=10s, or --set limits.events=1000000".into();
             return Err(Error::Usage { message, next });
         }
-        // A file that is renamed to `/dev/null` takes its place, for everybody on the machine.
-        let taken = fs::metadata(path).ok().filter(|there| !there.is_file() && !there.is_dir());
-        let mut part = path.as_os_str().to_owned();
-        part.push(".part");
-        match taken {
-            Some(_) => fs::write(path, &bytes),
-            None => fs::write(&part, &bytes).and_then(|()| fs::rename(&part, path)),
-        }
-        .map_err(Error::io("write", path))?;
+        crate::text_file::write(path, &bytes)?;
         Ok(bytes.len())
     }
 

@@ -361,6 +361,10 @@ fn read(
     let found = find(reference, None)?;
     let (shown, stem) = (found.shown.clone(), found.stem.clone());
     let mut chain = Chain::default();
+    // Data files are read before the settings with which a stored sweep names its corrections.
+    let corrections = overrides.set.iter().rev().find_map(|it| it.strip_prefix("corrections="));
+    sources.reads_as_stored = corrections.is_some_and(|it| !it.contains("whole-files"));
+    let folder = found.folder.clone();
     let mut root = extended(found, sources, &mut chain, &mut find)?;
     let mut wrong = Vec::new();
     let is_there = |name: &&str| root.get("profile").is_some_and(|has| has.get(name).is_some());
@@ -369,9 +373,12 @@ fn read(
     let profile =
         overrides.profile.as_deref().filter(|name| !lenient || is_quick || is_there(name));
     apply_profile(&mut root, profile.filter(|_| !is_quick), sources, &mut wrong);
+    crate::data::read_later(&mut root, folder.as_deref(), &mut find, sources)?;
     for argument in &overrides.set {
         apply_set(&mut root, argument, sources, &mut wrong);
     }
+    crate::data::read_later(&mut root, None, &mut find, sources)?;
+    chain.notes.append(&mut sources.notes);
     if chain.files.last().is_some_and(|file| file.starts_with(catalog::PROTOCOL)) {
         earlier_default_scenario(&mut root);
     }

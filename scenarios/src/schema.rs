@@ -100,58 +100,38 @@ fn name_keys(definitions: &mut Map<String, Json>) {
     }
 }
 
-/// Lets a latency be the column of a data file, round trips a matrix, and opinions the ballots of an
-/// election.
+/// A table that names a data file, with the options `O` of its reader.
+fn file<O: schemars::JsonSchema>() -> Json {
+    let settings =
+        schemars::generate::SchemaSettings::draft07().with(|it| it.inline_subschemas = true);
+    let mut table = O::json_schema(&mut settings.into_generator()).to_value();
+    table["properties"]["file"] =
+        json!({ "type": "string", "description": "Data file, relative to the scenario." });
+    table["required"] = table["required"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .cloned()
+        .chain([json!("file")])
+        .collect();
+    table
+}
+
+/// Lets data files stand for a latency, round trips, links and opinions.
 fn allow_files(definitions: &mut Map<String, Json>) {
-    let text = |what: &str| json!({ "type": "string", "description": what });
-    let unit = json!({ "enum": ["ns", "us", "ms", "s"], "description": "Unit of the round trips; default: ms." });
+    use crate::data::measured::{Delays, Trips};
+    let or_name = |table: Json| json!({ "description": table["description"], "anyOf": [{ "type": "string" }, table] });
+    let widen = |own: &mut Json, table: Json| {
+        *own = json!({ "description": own["description"], "anyOf": [own, table] });
+    };
     if let Some(voting) = definitions.get_mut("workload decision") {
-        let what =
-            "Election in a file of PrefLib, ABIF, BLT or CSV, instead of `options` and `worth`.";
-        let table = json!({
-            "type": "object",
-            "required": ["file", "cells"],
-            "additionalProperties": false,
-            "properties": {
-                "file": text("Table with a column for each option."),
-                "cells": { "enum": ["ranks", "scores"], "description": "What its numbers are." },
-            },
-        });
-        voting["properties"]["ballots"] =
-            json!({ "description": what, "anyOf": [text(what), table] });
-    }
-    if let Some(trips) = definitions
-        .get_mut("NetworkSpec")
-        .and_then(|network| network.pointer_mut("/properties/round_trip"))
-    {
-        let matrix = json!({
-            "type": "object",
-            "required": ["file"],
-            "additionalProperties": false,
-            "properties": { "file": text("Table with regions above and on the left."), "unit": unit },
-        });
-        let description = trips["description"].clone();
-        *trips = json!({ "description": description, "anyOf": [trips.take(), matrix] });
+        voting["properties"]["ballots"] = or_name(file::<crate::ballots::Options>());
     }
     if let Some(network) = definitions.get_mut("NetworkSpec") {
-        network["properties"]["topology"] = text(
-            "Links between places, as a table of edges or GraphML; the first places are the nodes.",
-        );
+        widen(&mut network["properties"]["round_trip"], file::<Trips>());
+        network["properties"]["topology"] = or_name(file::<crate::topology::Options>());
     }
-    let Some(latency) = definitions.get_mut("Latency") else { return };
-    let file = json!({
-        "type": "object",
-        "required": ["file", "column"],
-        "additionalProperties": false,
-        "properties": {
-            "file": text("Table with measured delays, relative to the scenario."),
-            "column": text("Column of the delays."),
-            "unit": { "enum": ["ns", "us", "ms", "s"], "description": "Unit; default: the end of the column's name." },
-            "is": { "enum": ["one-way", "round-trip"], "description": "What was measured; half of a round trip is taken." },
-        },
-    });
-    let description = latency["description"].clone();
-    *latency = json!({ "description": description, "anyOf": [latency.take(), file] });
+    definitions.get_mut("Latency").into_iter().for_each(|latency| widen(latency, file::<Delays>()));
 }
 
 /// Describes each limit under its current name, and the stored name as the old one.

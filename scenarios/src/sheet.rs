@@ -1,13 +1,26 @@
 //! Tables as people save them: with commas, semicolons or tabs between the cells, with a title above the
-//! names of the columns, with empty rows, and with decimal commas.
+//! names of the columns, with empty rows, comments and totals, and with decimal commas.
+
+mod margins;
 
 use csv::StringRecord;
+
+pub(crate) use margins::is_total;
 
 /// What is wrong, with its line.
 pub type Wrong = (usize, String);
 
 /// How many rows may stand above the names of the columns.
 const MOST_TITLES: usize = 50;
+
+/// The spaces that part thousands.
+const GROUPING: [char; 2] = ['\u{a0}', '\u{202f}'];
+
+/// How many rows tell the separator.
+const SAMPLE: usize = 1_000;
+
+/// Whether a row has the names of the columns, given the row after it.
+type IsHead<'a> = &'a dyn Fn(&StringRecord, Option<&StringRecord>) -> bool;
 
 /// A table, from the names of its columns on.
 #[derive(Debug)]
@@ -18,6 +31,8 @@ pub struct Sheet {
     pub rows: Vec<(usize, StringRecord)>,
     /// Whether numbers have a decimal comma; `None` if they have no comma.
     decimal_comma: Option<bool>,
+    /// The lines of the rows that are no data, with what to say of each.
+    pub(crate) left_out: Vec<(usize, &'static str)>,
 }
 
 /// The line of a row.
@@ -44,36 +59,69 @@ impl Sheet {
         text: &str,
         is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
     ) -> Result<Option<Self>, Wrong> {
-        let read = |separator: &u8| Self::with(text, *separator, &is_head);
-        let found = [b',', b';', b'\t'].iter().filter_map(read).collect::<Vec<_>>();
+        Self::read(text, true, &is_head)
+    }
+
+    /// The same; without `has_margins`, comments and totals are rows like others.
+    pub(crate) fn read(
+        text: &str,
+        has_margins: bool,
+        is_head: IsHead<'_>,
+    ) -> Result<Option<Self>, Wrong> {
+        let read = |separator, rows| Self::with(text, separator, has_margins, is_head, rows);
         // A separator that is none leaves fewer cells, or rows that do not fit to the names.
-        let cells =
-            |sheet: &Self| sheet.rows.iter().take(MOST_TITLES).map(|row| width(&row.1)).sum();
-        let fits = |sheet: &Self| -> (bool, usize) { (sheet.overlong().is_none(), cells(sheet)) };
-        let best = found.into_iter().rev().max_by_key(fits);
-        match best.as_ref().and_then(Self::overlong) {
-            Some(wrong) => Err(wrong),
-            None => Ok(best),
+        let fits = |separator| {
+            let sheet = read(separator, SAMPLE)?;
+            let cells: usize = sheet.rows.iter().take(MOST_TITLES).map(|row| width(&row.1)).sum();
+            Some(((sheet.overlong().is_none(), cells), separator))
+        };
+        let best = b"|\t;,".iter().copied().filter_map(fits).max_by_key(|(fit, _)| *fit);
+        let Some(mut sheet) = best.and_then(|(_, separator)| read(separator, usize::MAX)) else {
+            return Ok(None);
+        };
+        if has_margins {
+            sheet.leave_out_margins();
         }
+        sheet.overlong().map_or(Ok(Some(sheet)), Err)
     }
 
     fn with(
         text: &str,
         separator: u8,
-        is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
+        has_comments: bool,
+        is_head: IsHead<'_>,
+        most: usize,
     ) -> Option<Self> {
         let mut reader = csv::ReaderBuilder::new();
         let reader = reader.has_headers(false).flexible(true).trim(csv::Trim::All);
         let records = reader.delimiter(separator).from_reader(text.as_bytes()).into_records();
         // The text is in memory and valid, and rows may have any length: nothing is left to go wrong.
         let mut records = records.map_while(Result::ok).filter(|row| !is_empty(row)).peekable();
-        for _ in 0..MOST_TITLES {
+        let is_comment = |row: &StringRecord| has_comments && margins::is_comment(row);
+        let mut titles = 0;
+        while titles < MOST_TITLES {
             let names = records.next()?;
-            if is_head(&names, records.peek()) {
-                let rows: Vec<_> = records.map(|row| (line(&row), row)).collect();
-                let decimal_comma = decimal_comma(&rows, separator);
-                return Some(Self { names, rows, decimal_comma });
+            // NumPy writes the names as the last comment, just above the numbers.
+            let has_numbers = |row: &StringRecord| {
+                !is_comment(row)
+                    && row.iter().any(|it| it.parse::<f64>().is_ok())
+                    && !is_head(row, None)
+            };
+            if (!is_comment(&names) || records.peek().is_some_and(has_numbers))
+                && is_head(&names, records.peek())
+            {
+                let rows = records.take(most).map(|row| (line(&row), row));
+                let (comments, rows): (Vec<_>, Vec<_>) = rows.partition(|(_, row)| is_comment(row));
+                let left_out =
+                    comments.iter().map(|(line, _)| (*line, "a comment is left out")).collect();
+                return Some(Self {
+                    decimal_comma: decimal_comma(&rows, separator),
+                    names,
+                    rows,
+                    left_out,
+                });
             }
+            titles += usize::from(!is_comment(&names));
         }
         None
     }
@@ -99,6 +147,7 @@ impl Sheet {
 
     /// The number in a cell, as programs write it; `None` if it is none, or could be two.
     pub fn plain(&self, cell: &str) -> Option<String> {
+        let cell = &if cell.is_ascii() { cell.to_owned() } else { cell.replace(GROUPING, "") };
         let plain = match self.decimal_comma {
             Some(true) => ungrouped(cell, '.')?.replace(',', "."),
             Some(false) => ungrouped(cell, ',')?,
@@ -120,7 +169,7 @@ fn decimal_comma(rows: &[(usize, StringRecord)], separator: u8) -> Option<bool> 
     let mut could_be = None;
     for cell in rows.iter().flat_map(|(_, row)| row).filter(|cell| cell.contains(',')) {
         let (whole, rest) = cell.rsplit_once(',').unwrap_or_default();
-        let whole = whole.trim_start_matches('-').replace(['.', ','], "");
+        let whole = whole.trim_start_matches('-').replace(['.', ','], "").replace(GROUPING, "");
         match rest.split_once('.') {
             Some((group, rest)) if is_digits(group) && is_digits(rest) => return Some(false),
             None if is_digits(&whole) && is_digits(rest) => {
@@ -179,7 +228,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         #[test]
         fn a_number_is_the_same_however_it_is_written(
@@ -199,6 +248,15 @@ mod tests {
             let rows: String = numbers_in.iter().map(|number| format!("{}\n", written(number))).collect();
             let expected: Vec<_> = numbers_in.iter().map(|number| Some(f64::from(*number) / 100.0)).collect();
             prop_assert_eq!(numbers(&format!("ms\tx\n{rows}")), Ok(expected));
+        }
+
+        #[test]
+        fn titles_comments_and_totals_change_no_number(
+            values in prop::collection::vec(1_u32..999, 2..9), cell in "[,;\t|]", label in "Total|Grand total|SUMME:|",
+        ) {
+            let rows: String = values.iter().map(|it| format!("#{it}{cell}{it}\n\n# one, two; three\n")).collect();
+            let text = format!("Title\n# made{cell}ms\nid{cell}ms\n{rows}{label}{cell}{}\n", values.iter().sum::<u32>());
+            prop_assert_eq!(numbers(&text), Ok(values.iter().map(|it| Some(f64::from(*it))).collect()));
         }
 
         #[test]

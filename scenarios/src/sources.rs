@@ -30,6 +30,10 @@ pub struct Place {
 pub struct Sources {
     texts: Vec<Source>,
     places: Vec<Place>,
+    /// What data files had that was not used.
+    pub(crate) notes: Vec<String>,
+    /// Whether data files are read as they were before the correction `whole-files`.
+    pub(crate) reads_as_stored: bool,
 }
 
 impl Sources {

@@ -1,7 +1,7 @@
 //! Text files as people save them: in UTF-8 with or without a byte-order mark, in UTF-16, or in
 //! Windows-1252, which spreadsheets and editors of Windows write.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::Path;
 
@@ -24,12 +24,33 @@ const WINDOWS: [u16; 32] = [
 pub fn read(path: &Path) -> Result<String, Error> {
     let mut bytes = Vec::new();
     let file = File::open(path).map_err(Error::io("read", path))?;
-    file.take(LARGEST + 1).read_to_end(&mut bytes).map_err(Error::io("read", path))?;
-    if bytes.len() as u64 > LARGEST {
+    let is_larger = file.metadata().is_ok_and(|it| it.len() > LARGEST);
+    if is_larger
+        || file.take(LARGEST + 1).read_to_end(&mut bytes).map_err(Error::io("read", path))? as u64
+            > LARGEST
+    {
         let message = format!("{} is larger than {} MiB", path.display(), LARGEST >> 20);
         return Err(Error::Usage { message, next: "the same command with a part of it".into() });
     }
     Ok(text(&bytes))
+}
+
+/// Writes a file under another name first, so that a full disk leaves no cut file and keeps an old one.
+pub(crate) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
+    let old = fs::metadata(path).ok();
+    // A renamed file would take the place of a device, or of the file that the shell has opened.
+    let is_stream =
+        ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|it| path.starts_with(it));
+    if is_stream || old.as_ref().is_some_and(|it| !it.is_file()) {
+        return fs::write(path, bytes).map_err(Error::io("write", path));
+    }
+    let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let part = target.with_added_extension(format!("{}.part", std::process::id()));
+    fs::write(&part, bytes)
+        .and_then(|()| old.map_or(Ok(()), |it| fs::set_permissions(&part, it.permissions())))
+        .and_then(|()| fs::rename(&part, &target))
+        .inspect_err(|_| _ = fs::remove_file(&part))
+        .map_err(Error::io("write", path))
 }
 
 /// The text that these bytes stand for.

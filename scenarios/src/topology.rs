@@ -1,26 +1,54 @@
-//! Topologies: the links of a physical network, from a table of edges or GraphML, and the delay and
-//! bandwidth between any two nodes over the quickest path.
+//! Topologies: the links of a physical network, and what the quickest path between two places is like.
+
+mod graph;
+mod gml;
+mod graphml;
+mod table;
+mod links;
 
 use std::collections::BTreeMap;
 
-use csv::StringRecord;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sim_core::time::Duration;
 
-use crate::diagnostic::{clean, nearest};
-use crate::sheet::{Sheet, Wrong};
+pub(crate) use self::graph::Field;
+use crate::input::Input;
+use crate::sheet::Wrong;
 
-/// The most places of a topology.
-const MOST_PLACES: usize = 500;
+/// Links between places, in CSV, GraphML or GML; the first places are the nodes.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Options {
+    /// Delay of the links that have none, and whose ends have no coordinates.
+    pub(crate) delay: Option<Duration>,
+    /// Whether each link has one direction; default: as the file says.
+    pub(crate) directed: Option<bool>,
+    /// How many of the first places are nodes; default: all.
+    #[serde(skip)]
+    pub(crate) nodes: Option<usize>,
+}
 
-/// Kilometres that light travels in glass in a millisecond.
-const KILOMETRES_PER_MS: f64 = 200.0;
+/// One direction of a link, or of several in a row.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) struct Path {
+    /// The mean, in nanoseconds.
+    pub(crate) delay: u64,
+    /// The square of the jitter.
+    pub(crate) variance: f64,
+    pub(crate) loss: f64,
+    pub(crate) bytes_per_second: Option<u64>,
+}
 
-/// A link between two places.
-#[derive(Clone, Debug, PartialEq)]
-struct Edge {
-    ends: [usize; 2],
-    /// In nanoseconds.
-    delay: f64,
-    bytes_per_second: Option<u64>,
+impl Path {
+    fn then(self, next: Self) -> Self {
+        Self {
+            delay: self.delay.saturating_add(next.delay),
+            variance: self.variance + next.variance,
+            loss: self.loss + next.loss * (1.0 - self.loss),
+            bytes_per_second: self.bytes_per_second.into_iter().chain(next.bytes_per_second).min(),
+        }
+    }
 }
 
 /// The quickest path between two nodes.
@@ -36,7 +64,10 @@ pub struct Route {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Topology {
     places: Vec<String>,
-    edges: Vec<Edge>,
+    /// The links from each place, with where they lead.
+    links: Vec<Vec<(usize, Path)>>,
+    /// Whether some link has one direction.
+    pub(crate) is_directed: bool,
 }
 
 /// Reads a topology. The format follows from the text.
@@ -44,11 +75,12 @@ pub struct Topology {
 /// # Errors
 /// The first place that is none of the format.
 pub fn parse(text: &str) -> Result<Topology, Wrong> {
-    let topology = if text.trim_start().starts_with('<') { graphml(text) } else { table(text) }?;
-    match topology.edges.is_empty() {
-        true => Err((1, "there is no link".into())),
-        false => Ok(topology),
-    }
+    read(&Input::new(text), &Options { nodes: Some(0), ..Options::default() })
+}
+
+pub(crate) fn read(input: &Input<'_>, options: &Options) -> Result<Topology, Wrong> {
+    let graph = input.read("topology", &[graphml::FORMAT, gml::FORMAT, table::FORMAT], &())?;
+    links::topology(graph, input, options)
 }
 
 impl Topology {
@@ -64,22 +96,26 @@ impl Topology {
 
     /// The quickest paths from a place to all others; `None` where there is none.
     pub fn routes(&self, from: usize) -> Vec<Option<Route>> {
-        let mut found = vec![None; self.places.len()];
-        let mut open = BTreeMap::from([((0, from), None)]);
-        while let Some(((delay, place), width)) = open.pop_first() {
-            if found[place].is_some() {
-                continue;
-            }
-            found[place] = Some(Route { delay: delay as f64, bytes_per_second: width });
-            for Edge { ends, delay: more, bytes_per_second } in &self.edges {
-                let next = match ends {
-                    [one, other] if *one == place => *other,
-                    [one, other] if *other == place => *one,
-                    _ => continue,
-                };
-                let narrowest = [width, *bytes_per_second].into_iter().flatten().min();
-                if found[next].is_none() {
-                    open.entry((delay + more.round() as u64, next)).or_insert(narrowest);
+        let route = |path: Path| Route {
+            delay: path.delay as f64,
+            bytes_per_second: path.bytes_per_second,
+        };
+        self.paths(from).into_iter().map(|path| path.map(route)).collect()
+    }
+
+    /// The same with their loss and jitter.
+    pub(crate) fn paths(&self, from: usize) -> Vec<Option<Path>> {
+        let mut found: Vec<Option<Path>> = vec![None; self.len()];
+        found[from] = Some(Path::default());
+        let mut open = BTreeMap::from([((0, from), Path::default())]);
+        while let Some(((_, place), path)) = open.pop_first() {
+            for (next, link) in &self.links[place] {
+                if found[*next]
+                    .is_none_or(|known| path.delay.saturating_add(link.delay) < known.delay)
+                {
+                    let longer = path.then(*link);
+                    found[*next].replace(longer).and_then(|old| open.remove(&(old.delay, *next)));
+                    open.insert((longer.delay, *next), longer);
                 }
             }
         }
@@ -90,206 +126,6 @@ impl Topology {
     pub fn name(&self, place: usize) -> &str {
         &self.places[place]
     }
-
-    fn place(&mut self, name: &str) -> usize {
-        let known = self.places.iter().position(|it| it.to_lowercase() == name.to_lowercase());
-        known.unwrap_or_else(|| {
-            self.places.push(name.to_owned());
-            self.places.len() - 1
-        })
-    }
-}
-
-/// Nanoseconds of a delay, whose unit is in the cell or at the end of the column's name.
-fn delay(cell: &str, column: &str) -> Option<f64> {
-    let number = cell.trim_end_matches(|c: char| c.is_alphabetic() || c == ' ');
-    let unit = cell[number.len()..].trim();
-    let unit = if unit.is_empty() { column.rsplit(['_', ' ', '(']).next()? } else { unit };
-    let scale = match unit.trim_end_matches(')').to_lowercase().as_str() {
-        "ns" => 1.0,
-        "us" | "µs" => 1e3,
-        "ms" => 1e6,
-        "s" => 1e9,
-        _ => return None,
-    };
-    let number: f64 = number.trim().parse().ok()?;
-    (0.0..1e18).contains(&(number * scale)).then_some(number * scale)
-}
-
-/// Bytes per second of a bandwidth in bits, with its unit as above.
-fn bandwidth(cell: &str, column: &str) -> Option<u64> {
-    let number = cell.trim_end_matches(|c: char| c.is_alphabetic() || c == ' ' || c == '/');
-    let unit = cell[number.len()..].trim();
-    let unit = if unit.is_empty() { column.rsplit(['_', ' ', '(']).next()? } else { unit };
-    let scale = match unit.trim_end_matches(')').to_lowercase().replace("bit/s", "bps").as_str() {
-        "bps" | "raw" | "linkspeedraw" => 1.0,
-        "kbps" => 1e3,
-        "mbps" => 1e6,
-        "gbps" => 1e9,
-        _ => return None,
-    };
-    let number: f64 = number.trim().parse().ok()?;
-    (8.0..1e18).contains(&(number * scale)).then_some((number * scale / 8.0) as u64)
-}
-
-fn too_many(line: usize) -> Wrong {
-    (line, format!("there are more than {MOST_PLACES} places"))
-}
-
-/// What a column of a table of edges holds.
-fn meaning(column: &str) -> Option<usize> {
-    let column = column.trim().to_lowercase();
-    let names: [&[&str]; 4] = [
-        &["from", "source", "src"],
-        &["to", "target", "dst"],
-        &["latency", "delay"],
-        &["bandwidth"],
-    ];
-    names.iter().position(|names| {
-        names.iter().any(|name| {
-            column.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
-        })
-    })
-}
-
-/// A table with two places in each row, the delay between them, and perhaps the bandwidth.
-fn table(text: &str) -> Result<Topology, Wrong> {
-    let columns = |row: &StringRecord| {
-        let find = |wanted: usize| row.iter().position(|cell| meaning(cell) == Some(wanted));
-        Some(([find(0)?, find(1)?, find(2)?], find(3)))
-    };
-    let sheet = Sheet::find(text, |names, _| columns(names).is_some())?;
-    let Some((sheet, ([from, to, delays], widths))) =
-        sheet.and_then(|sheet| columns(&sheet.names).map(|columns| (sheet, columns)))
-    else {
-        return Err((1, "there are no columns `from`, `to` and `delay_ms`".into()));
-    };
-    // A column that is misspelt would be passed over.
-    let stem = |name: &str| name.split(['_', ' ', '(']).next().unwrap_or_default().to_lowercase();
-    let unknown = sheet.names.iter().filter(|name| meaning(name).is_none());
-    if let Some((name, near)) =
-        unknown.filter_map(|it| Some((it, nearest(&stem(it), &["bandwidth"])?))).next()
-    {
-        return Err((
-            sheet.line(),
-            format!("unknown column `{}`; did you mean `{near}`?", clean(name)),
-        ));
-    }
-    let mut topology = Topology::default();
-    for (line, row) in &sheet.rows {
-        let cell = |at: usize| row.get(at).unwrap_or_default();
-        let name = |at: usize| sheet.names.get(at).unwrap_or_default().to_lowercase();
-        let plain = |at: usize| {
-            let number = cell(at).trim_end_matches(|c: char| c.is_alphabetic() || " /".contains(c));
-            Some(sheet.plain(number)? + &cell(at)[number.len()..])
-        };
-        let wrong = |at: usize, unit: &str| {
-            let (cell, name) = (clean(cell(at)), clean(&name(at)));
-            (
-                *line,
-                format!(
-                    "`{cell}` is no {name}; write a number, with its unit there or here, as in {unit}"
-                ),
-            )
-        };
-        let delay = plain(delays).and_then(|cell| delay(&cell, &name(delays)));
-        let delay = delay.ok_or_else(|| wrong(delays, "`delay_ms` or `5 ms`"))?;
-        let width = match widths.filter(|at| !cell(*at).is_empty()) {
-            Some(at) => {
-                let width = plain(at).and_then(|cell| bandwidth(&cell, &name(at)));
-                Some(width.ok_or_else(|| wrong(at, "`bandwidth_mbps` or `100 Mbit/s`"))?)
-            }
-            None => None,
-        };
-        if let Some(at) = [from, to].into_iter().find(|at| cell(*at).is_empty()) {
-            return Err((*line, format!("column `{}` is empty", clean(&name(at)))));
-        }
-        let ends = [topology.place(cell(from)), topology.place(cell(to))];
-        topology.edges.push(Edge { ends, delay, bytes_per_second: width });
-        if topology.places.len() > MOST_PLACES {
-            return Err(too_many(*line));
-        }
-    }
-    Ok(topology)
-}
-
-/// The distance of two places on the globe, by the haversine formula, in kilometres. Degrees.
-fn distance(one: [f64; 2], other: [f64; 2]) -> f64 {
-    let [one, other] = [one, other].map(|place| place.map(f64::to_radians));
-    let half = |at: usize| {
-        let sine = libm::sin((other[at] - one[at]) / 2.0);
-        sine * sine
-    };
-    let share = half(0) + libm::cos(one[0]) * libm::cos(other[0]) * half(1);
-    2.0 * 6_371.0 * libm::asin(libm::sqrt(share.clamp(0.0, 1.0)))
-}
-
-/// GraphML, with the delay of each edge; where an edge has none, it follows from the places of its nodes.
-fn graphml(text: &str) -> Result<Topology, Wrong> {
-    let document = roxmltree::Document::parse(text)
-        .map_err(|error| (error.pos().row as usize, error.to_string()))?;
-    let line =
-        |node: &roxmltree::Node<'_, '_>| document.text_pos_at(node.range().start).row as usize;
-    let keys = document.descendants().filter(|node| node.has_tag_name("key"));
-    let keys: BTreeMap<&str, String> = keys
-        .filter_map(|key| Some((key.attribute("id")?, key.attribute("attr.name")?.to_lowercase())))
-        .collect();
-    let data = |node: &roxmltree::Node<'_, '_>| -> BTreeMap<String, String> {
-        let data = node.children().filter(|child| child.has_tag_name("data"));
-        data.filter_map(|it| {
-            let name = keys.get(it.attribute("key")?)?.clone();
-            Some((name, it.text().unwrap_or_default().trim().to_owned()))
-        })
-        .collect()
-    };
-    let (mut topology, mut globe, mut by_id) = (Topology::default(), Vec::new(), BTreeMap::new());
-    for node in document.descendants().filter(|node| node.has_tag_name("node")) {
-        let id =
-            node.attribute("id").ok_or_else(|| (line(&node), "a node has no id".to_owned()))?;
-        let values = data(&node);
-        let degrees = |name: &str| values.get(name)?.parse::<f64>().ok();
-        globe.push(degrees("latitude").zip(degrees("longitude")).map(|(one, other)| [one, other]));
-        by_id.insert(id, topology.places.len());
-        topology.places.push(values.get("label").cloned().unwrap_or_else(|| id.to_owned()));
-        if topology.places.len() > MOST_PLACES {
-            return Err(too_many(line(&node)));
-        }
-    }
-    for edge in document.descendants().filter(|node| node.has_tag_name("edge")) {
-        let end = |name: &str| by_id.get(edge.attribute(name)?).copied();
-        let ends = end("source").zip(end("target"));
-        let (one, other) =
-            ends.ok_or_else(|| (line(&edge), "an edge has no source or target".to_owned()))?;
-        let values = data(&edge);
-        let told = values.iter().find(|(name, _)| meaning(name) == Some(2));
-        let delay = match told {
-            Some((name, value)) => Some(delay(value, name).ok_or_else(|| {
-                let (name, value) = (clean(name), clean(value));
-                (
-                    line(&edge),
-                    format!(
-                        "the {name} `{value}` has no unit: write `{value} ms`, or call it {name}_ms"
-                    ),
-                )
-            })?),
-            None => globe[one]
-                .zip(globe[other])
-                .map(|(one, other)| (distance(one, other) / KILOMETRES_PER_MS * 1e3).round() * 1e3),
-        };
-        let delay = delay.ok_or_else(|| {
-            (
-                line(&edge),
-                "an edge has no delay, and its nodes no latitude and longitude".to_owned(),
-            )
-        })?;
-        let width = |(name, value): (&String, &String)| {
-            let is_width = meaning(name) == Some(3) || name == "linkspeedraw";
-            is_width.then(|| bandwidth(value, name)).flatten()
-        };
-        let bytes_per_second = values.iter().find_map(width);
-        topology.edges.push(Edge { ends: [one, other], delay, bytes_per_second });
-    }
-    Ok(topology)
 }
 
 #[cfg(test)]
@@ -334,19 +170,43 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[a-c,;\t\"\n0-9.<>=é]{0,60}") {
             let _ = parse(&format!("from,to,delay_ms\n{text}"));
             let _ = parse(&text);
+            let _ = parse(&format!("graph [ {}", text.replace('<', " node [").replace('>', "]").replace('=', "#")));
+        }
+
+        #[test]
+        fn a_ring_of_one_direction_is_the_same_in_every_format(links in prop::collection::vec((1_u32..50, 0_u32..50), 3..7)) {
+            let keys = ["delay", "jitter", "loss"].map(|it| format!("<key id='{it}' attr.name='{it}'/>")).concat();
+            let mut table = "from,to,delay_ms,jitter_ms,loss %,directed\n".to_owned();
+            let (mut gml, mut xml) = ("graph [ directed 1".to_owned(), format!("<graphml>{keys}<graph edgedefault='directed'>"));
+            for (from, (ms, loss)) in links.iter().enumerate() {
+                let (to, share) = ((from + 1) % links.len(), f64::from(*loss) / 100.0);
+                table += &format!("{from},{to},{ms},1,{loss},yes\n");
+                gml += &format!(" node [ id {from} ] edge [ source {from} target {to} latency \"{ms} ms\" ");
+                gml += &format!("jitter_us 1000 packet_loss {share} ] # remark\n");
+                xml += &format!("<node id='{from}'/><edge source='{from}' target='{to}'><data key='delay'>{ms}ms</data>");
+                xml += &format!("<data key='jitter'>1ms</data><data key='loss'>{loss}%</data></edge>");
+            }
+            let ring = parse(&table);
+            prop_assert_eq!(&parse(&(gml + "]")), &ring);
+            prop_assert_eq!(&parse(&(xml + "</graph></graphml>")), &ring);
+            let (back, rest) = (ring.expect("a ring").paths(1)[0].expect("a path"), &links[1..]);
+            prop_assert_eq!(back.delay, rest.iter().map(|it| u64::from(it.0) * 1_000_000).sum::<u64>());
+            prop_assert_eq!(back.variance, 1e12 * rest.len() as f64);
+            let arrives: f64 = rest.iter().map(|it| 1.0 - f64::from(it.1) / 100.0).product();
+            prop_assert!((back.loss + arrives - 1.0).abs() < 1e-9);
         }
 
         #[test]
         fn paths_are_the_same_in_both_directions(
-            edges in prop::collection::vec((0_u8..6, 0_u8..6, 1_u32..50), 1..15),
+            edges in prop::collection::vec((0_u8..6, 1_u8..6, 1_u32..50), 1..15),
         ) {
-            let rows: String = edges.iter().map(|(a, b, ms)| format!("p{a},p{b},{ms}\n")).collect();
+            let rows: String = edges.iter().map(|(a, b, ms)| format!("p{a},p{},{ms}\n", a + b)).collect();
             let topology = parse(&format!("from,to,delay_ms\n{rows}")).expect("a topology");
             for (one, other) in (0..topology.len()).flat_map(|one| (0..one).map(move |it| (one, it))) {
                 let delay = |from: usize, to: usize| topology.routes(from)[to].map(|it| it.delay);

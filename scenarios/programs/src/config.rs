@@ -10,6 +10,7 @@ use sim_core::digest::Digest;
 use sim_core::id::Cluster;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
+use sim_core::transactions::Isolation;
 
 /// The most nodes, since each is a process.
 const MOST_NODES: u32 = 100;
@@ -31,6 +32,8 @@ pub(crate) enum Kind {
     PnCounter,
     #[serde(alias = "lin-kv")]
     Kv,
+    TxnListAppend,
+    TxnRwRegister,
 }
 
 /// The clock of a program.
@@ -59,6 +62,9 @@ pub(crate) struct Config {
     /// What clients ask, and what must hold.
     #[schemars(extend("x-drawn" = false))]
     pub(crate) problem: Option<Kind>,
+    /// Level of isolation that its transactions promise.
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) isolation: Isolation,
     /// Folder in which the command runs, relative to the scenario.
     pub(crate) folder: PathBuf,
     /// Variables of its environment, as `NAME=value`.
@@ -91,6 +97,7 @@ impl Default for Config {
         Self {
             command: Vec::new(),
             problem: None,
+            isolation: Isolation::StrictSerializable,
             folder: PathBuf::from("."),
             environment: Vec::new(),
             disk: false,
@@ -114,7 +121,7 @@ impl Config {
             |name: &String| sim_core::outcome::Metrics::COLUMNS.iter().any(|it| it.name == name);
         let checks = [
             (self.command.is_empty(), "command", "write command = [\"python3\", \"node.py\"]".to_owned()),
-            (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter".to_owned()),
+            (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register".to_owned()),
             (cluster.n > MOST_NODES, "nodes", format!("a program can have at most {MOST_NODES} nodes")),
             (self.environment.iter().any(|it| !it.contains('=')), "environment", "write each as \"NAME=value\"".to_owned()),
             (!self.marks.iter().all(is_name), "marks", "a name has letters, digits and _".to_owned()),

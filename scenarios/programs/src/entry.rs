@@ -24,6 +24,7 @@ use crate::node::Node;
 use crate::process::hangs;
 use crate::replies::Replies;
 use crate::run::RUN;
+use crate::transactions::Transactions;
 
 /// An exchange with Python takes about so many times as long as an event of Raft.
 const SLOWNESS: u64 = 300;
@@ -34,6 +35,8 @@ const fn plain(kind: Option<Kind>) -> Entry {
         Some(Kind::Broadcast | Kind::GSet) => Entry::of::<Node<Rumour>>(),
         Some(Kind::GCounter) => Entry::of::<Node<Counter<false>>>(),
         Some(Kind::PnCounter) => Entry::of::<Node<Counter<true>>>(),
+        Some(Kind::TxnListAppend) => Entry::of::<Node<Transactions<true>>>(),
+        Some(Kind::TxnRwRegister) => Entry::of::<Node<Transactions<false>>>(),
         Some(Kind::Kv) | None => Entry::of::<Node<Kv>>(),
     }
 }

@@ -7,12 +7,13 @@ use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
 use sim_core::checker::{Checker, Class, End, Proof, Property, Witness};
+use sim_core::digest::Digest;
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeSet, OpId};
 use sim_core::meaning::{About, Meaning};
 use sim_core::obligations::Obligations;
-use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
+use sim_core::problem::{Answer, Client, Given, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::time::Time;
 use sim_core::workload::{self, GivenOperation, Rate};
@@ -76,6 +77,16 @@ impl<W: Workload> Problem for Hosted<W> {
 
     fn given(operation: &GivenOperation) -> Result<Option<W::Request>, String> {
         W::given(operation)
+    }
+
+    fn all_given(load: &W::Load, operations: &[(OpId, &GivenOperation)]) -> Vec<Given<W::Request>> {
+        let askable = |given: Given<W::Request>| match given? {
+            Some(it) if Digest::of(&W::askable(it.clone())) != Digest::of(&it) => {
+                Err("Maelstrom's protocol has no such request: its `cas` needs `expect`".to_owned())
+            }
+            request => Ok(request),
+        };
+        W::all_given(load, operations).into_iter().map(askable).collect()
     }
 
     fn last_requests(made: &mut dyn Iterator<Item = &W::Request>) -> Vec<Option<W::Request>> {
@@ -208,7 +219,7 @@ impl<W: Workload> Checker<W::Request, Told<W::Indication>> for Writes<W> {
                 self.open.insert(*op);
             }
             Event::Indicated { answers: Some(op), indication } if self.open.remove(op) => {
-                match indication.0 {
+                match indication.0.as_ref().filter(|it| !W::is_failure(it)) {
                     Some(_) => (self.done, self.given_up) = (self.done + 1, Vec::new()),
                     None => self.given_up.push(entry.at),
                 }

@@ -354,9 +354,13 @@ impl<W: Workload> Protocol for Node<W> {
 
     fn contract(config: &Config, cluster: Cluster) -> Contract {
         let mut promise = W::promise(kind(config));
-        promise.extend(
-            matches!(kind(config), Kind::Kv | Kind::GCounter | Kind::PnCounter).then_some(PROGRESS),
-        );
+        match kind(config) {
+            Kind::Kv | Kind::GCounter | Kind::PnCounter => promise.push(PROGRESS),
+            Kind::TxnListAppend | Kind::TxnRwRegister => {
+                promise.extend([config.isolation.property(), PROGRESS]);
+            }
+            _ => {}
+        }
         let safety = Assumptions::CRASH_RECOVERY;
         Contract {
             promise: Promise(promise),

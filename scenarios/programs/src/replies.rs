@@ -87,10 +87,10 @@ impl Checker<Ask, String> for Values {
 }
 
 /// Every request is answered.
-struct Answered;
+pub(crate) struct Answered;
 
-impl Checker<Ask, String> for Answered {
-    fn observe(&mut self, _: &Entry<Ask, String>) -> Option<Witness> {
+impl<Q, I> Checker<Q, I> for Answered {
+    fn observe(&mut self, _: &Entry<Q, I>) -> Option<Witness> {
         None
     }
 

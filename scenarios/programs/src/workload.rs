@@ -41,6 +41,11 @@ pub(crate) trait Workload: Problem {
         held: &mut BTreeSet<i64>,
     ) -> Option<Self::Indication>;
 
+    /// Whether an answer says that nothing was done, so that it is no progress.
+    fn is_failure(_answer: &Self::Indication) -> bool {
+        false
+    }
+
     /// What is new in the answer to a `read`; `None` if it is none.
     fn shown(_answer: &Value, _held: &mut BTreeSet<i64>) -> Option<Vec<Self::Indication>> {
         None
@@ -51,7 +56,7 @@ pub(crate) trait Workload: Problem {
 const EACH: i64 = 1_000_000;
 
 /// An operation as a value. It is never 0, which some programs take for none.
-fn number(op: OpId) -> i64 {
+pub(crate) fn number(op: OpId) -> i64 {
     (i64::from(op.client.0) + 1) * EACH + i64::from(op.sequence)
 }
 
@@ -64,7 +69,9 @@ fn operation(number: i64) -> Option<OpId> {
 
 /// Whether a second copy of a request would change anything.
 pub(crate) fn counts_twice(asked: &Value) -> bool {
-    asked["type"] == "write" || asked["type"] == "cas" || !asked["delta"].is_null()
+    let writes =
+        asked["txn"].as_array().is_some_and(|steps| steps.iter().any(|step| step[0] != "r"));
+    writes || asked["type"] == "write" || asked["type"] == "cas" || !asked["delta"].is_null()
 }
 
 /// Whether an error says that the request had no effect (`doc/protocol.md` of Maelstrom).
@@ -72,7 +79,7 @@ pub(crate) fn is_definite(error: &Value) -> bool {
     matches!(error["code"].as_u64(), Some(1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30))
 }
 
-fn is_ok(asked: &Value, answer: &Value) -> bool {
+pub(crate) fn is_ok(asked: &Value, answer: &Value) -> bool {
     answer["type"].as_str().and_then(|it| it.strip_suffix("_ok")) == asked["type"].as_str()
 }
 

@@ -89,6 +89,26 @@ class Synod(unittest.TestCase):
         self.assertTrue((self.out / "killed").exists())
         self.assertEqual((shared.folder / "runs.csv").read_bytes(), whole)
 
+    def test_dask_tries_a_failed_task_again(self) -> None:
+        try:
+            from distributed import Client
+        except ImportError:
+            self.skipTest("pip install distributed")
+        from unittest import mock
+
+        work, mark = synod._spread.work, self.out / "failed"
+
+        def fails_once(*arguments: object) -> object:
+            if not mark.exists():
+                mark.touch()
+                raise OSError("No space left on device")
+            return work(*arguments)
+
+        with Client(processes=False, n_workers=1, threads_per_worker=1, dashboard_address=None) as client:
+            with mock.patch("synod._spread.work", fails_once):
+                self.assertEqual(len(self.sweep("again", client=client)), len(self.sweep("whole")))
+        self.assertTrue(mark.exists())
+
     def test_compare_and_trace_give_data_frames(self) -> None:
         rows = synod.compare("raft", "pbft", seeds=6, set={"workload.until": "2s"})
         self.assertIn("decide_p50_ms", set(rows["metric"]))

@@ -1,9 +1,24 @@
 //! ABIF.
 
 use crate::diagnostic::clean;
+use crate::input::{Format, Input};
 use crate::sheet::Wrong;
 
-use super::{Election, counted};
+use super::{Election, Options, counted};
+
+pub(super) const FORMAT: Format<Election, Options> = Format { name: "ABIF", recognises, read };
+
+/// A row of a table can begin with a time of day, and so like a ballot.
+fn recognises(input: &Input<'_>) -> bool {
+    let is_time = |line: &str| {
+        line.split_once(':')
+            .is_some_and(|it| it.1.get(..2).is_some_and(|it| it.parse::<u8>().is_ok()))
+    };
+    input
+        .opening()
+        .enumerate()
+        .any(|(at, line)| is_ballot(line) && (at == 0 || !is_time(line) || line.contains('>')))
+}
 
 /// Whether a line begins with a number of ballots and a colon.
 pub(super) fn is_ballot(line: &str) -> bool {
@@ -11,7 +26,12 @@ pub(super) fn is_ballot(line: &str) -> bool {
 }
 
 /// Reads the ballots.
-pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
+fn read(input: &Input<'_>, _: &Options) -> Result<Election, Wrong> {
+    let lines = super::lines(input)?;
+    let others = lines
+        .iter()
+        .filter(|(_, line)| !line.starts_with(|c: char| c.is_ascii_digit() || "={#".contains(c)));
+    others.for_each(|(at, _)| input.note(*at, "a line without a number of ballots is left out"));
     let (mut election, mut ids) = (Election::default(), Vec::<String>::new());
     let is_ballot = |line: &str| line.starts_with(|first: char| first.is_ascii_digit());
     for (at, line) in lines.iter().filter(|(_, line)| line.starts_with('=')) {
@@ -35,6 +55,7 @@ pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
                     election.options.push(id.to_owned());
                     ids.len() - 1
                 });
+                election.has_room(*at)?;
                 options.push(option);
                 if let Some(score) = score {
                     let number = score.trim().parse().ok().filter(|score| *score <= 100);

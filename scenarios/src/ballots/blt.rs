@@ -1,18 +1,25 @@
 //! BLT files.
 
 use crate::diagnostic::clean;
+use crate::input::Format;
 use crate::sheet::Wrong;
 
-use super::Election;
+use super::{Election, Options};
+
+pub(super) const FORMAT: Format<Election, Options> = Format {
+    name: "BLT",
+    recognises: |it| it.opening().find(|line| !line.starts_with('#')).is_some_and(is_head),
+    read: |it, _| read(&super::lines(it)?),
+};
 
 /// Whether a line has the number of candidates and that of seats.
-pub(super) fn is_head(line: &str) -> bool {
+fn is_head(line: &str) -> bool {
     let numbers: Vec<_> = line.split_whitespace().map(str::parse::<usize>).collect();
     numbers.len() == 2 && numbers.iter().all(Result::is_ok)
 }
 
 /// Reads the ballots.
-pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
+fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
     let lines = without_remarks(lines);
     let (first, rest) = lines.split_first().expect("the first line has the head");
     let end = rest.iter().position(|(_, line)| *line == "0");
@@ -45,8 +52,7 @@ pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
     withdrawn.dedup();
     for option in withdrawn.iter().rev().filter_map(|it| it.checked_sub(1)) {
         if option < election.options.len() {
-            election.options.remove(option);
-            election.worth.iter_mut().for_each(|row| _ = row.remove(option));
+            election.withdraw(option);
         }
     }
     Ok(election)

@@ -1,12 +1,25 @@
 //! PrefLib's files, of today and of before 2022.
 
 use crate::diagnostic::clean;
+use crate::input::Format;
 use crate::sheet::Wrong;
 
-use super::{Election, counted};
+use super::{Election, Options, counted};
+
+pub(super) const FORMAT: Format<Election, Options> = Format {
+    name: "PrefLib",
+    recognises: |it| it.opening().any(|line| line.starts_with("# ALTERNATIVE NAME")),
+    read: |it, _| read(&super::lines(it)?),
+};
+
+pub(super) const OLD_FORMAT: Format<Election, Options> = Format {
+    name: "PrefLib before 2022",
+    recognises: |it| is_old(&Vec::from_iter(it.lines().take(2))),
+    read: |it, _| read_old(&super::lines(it)?),
+};
 
 /// Reads the ballots of today's files, whose remarks name the options.
-pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
+fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
     let names = lines.iter().filter_map(|(_, line)| line.strip_prefix("# ALTERNATIVE NAME"));
     let names = names.filter_map(|rest| Some(rest.split_once(':')?.1.trim().to_owned()));
     let mut election = Election { options: names.collect(), worth: Vec::new() };
@@ -33,13 +46,13 @@ pub(super) fn read(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
 
 /// PrefLib's files before 2022 begin with the number of options, then have a line for each with its name,
 /// then one with the numbers of voters, and then the ballots, each after its count.
-pub(super) fn is_old(lines: &[(usize, &str)]) -> bool {
+fn is_old(lines: &[(usize, &str)]) -> bool {
     let count = lines.first().and_then(|(_, line)| line.parse::<usize>().ok());
     count.is_some() && lines.get(1).is_some_and(|(_, line)| line.starts_with("1,"))
 }
 
 /// Reads the ballots of such a file.
-pub(super) fn read_old(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
+fn read_old(lines: &[(usize, &str)]) -> Result<Election, Wrong> {
     let count = lines[0].1.parse::<usize>().unwrap_or_default();
     let mut text = String::new();
     for (at, line) in lines.iter().skip(1).take(count) {

@@ -3,16 +3,21 @@
 use csv::StringRecord;
 
 use crate::diagnostic::clean;
-use crate::sheet::{Sheet, Wrong};
+use crate::input::{Format, Input, words};
+use crate::sheet::{Sheet, Wrong, is_total};
 
-use super::{Cells, Election};
+use super::heading::Heading;
+use super::marks::{self, Marked};
+use super::{Cells, Election, MOST_LINES, Options};
 
-/// Whether a line can be of a table; those of ABIF begin with a number, a name or a remark.
-pub(super) fn is_part(line: &str) -> bool {
-    line.contains([',', ';', '\t'])
-        && !line.starts_with(['=', '{', '#'])
-        && !line.contains([':', '>'])
-}
+pub(super) const FORMAT: Format<Election, Options> = Format {
+    name: "CSV",
+    recognises: |it| {
+        !it.first().starts_with(['{', '<'])
+            && it.opening().any(|line| line.contains([',', ';', '\t', '|']))
+    },
+    read,
+};
 
 /// Words that name the column that tells how many voters have cast a ballot.
 const COUNTS: [&str; 12] = [
@@ -49,11 +54,8 @@ const ABOUT: [&str; 12] = [
     "ward",
 ];
 
-/// The words of a name.
-fn words(name: &str) -> Vec<String> {
-    let words = name.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty());
-    words.map(str::to_lowercase).collect()
-}
+/// Words that name such columns in cast-vote records.
+const RECORDED: [&str; 7] = ["ballot", "batch", "cvr", "index", "record", "style", "tabulator"];
 
 fn is_count(name: &str) -> bool {
     let words = words(name);
@@ -62,102 +64,124 @@ fn is_count(name: &str) -> bool {
         && words.iter().all(|word| is(&COUNTS, word) || is(&BESIDE_COUNTS, word))
 }
 
-/// What ballots of vote-counting programs say where no option stands.
-const NO_OPTION: [&str; 3] = ["skipped", "undervote", "overvote"];
-
-/// The place that a column has the option of: `rank 2`, `2nd choice`, `second choice`, `preference_2`, `2`.
-fn place(name: &str) -> Option<usize> {
-    const KNOWN: [&str; 8] = ["rank", "choice", "preference", "place", "st", "nd", "rd", "th"];
-    const NUMBERS: [&str; 6] = ["first", "second", "third", "fourth", "fifth", "sixth"];
-    let digits: String = name.chars().filter(char::is_ascii_digit).collect();
-    let words = words(name);
-    let spelt = words.iter().find_map(|word| NUMBERS.iter().position(|number| number == word));
-    let is_known =
-        |word: &String| KNOWN.contains(&word.as_str()) || NUMBERS.contains(&word.as_str());
-    let place = digits.parse().ok().or(spelt.map(|place| place + 1));
-    place.filter(|_| words.iter().all(is_known))
+fn has(name: &str, known: &[&str]) -> bool {
+    words(name).iter().any(|word| known.contains(&word.as_str()))
 }
 
-/// A table with a row for each ballot: with a column for each place and the names of options in it, or with
+/// A table with a row for each ballot: with a column for each rank and the names of options in it, or with
 /// a column for each option and a number in it.
-pub(super) fn read(text: &str, cells: Option<Cells>) -> Result<Election, Wrong> {
+fn read(input: &Input<'_>, options: &Options) -> Result<Election, Wrong> {
+    input.at_most(MOST_LINES)?;
     let filled = |row: &StringRecord| row.iter().filter(|cell| !cell.is_empty()).count();
-    let sheet = Sheet::find(text, |names, _| filled(names) > 1)?;
+    let is_rank = |name: &str| name.contains(char::is_alphabetic) && Heading::of(name).is_some();
+    let has_numbers =
+        |row: &StringRecord| row.iter().any(|it| it.starts_with(|c: char| c.is_ascii_digit()));
+    let sure = input.sheet(|names, next| {
+        filled(names) > 1
+            && if options.cells.is_some() {
+                next.is_some_and(has_numbers)
+            } else {
+                names.iter().any(is_rank)
+            }
+    })?;
+    let sheet = if sure.is_some() { sure } else { input.sheet(|names, _| filled(names) > 1)? };
     let sheet = sheet.ok_or((1, "there is no table of ballots".to_owned()))?;
-    let names: Vec<&str> = sheet.names.iter().collect();
-    let count_at = names.iter().position(|name| is_count(name));
-    let is_about = |name: &str| words(name).iter().any(|word| ABOUT.contains(&word.as_str()));
-    let own =
-        names.iter().enumerate().filter(|(at, name)| Some(*at) != count_at && !name.is_empty());
-    let own: Vec<(usize, &str)> =
-        own.map(|(at, name)| (at, *name)).filter(|it| !is_about(it.1)).collect();
-    let mut places: Vec<(usize, usize)> =
-        own.iter().filter_map(|(at, name)| Some((place(name)?, *at))).collect();
-    places.sort_unstable();
-    if cells.is_none() && places.is_empty() {
-        let reason = "the columns are options, but 1 can be the best or the worst: write ballots = \
-                      { file = \"…\", cells = \"ranks\" }, or \"scores\"";
-        return Err((sheet.line(), reason.into()));
-    }
+    let count_at = sheet.names.iter().position(is_count);
     let counts = |(line, row): &(usize, StringRecord)| {
-        let cell = count_at.and_then(|at| row.get(at));
-        let wrong =
-            || (*line, format!("`{}` is no number of ballots", clean(cell.unwrap_or_default())));
-        cell.map_or(Ok(1), |cell| cell.parse::<usize>().map_err(|_| wrong()))
+        let cell =
+            count_at.and_then(|at| row.get(at).or(input.is_whole.then_some(""))).unwrap_or("1");
+        // Nobody writes whole ballots with three decimals, so these are thousands.
+        let count = match cell.split_once(['.', ',']) {
+            Some((thousands, rest)) if rest.len() == 3 && thousands != "0" => {
+                format!("{thousands}{rest}").parse().ok()
+            }
+            _ => sheet
+                .number(cell)
+                .filter(|it| it.fract() == 0.0 && *it >= 0.0)
+                .map(|it| it as usize),
+        };
+        count.ok_or_else(|| (*line, format!("`{}` is no number of ballots", clean(cell))))
     };
     let counts: Vec<usize> = sheet.rows.iter().map(counts).collect::<Result<_, _>>()?;
-    match cells {
-        None => by_place(&sheet, &counts, &own, &places),
-        Some(cells) => by_option(&sheet, &counts, &own, cells),
-    }
+    let columns = sheet
+        .names
+        .iter()
+        .enumerate()
+        .filter(|(at, name)| Some(*at) != count_at && !name.is_empty());
+    let Some(cells) = options.cells else {
+        return by_rank(input, options, &sheet, &counts, columns.collect());
+    };
+    let is_sum = |name| input.is_whole && is_total(name) && words(name).len() == 1;
+    let (about, own): (Vec<_>, Vec<_>) =
+        columns.partition(|(_, name)| has(name, &ABOUT) || is_sum(name));
+    input.unused("columns", about.iter().map(|(_, name)| name));
+    by_option(&sheet, &counts, &own, cells)
 }
 
-/// Ballots with the names of options in the cells.
-fn by_place(
+/// Ballots with a column for each rank, or for each option at each rank.
+fn by_rank(
+    input: &Input<'_>,
+    options: &Options,
     sheet: &Sheet,
     counts: &[usize],
-    own: &[(usize, &str)],
-    places: &[(usize, usize)],
+    mut columns: Vec<(usize, &str)>,
 ) -> Result<Election, Wrong> {
+    let mut ranks: Vec<_> =
+        columns.iter().filter_map(|(at, name)| Some((*at, Heading::of(name)?))).collect();
+    columns.retain(|(_, name)| Heading::of(name).is_none());
+    if ranks.is_empty() {
+        let has_numbers = |(at, name): &&(usize, &str)| {
+            !has(name, &ABOUT)
+                && sheet
+                    .rows
+                    .iter()
+                    .any(|(_, row)| row.get(*at).and_then(|it| sheet.number(it)).is_some())
+        };
+        let reason = match columns.iter().filter(has_numbers).count() {
+            0 | 1 => "no column names a rank; call them `1st choice`, `2nd choice` and so on",
+            _ => {
+                "the columns are options, but 1 can be the best or the worst: write ballots = \
+                  { file = \"…\", cells = \"ranks\" }, or \"scores\""
+            }
+        };
+        return Err((sheet.line(), reason.into()));
+    }
+    let contests: std::collections::BTreeSet<&str> =
+        ranks.iter().map(|(_, it)| it.contest.as_str()).collect();
+    let contests = Vec::from_iter(contests);
+    let contest = contests[marks::contest(&contests, input, options)?].to_owned();
+    ranks.retain(|(_, it)| it.contest == contest);
     // A column of numbers that is passed over could have told how many voters cast each ballot.
-    let is_number = |(_, row): &(usize, StringRecord), at: usize| {
-        row.get(at).is_some_and(|cell| cell.parse::<u32>().is_ok())
+    let may_count = |(at, name): &&(usize, &str)| {
+        let is_number = |(_, row): &(usize, StringRecord)| {
+            row.get(*at).is_some_and(|it| it.parse::<u32>().is_ok())
+        };
+        !has(name, &ABOUT) && !has(name, &RECORDED) && sheet.rows.iter().all(is_number)
     };
-    let others = own.iter().filter(|(at, _)| places.iter().all(|place| place.1 != *at));
-    for (at, name) in others {
-        if sheet.rows.iter().all(|row| is_number(row, *at)) {
-            let reason = format!(
-                "what are the numbers in column `{}`? Call it `votes` if so many cast each ballot, or remove it",
-                clean(name)
-            );
-            return Err((sheet.line(), reason));
-        }
+    let is_open = ranks[0].1.option.is_none() && !sheet.names.iter().any(is_count);
+    if let Some((_, name)) = columns.iter().find(may_count).filter(|_| is_open) {
+        let reason = format!(
+            "what are the numbers in column `{name}`? Call it `votes` if so many cast each ballot, or remove it"
+        );
+        return Err((sheet.line(), reason));
     }
-    let mut election = Election::default();
-    let mut ballots: Vec<Vec<Vec<usize>>> = Vec::new();
-    for (_, row) in &sheet.rows {
-        let mut groups: Vec<Vec<usize>> = Vec::new();
-        for name in places.iter().filter_map(|(_, at)| row.get(*at)) {
-            let lower = name.to_lowercase();
-            if name.is_empty() || NO_OPTION.contains(&lower.as_str()) {
-                continue;
+    input.unused("columns", columns.iter().map(|(_, name)| name));
+    let mut ballots = Vec::new();
+    for ((line, row), count) in sheet.rows.iter().zip(counts) {
+        let marks = ranks.iter().map(|(at, heading)| {
+            match (heading.option, row.get(*at).unwrap_or_default()) {
+                (None, name) | (Some(name), "1") => Ok((heading.rank, name)),
+                (_, "" | "0") => Ok((heading.rank, "")),
+                (_, cell) => Err((*line, format!("`{cell}` is no mark; expected 0 or 1"))),
             }
-            let known = election.options.iter().position(|option| option.to_lowercase() == lower);
-            let option = known.unwrap_or_else(|| {
-                election.options.push(name.to_owned());
-                election.options.len() - 1
-            });
-            // Who names an option twice has ranked it where it stands first.
-            if !groups.contains(&vec![option]) {
-                groups.push(vec![option]);
-            }
-        }
-        ballots.push(groups);
+        });
+        ballots.push(Marked {
+            line: *line,
+            count: *count,
+            marks: marks.collect::<Result<_, _>>()?,
+        });
     }
-    for (((line, _), count), groups) in sheet.rows.iter().zip(counts).zip(&ballots) {
-        election.rank(*line, *count, groups)?;
-    }
-    Ok(election)
+    marks::election(ballots, input, options)
 }
 
 /// Ballots with a number for each option.

@@ -206,11 +206,17 @@ pub struct FuzzArgs {
 /// Arguments of `check`.
 #[derive(Args, Debug)]
 pub struct CheckArgs {
-    /// History: Jepsen's EDN or log, or JSON with the same fields, one event to a line or all in a list.
+    /// History: Jepsen's EDN or log, or JSON or CSV with the same fields; also Elle's transactions.
     pub history: PathBuf,
     /// Object that was to give the answers.
     #[arg(long, value_enum, default_value_t = Model::Register)]
     pub model: Model,
+    /// Whose conventions the history has.
+    #[arg(long = "as", value_enum, default_value = "jepsen")]
+    pub dialect: crate::history::Dialect,
+    /// Level that transactions were to keep; default: strict-serializable.
+    #[arg(long, value_parser = ["read-committed", "snapshot-isolation", "serializable", "strict-serializable"])]
+    pub isolation: Option<String>,
     /// Most states of the search for each key.
     #[arg(long, default_value_t = 10_000_000)]
     pub states: usize,
@@ -284,6 +290,9 @@ pub struct TestArgs {
     /// Write a JUnit XML report.
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
+    /// Keep the report to the schema of Jenkins' xUnit plugin: without the attribute `file`, which GitLab reads.
+    #[arg(long, requires = "junit")]
+    pub xunit: bool,
     /// Write GitHub annotations, and append to the job summary.
     #[arg(long)]
     pub github: bool,

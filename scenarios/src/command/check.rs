@@ -2,12 +2,16 @@
 
 use serde_json::json;
 use sim_core::linearizability::CallOutcome;
+use sim_core::transactions;
 
 use crate::cli::{CheckArgs, Format};
+use crate::diagnostic::clean;
 use crate::error::Error;
+use crate::history::events::{Exchange, exchanges};
 use crate::history::model::Verb;
 use crate::history::value::Value;
-use crate::history::{self, Found, Recorded};
+use crate::history::{self, Found, Recorded, Wrong};
+use crate::input::{self, Input};
 use crate::terminal::{Terminal, plural, wrapped};
 use crate::text_file;
 
@@ -19,67 +23,149 @@ const WIDTH: usize = 40;
 /// # Errors
 /// When the file cannot be read or understood.
 pub fn check(args: &CheckArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let shown = args.history.display();
+    let shown = args.history.display().to_string();
     if !args.history.exists() {
         let message = format!("there is no file {shown}");
         return Err(Error::Usage { message, next: "synod check --help".into() });
     }
     let text = text_file::read(&args.history)?;
-    let history = history::read(&text, args.model).map_err(|(line, error)| {
+    let input = Input::new(&text);
+    let wrong = |wrong| {
         let next = "the events need process, type (invoke, ok, fail, info), f and value";
-        Error::Usage { message: format!("{shown}:{line}: {error}"), next: next.into() }
-    })?;
-    if history.is_empty() {
+        Error::Usage { message: input::at(&shown, wrong), next: next.into() }
+    };
+    let all = exchanges(&input).map_err(wrong)?;
+    if all.is_empty() {
         let message = format!("{shown} has no operation");
         return Err(Error::Nothing {
             message,
             next: "synod check HISTORY, with another file".into(),
         });
     }
-    let found = history::judge(&history, args.model, args.states);
+    let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
+    let found =
+        if are_transactions { isolation(&all, args) } else { linearizability(&all, args, &input) };
+    let mut found = found.map_err(wrong)?;
+    if found.code == 0 && !all.iter().any(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
+        input.note(0, "no operation succeeded, so this history shows nothing");
+    }
+    input.notes(&shown).iter().for_each(|note| terminal.note(note));
+    if format == Format::Json {
+        let operation = |Row { of, words, because }: Row<'_>| json!({ "process": of.process.to_string(), "operation": words, "lines": [of.lines.0, of.lines.1], "because": because });
+        terminal.document(&json!({
+            "schema": "synod.check/1", "answer": found.answer, "exit_code": found.code, "operations": all.len(),
+            "part": found.part.drain(..).map(operation).collect::<Vec<_>>(), "notes": input.notes(&shown),
+        }))?;
+        return Ok(found.code);
+    }
+    wrapped(&found.answer, "", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
+    if !found.part.is_empty() {
+        terminal.line("")?;
+        let width = if are_transactions { WIDTH / 3 } else { WIDTH };
+        diagram(&found.part, width).iter().try_for_each(|line| terminal.line(line))?;
+    }
+    Ok(found.code)
+}
+
+/// What was found, with the operations that show it.
+struct Finding<'a> {
+    code: u8,
+    answer: String,
+    part: Vec<Row<'a>>,
+}
+
+struct Row<'a> {
+    of: &'a Exchange,
+    words: String,
+    /// Why it precedes the next row.
+    because: Option<String>,
+}
+
+impl Finding<'_> {
+    const fn holds(answer: String) -> Self {
+        Self { code: 0, answer, part: Vec::new() }
+    }
+
+    fn open(why: &str) -> Self {
+        Self {
+            code: 20,
+            answer: format!("Not known: {why}. Allow more with --states."),
+            part: Vec::new(),
+        }
+    }
+}
+
+fn linearizability<'a>(
+    all: &'a [Exchange],
+    args: &CheckArgs,
+    input: &Input<'_>,
+) -> Result<Finding<'a>, Wrong> {
+    let history = history::operations(all, args.model, args.dialect, input)?;
     let model = clap::ValueEnum::to_possible_value(&args.model);
     let model = model.map_or_else(String::new, |model| model.get_name().to_owned());
-    let count = history.len();
-    let (code, answer, part) = match &found {
-        Found::Linearizable => {
-            let answer = format!(
-                "Linearizable: a {model} could have given all answers to {count} operation{}.",
-                plural(count as u64)
-            );
-            (0, answer, &[][..])
-        }
-        Found::Violation(part) => {
-            let few = part.len();
-            let answer = format!(
-                "Not linearizable: no {model} gives these answers to {few} of {count} operation{}, in any order \
-                 that keeps who had ended before another began.",
-                plural(count as u64)
-            );
-            (10, answer, &part[..])
-        }
+    let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
+    Ok(match history::judge(&history, args.model, args.states) {
+        Found::Linearizable => Finding::holds(format!(
+            "Linearizable: a {model} could have given all answers to {count}."
+        )),
         Found::Inconclusive => {
-            let answer = format!(
-                "Not known: the search ended after {} states. Allow more with --states.",
-                args.states
-            );
-            (20, answer, &[][..])
+            Finding::open(&format!("the search ended after {} states", args.states))
         }
+        Found::Violation(part) => Finding {
+            code: 10,
+            answer: format!(
+                "Not linearizable: no {model} gives these answers to {} of {count}, in any order that keeps who had ended \
+                 before another began.",
+                part.len()
+            ),
+            part: part
+                .iter()
+                .map(|at| Row { of: &all[*at], words: words(&history[*at]), because: None })
+                .collect(),
+        },
+    })
+}
+
+fn isolation<'a>(all: &'a [Exchange], args: &CheckArgs) -> Result<Finding<'a>, Wrong> {
+    let (history, keys) = history::transactions::read(all)?;
+    let name = args.isolation.as_deref().unwrap_or("strict-serializable");
+    let level = serde_json::from_value(json!(name)).map_err(|error| (0, error.to_string()))?;
+    let count = format!("{} transaction{}", all.len(), plural(all.len() as u64));
+    let anomaly = match transactions::check(&history, level, args.states) {
+        Ok(true) => {
+            return Ok(Finding::holds(format!(
+                "Valid: a database at the level {name} could have given all answers to {count}."
+            )));
+        }
+        Ok(false) => {
+            return Ok(Finding::open(
+                "the search found no anomaly, and no order of the writes that gives all answers",
+            ));
+        }
+        Err(anomaly) => anomaly,
     };
-    let part: Vec<&Recorded> = part.iter().map(|place| &history[*place]).collect();
-    if format == Format::Json {
-        let operation = |it: &&Recorded| json!({ "process": it.process.to_string(), "operation": words(it), "lines": [it.lines.0, it.lines.1] });
-        terminal.document(&json!({
-            "schema": "synod.check/1", "answer": answer, "exit_code": code, "operations": count,
-            "part": part.iter().map(operation).collect::<Vec<_>>(),
-        }))?;
-        return Ok(code);
+    let row = |(at, place): (usize, &usize)| {
+        let of = &all[*place];
+        let because = anomaly.reasons.get(at).map(|(reason, key)| match key {
+            Some(key) => format!("{reason}, at key {}", keys[*key as usize]),
+            None => (*reason).to_owned(),
+        });
+        Row { of, words: format!("{}{}", of.steps(), ending(&of.outcome)), because }
+    };
+    let part: Vec<Row<'_>> = anomaly.transactions.iter().enumerate().map(row).collect();
+    Ok(Finding {
+        code: 10,
+        answer: format!("Not {name}, by {} of {count}: {}.", part.len(), anomaly.what),
+        part,
+    })
+}
+
+const fn ending<R>(outcome: &CallOutcome<R>) -> &'static str {
+    match outcome {
+        CallOutcome::Ok { .. } => "",
+        CallOutcome::Failed => " → failed",
+        CallOutcome::Unknown => " → no answer",
     }
-    wrapped(&answer, "", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
-    if !part.is_empty() {
-        terminal.line("")?;
-        diagram(&part).iter().try_for_each(|line| terminal.line(line))?;
-    }
-    Ok(code)
 }
 
 /// What was asked and answered.
@@ -100,47 +186,39 @@ fn words(it: &Recorded) -> String {
     let result = match &it.operation.outcome {
         CallOutcome::Ok { result, .. } if finds => format!(" → {result}"),
         CallOutcome::Ok { result: Value::Bool(false), .. } => " → did not match".to_owned(),
-        CallOutcome::Ok { .. } => String::new(),
-        CallOutcome::Failed => " → failed".to_owned(),
-        CallOutcome::Unknown => " → no answer".to_owned(),
+        other => ending(other).to_owned(),
     };
     format!("{verb}{key}{value}{result}")
 }
 
-/// The operations as bars from their beginning to their end, in the order of the file.
-fn diagram(part: &[&Recorded]) -> Vec<String> {
-    let last = usize::MAX;
-    let ends = part.iter().map(|it| (it.lines.0, it.lines.1.unwrap_or(last)));
-    let ends: Vec<(usize, usize)> = ends.collect();
-    let mut moments: Vec<usize> = ends.iter().flat_map(|(from, to)| [*from, *to]).collect();
+/// The operations as bars from their beginning to their end. One without an answer may take effect at any later time.
+fn diagram(part: &[Row<'_>], width: usize) -> Vec<String> {
+    let is_open = |it: &Exchange| it.outcome == CallOutcome::Unknown;
+    let ends = |it: &Exchange| {
+        [it.invoked.as_nanos(), if is_open(it) { u64::MAX } else { it.ended.as_nanos() }]
+    };
+    let mut moments: Vec<u64> = part.iter().flat_map(|row| ends(row.of)).collect();
     moments.sort_unstable();
     moments.dedup();
-    let column = |line: usize| {
-        let rank = moments.binary_search(&line).unwrap_or(0);
-        rank * (WIDTH - 1) / (moments.len() - 1).max(1)
+    let width = width.max(moments.len()).min(WIDTH);
+    let column = |moment| {
+        moments.partition_point(|it| *it < moment) * (width - 1) / (moments.len() - 1).max(1)
     };
-    let name = |it: &Recorded| crate::diagnostic::clean(&format!("process {}", it.process));
-    let widest = part.iter().map(|it| name(it).chars().count()).max().unwrap_or(0);
-    let row = |(it, (from, to)): (&&Recorded, &(usize, usize))| {
-        let (from, to) = (column(*from), column(*to).max(column(*from) + 1));
-        let end = if it.lines.1.is_some() { '┤' } else { '→' };
-        let bar: String = (0..WIDTH)
-            .map(|at| match at {
-                at if at == from => '├',
-                at if at == to => end,
-                at if at > from && at < to => '─',
-                _ => ' ',
-            })
-            .collect();
-        let lines = match it.lines.1 {
-            Some(to) => format!("lines {}–{to}", it.lines.0),
-            None => format!("line {}", it.lines.0),
+    let name = |it: &Exchange| clean(&format!("process {}", it.process));
+    let widest = part.iter().map(|row| name(row.of).chars().count()).max().unwrap_or(0);
+    let mut rows = Vec::new();
+    for Row { of, words, because } in part {
+        let [from, to] = ends(of).map(column);
+        let end = if is_open(of) { '→' } else { '┤' };
+        let bar = format!("{:from$}├{}{end}", "", "─".repeat(to.saturating_sub(from + 1)));
+        let lines = match of.lines {
+            (from, Some(to)) if to > from => format!("lines {from}–{to}"),
+            (from, _) => format!("line {from}"),
         };
-        format!(
-            "  {:widest$}  {bar}  {}  ({lines})",
-            name(it),
-            crate::diagnostic::clean(&words(it))
-        )
-    };
-    part.iter().zip(&ends).map(row).collect()
+        rows.push(format!("  {:widest$}  {bar:width$}  {}  ({lines})", name(of), clean(words)));
+        rows.extend(
+            because.iter().map(|it| format!("  {0:widest$}  {0:width$}    {1}", "", clean(it))),
+        );
+    }
+    rows
 }

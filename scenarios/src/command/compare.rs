@@ -77,7 +77,7 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     if let Some(dir) = &args.out {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
         let file = dir.join("compare.csv");
-        fs::write(&file, print::table(&rows)).map_err(Error::io("write", file))?;
+        crate::text_file::write(&file, print::table(&rows))?;
     }
     Ok(code)
 }

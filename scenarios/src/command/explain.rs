@@ -102,6 +102,11 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
                 || sources.describe(origin(&written, path)),
                 |it| it.reason.to_owned(),
             );
+            let mut names =
+                crate::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
+            let path = names
+                .find(|(_, stored)| stored == path)
+                .map_or(path.as_str(), |(current, _)| current);
             vec![format!("{path} = {}", inline(value)), format!("# {from}")]
         })
         .collect();

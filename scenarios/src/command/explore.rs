@@ -1,7 +1,5 @@
 //! `synod explore`: tries all orders of events of a small cluster.
 
-use std::fs;
-
 use serde_json::{Value as Json, json};
 use sim_core::exploration::Bounds;
 
@@ -72,7 +70,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
             let file = args.out.clone().unwrap_or_else(|| {
                 format!("{}-order.toml", clean(&scenario.name).replace(['/', ' '], "-")).into()
             });
-            fs::write(&file, text).map_err(Error::io("write", &file))?;
+            crate::text_file::write(&file, text)?;
             Some(file)
         }
         None => None,

@@ -197,7 +197,7 @@ impl FailureStore<'_> {
             terminal.next(&format!("synod shrink {sweep} --run {run} --tries {more}"));
         }
         let (file, text) = (dir.join("shrunk.toml"), regression_test(point, seed, &shrunk, None));
-        fs::write(&file, &text).map_err(Error::io("write", &file))?;
+        crate::text_file::write(&file, &text)?;
         let (scenario, point) = one_point(&text).map_err(Error::Internal)?;
         let (trace, diagram) = (dir.join("shrunk.trace"), dir.join("shrunk.mmd"));
         write(&scenario, &point, shrunk.after.seed, &trace, &diagram)?;
@@ -220,7 +220,7 @@ fn write(
     // Without a diagram the trace is worth as much.
     let Ok(drawn) = mermaid::failure(&outcome, &trace) else { return Ok(()) };
     let drawn = format!("%% {}\n{drawn}", shown.stamp());
-    fs::write(diagram, drawn).map_err(Error::io("write", diagram))
+    crate::text_file::write(diagram, drawn)
 }
 
 /// What people are told of the failures of a sweep.

@@ -1,6 +1,5 @@
 //! `synod fmt`: rewrites scenario files in the short form, and keeps their results.
 
-use std::fs;
 use std::path::Path;
 
 use crate::cli::FmtArgs;
@@ -47,12 +46,7 @@ pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
             terminal.line(&format!("{shown}: not in the short form"))?;
             code = 12;
         } else {
-            // A full disk leaves the old file whole.
-            let target = fs::canonicalize(&file).map_err(Error::io("read", &file))?;
-            let draft = target.with_extension("toml.new");
-            let written =
-                fs::write(&draft, &new.files[0].text).and_then(|()| fs::rename(&draft, &target));
-            written.map_err(Error::io("write", &file))?;
+            crate::text_file::write(file.as_ref(), &new.files[0].text)?;
             let kept = format!("; defaults = {defaults} keeps its results");
             terminal.line(&format!(
                 "{shown}: rewritten{}",

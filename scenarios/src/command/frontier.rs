@@ -394,6 +394,6 @@ fn write(
         command: &words.join(" "),
     };
     let path = dir.join(super::page::REPORT);
-    std::fs::write(&path, page.html()?).map_err(Error::io("write", &path))?;
+    crate::text_file::write(&path, page.html()?)?;
     Ok(path)
 }

@@ -84,7 +84,8 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
         most_tries: (MOST_TRIES / point.simulation.slowness()).max(FEW_TRIES),
         limits: Vec::new(),
     };
-    let shrunk = shrink::on_threads(&task, jobs, &|_, _| {})?;
+    let shrunk =
+        shrink::on_threads_until(&task, jobs, &|_, _| {}, &super::threads::interruption())?;
     let shrunk = shrunk.map_err(|_| Error::Internal("a failing run did not fail again".into()))?;
     let text = regression_test(point, found.seed, &shrunk, None);
     let reason = clean(&shrunk.failure.reason);
@@ -197,6 +198,7 @@ fn keep(scenario: &Scenario, reason: &str, text: &str) -> Result<PathBuf, Error>
             Ok(_) => {
                 return fs::write(&name, crate::program::kept_in(&name, text))
                     .map(|()| name.clone())
+                    .inspect_err(|_| _ = fs::remove_file(&name))
                     .map_err(Error::io("write", &name));
             }
             Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {}

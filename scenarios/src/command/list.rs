@@ -135,9 +135,7 @@ const fn name(topic: Topic) -> &'static str {
 
 fn human(topic: Topic, verbose: bool) -> Vec<String> {
     match topic {
-        Topic::Protocols => {
-            kinds().flat_map(|entry| protocols::human(entry, verbose)).collect()
-        }
+        Topic::Protocols => kinds().flat_map(|entry| protocols::human(entry, verbose)).collect(),
         // Examples are long; who wants one asks for more.
         Topic::Faults if !verbose => {
             let short = |mut row: Vec<String>| {

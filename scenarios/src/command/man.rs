@@ -41,7 +41,7 @@ fn all(command: &Command, folder: &Path, terminal: &mut Terminal) -> Result<u8, 
     fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     for page in std::iter::once(command).chain(command.get_subcommands()) {
         let path = folder.join(format!("{}.1", name(page)));
-        fs::write(&path, roff(page)?).map_err(Error::io("write", &path))?;
+        crate::text_file::write(&path, roff(page)?)?;
         terminal.exact(&format!("  wrote    {}", path.display()))?;
     }
     Ok(0)

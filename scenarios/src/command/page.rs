@@ -107,9 +107,7 @@ pub fn write(
         command: &report.command(),
     };
     let path = dir.join(REPORT);
-    let (html, temporary) = (page.html()?, dir.join("report.html.tmp"));
-    fs::write(&temporary, html).map_err(Error::io("write", &temporary))?;
-    fs::rename(&temporary, &path).map_err(Error::io("write", &path))?;
+    crate::text_file::write(&path, page.html()?)?;
     Ok(path)
 }
 

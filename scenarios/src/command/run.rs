@@ -103,7 +103,7 @@ fn of_one_run(expectations: &[Expectation], aggregate: &Aggregate) -> Vec<Evalua
     evaluated.collect()
 }
 
-/// Nodes up to which a run is made a second time, for what was decided in it.
+/// Nodes up to which a run is made a second time, for the states of its replicas.
 const FEW_NODES: u32 = 1_000;
 
 /// What the nodes decided, by its name, where they choose between named options; what replicas show at
@@ -111,7 +111,7 @@ const FEW_NODES: u32 = 1_000;
 fn decided(point: &Point, seed: u64) -> Option<(&'static str, String)> {
     let is_small = point.simulation.setup().cluster().n <= FEW_NODES;
     let title = match point.entry.problem {
-        "decision" if is_small => "decided",
+        "decision" => "decided",
         "replicated_data" if is_small => "state",
         _ => return None,
     };

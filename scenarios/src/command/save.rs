@@ -94,7 +94,9 @@ pub(super) fn save(
     let is_new = sources.parse(source).is_ok_and(|it| crate::form::is_new(&it));
     let defaults = scenarios[0].points[0].defaults();
     let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
-    match fs::File::create_new(file).and_then(|mut it| it.write_all(text.as_bytes())) {
+    match fs::File::create_new(file)
+        .and_then(|mut it| it.write_all(text.as_bytes()).inspect_err(|_| _ = fs::remove_file(file)))
+    {
         Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(refuse(
             format!("{shown} exists, and is not overwritten"),
             "--save with another name",

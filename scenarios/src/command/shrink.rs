@@ -39,17 +39,19 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
             terminal.note(&told(case, tries));
         }
     };
-    let shrunk = shrink::on_threads(&task, jobs, &progress)?
+    let stopped = super::threads::interruption();
+    let shrunk = shrink::on_threads_until(&task, jobs, &progress, &stopped)?
         .map_err(|outcome| sound(&scenario, &outcome, !task.limits.is_empty()))?;
-    if !shrunk.is_finished {
+    let is_interrupted = stopped.load(std::sync::atomic::Ordering::Relaxed);
+    if is_interrupted {
+        terminal.warn("interrupted: this is the smallest scenario so far, and shrinking it goes on from there");
+    } else if !shrunk.is_finished {
         let more = args.tries.max(1).saturating_mul(4);
         terminal.warn(&format!("stopped after {} tries; --tries {more} allows more", shrunk.tries));
     }
     let text = regression_test(&point, seed, &shrunk, args.known.as_deref());
     let kept = match &args.out {
-        Some(out) => {
-            fs::write(out, crate::program::kept_in(out, &text)).map_err(Error::io("write", out))
-        }
+        Some(out) => crate::text_file::write(out, crate::program::kept_in(out, &text)),
         None => Ok(()),
     };
     if format == Format::Json {
@@ -66,7 +68,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
         let file = super::quoted(&out.to_string_lossy());
         terminal.hint(&format!("synod trace {file} --seed {}", shrunk.after.seed));
     }
-    Ok(0)
+    Ok(if is_interrupted { 5 } else { 0 })
 }
 
 /// A run that is to be shrunk.

@@ -118,7 +118,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     }
     // What was found is told by now, whether or not a file takes it.
     if let Some(path) = &args.junit {
-        fs::write(path, junit::document(&suites)?).map_err(Error::io("write", path))?;
+        crate::text_file::write(path, junit::report(&suites, !args.xunit)?)?;
     }
     if args.github {
         tell_github(&suites, &plans, terminal)?;

@@ -1,6 +1,5 @@
 //! `synod trace`: shows one run, event by event.
 
-use std::fs;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
@@ -306,7 +305,7 @@ fn exported(
 
 fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<u8, Error> {
     match out {
-        Some(path) => fs::write(path, text).map_err(Error::io("write", path))?,
+        Some(path) => crate::text_file::write(path, text)?,
         None => text.lines().try_for_each(|line| terminal.exact(line))?,
     }
     Ok(0)

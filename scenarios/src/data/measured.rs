@@ -1,167 +1,200 @@
-//! What was measured: the delays in a column of a table, and the round trips in a matrix.
+//! What was measured: the delays in a column of a table, and the round trips between places.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use csv::StringRecord;
-use sim_core::settings::{Field, Origin, Settings, Value};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
 
-use crate::catalog::{DATA, Find, Found};
-use crate::diagnostic::{Diagnostic, clean};
+use crate::diagnostic::clean;
+use crate::input::{Input, listed, nanos_of, words};
 use crate::sheet::{Sheet, Wrong};
+use crate::topology::Field;
 
-/// Points of the quantile function that is made of a column.
-const MOST_POINTS: usize = 200;
+/// Delays within this factor of each other are drawn as their mean, so that a long table makes a short scenario.
+const ALIKE: f64 = 1.01;
 
-/// The keys of a setting that is read from a file.
-const KEYS: [&str; 4] = ["column", "file", "is", "unit"];
+/// Points of the quantile function that earlier builds made of a column.
+const STORED_POINTS: usize = 200;
 
-/// Units of time, with their nanoseconds.
-const UNITS: [(&str, f64); 5] = [("ns", 1.0), ("us", 1e3), ("µs", 1e3), ("ms", 1e6), ("s", 1e9)];
-
-/// A setting that names a file.
-pub(super) struct Named<'a> {
-    pub(super) fields: &'a BTreeMap<String, Field>,
-    pub(super) origin: Origin,
+/// Measured delays in a column of a table.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Delays {
+    /// Column of the delays.
+    column: String,
+    /// Unit: ns, us, ms or s; default: the end of the column's name.
+    unit: Option<String>,
+    /// What was measured; default: one way.
+    is: Option<Way>,
 }
 
-impl Named<'_> {
-    /// That something is wrong with the value of a key.
-    fn wrong(&self, key: &str, title: String) -> Diagnostic {
-        let origin = self.fields.get(key).map_or(self.origin, |field| field.settings.origin);
-        Diagnostic::new("E0104", title, origin)
-    }
+#[derive(PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+enum Way {
+    OneWay,
+    RoundTrip,
+}
 
-    fn text(&self, key: &str) -> Result<Option<&str>, Diagnostic> {
-        match self.fields.get(key).map(|field| &field.settings.value) {
-            Some(Value::Text(text)) => Ok(Some(text)),
-            None => Ok(None),
-            Some(_) => Err(self.wrong(key, format!("`{key}` must be a text"))),
-        }
-    }
+/// Round trips in a table: with regions above and on the left, or with a pair in each row.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Trips {
+    /// Column of the round trips of pairs; default: the one named `avg` or `rtt`.
+    column: Option<String>,
+    /// Unit: ns, us, ms or s; default: the end of the column's name, or ms.
+    unit: Option<String>,
+    /// What was measured; default: round trips.
+    is: Option<Way>,
+}
 
-    /// The file, if no key is one that means nothing.
-    fn found(&self, folder: Option<&Path>, find: Find<'_>) -> Result<Found, Diagnostic> {
-        if let Some((key, field)) =
-            self.fields.iter().find(|(key, _)| !KEYS.contains(&key.as_str()))
-        {
-            let title = format!("unknown key `{}` of a data file", clean(key));
-            return Err(Diagnostic::unknown("E0104", title, field.key, key, &KEYS));
-        }
-        let file = self.text("file")?.unwrap_or_default();
-        find(&format!("{DATA}{file}"), folder)
-            .map_err(|error| self.wrong("file", format!("cannot read the data: {error}")))
-    }
+fn time(nanos: f64) -> String {
+    format!("{}ns", nanos.round())
+}
 
-    fn value(&self, value: Value) -> Settings {
-        Settings { value, origin: self.origin }
+/// The distribution of the delays in a column.
+pub(super) fn latency(
+    input: &Input<'_>,
+    Delays { column, unit, is }: Delays,
+) -> Result<Json, Wrong> {
+    let nanos = unit.or(words(&column).pop()).and_then(|it| nanos_of(&it));
+    let nanos = nanos.ok_or_else(|| {
+        (
+            0,
+            format!(
+                "the unit of column `{column}` is not known; add unit = \"ms\", or us, ns or s"
+            ),
+        )
+    })?;
+    let delays = numbers_of(input, &column)?;
+    if let Some((line, _)) = delays.iter().find(|(_, delay)| *delay < 0.0) {
+        return Err((*line, "a delay is negative".into()));
     }
+    let mut delays: Vec<f64> = delays.iter().map(|(_, delay)| delay * nanos).collect();
+    delays.sort_by(f64::total_cmp);
+    let is_round_trip = is == Some(Way::RoundTrip);
+    Ok(if input.is_whole {
+        mixture(&delays, is_round_trip)
+    } else {
+        as_stored(&delays, is_round_trip)
+    })
+}
 
-    fn time(&self, nanos: f64) -> Settings {
-        self.value(Value::Text(format!("{}ns", nanos.round())))
+/// Each of the sorted delays as often as it was measured. Of a round trip, one direction takes half of the shortest
+/// and the other the rest, as two halves that are drawn apart would hardly ever make a slow one.
+fn mixture(mut delays: &[f64], is_round_trip: bool) -> Json {
+    let part = |weight: usize, nanos: f64| json!({ "weight": weight, "latency": time(nanos) });
+    let back = if is_round_trip { delays[0] / 2.0 } else { 0.0 };
+    let mut parts = Vec::from_iter(is_round_trip.then(|| part(delays.len(), back)));
+    while let Some(least) = delays.first() {
+        let alike;
+        (alike, delays) = delays.split_at(delays.partition_point(|it| *it <= least * ALIKE));
+        parts.push(part(alike.len(), alike.iter().sum::<f64>() / alike.len() as f64 - back));
     }
+    json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip })
+}
 
-    /// The distribution of the delays in a column.
-    pub(super) fn latency(
-        &self,
-        folder: Option<&Path>,
-        find: Find<'_>,
-    ) -> Result<Value, Diagnostic> {
-        let column = self.text("column")?.unwrap_or_default();
-        let halves = match self.text("is")? {
-            None | Some("one-way") => 1.0,
-            Some("round-trip") => 2.0,
-            Some(_) => {
-                return Err(self.wrong("is", "`is` must be \"one-way\" or \"round-trip\"".into()));
-            }
-        };
-        let unit = self.text("unit")?.or_else(|| column.rsplit(['_', ' ', '(']).next());
-        let unit = unit.unwrap_or_default().trim_end_matches(')').to_lowercase();
-        let Some((_, nanos)) = UNITS.iter().find(|(name, _)| *name == unit) else {
-            let title = format!("the unit of column `{}` is not known", clean(column));
-            return Err(self.wrong("column", title).label("add unit = \"ms\", or us, ns or s"));
-        };
-        let found = self.found(folder, find)?;
-        let at = |line: usize, error: &str| {
-            self.wrong("file", format!("{}:{line}: {error}", clean(&found.shown)))
-        };
-        let mut delays = numbers(&found.text, column).map_err(|(line, error)| at(line, &error))?;
-        if let Some((line, _)) = delays.iter().find(|(_, delay)| *delay < 0.0) {
-            return Err(at(*line, "a delay is negative"));
-        }
-        delays.sort_by(|one, other| one.1.total_cmp(&other.1));
-        // One delay alone is the least and the greatest.
-        let last = delays.len() - 1;
-        let points = last.clamp(1, MOST_POINTS);
-        let point = |place: usize| {
-            let share = place as f64 * 100.0 / points as f64;
-            let share = self.value(Value::Text(format!("{share:.6}%")));
-            let delay = self.time(delays[place * last / points].1 * nanos / halves);
-            self.value(Value::List(vec![share, delay]))
-        };
-        let points = (0..=points).map(point).collect();
-        let entry = |key: &str, value: Value| {
-            (key.to_owned(), Field { key: self.origin, settings: self.value(value) })
-        };
-        let family = entry("dist", Value::Text("empirical".into()));
-        Ok(Value::Table([family, entry("points", Value::List(points))].into()))
-    }
+fn as_stored(delays: &[f64], is_round_trip: bool) -> Json {
+    let (last, halves) = (delays.len() - 1, if is_round_trip { 2.0 } else { 1.0 });
+    let points = last.clamp(1, STORED_POINTS);
+    let point = |at: usize| {
+        json!([
+            format!("{:.6}%", at as f64 * 100.0 / points as f64),
+            time(delays[at * last / points] / halves)
+        ])
+    };
+    json!({ "dist": "empirical", "points": (0..=points).map(point).collect::<Json>() })
+}
 
-    /// The round trips in a matrix, as a list of pairs. An empty cell gives none, and the scenario is
-    /// refused if it needs it.
-    pub(super) fn round_trips(
-        &self,
-        folder: Option<&Path>,
-        find: Find<'_>,
-    ) -> Result<Value, Diagnostic> {
-        let unit = self.text("unit")?.unwrap_or("ms").to_lowercase();
-        let Some((_, nanos)) = UNITS.iter().find(|(name, _)| *name == unit) else {
-            return Err(self.wrong("unit", "`unit` must be ns, us, ms or s".into()));
-        };
-        let found = self.found(folder, find)?;
-        let pairs = matrix(&found.text).map_err(|(line, error)| {
-            self.wrong("file", format!("{}:{line}: {error}", clean(&found.shown)))
-        })?;
-        let name = |name: &String| self.value(Value::Text(name.clone()));
-        let pair = |((one, other), trips): (&(String, String), &Vec<f64>)| {
-            let mean = trips.iter().sum::<f64>() / trips.len() as f64;
-            self.value(Value::List(vec![name(one), name(other), self.time(mean * nanos)]))
-        };
-        Ok(Value::List(pairs.iter().map(pair).collect()))
-    }
+/// The mean round trip of each pair of places. An empty cell gives none, and the scenario is refused if it needs it.
+pub(super) fn round_trips(
+    input: &Input<'_>,
+    Trips { column, unit, is }: Trips,
+) -> Result<Json, Wrong> {
+    let (pairs, heading) = pairs(input, column.as_deref())?;
+    let named = words(&heading).pop().and_then(|it| nanos_of(&it));
+    let nanos = unit
+        .map_or(named.or(Some(1e6)), |it| nanos_of(&it))
+        .ok_or((0, "`unit` must be ns, us, ms or s".to_owned()))?;
+    let nanos = if is == Some(Way::OneWay) && input.is_whole { 2.0 * nanos } else { nanos };
+    let pair = |((one, other), trips): (_, Vec<f64>)| {
+        json!([one, other, time(trips.iter().sum::<f64>() / trips.len() as f64 * nanos)])
+    };
+    Ok(pairs.into_iter().map(pair).collect())
 }
 
 /// What was measured between two places, in both directions.
 type Pairs = BTreeMap<(String, String), Vec<f64>>;
 
-/// Reads a matrix with the names of places above and on the left. Within a place nothing is taken.
-///
-/// # Errors
-/// The line with a cell that is no number, or the first if there is no matrix.
-fn matrix(text: &str) -> Result<Pairs, Wrong> {
+/// The columns of the two places, in a list of pairs.
+fn ends(names: &StringRecord) -> Option<[usize; 2]> {
+    let find = |end| names.iter().position(|name| Field::of(name) == Some(end));
+    Some([find(Field::From)?, find(Field::To)?])
+}
+
+/// The column of the round trips, in a list of pairs.
+fn column_of_trips(sheet: &Sheet, wanted: Option<&str>) -> Result<usize, Wrong> {
+    let named =
+        |word: &str| sheet.names.iter().position(|name| words(name).iter().any(|it| it == word));
+    let found = match wanted {
+        Some(wanted) => sheet.names.iter().position(|name| is_same(name, wanted)),
+        None => ["avg", "average", "mean", "median", "rtt", "trip", "ping", "latency"]
+            .into_iter()
+            .find_map(named),
+    };
+    found.ok_or_else(|| {
+        (
+            sheet.line(),
+            format!("name the round trips with column = \"…\": one of {}", listed(&sheet.names)),
+        )
+    })
+}
+
+/// Reads a list of pairs, with the heading of their round trips, or a matrix. Within a place nothing is taken.
+fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wrong> {
     let is_head = |names: &StringRecord, next: Option<&StringRecord>| {
         let first = next.and_then(|row| row.get(0)).filter(|name| !name.is_empty());
-        names.len() > 2
-            && first.is_some_and(|it| names.iter().skip(1).any(|name| is_same(name, it)))
+        let is_matrix = first.is_some_and(|it| names.iter().skip(1).any(|name| is_same(name, it)));
+        names.len() > 2 && (is_matrix || ends(names).is_some())
     };
-    let sheet = Sheet::find(text, is_head)?.ok_or_else(|| {
-        (1, "there is no matrix with the names of places above and on the left".to_owned())
-    })?;
+    let none = "there are no columns `from` and `to`, and no matrix with the names of places above and on the left";
+    let sheet = input.sheet(is_head)?.ok_or((1, none.to_owned()))?;
+    let listed = ends(&sheet.names)
+        .map(|[from, to]| column_of_trips(&sheet, column).map(|at| [from, to, at]))
+        .transpose()?;
+    let mut spellings: BTreeMap<String, &str> =
+        sheet.names.iter().map(|it| (it.to_lowercase(), it)).collect();
     let mut pairs = Pairs::new();
     for (line, row) in &sheet.rows {
-        let known = sheet.names.iter().skip(1).find(|name| is_same(name, &row[0]));
-        let from = known.unwrap_or(&row[0]).to_owned();
-        for (to, cell) in sheet.names.iter().zip(row).skip(1).filter(|(_, cell)| !cell.is_empty()) {
-            let trip = sheet.number(cell).filter(|trip| *trip >= 0.0);
-            let trip =
-                trip.ok_or_else(|| (*line, format!("`{}` is no round trip", clean(cell))))?;
-            if from != to {
-                let pair = if *from < *to { [&from, to] } else { [to, &from] };
-                pairs.entry(pair.map(str::to_owned).into()).or_default().push(trip);
+        let cells: Vec<[&str; 3]> = match listed {
+            Some(columns) => vec![columns.map(|at| row.get(at).unwrap_or_default())],
+            None => {
+                sheet.names.iter().zip(row).skip(1).map(|(to, cell)| [&row[0], to, cell]).collect()
+            }
+        };
+        for [from, to, cell] in cells {
+            let [from, to] =
+                [from, to].map(|name| *spellings.entry(name.to_lowercase()).or_insert(name));
+            if listed.is_some() && [from, to, cell].contains(&"") {
+                input.note(*line, "a row with an empty cell is left out");
+            } else if from != to && !cell.is_empty() {
+                let trip = sheet.number(cell).filter(|trip| *trip >= 0.0);
+                let trip =
+                    trip.ok_or_else(|| (*line, format!("`{}` is no round trip", clean(cell))))?;
+                pairs
+                    .entry((from.min(to).to_owned(), from.max(to).to_owned()))
+                    .or_default()
+                    .push(trip);
             }
         }
     }
-    Ok(pairs)
+    let Some(used) = listed else { return Ok((pairs, String::new())) };
+    input.unused(
+        "columns",
+        sheet.names.iter().enumerate().filter(|it| !used.contains(&it.0)).map(|it| it.1),
+    );
+    Ok((pairs, sheet.names[used[2]].to_owned()))
 }
 
 /// Whether two names differ at most in their case.
@@ -174,11 +207,15 @@ pub(super) fn is_same(one: &str, other: &str) -> bool {
 /// # Errors
 /// The line on which one is missing or is no number, or on which the column should be.
 pub fn numbers(text: &str, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
+    numbers_of(&Input::new(text), column)
+}
+
+fn numbers_of(input: &Input<'_>, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
     let place = |names: &StringRecord| names.iter().position(|name| is_same(name, column.trim()));
-    let sheet = Sheet::find(text, |names, _| place(names).is_some())?;
+    let sheet = input.sheet(|names, _| place(names).is_some())?;
     let Some((sheet, at)) = sheet.and_then(|sheet| place(&sheet.names).map(|at| (sheet, at)))
     else {
-        let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
+        let first = input.first();
         let (column, first) = (clean(column), clean(first));
         return Err((1, format!("there is no column `{column}`; the first row is: {first}")));
     };
@@ -202,6 +239,10 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    fn matrix(text: &str) -> Result<Pairs, Wrong> {
+        pairs(&Input::new(text), None).map(|(pairs, _)| pairs)
+    }
 
     fn values(text: &str, column: &str) -> Result<Vec<f64>, (usize, String)> {
         numbers(text, column).map(|all| all.into_iter().map(|(_, value)| value).collect())
@@ -245,7 +286,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         #[test]
         fn numbers_come_back_from_every_way_to_write_a_table(
@@ -264,7 +305,7 @@ mod tests {
 
         #[test]
         fn any_text_is_read_or_refused(text in "[a-c,;\t\"\n0-9.é]{0,60}") {
-            let _ = numbers(&text, "a");
+            let _ = (numbers(&text, "a"), matrix(&text), matrix(&format!("from,to,rtt\n{text}")));
         }
     }
 }

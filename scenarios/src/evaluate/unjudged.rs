@@ -80,8 +80,19 @@ fn unjudged(aggregate: &Aggregate) -> String {
 
 /// What a run needs that was inconclusive for this reason.
 fn need(reason: &str, aggregate: &Aggregate) -> Option<String> {
+    if reason == "short_horizon" {
+        Some(horizon(aggregate))
+    } else {
+        remedy(reason).map(str::to_owned)
+    }
+}
+
+/// The same, where the reason alone tells it.
+pub(crate) fn remedy(reason: &str) -> Option<&'static str> {
     let need = match reason {
-        "short_horizon" => return Some(horizon(aggregate)),
+        "zeno" => "more `limits.events_per_instant`, or delays that vary",
+        "memory" => "more `limits.queue`, or fewer nodes",
+        "strikes" => "more `limits.fault_events`",
         "nothing_due" => "clients that wait for an answer, and servers that they can reach",
         "no_last_answer" => {
             "servers that answer once the faults are over, so that a loss would show"
@@ -92,7 +103,7 @@ fn need(reason: &str, aggregate: &Aggregate) -> Option<String> {
         "event_cap" => "more `limits.events`, or a shorter horizon",
         _ => return None,
     };
-    Some(need.to_owned())
+    Some(need)
 }
 
 /// The horizon that runs need to be judged, as far as it is known.

@@ -74,7 +74,7 @@ impl Verb {
 }
 
 /// Whether this is how somebody shows that nothing was written.
-fn is_empty(value: &Value) -> bool {
+pub(super) fn is_empty(value: &Value) -> bool {
     match value {
         Value::Nil => true,
         Value::Text(text) => text.is_empty(),

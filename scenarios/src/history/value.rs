@@ -1,8 +1,11 @@
 //! Values of recorded histories, as EDN (Clojure's data notation) and JSON write them.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde_json::Value as Json;
+
+use crate::input::DEEPEST;
 
 /// A value.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
@@ -23,8 +26,21 @@ pub enum Value {
     Map(Vec<(Self, Self)>),
 }
 
-/// The deepest nesting that is read.
-const DEEPEST: usize = 64;
+/// Gives values numbers from 0 on.
+#[derive(Default)]
+pub(super) struct Numbers<'a> {
+    known: BTreeMap<&'a Value, u32>,
+    pub(super) values: Vec<&'a Value>,
+}
+
+impl<'a> Numbers<'a> {
+    pub(super) fn of(&mut self, value: &'a Value) -> u32 {
+        *self.known.entry(value).or_insert_with(|| {
+            self.values.push(value);
+            self.values.len() as u32 - 1
+        })
+    }
+}
 
 impl Value {
     /// The text of a word or a string.
@@ -39,6 +55,20 @@ impl Value {
     pub fn get(&self, name: &str) -> Option<&Self> {
         let Self::Map(pairs) = self else { return None };
         pairs.iter().find(|(key, _)| key.name() == Some(name)).map(|(_, value)| value)
+    }
+
+    /// The same, or nil.
+    pub(super) fn field(&self, name: &str) -> &Self {
+        self.get(name).unwrap_or(&Self::Nil)
+    }
+
+    /// The items of a list, none of nil, or the value alone.
+    pub(super) fn items(&self) -> &[Self] {
+        match self {
+            Self::Nil => &[],
+            Self::List(items) => items,
+            one => std::slice::from_ref(one),
+        }
     }
 
     /// The number that is written so; 1.0 is 1.
@@ -117,6 +147,12 @@ impl<'a> Reader<'a> {
         self.value(0)
     }
 
+    /// Goes on to the next value, and past one of these brackets if it comes first.
+    pub(super) fn pass(&mut self, brackets: &str) -> Option<char> {
+        self.skip();
+        self.peek().filter(|c| brackets.contains(*c)).inspect(|_| self.at += 1)
+    }
+
     fn peek(&self) -> Option<char> {
         self.text[self.at..].chars().next()
     }
@@ -125,7 +161,7 @@ impl<'a> Reader<'a> {
     fn skip(&mut self) {
         while let Some(c) = self.peek() {
             match c {
-                ';' => {
+                ';' | '#' if c == ';' || self.text[self.at..].starts_with("# ") => {
                     self.at += self.text[self.at..].find('\n').unwrap_or(self.text.len() - self.at);
                 }
                 c if c.is_whitespace() || c == ',' => self.at += c.len_utf8(),
@@ -174,7 +210,7 @@ impl<'a> Reader<'a> {
                     Some('_') => {
                         self.at += 1;
                         self.value(depth + 1)?;
-                        self.value(depth)
+                        self.value(depth + 1)
                     }
                     // A tag says of what type the next value is.
                     _ => {
@@ -277,7 +313,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 512, ..ProptestConfig::default() })]
+        #![proptest_config(crate::input::seeded())]
 
         /// Whatever is read can be written and read again, and nothing makes the reader panic or stand still.
         #[test]

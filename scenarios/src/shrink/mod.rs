@@ -18,6 +18,8 @@ mod simpler;
 mod settings;
 mod written;
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use rayon::iter::{
     IndexedParallelIterator as _, IntoParallelRefIterator as _, ParallelIterator as _,
 };
@@ -148,6 +150,14 @@ pub fn shrink(
     task: &Task<'_>,
     progress: &(dyn Fn(&Case, u64) + Sync),
 ) -> Result<Shrunk, Box<Outcome>> {
+    shrink_until(task, progress, &AtomicBool::new(false))
+}
+
+fn shrink_until(
+    task: &Task<'_>,
+    progress: &(dyn Fn(&Case, u64) + Sync),
+    stopped: &AtomicBool,
+) -> Result<Shrunk, Box<Outcome>> {
     let outcome = guarded(task.point.simulation.as_ref(), task.seed);
     let missed = || {
         let mut limits = task.limits.iter();
@@ -166,11 +176,11 @@ pub fn shrink(
     let before = Case::new(document, task.point, &outcome, limit.as_ref());
     let best = before.clone();
     let mut shrinker =
-        Shrinker { task, failure, limit, is_planted: true, best, tries: 0, progress };
+        Shrinker { task, failure, limit, is_planted: true, best, tries: 0, progress, stopped };
     shrinker.is_planted =
         task.point.simulation.setup().mutant.is_some() && shrinker.is_its_doing(&before);
     shrinker.all();
-    let is_finished = shrinker.tries < task.most_tries;
+    let is_finished = !shrinker.is_spent();
     let Shrinker { failure, limit, best: after, tries, .. } = shrinker;
     Ok(Shrunk { failure, limit, before, after, tries, is_finished })
 }
@@ -184,9 +194,19 @@ pub fn on_threads(
     jobs: usize,
     progress: &(dyn Fn(&Case, u64) + Sync),
 ) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
+    on_threads_until(task, jobs, progress, &AtomicBool::new(false))
+}
+
+/// The same; once it is `stopped`, it ends with the smallest case so far.
+pub(crate) fn on_threads_until(
+    task: &Task<'_>,
+    jobs: usize,
+    progress: &(dyn Fn(&Case, u64) + Sync),
+    stopped: &AtomicBool,
+) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
     let pool = pool.map_err(|error| Error::Internal(format!("cannot start threads: {error}")))?;
-    Ok(pool.install(|| shrink(task, progress)))
+    Ok(pool.install(|| shrink_until(task, progress, stopped)))
 }
 
 /// The other seeds that most candidates are tried on; all of them only where one strike or one node
@@ -220,6 +240,7 @@ struct Shrinker<'a> {
     best: Case,
     tries: u64,
     progress: &'a (dyn Fn(&Case, u64) + Sync),
+    stopped: &'a AtomicBool,
 }
 
 impl Shrinker<'_> {
@@ -293,11 +314,14 @@ impl Shrinker<'_> {
         self.try_all(&[without], Allow::Any);
     }
 
-    const fn is_spent(&self) -> bool {
-        self.tries >= self.task.most_tries
+    fn is_spent(&self) -> bool {
+        self.tries_left() == 0
     }
 
     fn tries_left(&self) -> usize {
+        if self.stopped.load(Ordering::Relaxed) {
+            return 0;
+        }
         let left = self.task.most_tries.saturating_sub(self.tries);
         usize::try_from(left).unwrap_or(usize::MAX)
     }
@@ -374,7 +398,7 @@ impl Shrinker<'_> {
         let own = [self.best.seed, self.task.seed];
         let fresh = move |seed: &u64| !own.contains(seed);
         let original = own.into_iter().skip(usize::from(own[0] == own[1]));
-        original.chain(others.filter(fresh))
+        original.chain(others.filter(fresh)).take_while(|_| !self.stopped.load(Ordering::Relaxed))
     }
 
     /// The same scenario under another seed that fails after fewer events.
@@ -418,8 +442,17 @@ mod tests {
         let task = Task { point, seed: 0, others: OTHERS, most_tries: 9, limits };
         let progress = &|_: &Case, _: u64| {};
         let (task, limit) = (&task, None);
-        let mut shrinker =
-            Shrinker { task, failure, limit, is_planted: false, best, tries: 0, progress };
+        let stopped = AtomicBool::new(false);
+        let mut shrinker = Shrinker {
+            stopped: &stopped,
+            task,
+            failure,
+            limit,
+            is_planted: false,
+            best,
+            tries: 0,
+            progress,
+        };
         shrinker.take_another_seed();
         assert_eq!((shrinker.tries, shrinker.best.events), (1, 0));
     }

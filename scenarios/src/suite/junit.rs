@@ -18,12 +18,18 @@ const MOST_PASSING: usize = 1_000;
 /// # Errors
 /// When it cannot be put together, which would be a mistake of this program.
 pub fn document(suites: &[Suite]) -> Result<String, Error> {
+    report(suites, true)
+}
+
+/// The same; GitLab reads the file of a case, and the schema of Jenkins' xUnit plugin forbids it.
+pub(crate) fn report(suites: &[Suite], names_files: bool) -> Result<String, Error> {
     let mut xml = String::new();
-    write_suites(&mut xml, suites).map_err(|error| Error::Internal(format!("JUnit: {error}")))?;
+    write_suites(&mut xml, suites, names_files)
+        .map_err(|error| Error::Internal(format!("JUnit: {error}")))?;
     Ok(xml)
 }
 
-fn write_suites(xml: &mut String, suites: &[Suite]) -> fmt::Result {
+fn write_suites(xml: &mut String, suites: &[Suite], names_files: bool) -> fmt::Result {
     let cases: Vec<Vec<&Case>> = suites.iter().map(written).collect();
     writeln!(xml, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
     // Jenkins refuses `skipped` on this element.
@@ -43,7 +49,7 @@ fn write_suites(xml: &mut String, suites: &[Suite]) -> fmt::Result {
         }
         writeln!(xml, "        </properties>")?;
         for case in cases {
-            write_case(xml, (suite, &name, seconds / cases.len() as f64), case)?;
+            write_case(xml, (suite, &name, seconds / cases.len() as f64), case, names_files)?;
         }
         writeln!(xml, "    </testsuite>")?;
     }
@@ -75,13 +81,14 @@ fn write_case(
     xml: &mut String,
     (suite, class, seconds): (&Suite, &str, f64),
     case: &Case,
+    names_files: bool,
 ) -> fmt::Result {
     let name = attribute(&format!("{} · {}", case.claim, case.point.1));
     let file = case.place.as_ref().map_or(&suite.shown, |place| &place.file);
+    let file = if names_files { format!(" file=\"{}\"", attribute(file)) } else { String::new() };
     write!(
         xml,
-        "        <testcase name=\"{name}\" classname=\"{class}\" file=\"{}\" time=\"{seconds:.3}\"",
-        attribute(file)
+        "        <testcase name=\"{name}\" classname=\"{class}\"{file} time=\"{seconds:.3}\""
     )?;
     let (element, kind) = match case.answer {
         Answer::Holds => return writeln!(xml, "/>"),

@@ -106,6 +106,16 @@ impl Desk {
         Said::of(self.command(arguments).output().expect("the program"))
     }
 
+    /// Runs a line of words, which must end with this code and say this, however it is wrapped.
+    #[track_caller]
+    pub(crate) fn says(&self, line: &str, code: i32, part: &str) -> Said {
+        let said = self.synod(&line.split(' ').collect::<Vec<_>>()).exits(code);
+        let words: Vec<&str> =
+            said.err.split_whitespace().chain(said.out.split_whitespace()).collect();
+        assert!(words.join(" ").contains(part), "no `{part}` in\n{}{}", said.err, said.out);
+        said
+    }
+
     /// Runs it with the details that follow a first screen.
     pub(crate) fn verbose(&self, arguments: &[&str]) -> Said {
         let loud = arguments.iter().copied().filter(|word| !["-q", "-v"].contains(word));

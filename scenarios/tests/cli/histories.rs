@@ -40,7 +40,8 @@ fn a_stale_read_is_named_with_as_few_operations_as_show_it() {
 {"process": 1, "type": "ok", "f": "read", "value": null}
 "#;
     desk.put("h.json", json);
-    for file in ["utf16.edn", "vector.edn", "h.json"] {
+    desk.put("h.csv", "Monday\nProcess;Type;F;Value\n0;invoke;write;1\n0;ok;write;1\n1;invoke;read;\n1;ok;read;\n");
+    for file in ["h.csv", "utf16.edn", "vector.edn", "h.json"] {
         desk.synod(&["check", file]).exits(10);
     }
     // A read that names a key shows that the values have keys.
@@ -82,7 +83,7 @@ fn a_history_that_makes_no_sense_is_refused_at_its_line() {
             STALE.replacen(":ok, :f :read, :value 1", ":ok, :f :read", 1),
             "h.edn:5: a read was answered without a `value`",
         ),
-        ("process,type,f,value\n0,invoke,read,\n".to_owned(), "h.edn:1: this is no history"),
+        ("who,what\n0,read\n".to_owned(), "h.edn:1: this is no history"),
     ] {
         desk.put("h.edn", text);
         let said = desk.synod(&["check", "h.edn"]).exits(2);
@@ -130,7 +131,9 @@ fn published_verdicts_on_recorded_histories_come_out() {
         files.par_iter().for_each(|(file, verdict)| {
             let path = folder.join(file.as_str()).to_string_lossy().into_owned();
             let code = if verdict.as_bool().expect("a verdict") { 0 } else { 10 };
-            desk.synod(&["check", &path, "--model", model]).exits(code);
+            for dialect in ["jepsen", "porcupine"] {
+                desk.synod(&["check", &path, "--model", model, "--as", dialect]).exits(code);
+            }
         });
         files.len()
     };
@@ -151,7 +154,7 @@ fn measured_delays_are_drawn_from_their_column_and_stay_with_the_results() {
     desk.put("m.toml", &scenario);
     desk.synod(&["sweep", "m.toml", "-o", "out", "--no-figures"]).exits(0);
     let resolved = desk.text("out/latest/scenario.resolved.toml");
-    for delay in ["4ms", "5ms", "6ms"] {
+    for delay in ["4ms", "6ms", "8ms"] {
         assert!(resolved.contains(&format!("\"{delay}\"")), "{delay}: {resolved}");
     }
     // Nothing beside the results is needed any more.

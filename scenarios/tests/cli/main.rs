@@ -9,6 +9,7 @@ mod driver;
 mod durable;
 mod explore;
 mod failures;
+mod files;
 mod histories;
 mod hostile;
 mod judged;

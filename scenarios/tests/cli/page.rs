@@ -141,7 +141,7 @@ impl Command {
             .args(["-c", &self.typed])
             .current_dir(folder)
             .env("PATH", path)
-.env("SYNOD_CLONE", concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+            .env("SYNOD_CLONE", concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
             .env("LC_ALL", "C.UTF-8")
             .stdin(Stdio::null())
             .output()

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::driver::{Desk, Said};
+use crate::driver::Desk;
 
 const ECHO: &str = r#"
 import os, sys
@@ -55,7 +55,7 @@ fn desk(test: &str, interpreter: &str) -> Option<Desk> {
     for name in ["store.py", "store.toml", "broadcast.js", "broadcast.toml"] {
         std::fs::copy(examples.join(name), desk.path("own").join(name)).expect("an example");
     }
-    for name in ["services.py", "ids.py", "echo.sh", "echo.go"] {
+    for name in ["services.py", "ids.py", "transactions.py", "echo.sh", "echo.go"] {
         let node = examples.join("../../tests/nodes").join(name);
         std::fs::copy(node, desk.path("own").join(name)).expect("a node");
     }
@@ -64,43 +64,35 @@ fn desk(test: &str, interpreter: &str) -> Option<Desk> {
     Some(desk)
 }
 
-#[track_caller]
-fn says(desk: &Desk, line: &str, code: i32, part: &str) -> Said {
-    let said = desk.synod(&line.split(' ').collect::<Vec<_>>()).exits(code);
-    let words: Vec<&str> = said.err.split_whitespace().chain(said.out.split_whitespace()).collect();
-    assert!(words.join(" ").contains(part), "no `{part}` in\n{}{}", said.err, said.out);
-    said
-}
-
 #[test]
 fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
     let Some(desk) = desk("program-store", "python3") else { return };
     let sweep = "sweep own/store.toml --seeds 0..8 --no-figures";
-    let said = says(&desk, &format!("{sweep} -j 1 -o one"), 0, "Yes");
+    let said = desk.says(&format!("{sweep} -j 1 -o one"), 0, "Yes");
     assert!(said.err.starts_with("starts   python3 store.py"), "{}", said.err);
-    says(&desk, &format!("{sweep} -j 2 -o two"), 0, "Yes");
+    desk.says(&format!("{sweep} -j 2 -o two"), 0, "Yes");
     assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
 
     let found =
-        says(&desk, &format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
-    says(&desk, "compare one/latest bug/latest", 0, "is unsafe, but");
+        desk.says(&format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
+    desk.says("compare one/latest bug/latest", 0, "is unsafe, but");
     let run = found.out.split_whitespace().last().expect("the next command");
-    says(&desk, &format!("shrink bug/latest --run {run} --tries 3 -o small.toml"), 0, "small.toml");
+    desk.says(&format!("shrink bug/latest --run {run} --tries 3 -o small.toml"), 0, "small.toml");
     assert!(desk.text("small.toml").contains("folder = \"own\""));
-    says(&desk, "run small.toml", 10, "linearizability");
+    desk.says("run small.toml", 10, "linearizability");
 
-    says(&desk, "trace own/store.toml --all", 0, "recovered 0 keys");
-    says(&desk, "trace own/store.toml --save a.trace", 0, "a.trace");
-    assert!(!says(&desk, "replay a.trace", 0, "starts").err.contains("changed"));
+    desk.says("trace own/store.toml --all", 0, "recovered 0 keys");
+    desk.says("trace own/store.toml --save a.trace", 0, "a.trace");
+    assert!(!desk.says("replay a.trace", 0, "starts").err.contains("changed"));
     desk.put("own/store.py", desk.text("own/store.py") + "# edited\n");
-    says(&desk, "replay a.trace", 0, "changed store.py");
+    desk.says("replay a.trace", 0, "changed store.py");
 }
 
 #[test]
 fn a_broadcast_without_retries_is_found_in_javascript() {
     let Some(desk) = desk("program-broadcast", "node") else { return };
-    says(&desk, "run own/broadcast.toml", 0, "kept its promises");
-    says(&desk, "run own/broadcast.toml protocol.environment=BUG=1", 11, "has not learned");
+    desk.says("run own/broadcast.toml", 0, "kept its promises");
+    desk.says("run own/broadcast.toml protocol.environment=BUG=1", 11, "has not learned");
 }
 
 #[test]
@@ -118,10 +110,9 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
         (" protocol.problem=unique-ids", 0, "kept its promises"),
         (" protocol.command=[\"./missing\"]", 70, "cannot be started"),
     ] {
-        says(&desk, &format!("run own/echo.toml protocol.environment=DOES={does}"), code, reason);
+        desk.says(&format!("run own/echo.toml protocol.environment=DOES={does}"), code, reason);
     }
-    says(
-        &desk,
+    desk.says(
         "sweep own/echo.toml protocol.environment=DOES=vary --no-figures",
         30,
         "not repeatable",
@@ -132,8 +123,8 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
 fn a_claimed_metric_is_judged() {
     let Some(desk) = desk("program-metric", "python3") else { return };
     desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"max < 2\"\n"));
-    says(&desk, "sweep own/echo.toml --no-figures", 0, "Yes");
-    says(&desk, "sweep own/echo.toml nodes=3 --no-figures", 12, "No");
+    desk.says("sweep own/echo.toml --no-figures", 0, "Yes");
+    desk.says("sweep own/echo.toml nodes=3 --no-figures", 12, "No");
 }
 
 #[test]
@@ -142,7 +133,7 @@ fn a_program_without_a_disk_is_not_restarted_by_a_profile() {
     desk.put("own/echo.toml", format!("{SCENARIO}[[fault]]\nprofile = \"chaos\"\n"));
     let crashes = |disk| {
         let line = format!("trace own/echo.toml nodes=3 protocol.disk={disk} --all");
-        says(&desk, &line, 0, "last words").out.contains("crash")
+        desk.says(&line, 0, "last words").out.contains("crash")
     };
     assert_eq!([false, true].map(crashes), [false, true]);
 }
@@ -180,7 +171,7 @@ fn each_service_is_as_strong_as_its_name_says() {
         ("lin-tso", "unique-ids", 0, "kept its promises"),
     ] {
         scenario(&desk, &["python3", "services.py"], problem, "");
-        says(&desk, &format!("run own/it.toml protocol.environment=SERVICE={service}"), code, said);
+        desk.says(&format!("run own/it.toml protocol.environment=SERVICE={service}"), code, said);
     }
 }
 
@@ -196,7 +187,7 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
     ] {
         let more = format!("disk = true\n[[fault]]\ntarget = 'leader'\n{fault}");
         scenario(&desk, &["python3", "ids.py"], "unique-ids", &more);
-        says(&desk, &format!("run own/it.toml nodes=1 protocol.environment=FROM={from}"), code, said);
+        desk.says(&format!("run own/it.toml nodes=1 protocol.environment=FROM={from}"), code, said);
     }
 }
 
@@ -204,17 +195,18 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
 fn a_program_in_real_time_is_judged_and_not_shrunk() {
     let Some(desk) = desk("program-real", "sed") else { return };
     scenario(&desk, &["sh", "echo.sh"], "echo", "time = 'real'\n[workload]\nuntil = '1s'");
-    says(&desk, "run own/it.toml", 0, "kept its promises");
-    says(&desk, "shrink own/it.toml", 2, "repeat");
+    desk.says("run own/it.toml", 0, "kept its promises");
+    desk.says("shrink own/it.toml", 2, "repeat");
 }
 
 #[test]
 fn suites_reports_and_lists_know_programs() {
     let Some(desk) = desk("program-commands", "python3") else { return };
-    says(&desk, "explain program", 0, "work_limit");
-    desk.synod(&["test", "own/echo.toml", "--junit", "a.xml", "protocol.environment=DOES=lie"]).exits(10);
+    desk.says("explain program", 0, "work_limit");
+    desk.synod(&["test", "own/echo.toml", "--junit", "a.xml", "protocol.environment=DOES=lie"])
+        .exits(10);
     assert!(desk.text("a.xml").contains("type=\"unsafe\""));
-    says(&desk, "sweep own/echo.toml --no-figures -o out", 0, "Yes");
+    desk.says("sweep own/echo.toml --no-figures -o out", 0, "Yes");
     desk.synod(&["report", "out/latest"]).exits(0);
     assert!(desk.text("out/latest/report.html").contains("program"));
 }
@@ -224,17 +216,29 @@ fn go_runs_in_virtual_time_with_the_library_and_without() {
     let Some(desk) = desk("program-go", "go") else { return };
     let go = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/go");
     let build = |command: &mut Command, source: &Path| {
-        let built = command.arg("-o").arg(desk.path("own/node")).arg(source).current_dir(&go).status();
+        let built =
+            command.arg("-o").arg(desk.path("own/node")).arg(source).current_dir(&go).status();
         assert!(built.expect("a compiler").success());
     };
     build(Command::new("go").arg("build"), Path::new("counter/main.go"));
     scenario(&desk, &["./node"], "g-counter", "");
-    says(&desk, "run own/it.toml", 0, "kept its promises");
-    says(&desk, "run own/it.toml protocol.environment=BUG=1", 11, "convergence");
+    desk.says("run own/it.toml", 0, "kept its promises");
+    desk.says("run own/it.toml protocol.environment=BUG=1", 11, "convergence");
     build(&mut Command::new(go.join("synod-go")), &desk.path("own/echo.go"));
     scenario(&desk, &["./node"], "echo", "[expect]\nlatency = 'p50 > 30ms'");
     for out in ["one", "two"] {
-        says(&desk, &format!("sweep own/it.toml --no-figures -o {out}"), 0, "Yes");
+        desk.says(&format!("sweep own/it.toml --no-figures -o {out}"), 0, "Yes");
     }
     assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
+}
+
+#[test]
+fn transactions_are_judged_at_the_level_that_they_promise() {
+    let Some(desk) = desk("program-transactions", "python3") else { return };
+    for problem in ["txn-list-append", "txn-rw-register"] {
+        scenario(&desk, &["python3", "transactions.py"], problem, "");
+        desk.says("run own/it.toml nodes=1", 0, "kept its promises");
+        desk.says("run own/it.toml", 10, "strict_serializability");
+    }
+    desk.says("run own/it.toml protocol.isolation=read-committed", 0, "kept its promises");
 }

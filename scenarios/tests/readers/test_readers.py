@@ -94,6 +94,8 @@ class Readers(unittest.TestCase):
         # GitLab reads the file of a test case, which the schema does not know.
         known = "'file' attribute not allowed for element"
         self.assertEqual({error.reason for error in schema.iter_errors(str(report))}, {known})
+        self.synod("test", "store.toml", "--junit", "junit.xml", "--xunit", code=12)
+        schema.validate(str(report))
 
     def schema_of_jenkins(self) -> str:
         """The sources of pytest have it, which tests its own reports with it."""

@@ -8,6 +8,7 @@
 //! Gong (1993, *Testing and verifying concurrent objects*) with Lowe's memory of configurations
 //! (2017, *Testing for linearizability*). Nothing here reads a clock: effort is counted in states.
 
+mod numbered;
 mod search;
 mod specification;
 mod zones;
@@ -21,6 +22,7 @@ use std::fmt::Debug;
 use crate::values::time::Time;
 
 pub use crate::renamed::linearizability::*;
+pub use numbered::{Effect, Numbered};
 pub use specification::{
     Access, ByKey, CasOp, CasRegister, CasResult, KeyValue, Lock, LockOp, Queue, QueueOp,
     QueueResult, Register, RegisterOp, RegisterResult, SequentialSpec, Set, SetOp,

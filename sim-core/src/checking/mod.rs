@@ -4,6 +4,8 @@ pub mod history;
 pub mod obligations;
 pub mod checker;
 pub mod linearizability;
+pub mod minimal;
+pub mod transactions;
 pub mod gauge;
 pub mod meaning;
 pub mod session;

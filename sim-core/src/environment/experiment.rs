@@ -26,8 +26,8 @@ impl<P: Protocol> Experiment<P> {
 
     /// Returns the protocol's contract: the properties that it guarantees, and its assumptions.
     pub fn contract(&self) -> Contract {
-        let given = self.workload.operations.iter().filter_map(|it| P::Problem::given(it).ok()?);
-        let given: Vec<_> = given.collect();
+        let given = P::Problem::all_given(&self.load, &self.workload.in_order().1);
+        let given: Vec<_> = given.into_iter().flatten().flatten().collect();
         P::contract_for(&self.config, self.setup.cluster(), &self.load, &given)
     }
 }

@@ -122,6 +122,13 @@ impl Latency {
         }
     }
 
+    /// Whether the two directions of a link draw from different halves.
+    #[inline]
+    pub(crate) fn is_paired(&self) -> bool {
+        let uncut = if let Self::Cut { of, .. } = self { of } else { self };
+        matches!(uncut, Self::Mixture(mixture) if mixture.is_paired)
+    }
+
     /// Whether the delay is always 0.
     pub fn is_zero(&self) -> bool {
         *self == Self::ZERO

@@ -205,7 +205,7 @@ crate::text_notation!(
     "a time, \"auto\" or \"never\"",
     "Global stabilisation time (GST), when the faults end: a time, \"auto\" (the end of the last \
      fault that has one) or \"never\".",
-    r"^(auto|never|[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h))$",
+    r"^(auto|never|[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d))$",
     &["auto", "12s", "never"]
 );
 

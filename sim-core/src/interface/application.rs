@@ -151,17 +151,18 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         streams: &Streams,
         keeps_history: bool,
     ) -> Self {
-        let mut given = match workload.operations.is_empty() {
-            true => Vec::new(),
-            false => workload.given(),
+        let (_, operations) = workload.in_order();
+        let mut given: Vec<Vec<_>> = Vec::new();
+        for ((op, operation), request) in operations.iter().zip(Pr::all_given(load, &operations)) {
+            given.resize_with(given.len().max(op.client.0 as usize + 1), Vec::new);
+            // A stored run may have operations that are refused today.
+            given[op.client.0 as usize].extend(request.or_else(|_| Pr::given(operation)));
         }
-        .into_iter();
+        let mut given = given.into_iter();
         let clients = (0..workload.clients).map(|client| Requests {
             client: Pr::client(load, cluster, ClientId(client)),
             contents: streams.chacha(Stream::Application, u64::from(client)),
-            given: (given.next().into_iter().flatten())
-                .filter_map(|operation| Pr::given(operation).ok())
-                .collect(),
+            given: given.next().into_iter().flatten().collect(),
             made: Vec::new(),
         });
         Self {

@@ -17,7 +17,7 @@ use crate::checking::history::Entry;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::interface::workload::{GivenOperation, Workload};
-use crate::values::id::{ClientId, Cluster, NodeId};
+use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::rng::{ChaCha, Key};
 
 #[expect(deprecated, reason = "programs may use the old names")]
@@ -60,6 +60,14 @@ pub trait Problem: Sized + Send + 'static {
             "request" => Ok(None),
             _ => Err(operation.unknown_action(&["request"])),
         }
+    }
+    /// Returns the requests of all given operations, which come in the order of their times. A problem whose
+    /// operations refer to each other or to the load says so here.
+    fn all_given(
+        _load: &Self::Load,
+        operations: &[(OpId, &GivenOperation)],
+    ) -> Vec<Given<Self::Request>> {
+        operations.iter().map(|(_, operation)| Self::given(operation)).collect()
     }
     /// Whether given operations can have a consistency level.
     const HAS_LEVELS: bool = false;
@@ -204,3 +212,6 @@ impl Promise {
             .collect()
     }
 }
+
+/// The request of a given operation, `None` for a drawn one, or what is wrong with the operation.
+pub type Given<Q> = Result<Option<Q>, String>;

@@ -11,7 +11,7 @@ use std::str::FromStr;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::values::id::{ClientId, Cluster, NodeId};
+use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::notation::decimal;
 use crate::values::time::{Duration, DurationRange};
 
@@ -161,6 +161,9 @@ pub struct GivenOperation {
     /// Element, or number to write or to add.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<i64>,
+    /// Value that a compare-and-set expects; default: that the key has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expect: Option<i64>,
     /// Consistency level, such as "quorum".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<String>,
@@ -308,6 +311,20 @@ impl Workload {
         workload.arrivals = Arrivals::Poisson;
         workload.requests = None;
         workload
+    }
+
+    /// Returns the places of the given operations in the order of their times, and each with its name in a run.
+    pub(crate) fn in_order(&self) -> (Vec<usize>, Vec<(OpId, &GivenOperation)>) {
+        let mut places: Vec<usize> = (0..self.operations.len()).collect();
+        places.sort_by_key(|place| self.operations[*place].at);
+        let mut counts = std::collections::BTreeMap::new();
+        let named = places.iter().map(|place| {
+            let operation = &self.operations[*place];
+            let sequence = *counts.entry(operation.client()).and_modify(|it| *it += 1).or_insert(0);
+            (OpId { client: operation.client(), sequence }, operation)
+        });
+        let named = named.collect();
+        (places, named)
     }
 
     /// Returns the given operations of each client, in the order of their requests.

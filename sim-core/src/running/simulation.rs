@@ -288,6 +288,9 @@ impl<P: Protocol> Simulation for Experiment<P> {
 
     fn config_errors(&self) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
+        if cluster.n > P::MOST_NODES && cluster.n <= crate::environment::setup::MAX_NODES {
+            return too_many(cluster.n, P::MOST_NODES, P::NAME);
+        }
         let wrong_load = P::Problem::load_error(&self.load, cluster)
             .or_else(|| P::load_error(&self.config, &self.load));
         let known = Known {
@@ -311,21 +314,41 @@ impl<P: Protocol> Simulation for Experiment<P> {
             errors
                 .extend(found.into_iter().map(|error| ConfigError { path: path.clone(), ..error }));
         }
-        errors.extend(wrong_operations(&self.setup, &self.workload, |operation| {
-            if operation.level.is_some() && !P::Problem::HAS_LEVELS {
-                return Some(format!("requests of {} have no consistency level", P::Problem::NAME));
-            }
-            match P::Problem::given(operation) {
-                Ok(request) => P::request_error(&self.config, &request?),
+        let (places, operations) = self.workload.in_order();
+        let mut reasons = vec![None; places.len()];
+        for (place, given) in places.into_iter().zip(P::Problem::all_given(&self.load, &operations))
+        {
+            let operation = &self.workload.operations[place];
+            reasons[place] = match given {
+                _ if operation.level.is_some() && !P::Problem::HAS_LEVELS => {
+                    Some(format!("requests of {} have no consistency level", P::Problem::NAME))
+                }
+                _ if !self.setup.has(Correction::WholeFiles)
+                    && P::Problem::given(operation).is_ok() =>
+                {
+                    None
+                }
+                Ok(None) if operation.key.is_some() || operation.value.is_some() => Some(
+                    "the client draws this request, so it takes no key and no value".to_owned(),
+                ),
+                Ok(request) => request.and_then(|it| P::request_error(&self.config, &it)),
                 Err(reason) => Some(reason),
-            }
-        }));
+            };
+        }
+        errors.extend(wrong_operations(&self.setup, &self.workload, &reasons));
         errors
     }
 
     fn complaints(&self) -> Vec<ConfigError> {
         self.config_errors()
     }
+}
+
+fn too_many(nodes: u32, most: u32, protocol: &str) -> Vec<ConfigError> {
+    let reason = format!(
+        "nodes is {nodes}, but must be at most {most}: more nodes of {protocol} take too much memory"
+    );
+    vec![ConfigError { path: "protocol.nodes".to_owned(), reason, runnable: false }]
 }
 
 /// The errors of a set-up and a workload, with those that the protocol and the problem found.
@@ -361,7 +384,7 @@ fn config_errors(
 fn wrong_operations(
     setup: &Setup,
     workload: &Workload,
-    wrong: impl Fn(&GivenOperation) -> Option<String>,
+    reasons: &[Option<String>],
 ) -> Vec<ConfigError> {
     let n = setup.nodes;
     let reason = |operation: &GivenOperation| {
@@ -376,12 +399,13 @@ fn wrong_operations(
         if at >= setup.horizon {
             return Some(format!("at is {at}, but must be before the horizon, {}", setup.horizon));
         }
-        wrong(operation)
+        (operation.expect.is_some() && operation.action != "cas")
+            .then(|| "`expect` needs do = \"cas\"".to_owned())
     };
     let errors = workload.operations.iter().enumerate().filter_map(|(place, operation)| {
         Some(ConfigError {
             path: format!("workload.operations[{place}]"),
-            reason: reason(operation)?,
+            reason: reason(operation).or_else(|| reasons[place].clone())?,
             runnable: false,
         })
     });

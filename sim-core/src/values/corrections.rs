@@ -34,11 +34,14 @@ pub enum Correction {
     /// Protocols do what their papers say, and safety assumes what they say of clocks and requests, where earlier
     /// builds did not.
     AsPublished,
+    /// Data files are read whole: with loss, jitter and directions, with delays as measured, and without totals.
+    /// Given requests that protocol and checker would understand differently are refused.
+    WholeFiles,
 }
 
 impl Correction {
     /// All corrections of this build.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::NamedTargets,
         Self::EvenClients,
         Self::MeasuredSpan,
@@ -49,6 +52,7 @@ impl Correction {
         Self::MeasuredRepeats,
         Self::CountedLives,
         Self::AsPublished,
+        Self::WholeFiles,
     ];
 }
 

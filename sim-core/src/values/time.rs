@@ -215,11 +215,12 @@ crate::text_notation!(
     Shift,
     "a shift, such as \"+3s\" or \"-200ms\"",
     "Signed duration: forward, or back with a minus.",
-    r"^[+-]?[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h)$",
+    r"^[+-]?[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d)$",
     &["+3s", "-200ms"]
 );
 
-const UNITS: [(&str, u64); 6] = [
+const UNITS: [(&str, u64); 7] = [
+    ("d", 86_400_000_000_000),
     ("h", 3_600_000_000_000),
     ("m", 60_000_000_000),
     ("s", 1_000_000_000),
@@ -235,7 +236,7 @@ impl FromStr for Duration {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = |why: &str| {
             format!(
-                "`{text}` {why}: a duration is a number with a unit (ns, us, ms, s, m, h), such as \
+                "`{text}` {why}: a duration is a number with a unit (ns, us, ms, s, m, h, d), such as \
                  \"150ms\""
             )
         };
@@ -261,7 +262,7 @@ impl fmt::Display for Duration {
         if self.0 == 0 {
             return f.write_str("0ms");
         }
-        let (unit, scale) = UNITS[2..]
+        let (unit, scale) = UNITS[3..]
             .iter()
             .find(|(_, scale)| self.0.is_multiple_of(*scale))
             .expect("ns divides all");
@@ -301,7 +302,7 @@ crate::text_notation!(
     Duration,
     "a duration with a unit, such as \"150ms\"",
     "Duration with its unit: ns, us, ms, s, m or h.",
-    r"^[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h)$",
+    r"^[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d)$",
     &["150ms", "1.5s"]
 );
 
@@ -356,7 +357,7 @@ crate::text_notation!(
     DurationRange,
     "a duration or a range of durations, such as \"150ms..300ms\"",
     "Duration, or a range from which it is drawn.",
-    r"^ *[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h) *(\.\. *[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h) *)?$",
+    r"^ *[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d) *(\.\. *[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d) *)?$",
     &["150ms", "150ms..300ms"]
 );
 

@@ -154,6 +154,14 @@ impl Problem for Directory {
         Ok(Some(Write { key, deletes }))
     }
 
+    fn all_given(
+        _: &Load,
+        operations: &[(sim_core::id::OpId, &GivenOperation)],
+    ) -> Vec<sim_core::problem::Given<Write>> {
+        let advice = "use another key, or `crdt` with type = \"or-map\"";
+        super::operation::of_single_writers::<Self>(operations, |_| true, advice)
+    }
+
     fn answer(_: &EntryState) -> Answer {
         Answer::Done
     }

@@ -287,6 +287,40 @@ impl Problem for Kv {
         Ok(Some(if is_write { Request::Put { key } } else { Request::Get { key } }))
     }
 
+    /// Each write stores its own name, so a `value` only lets a compare-and-set refer to it.
+    fn all_given(_: &Load, operations: &[(OpId, &GivenOperation)]) -> Vec<problem::Given<Request>> {
+        let mut writers: std::collections::BTreeMap<_, Vec<OpId>> = Default::default();
+        for (op, operation) in operations {
+            writers.entry((operation.key, operation.value)).or_default().push(*op);
+        }
+        let request = |(_, operation): &(OpId, &GivenOperation)| {
+            let writer = |value: i64| match writers
+                .get(&(operation.key, Some(value)))
+                .map_or(&[][..], Vec::as_slice)
+            {
+                [op] => Ok(Value(*op)),
+                all => Err(format!(
+                    "expect is {value}, which {} operations write to this key; exactly one must",
+                    all.len()
+                )),
+            };
+            let key = || operation.key_below(1 << KEY_BITS);
+            match operation.action.as_str() {
+                "get" | "read" if operation.value.is_some() => {
+                    Err("`get` takes no value".to_owned())
+                }
+                "get" | "read" => Ok(Request::Get { key: key()? }),
+                "put" | "write" | "set" => Ok(Request::Put { key: key()? }),
+                "cas" => Ok(Request::CompareAndSet {
+                    key: key()?,
+                    expected: operation.expect.map(writer).transpose()?,
+                }),
+                _ => Err(operation.unknown_action(&["get", "put", "cas"])),
+            }
+        };
+        operations.iter().map(|it| request(it).map(Some)).collect()
+    }
+
     /// A compare-and-set that found something else took no effect, and never will: it is refused.
     fn answer(indication: &Indication) -> Answer {
         match *indication {

@@ -155,3 +155,22 @@ impl<Pr: Problem> Checker<Pr::Request, Pr::Indication> for Termination<Pr> {
         self.pending == 0
     }
 }
+
+/// The requests of given operations where a key has one writer: the first client that `writes` it.
+pub(super) fn of_single_writers<P: sim_core::problem::Problem>(
+    operations: &[(OpId, &sim_core::workload::GivenOperation)],
+    writes: impl Fn(&P::Request) -> bool,
+    advice: &str,
+) -> Vec<sim_core::problem::Given<P::Request>> {
+    let mut writers = std::collections::BTreeMap::new();
+    let requests = operations.iter().map(|(op, operation)| {
+        let (request, client) = (P::given(operation)?, op.client.0);
+        match request.as_ref().filter(|it| writes(it)).map(|_| *writers.entry(operation.key).or_insert(client)) {
+            Some(first) if first != client => {
+                Err(format!("client {client} changes a key of client {first}, but each key has one writer: {advice}"))
+            }
+            _ => Ok(request),
+        }
+    });
+    requests.collect()
+}

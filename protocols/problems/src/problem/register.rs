@@ -355,6 +355,18 @@ impl Problem for Register {
         Ok(Some(level.map_or(request, |level| request.at(level))))
     }
 
+    fn all_given(
+        load: &Load,
+        operations: &[(sim_core::id::OpId, &GivenOperation)],
+    ) -> Vec<sim_core::problem::Given<Request>> {
+        let writes = |request: &Request| load.writers > 0 && request.is_write();
+        super::operation::of_single_writers::<Self>(
+            operations,
+            writes,
+            "remove `writers`, or use another key",
+        )
+    }
+
     const HAS_LEVELS: bool = true;
 
     fn answer(_: &Indication) -> Answer {

@@ -331,11 +331,27 @@ impl Problem for ReplicatedData {
             "write" => Update::Write(element(value()?)?.into()),
             "edit" => Update::Edit(operation.patches.iter().map(Patch::of).collect()),
             _ => {
-                let known = ["read", "put", "remove", "count", "write", "edit"];
+                let known = ["read", "add", "put", "remove", "count", "write", "edit"];
                 return Err(operation.unknown_action(&known));
             }
         };
         Ok(Some(Request::Make(update)))
+    }
+
+    fn all_given(
+        _: &Load,
+        operations: &[(sim_core::id::OpId, &GivenOperation)],
+    ) -> Vec<problem::Given<Request>> {
+        let mut first = None;
+        let requests = operations.iter().map(|(_, operation)| match Self::given(operation)? {
+            Some(Request::Make(Update::Count(_) | Update::Write(_) | Update::Edit(_)))
+                if operation.key.is_some_and(|key| key != *first.get_or_insert(key)) =>
+            {
+                Err("this is a second key, but a run has one counter, register or text".to_owned())
+            }
+            request => Ok(request),
+        });
+        requests.collect()
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

@@ -115,6 +115,7 @@ impl Protocol for BenOr {
             breaks: &[AGREEMENT, UNANIMITY],
         },
     ];
+    const MOST_NODES: u32 = 1_000_000;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

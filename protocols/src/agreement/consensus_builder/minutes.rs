@@ -12,7 +12,7 @@ use super::config::{Config, Refinement};
 use super::evaluation;
 use crate::agreement::voting::Vote;
 use crate::algorithms::election::{Equal, Profile, Rule as _, Voter};
-use crate::problem::decision::{Choice, Propose, RANKED_MAX};
+use crate::problem::decision::{Choice, Propose};
 
 /// A round of voting that is closed.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
@@ -147,7 +147,7 @@ impl Minutes {
         }
         let mut options: Vec<Choice> = counts.keys().copied().collect();
         options.sort_by_key(|option| std::cmp::Reverse(counts[option]));
-        options.truncate(RANKED_MAX);
+        options.truncate(crate::algorithms::election::OPTIONS_MAX);
         options.into_iter().collect::<BTreeSet<_>>().into_iter().collect()
     }
 

@@ -107,6 +107,7 @@ impl Protocol for ConsensusBuilder {
             breaks: &[AGREEMENT, ONE_RECORD],
         },
     ];
+    const MOST_NODES: u32 = 1_000_000;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

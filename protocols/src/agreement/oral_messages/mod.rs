@@ -74,6 +74,7 @@ impl Protocol for OralMessages {
             breaks: &[COMMANDER_VALIDITY, FAITHFUL_RELAYS],
         },
     ];
+    const MOST_NODES: u32 = 1_000_000;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

@@ -76,6 +76,7 @@ impl Protocol for SignedMessages {
             breaks: &[AGREEMENT, SIGNED_BY_ENOUGH],
         },
     ];
+    const MOST_NODES: u32 = 1_000_000;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

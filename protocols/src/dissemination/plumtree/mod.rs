@@ -112,6 +112,7 @@ impl Protocol for Plumtree {
             breaks: &[COVERAGE],
         },
     ];
+    const MOST_NODES: u32 = 1_000_000;
     type Problem = Rumour;
     type Config = Config;
     type Message = Message;

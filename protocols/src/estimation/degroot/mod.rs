@@ -33,6 +33,7 @@ pub struct DeGroot {
 impl Protocol for DeGroot {
     const NAME: &'static str = "degroot";
     const SUMMARY: &'static str = "DeGroot's opinion dynamics: repeated weighted means of opinions";
+    const MOST_NODES: u32 = 10_000;
     type Problem = Estimation;
     type Config = Config;
     type Message = Message;

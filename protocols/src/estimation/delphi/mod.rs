@@ -68,6 +68,7 @@ impl Protocol for Delphi {
         summary: "the facilitator sends feedback before the closed round is on disk",
         breaks: &[INTEGRITY, EPSILON_AGREEMENT],
     }];
+    const MOST_NODES: u32 = 10_000;
     type Problem = Estimation;
     type Config = Config;
     type Message = Message;

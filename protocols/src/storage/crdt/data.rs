@@ -126,6 +126,26 @@ data_types! {
 }
 
 impl Type {
+    /// Why this type cannot make an update.
+    pub(super) fn refuses(self, update: &Update) -> Option<String> {
+        use Update::{Add, Count, Edit, Remove, RemoveKey, Write};
+        let (fits, takes) = match self {
+            Self::GCounter => (matches!(update, Count(0..)), "`count` with a value from 0 on"),
+            Self::PnCounter => (matches!(update, Count(_)), "`count`"),
+            Self::GSet => (matches!(update, Add(Item { key: 0, .. })), "`add` without a key"),
+            Self::OrSet => (
+                matches!(update, Add(Item { key: 0, .. }) | Remove(Item { key: 0, .. })),
+                "`add` and `remove` of a value, without a key; type = \"or-map\" has keys",
+            ),
+            Self::OrMap => {
+                (matches!(update, Add(_) | Remove(_) | RemoveKey(_)), "`put` and `remove`")
+            }
+            Self::LwwRegister | Self::MvRegister => (matches!(update, Write(_)), "`write`"),
+            Self::Rga => (matches!(update, Edit(_)), "`edit`"),
+        };
+        (!fits).then(|| format!("this type takes only {takes}"))
+    }
+
     /// The update of this type that a draft makes.
     pub fn update(self, draft: Draft) -> Update {
         let Draft { removes, item, number } = draft;

@@ -115,7 +115,9 @@ def make(
 
     def hand_out(piece: tuple[int, int]) -> None:
         tries[piece] = tries.get(piece, 0) + 1
-        tasks[client.submit(work, files, place, *piece)] = piece
+        # Dask would give a repeated call the failure of the first.
+        options = {} if isinstance(client, futures.Executor) else {"pure": False}
+        tasks[client.submit(work, files, place, *piece, **options)] = piece
 
     for piece in pieces:
         hand_out(piece)

@@ -17,12 +17,14 @@ const SIZES: [u32; 5] = [7, 4, 3, 2, 1];
 /// A protocol in lines.
 pub(super) fn human(entry: &Entry, verbose: bool) -> Vec<String> {
     let mut lines = vec![format!("{}  {}", entry.name, entry.summary)];
-if entry.name == crate::program::PROGRAM {
-    lines.push("    solves what its key `problem` names: see docs/your-own-program.md".to_owned());
-} else {
-    lines.push(format!("    solves {}: {}", entry.problem, entry.problem_summary));
-    lines.push(format!("    properties: {}", entry.properties.join(", ")));
-}
+    if entry.name == crate::program::PROGRAM {
+        lines.push(
+            "    solves what its key `problem` names: see docs/your-own-program.md".to_owned(),
+        );
+    } else {
+        lines.push(format!("    solves {}: {}", entry.problem, entry.problem_summary));
+        lines.push(format!("    properties: {}", entry.properties.join(", ")));
+    }
     if !entry.all_invariants().is_empty() {
         lines.push(format!("    invariants: {}", entry.all_invariants().join(", ")));
     }

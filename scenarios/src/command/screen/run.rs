@@ -35,7 +35,12 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
         ),
         (Verdict::Pass, _) => format!("{name} kept its promises with seed {}.", outcome.seed),
         (Verdict::Inconclusive, _) => {
-            format!("Not known: this run could not be judged ({reason}).")
+            let need = crate::evaluate::unjudged::remedy(&outcome.reason)
+                .map(|it| format!(" It needs {it}."));
+            format!(
+                "Not known: this run could not be judged ({reason}).{}",
+                need.unwrap_or_default()
+            )
         }
         (verdict, _) => format!("{name} {verdict}: {reason}."),
     };

@@ -91,6 +91,25 @@ impl<'a, 'h, S: SequentialSpec> Search<'a, 'h, S> {
         calls[self.front].answer.is_some_and(|(at, _)| calls[candidate].invoked <= at)
     }
 
+    /// Whether another call may as well go first: a read that fits now, or the same call with an earlier answer.
+    fn yields(&self, call: usize) -> bool {
+        let Object { spec, calls, .. } = self.object;
+        let is_read = |at: usize| spec.only_reads(calls[at].op);
+        let fits = |at: usize| {
+            calls[at]
+                .answer
+                .is_some_and(|it| spec.apply(&self.state, calls[at].op, Some(it.1)).is_some())
+        };
+        let unplaced =
+            std::iter::successors(Some(self.next[calls.len()]), |at| Some(self.next[*at]));
+        unplaced.take_while(|at| *at < calls.len() && self.is_minimal(*at)).any(|other| {
+            match is_read(other) {
+                true => (other < call || !is_read(call)) && fits(other),
+                false => other < call && spec.are_alike(calls[other].op, calls[call].op),
+            }
+        })
+    }
+
     /// Places a call next, if its answer allows and the configuration is a new one.
     fn place(&mut self, call: usize) -> bool {
         let heard = self.object.calls[call].answer.map(|(_, result)| result);
@@ -99,7 +118,7 @@ impl<'a, 'h, S: SequentialSpec> Search<'a, 'h, S> {
             return false;
         };
         // What nobody heard of and changes nothing might as well not have happened.
-        if heard.is_none() && state == self.state {
+        if heard.is_none() && state == self.state || S::HAS_SHORT_CUTS && self.yields(call) {
             return false;
         }
         self.placed.flip(call);

@@ -40,6 +40,19 @@ pub trait SequentialSpec {
     ) -> Option<Access<'a, Self::State>> {
         None
     }
+
+    /// Whether the search asks the next two questions, to leave out orders that others stand for.
+    const HAS_SHORT_CUTS: bool = false;
+
+    /// Whether an operation changes no state.
+    fn only_reads(&self, _op: &Self::Op) -> bool {
+        false
+    }
+
+    /// Whether two operations do the same in every state, whatever their results.
+    fn are_alike(&self, _one: &Self::Op, _other: &Self::Op) -> bool {
+        false
+    }
 }
 
 /// A register access: read or write.

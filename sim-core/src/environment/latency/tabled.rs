@@ -26,7 +26,10 @@ pub struct Part {
 #[derive(Clone, PartialEq, Debug)]
 pub struct Mixture {
     parts: Arc<[Part]>,
-    whole: u64,
+    /// The sum of the weights up to each part.
+    sums: Arc<[u64]>,
+    /// Whether one direction of a link draws from the faster half, and the other from the slower.
+    pub(super) is_paired: bool,
 }
 
 impl Mixture {
@@ -41,8 +44,11 @@ impl Mixture {
         if parts.iter().any(|part| part.weight == 0) {
             return Err("every part of a mixture needs a weight greater than 0".into());
         }
-        let whole = parts.iter().map(|part| u64::from(part.weight)).sum();
-        Ok(Self { parts: parts.into(), whole })
+        let sums = parts.iter().scan(0, |sum, part| {
+            *sum += u64::from(part.weight);
+            Some(*sum)
+        });
+        Ok(Self { sums: sums.collect(), parts: parts.into(), is_paired: false })
     }
 
     /// Returns the components, as written.
@@ -51,17 +57,12 @@ impl Mixture {
     }
 
     pub(super) fn sample(&self, bits: u64) -> Duration {
-        let wide = u128::from(bits) * u128::from(self.whole);
-        let mut below = 0;
-        for part in &*self.parts {
-            let weight = u128::from(part.weight);
-            if wide >> 64 < below + weight {
-                // What is left of the draw is uniform within the part.
-                return part.latency.sample(((wide - (below << 64)) / weight) as u64);
-            }
-            below += weight;
-        }
-        unreachable!("the shares of a draw lie below the sum of the weights")
+        let wide = u128::from(bits) * u128::from(self.sums[self.sums.len() - 1]);
+        let at = self.sums.partition_point(|sum| u128::from(*sum) <= wide >> 64);
+        let weight = u128::from(self.parts[at].weight);
+        let below = u128::from(self.sums[at]) - weight;
+        // What is left of the draw is uniform within the part.
+        self.parts[at].latency.sample(((wide - (below << 64)) / weight) as u64)
     }
 }
 

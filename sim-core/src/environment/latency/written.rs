@@ -35,6 +35,9 @@ struct Keys {
     shape: Option<f64>,
     /// Components of a mixture, at least one, from fast to slow.
     parts: Option<Vec<Part>>,
+    /// Whether one direction of each link draws from the faster half of a mixture, and the other from the slower, so
+    /// that a round trip has one draw of each.
+    paired: Option<bool>,
     /// Quantiles of an empirical distribution: probability and delay, from 0 % to 100 %.
     /// Probabilities increase and delays do not decrease; values between two points are
     /// interpolated linearly.
@@ -72,7 +75,7 @@ impl Family {
             Self::Normal => &["mean", "sd", "min", "max"],
             Self::LogNormal => &["p50", "p99", "min", "max"],
             Self::Pareto => &["min", "shape", "max"],
-            Self::Mixture => &["parts", "min", "max"],
+            Self::Mixture => &["parts", "paired", "min", "max"],
             Self::Empirical => &["points", "min", "max"],
         }
     }
@@ -89,6 +92,7 @@ impl Keys {
             ("p99", self.p99.is_some()),
             ("shape", self.shape.is_some()),
             ("parts", self.parts.is_some()),
+            ("paired", self.paired.is_some()),
             ("points", self.points.is_some()),
         ];
         given.into_iter().filter(|(_, given)| *given).map(|(name, _)| name)
@@ -110,7 +114,7 @@ impl TryFrom<Keys> for Latency {
                 "`{stray}` does not apply to this distribution; its keys are {known}"
             ));
         }
-        let Keys { dist, mean, min, max, sd, p50, p99, shape, parts, points } = keys;
+        let Keys { dist, mean, min, max, sd, p50, p99, shape, parts, paired, points } = keys;
         if let (Some(min), Some(max)) = (min, max)
             && min > max
         {
@@ -150,7 +154,11 @@ impl TryFrom<Keys> for Latency {
                 }
                 (Self::Pareto { min: need("min", min)?, shape }, None, max)
             }
-            Family::Mixture => (Self::Mixture(Mixture::new(need("parts", parts)?)?), min, max),
+            Family::Mixture => {
+                let mut mixture = Mixture::new(need("parts", parts)?)?;
+                mixture.is_paired = paired == Some(true);
+                (Self::Mixture(mixture), min, max)
+            }
             Family::Empirical => {
                 (Self::Empirical(Empirical::new(need("points", points)?)?), min, max)
             }
@@ -199,6 +207,9 @@ crate::notation!(Latency, |generator| {
     schema::either("Delay: a fixed time, a uniform range, or a distribution.", &[range, table])
 });
 
+/// The most parts of a mixture that a sentence lists.
+const MOST_SHOWN: usize = 8;
+
 impl fmt::Display for Latency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -210,6 +221,15 @@ impl fmt::Display for Latency {
                 write!(f, "lognormal, p50 {p50}, p99 {p99}")
             }
             Self::Pareto { min, shape } => write!(f, "pareto, min {min}, shape {shape}"),
+            Self::Mixture(mixture) if mixture.parts().len() > MOST_SHOWN => {
+                write!(
+                    f,
+                    "mixture of {} parts, {} to {}",
+                    mixture.parts().len(),
+                    self.sample(0),
+                    self.sample(u64::MAX)
+                )
+            }
             Self::Mixture(mixture) => {
                 let parts = mixture.parts().iter();
                 let parts: Vec<_> =
@@ -258,6 +278,9 @@ impl Latency {
             }
             Self::Mixture(mixture) => {
                 map.serialize_entry("dist", "mixture")?;
+                if mixture.is_paired {
+                    map.serialize_entry("paired", &true)?;
+                }
                 map.serialize_entry("parts", mixture.parts())
             }
             Self::Empirical(empirical) => {

@@ -66,6 +66,8 @@ struct Transit<'a> {
     ordinal: u64,
     /// What its link takes without link faults.
     latency: &'a Latency,
+    /// The half of a paired latency that its direction draws from.
+    half: Option<u64>,
     checksums: bool,
     factor: f64,
     add: Duration,
@@ -142,7 +144,7 @@ impl Transit<'_> {
 
     /// How long a transmission takes with these draws.
     fn transmission(&self, bits: u64) -> Duration {
-        let delay = self.latency.sample(bits);
+        let delay = self.latency.sample(self.half.map_or(bits, |half| half << 63 | bits >> 1));
         let delay = match self.factor {
             1.0 => delay,
             factor => Duration::from_nanos_f64(delay.as_nanos() as f64 * factor),
@@ -157,10 +159,12 @@ impl Network {
     pub(crate) fn pass(&mut self, packet: &PacketInfo) -> Delivery {
         let ordinal = self.ordinals.next(packet.place(), packet.now);
         let link = self.links.between(packet.from, packet.to);
+        let latency = link.latency_of(packet.kind);
         let mut transit = Transit {
             packet,
             ordinal,
-            latency: link.latency_of(packet.kind),
+            latency,
+            half: latency.is_paired().then(|| self.half_of(packet)),
             checksums: self.checksums,
             factor: 1.0,
             add: self.detour_of(packet),
@@ -192,6 +196,14 @@ impl Network {
         delivery.delay = self.arrival(packet, delay);
         delivery.copies = copies.into_iter().map(|copy| self.arrival(packet, copy)).collect();
         delivery
+    }
+
+    /// 1 for one direction of a link and 0 for the other; which is which is drawn for the run.
+    fn half_of(&self, &PacketInfo { from, to, .. }: &PacketInfo) -> u64 {
+        /// The branch of the field after that of the detours.
+        const HALVES: u64 = (1 << 32) + 1;
+        let drawn = self.key.branch(HALVES).at(super::place(from.min(to), from.max(to)), 0, 0);
+        (drawn >> 63) ^ u64::from(from < to)
     }
 
     /// What the link of a message adds for the whole run.

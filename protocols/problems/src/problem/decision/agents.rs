@@ -16,6 +16,7 @@ use sim_core::rng::{Draw, Key, Random as _, Ratio};
 use super::behavior::AgentBehavior;
 use super::opinion::{Opinion, RANKED_MAX, WORTH_MAX};
 use super::{Choice, Load};
+use crate::algorithms::election::OPTIONS_MAX;
 
 /// Correct option, and how well the agents recognise it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -189,10 +190,10 @@ impl Load {
             let reason = format!("{key} has \"{stray}\", which is not in options, {options:?}");
             return Some((key, reason));
         }
-        if let Some(row) = worth.iter().find(|row| row.len() != count || count > RANKED_MAX) {
+        if let Some(row) = worth.iter().find(|row| row.len() != count || count > OPTIONS_MAX) {
             let reason = format!(
                 "worth has a row of {} numbers for {count} options; write one number for each of \
-                 at most {RANKED_MAX} options",
+                 at most {OPTIONS_MAX} options",
                 row.len()
             );
             return Some(("worth", reason));
@@ -200,9 +201,9 @@ impl Load {
         if let Some(high) = worth.iter().flatten().find(|worth| **worth > WORTH_MAX) {
             return Some(("worth", format!("worth has {high}, but the maximum is {WORTH_MAX}")));
         }
-        if self.impartial && (count > RANKED_MAX || truth.is_some() || !worth.is_empty()) {
+        if self.impartial && (count > OPTIONS_MAX || truth.is_some() || !worth.is_empty()) {
             let reason = format!(
-                "impartial = true needs at most {RANKED_MAX} options, and neither truth nor worth"
+                "impartial = true needs at most {OPTIONS_MAX} options, and neither truth nor worth"
             );
             return Some(("impartial", reason));
         }
@@ -244,9 +245,9 @@ impl Load {
     /// Why agents cannot say how they rank the options, if they cannot.
     pub fn unranked(&self) -> Option<(&'static str, String)> {
         let count = self.options.len();
-        (count > RANKED_MAX).then(|| {
+        (count > RANKED_MAX && self.worth.is_empty() && !self.impartial).then(|| {
             let reason =
-                format!("options has {count} entries, but agents can rank at most {RANKED_MAX}");
+                format!("options has {count} entries, but agents rank more than {RANKED_MAX} only by `worth`, `ballots` or `impartial`");
             ("options", reason)
         })
     }

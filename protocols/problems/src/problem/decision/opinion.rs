@@ -3,31 +3,49 @@
 use std::fmt;
 
 use super::Choice;
+use crate::algorithms::election::OPTIONS_MAX;
 
-/// Of how many options an opinion has a ranking; of more, only the favourite is known.
+/// Of how many options a ranking is made up for an agent of which only the favourite is known.
 pub const RANKED_MAX: usize = 8;
 
 /// The most that an option can be worth to an agent.
 pub const WORTH_MAX: u8 = 100;
 
 /// What an agent thinks of the options.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Opinion {
     favourite: Choice,
     /// The options from the best to the worst; so many as are ranked.
-    ranking: [u8; RANKED_MAX],
+    ranking: [u8; OPTIONS_MAX],
+    is_ranked: bool,
     /// What each option is worth, by its place in the list; 0 to [`WORTH_MAX`].
-    worth: [u8; RANKED_MAX],
+    worth: [u8; OPTIONS_MAX],
     confidence: u8,
     abstains: bool,
+}
+
+/// Stored traces have digests of opinions with room for [`RANKED_MAX`] options.
+impl std::hash::Hash for Opinion {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        let used = self.ranking().len().max(RANKED_MAX);
+        (
+            self.favourite,
+            &self.ranking[..used],
+            &self.worth[..used],
+            self.confidence,
+            self.abstains,
+        )
+            .hash(state);
+    }
 }
 
 impl Opinion {
     /// That of an agent which wants one option, and the others in the order of the list.
     pub const fn plain(favourite: Choice) -> Self {
-        let mut ranking = [0; RANKED_MAX];
-        let mut worth = [0; RANKED_MAX];
-        if favourite.of as usize <= RANKED_MAX {
+        let mut ranking = [0; OPTIONS_MAX];
+        let mut worth = [0; OPTIONS_MAX];
+        let is_ranked = favourite.of as usize <= RANKED_MAX;
+        if is_ranked {
             ranking[0] = favourite.index;
             worth[favourite.index()] = WORTH_MAX;
             let (mut place, mut option) = (1, 0);
@@ -39,19 +57,19 @@ impl Opinion {
                 option += 1;
             }
         }
-        Self { favourite, ranking, worth, confidence: 100, abstains: false }
+        Self { favourite, ranking, is_ranked, worth, confidence: 100, abstains: false }
     }
 
-    /// That of an agent to which the options, at most [`RANKED_MAX`], are worth so much; what is
+    /// That of an agent to which the options, at most [`OPTIONS_MAX`], are worth so much; what is
     /// worth the same is ranked in the order of the list.
     ///
     /// # Panics
     /// If there is no option, or there are more.
     pub fn valuing(worth: &[u8]) -> Self {
-        let of = u8::try_from(worth.len()).expect("at most RANKED_MAX options");
+        let of = u8::try_from(worth.len()).expect("at most OPTIONS_MAX options");
         let mut order: Vec<u8> = (0..of).collect();
         order.sort_by_key(|option| std::cmp::Reverse(worth[usize::from(*option)]));
-        let mut opinion = Self::plain(Choice::new(order[0], of));
+        let mut opinion = Self { is_ranked: true, ..Self::plain(Choice::new(order[0], of)) };
         opinion.ranking[..order.len()].copy_from_slice(&order);
         opinion.worth[..worth.len()].copy_from_slice(worth);
         opinion
@@ -61,10 +79,10 @@ impl Opinion {
     /// the one before as all others are (Borda's assumption).
     ///
     /// # Panics
-    /// If it ranks no option, or more than [`RANKED_MAX`].
+    /// If it ranks no option, or more than [`OPTIONS_MAX`].
     pub fn ranking_evenly(order: &[Choice]) -> Self {
         let steps = (order.len() - 1).max(1);
-        let mut worth = [0; RANKED_MAX];
+        let mut worth = [0; OPTIONS_MAX];
         for (rank, choice) in order.iter().enumerate() {
             let left = order.len() - 1 - rank;
             worth[choice.index()] = (usize::from(WORTH_MAX) * left / steps) as u8;
@@ -73,6 +91,7 @@ impl Opinion {
             worth[0] = WORTH_MAX;
         }
         let mut opinion = Self::plain(order[0]);
+        opinion.is_ranked |= order.len() == usize::from(order[0].of);
         opinion.worth = worth;
         for (place, choice) in opinion.ranking.iter_mut().zip(order) {
             *place = choice.index;
@@ -89,7 +108,7 @@ impl Opinion {
     /// The options from the best to the worst; only the favourite if there are too many to rank.
     pub fn ranking(&self) -> impl ExactSizeIterator<Item = Choice> + '_ {
         let of = self.favourite.of;
-        let ranked = if usize::from(of) <= RANKED_MAX { usize::from(of) } else { 0 };
+        let ranked = if self.is_ranked { usize::from(of) } else { 0 };
         let alone = usize::from(ranked == 0);
         let at = move |place: usize| match ranked {
             0 => self.favourite,
@@ -102,7 +121,7 @@ impl Opinion {
     /// favourite is worth anything.
     pub fn worth(&self, option: Choice) -> u8 {
         match self.worth.get(option.index()) {
-            Some(worth) if usize::from(option.of) <= RANKED_MAX => *worth,
+            Some(worth) if self.is_ranked => *worth,
             _ if option == self.favourite => WORTH_MAX,
             _ => 0,
         }

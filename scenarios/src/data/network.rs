@@ -1,0 +1,94 @@
+//! `network.topology`: the link between any two nodes.
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::{Settings, Value};
+
+use super::files::{Files, wrong};
+use super::{forget_nodes, protocols, set_nodes, settings_at};
+use crate::diagnostic::{Diagnostic, clean};
+use crate::document::{entry_mut, items_mut, splice, take};
+use crate::topology::{self, Options, Path, Topology};
+
+/// The most nodes of a cluster on a topology: there is a link for every two of them.
+const MOST_NODES: usize = 200;
+
+/// The links of the scenario come after those of the topology, and so override them.
+pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
+    let Some(network) = entry_mut(root, "network") else { return Ok(()) };
+    let Some(field) = take(network, "topology") else { return Ok(()) };
+    let origin = field.settings.origin;
+    let mut own = entry_mut(network, "link").map_or_else(Vec::new, |it| items_mut(it).to_vec());
+    // The links of a topology that this one replaces have all their keys at one place.
+    let is_made =
+        |link: &Settings| link.field("both").is_some_and(|it| it.key == it.settings.origin);
+    own.iter().filter(|it| is_made(it)).take(1).for_each(|it| forget_nodes(root, it.origin));
+    own.retain(|link| !is_made(link));
+    let sizes: Option<Vec<usize>> =
+        protocols(root).iter().map(|it| it.get("nodes")?.read().ok()).collect();
+    // The links are made here, so the nodes must be known here.
+    if protocols(root).is_empty()
+        || root.at("sweep.over").is_some_and(|over| over.get("protocol.nodes").is_some())
+    {
+        return Err(wrong(
+            "`topology` needs one number of `protocol.nodes` in the same file",
+            origin,
+        ));
+    }
+    let nodes = sizes.and_then(|it| it.into_iter().max());
+    let (topology, _) = files.read("the topology", &field.settings, |input, options| {
+        topology::read(input, &Options { nodes, ..options })
+    })?;
+    set_nodes(root, topology.len(), origin);
+    let nodes =
+        protocols(root).iter().filter_map(|it| it.get("nodes")?.read().ok()).max().unwrap_or(0);
+    let most = topology.len().min(MOST_NODES);
+    if nodes > most {
+        let title = format!("the cluster has {nodes} nodes, but the topology room for {most}");
+        return Err(wrong(title, origin).label(format!("write nodes = {most} or fewer")));
+    }
+    let links = links(&topology, nodes).map_err(|title| wrong(clean(&title), origin))?;
+    let value =
+        Value::List(links.iter().map(|link| settings_at(link, origin)).chain(own).collect());
+    // A `link` that is no list stays, to be refused where it is read.
+    if root.at("network.link").is_none_or(|it| matches!(it.value, Value::List(_))) {
+        splice(root, "network.link", field.key, Settings { value, origin })
+            .map_err(|it| wrong(it, origin))?;
+    }
+    Ok(())
+}
+
+fn links(topology: &Topology, nodes: usize) -> Result<Vec<Json>, String> {
+    let paths: Vec<_> = (0..nodes).map(|from| topology.paths(from)).collect();
+    let path = |from: usize, to: usize| {
+        paths[from][to].ok_or_else(|| match (topology.name(from), topology.name(to)) {
+            (from, to) if topology.is_directed => format!(
+                "there is no path from {from} to {to}; topology = {{ file = \"…\", directed = false }} uses each link both ways"
+            ),
+            (from, to) => format!("there is no path between {from} and {to}"),
+        })
+    };
+    let mut links = Vec::new();
+    for (from, to) in (0..nodes).flat_map(|from| (from + 1..nodes).map(move |to| (from, to))) {
+        let (there, back) = (path(from, to)?, path(to, from)?);
+        let both = !topology.is_directed || there == back;
+        links.push(link([from, to], both, there));
+        links.extend((!both).then(|| link([to, from], both, back)));
+    }
+    Ok(links)
+}
+
+fn link([from, to]: [usize; 2], both: bool, path: Path) -> Json {
+    let delay = format!("{}ns", path.delay);
+    let mut link = json!({ "from": [format!("n{from}")], "to": [format!("n{to}")], "both": both, "latency": delay });
+    if path.variance > 0.0 {
+        link["latency"] = json!({ "dist": "normal", "mean": delay, "sd": format!("{:.0}ns", libm::sqrt(path.variance)) });
+    }
+    if path.loss > 0.0 {
+        link["loss"] = json!(format!("{:.6}%", path.loss * 100.0));
+    }
+    if let Some(width) = path.bytes_per_second {
+        // What is sent in a tenth of a second, and at least a packet.
+        link["bandwidth"] = json!({ "bytes_per_second": width, "queue": (width / 10).max(1_500) });
+    }
+    link
+}
