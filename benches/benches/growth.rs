@@ -1,6 +1,8 @@
 //! How the time grows with the size of a scenario and of a sweep: twice as many members, edits, turns
 //! and points, and how many times as long each takes.
 //!
+//! Before that, each protocol runs with ten times the nodes, the rate and the length; `-- tenfold` ends there.
+//!
 //! A ratio of 2 is linear growth, 4 quadratic, 8 cubic. Members believe something of each other, so
 //! there 4 is the least.
 
@@ -63,7 +65,55 @@ fn tables(folder: &Path, points: u32) {
     write("timeline.csv", timeline);
 }
 
+/// The events, the seconds and the most bytes of a run; `None` if the protocol refuses it.
+fn cost(protocol: &str, [nodes, rate, seconds]: [u32; 3]) -> Option<[f64; 3]> {
+    let text = format!(
+        "horizon = '{}s'\nprotocol = {{ kind = '{protocol}', nodes = {nodes} }}\nnetwork.latency = '1ms..5ms'\n\
+         workload = {{ rate = '{rate}/s', until = '{seconds}s' }}\nlimits.events = 500000\n",
+        seconds + 2
+    );
+    let simulation = of_text("growth.toml", &text).ok()?.points.remove(0).simulation;
+    let (mut events, mut least) = (0, f64::INFINITY);
+    let memory = allocation_counter::measure(|| {
+        for _ in 0..TIMES {
+            let clock = Clock::start();
+            events = simulation.run(1).events;
+            least = least.min(clock.seconds());
+            if least > 1.0 {
+                break;
+            }
+        }
+    });
+    Some([events as f64, least, memory.bytes_max as f64])
+}
+
+fn tenfold() {
+    const USUAL: [u32; 3] = [4, 50, 5];
+    println!(
+        "Ten times the size: how many times the events, and the time and the memory of one event"
+    );
+    println!("{:28}{:>20}{:>20}{:>20}", "", "nodes", "rate", "length");
+    for entry in protocols::REGISTRY {
+        let usual = cost(entry.name, USUAL);
+        let cell = |which: usize| {
+            let mut size = USUAL;
+            size[which] *= 10;
+            let (usual, large) = (usual?, cost(entry.name, size)?);
+            let [events, time, memory] = [0, 1, 2].map(|at| large[at] / usual[at]);
+            Some(format!("{events:>8.1}{:>6.1}{:>6.1}", time / events, memory / events))
+        };
+        let cells =
+            [0, 1, 2].map(|which| cell(which).unwrap_or_else(|| format!("{:>20}", "refused")));
+        println!("{:28}{}", entry.name, cells.concat());
+    }
+    println!();
+}
+
 fn main() {
+    tenfold();
+    if std::env::args().any(|word| word == "tenfold") {
+        return;
+    }
     report("members under swim, 3 s", 128, |nodes| {
         run(&format!("horizon = \"3s\"\n[protocol]\nkind = \"swim\"\nnodes = {nodes}\n"));
     });

@@ -174,21 +174,21 @@ impl Invariants {
     /// Checks what a node reached since it was last seen.
     pub fn check(&mut self, node: NodeId, milestones: &[Milestone]) -> Option<Violation> {
         milestones.iter().find_map(|milestone| {
-            let (property, first, block, place) = match *milestone {
+            let (property, first, block, (place, number)) = match *milestone {
                 Milestone::Certified { view, height, block } => {
                     let first = self.certified.entry((view, height)).or_insert((block, node));
-                    (CERTIFICATE_UNIQUENESS, *first, block, format!("in view {view}"))
+                    (CERTIFICATE_UNIQUENESS, *first, block, ("in view", view))
                 }
                 Milestone::Committed { height, block } => {
                     let first = self.committed.entry(height).or_insert((block, node));
-                    (COMMITTED_AGREEMENT, *first, block, format!("at height {height}"))
+                    (COMMITTED_AGREEMENT, *first, block, ("at height", height))
                 }
             };
             let (known, other) = first;
             let verb =
                 if property == COMMITTED_AGREEMENT { "committed" } else { "has a quorum for" };
             let witness = || {
-                format!("{node} {verb} block {block:016x} {place}, but {other} {verb} {known:016x}")
+                format!("{node} {verb} block {block:016x} {place} {number}, but {other} {verb} {known:016x}")
             };
             (known != block).then(|| Violation { property, witness: witness() })
         })

@@ -91,7 +91,7 @@ impl Latency {
 
     /// Returns the delay for these 64 uniform bits. Larger bits give longer delays, except across
     /// the parts of a mixture that overlap.
-    #[inline]
+    #[inline(always)]
     pub fn sample(&self, bits: u64) -> Duration {
         match self {
             Self::Constant(delay) => *delay,
@@ -103,6 +103,15 @@ impl Latency {
                 let tail = exponential_quantile(bits);
                 *min + Duration::from_nanos_f64((*mean - *min).as_nanos() as f64 * tail)
             }
+            _ => self.sample_slowly(bits),
+        }
+    }
+
+    /// The same for the distributions that take longer than a call.
+    #[inline(never)]
+    fn sample_slowly(&self, bits: u64) -> Duration {
+        match self {
+            Self::Constant(_) | Self::Uniform(_) | Self::Exponential { .. } => self.sample(bits),
             Self::Normal { mean, deviation } => Duration::from_nanos_f64(
                 mean.as_nanos() as f64 + deviation.as_nanos() as f64 * normal_quantile(unit(bits)),
             ),

@@ -184,6 +184,12 @@ impl Node {
         self.cold.0.as_ref().is_some_and(|own| own.faults.is_some())
     }
 
+    /// Whether neither its disk nor a fault needs anything.
+    #[inline]
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.cold.0.as_ref().is_none_or(|own| own.faults.is_none() && own.disk.is_at_rest())
+    }
+
     /// Whether it is corrupt or in trouble.
     #[inline]
     pub(crate) fn is_odd(&self) -> bool {

@@ -9,8 +9,10 @@ use std::hash::{Hash, Hasher};
 use std::ops::{Bound, Index, RangeBounds};
 use std::{cmp, slice, vec};
 
+pub use nodes::NodeMap;
 pub use set::SortedSet;
 
+mod nodes;
 mod set;
 
 /// How many entries one vector holds at most. Moving so many costs about as much as finding the place.
@@ -172,6 +174,11 @@ impl<K, V> SortedMap<K, V> {
 impl<K: Ord, V> SortedMap<K, V> {
     /// The place of a key, or the one that it would have.
     fn find(&self, key: &K) -> Result<Place, Place> {
+        // Keys often come in order.
+        let end = self.rest.last().unwrap_or(&self.first);
+        if end.last().is_none_or(|(last, _)| last < key) {
+            return Err((self.rest.len(), end.len()));
+        }
         let number = match self.rest.last() {
             None => 0,
             Some(last) if last[0].0 <= *key => self.rest.len(),
@@ -289,6 +296,7 @@ impl<'a, K, V> Entry<'a, K, V> {
     }
 
     /// The value, which is made now if there was none.
+    #[inline]
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
         let Self { key, place, map } = self;
         let (number, at) = place.unwrap_or_else(|place| map.insert_at(place, (key, make())));

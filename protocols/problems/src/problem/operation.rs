@@ -32,8 +32,14 @@ impl<T: Clone> PerOp<T> {
         self.0.get(op.client.0 as usize)?.get(op.sequence as usize)?.as_ref()
     }
 
+    #[inline]
     pub(super) fn slot(&mut self, op: OpId) -> &mut Option<T> {
-        place(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
+        let (own, at) = (place(&mut self.0, op.client.0 as usize), op.sequence as usize);
+        if own.len() <= at {
+            // An empty slot means nothing, so many are made at once.
+            own.resize_with(at + 1 + at / 4, || None);
+        }
+        &mut own[at]
     }
 
     /// All that is remembered, by client and sequence number.
@@ -50,11 +56,17 @@ impl<T: Clone> PerOp<T> {
 }
 
 /// The place `at` of a vector that grows to have it.
+#[inline(always)]
 pub fn place<T: Clone + Default>(places: &mut Vec<T>, at: usize) -> &mut T {
     if places.len() <= at {
-        places.resize(at + 1, T::default());
+        grow(places, at);
     }
     &mut places[at]
+}
+
+#[inline(never)]
+fn grow<T: Default>(places: &mut Vec<T>, last: usize) {
+    places.resize_with(last + 1, T::default);
 }
 
 /// How often each operation waits for an answer at each node: an answer may be told again to whoever

@@ -209,6 +209,7 @@ impl Protocol for BenOr {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         readings.read(&ROUND, 0, self.round);
     }

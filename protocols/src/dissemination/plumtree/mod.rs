@@ -204,6 +204,7 @@ impl Protocol for Plumtree {
         }
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         readings.read(&KNOWN_RISES, 0, self.known.len().into());
         for link in &self.views.active {

@@ -17,7 +17,7 @@ pub use message::{Message, Record};
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::map::SortedMap;
+use sim_core::map::NodeMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Protocol, Stored};
 use sim_core::rng::{Random as _, Ratio};
@@ -39,8 +39,8 @@ pub struct Heartbeat {
     /// The number of its last heartbeat.
     count: u64,
     is_member: bool,
-    view: SortedMap<NodeId, Belief>,
-    arrivals: SortedMap<NodeId, Arrivals>,
+    view: NodeMap<Belief>,
+    arrivals: NodeMap<Arrivals>,
     threshold: Threshold,
 }
 
@@ -102,7 +102,7 @@ impl Protocol for Heartbeat {
             count: 0,
             is_member: last.is_none_or(|record| !record.has_left),
             view: others.map(|member| (member, Belief::alive(0))).collect(),
-            arrivals: SortedMap::new(),
+            arrivals: Default::default(),
             threshold: Threshold::of(ctx.config()),
         };
         if node.is_member {

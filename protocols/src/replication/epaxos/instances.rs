@@ -139,15 +139,20 @@ impl Instances {
     }
 
     /// An instance, which is known from now on, and so are those before it.
+    #[inline]
     pub fn entry(&mut self, instance: Instance) -> &mut Entry {
         let Instance { replica, number } = instance;
-        let first = self.last(replica) + 1;
-        self.open.extend((first..=number).map(|number| Instance { replica, number }));
-        let row = &mut self.rows[replica.index()];
-        if row.len() < number as usize {
-            row.resize_with(number as usize, Entry::default);
+        if self.last(replica) < number {
+            self.open_up_to(instance);
         }
-        &mut row[number as usize - 1]
+        &mut self.rows[replica.index()][number as usize - 1]
+    }
+
+    fn open_up_to(&mut self, Instance { replica, number }: Instance) {
+        for number in self.last(replica) + 1..number + 1 {
+            self.open.insert(Instance { replica, number });
+            self.rows[replica.index()].push(Entry::default());
+        }
     }
 
     /// Instances that exist because a command depends on them are known from now on.
@@ -188,9 +193,17 @@ impl Instances {
 
     /// The committed instances that a command may depend on and that were not executed.
     pub fn not_executed(&self, attributes: &Attributes) -> impl Iterator<Item = Instance> {
-        attributes.dependencies.iter().enumerate().flat_map(|(replica, last)| {
-            let at = |number| Instance { replica: NodeId(replica as u32), number };
-            self.committed.range(at(0)..=at(*last)).copied()
+        let mut rest = self.committed.iter();
+        std::iter::from_fn(move || {
+            loop {
+                let next = *rest.next()?;
+                if attributes.cover(next) {
+                    return Some(next);
+                }
+                // Nothing later in this row is covered either.
+                rest.clone().next()?;
+                rest = self.committed.range(Instance { number: u64::MAX, ..next }..);
+            }
         })
     }
 
@@ -247,6 +260,9 @@ impl Instances {
         let known = &mut self.known[replica.index()];
         let next = self.rows[replica.index()].iter().skip(*known as usize);
         *known += next.take_while(|entry| entry.phase >= Phase::Committed).count() as u64;
+        if self.blocked.is_empty() {
+            return vec![instance];
+        }
         let first = Instance { replica, number: 0 };
         let unknown = Instance { replica, number: *known + 1 };
         let freed: Vec<_> = self.blocked.range((first, first)..(unknown, first)).copied().collect();

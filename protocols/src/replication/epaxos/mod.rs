@@ -412,6 +412,7 @@ impl Protocol for Epaxos {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         readings.read(&APPLIED, 0, self.applied);
         readings.read(&DECIDED, 0, self.instances.decided());

@@ -157,6 +157,7 @@ impl Protocol for HotStuff {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         if let Self::Replica(replica) = self {
             readings.read(&VIEW, 0, replica.view());

@@ -182,6 +182,7 @@ impl Protocol for Mysticeti {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         if let Self::Replica(replica) = self {
             readings.read(&ROUND, 0, replica.round());

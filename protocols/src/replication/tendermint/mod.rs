@@ -149,6 +149,7 @@ impl Protocol for Tendermint {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         if let Self::Replica(replica) = self {
             readings.read(&HEIGHT, 0, replica.height());

@@ -284,6 +284,7 @@ impl Protocol for SecureMessaging {
         Some(Digest::of(self))
     }
 
+    #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         if let Part::Agent(agent) = &self.part
             && let Some(list) = &agent.list

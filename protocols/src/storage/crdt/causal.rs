@@ -44,6 +44,9 @@ impl Context {
     /// makes one pass enough.
     fn compact(&mut self) {
         let Self { prefix, cloud } = self;
+        if cloud.is_empty() {
+            return;
+        }
         cloud.retain(|dot| {
             if *dot == prefix.next(dot.node) {
                 prefix.advance(*dot);
@@ -93,6 +96,9 @@ impl DotStore for DotSet {
     }
 
     fn join(&mut self, mine: &Context, other: &Self, theirs: &Context) {
+        if self == other {
+            return;
+        }
         self.retain(|dot| other.contains(dot) || !theirs.has(*dot));
         self.extend(other.iter().filter(|dot| !mine.has(**dot)));
     }
@@ -189,10 +195,14 @@ impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
 
     fn join(&mut self, mine: &Context, other: &Self, theirs: &Context) {
         let nothing = S::default();
+        let mut shared = 0;
         self.0.retain(|key, store| {
-            store.join(mine, other.0.get(key).unwrap_or(&nothing), theirs);
+            store.join(mine, other.0.get(key).inspect(|_| shared += 1).unwrap_or(&nothing), theirs);
             !store.is_empty()
         });
+        if shared == other.0.len() {
+            return;
+        }
         for (key, theirs_there) in &other.0 {
             if !self.0.contains_key(key) {
                 let mut store = S::default();

@@ -91,8 +91,10 @@ impl Invariants {
                 format!("{node} went from {earlier:?} to {data:?}, which is not above it"),
             );
         }
-        for (other, _, sample) in &self.samples {
-            if join(data, sample) != join(sample, data) {
+        let joined: Vec<Data> =
+            self.samples.iter().map(|(.., sample)| join(sample, data)).collect();
+        for ((other, _, sample), joined) in self.samples.iter().zip(&joined) {
+            if join(data, sample) != *joined {
                 let witness = format!(
                     "the join is not commutative: x ⊔ y ≠ y ⊔ x for x = {data:?} of {node} and y \
                      = {sample:?} of {other}"
@@ -100,9 +102,11 @@ impl Invariants {
                 return broken(COMMUTATIVITY, witness);
             }
         }
-        let pairs = self.samples.iter().zip(self.samples.iter().skip(1));
-        for ((one, _, x), (other, _, y)) in pairs {
-            if join(&join(x, y), data) != join(x, &join(y, data)) {
+        let pairs = self.samples.iter().zip(self.samples.iter().zip(&joined).skip(1));
+        for ((one, _, x), ((other, _, y), y_and_z)) in pairs {
+            let mut all = join(x, y);
+            state.planted.join(&mut all, data);
+            if all != join(x, y_and_z) {
                 let witness = format!(
                     "the join is not associative for x = {x:?} of {one}, y = {y:?} of {other} and \
                      z = {data:?} of {node}"

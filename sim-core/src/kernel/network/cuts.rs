@@ -52,6 +52,11 @@ impl Parts {
 
 /// The largest group; the first of equals.
 fn largest(group: &[u32]) -> u32 {
+    // Of two sides, which most partitions have, one has a majority.
+    let has_majority = |side: &u32| 2 * group.iter().filter(|it| *it == side).count() > group.len();
+    if let Some(side) = (0..2).find(has_majority) {
+        return side;
+    }
     let mut sizes: BTreeMap<u32, usize> = BTreeMap::new();
     group.iter().for_each(|group| *sizes.entry(*group).or_default() += 1);
     sizes.into_iter().max_by_key(|(group, size)| (*size, Reverse(*group))).map_or(0, |(it, _)| it)

@@ -22,18 +22,13 @@ impl Heap {
         self.keys.len()
     }
 
-    /// All keys, in no order that means anything.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = Key> + '_ {
-        self.keys.iter().copied()
-    }
-
     /// The least key.
     #[inline]
     pub(crate) fn min(&self) -> Option<Key> {
         self.keys.first().copied()
     }
 
-    #[inline]
+    #[inline(never)]
     pub(crate) fn push(&mut self, key: Key, place: u32) {
         self.keys.push(key);
         self.places.push(place);

@@ -3,7 +3,7 @@
 use sim_core::checker::{Checker, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
-use sim_core::map::SortedMap;
+use sim_core::map::NodeMap;
 use sim_core::obligations::Obligations;
 use sim_core::time::Time;
 
@@ -15,7 +15,7 @@ type Seen = Entry<Request, Indication>;
 /// Keeps what each life of a node believed last.
 #[derive(Default)]
 pub(super) struct NoResurrection {
-    believed: SortedMap<NodeId, SortedMap<NodeId, (Belief, Time)>>,
+    believed: NodeMap<NodeMap<(Belief, Time)>>,
 }
 
 impl Checker<Request, Indication> for NoResurrection {
@@ -43,7 +43,7 @@ impl Checker<Request, Indication> for NoResurrection {
 /// Keeps the last incarnation of each node.
 #[derive(Default)]
 pub(super) struct RisingIncarnation {
-    last: SortedMap<NodeId, (u64, Time)>,
+    last: NodeMap<(u64, Time)>,
 }
 
 impl Checker<Request, Indication> for RisingIncarnation {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim_core::history::{Entry, Event};
 use sim_core::id::NodeId;
-use sim_core::map::SortedMap;
+use sim_core::map::NodeMap;
 use sim_core::time::Time;
 
 use super::{Belief, Indication, Request};
@@ -28,7 +28,7 @@ pub(super) struct NodeRecord {
     /// When it last joined, left or went down.
     pub(super) since: Time,
     /// What it believes of the others.
-    pub(super) beliefs: SortedMap<NodeId, HeldBelief>,
+    pub(super) beliefs: NodeMap<HeldBelief>,
     /// How many of them it sees as present.
     present: u32,
 }
@@ -97,7 +97,7 @@ impl NodeRecord {
 /// All nodes that were heard of.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Standings {
-    nodes: SortedMap<NodeId, NodeRecord>,
+    nodes: NodeMap<NodeRecord>,
     /// How many of them are correct members.
     members: usize,
 }

@@ -7,7 +7,7 @@
 use sim_core::gauge::CurvePoint;
 use sim_core::history::{Entry, Event};
 use sim_core::id::{Cluster, NodeId};
-use sim_core::map::SortedMap;
+use sim_core::map::{NodeMap, SortedMap};
 use sim_core::rng::{Stream, Streams};
 use sim_core::time::Time;
 
@@ -32,7 +32,7 @@ pub(super) struct Divergence {
     /// The others that each node sees as present, as a word, whether it is a member or not.
     others: Vec<u64>,
     /// The view of each member, as a word; that of a node that is none is missing.
-    views: SortedMap<NodeId, u64>,
+    views: NodeMap<u64>,
     /// How many members share each view.
     sharers: SortedMap<u64, u64>,
     /// How many pairs of members share a view.
@@ -52,8 +52,8 @@ impl Divergence {
         Self {
             others: vec![0; words.len()],
             words,
-            views: SortedMap::new(),
-            sharers: SortedMap::new(),
+            views: Default::default(),
+            sharers: Default::default(),
             equal: 0,
             steps: vec![(Time::ZERO, 0.0)],
         }

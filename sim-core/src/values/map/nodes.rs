@@ -1,0 +1,106 @@
+//! A map by node that finds a node at once if nearly all are in it.
+
+use std::fmt::{self, Debug};
+use std::ops::{Deref, DerefMut};
+
+use super::{Entry, MOST, Place, SortedMap};
+use crate::values::id::NodeId;
+
+/// A [`SortedMap`] that looks for a node at the place of its number first.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct NodeMap<V>(SortedMap<NodeId, V>);
+
+impl<V> NodeMap<V> {
+    /// Returns an empty map.
+    pub const fn new() -> Self {
+        Self(SortedMap::new())
+    }
+
+    #[inline(always)]
+    fn find(&self, node: NodeId) -> Result<Place, Place> {
+        // A view of the others lacks its owner, so the later ones stand one place earlier.
+        let (number, at) = (node.index() / MOST, node.index() % MOST);
+        let chunk = if number <= self.0.rest.len() { self.0.chunk(number) } else { &[] };
+        let is_at = |at: usize| chunk.get(at).is_some_and(|entry| entry.0 == node);
+        if is_at(at) {
+            Ok((number, at))
+        } else if is_at(at.wrapping_sub(1)) {
+            Ok((number, at - 1))
+        } else {
+            self.0.find(&node)
+        }
+    }
+
+    /// The value of a node.
+    #[inline]
+    pub fn get(&self, node: &NodeId) -> Option<&V> {
+        self.find(*node).ok().map(|(number, at)| &self.0.chunk(number)[at].1)
+    }
+
+    /// The value of a node, to be changed.
+    #[inline]
+    pub fn get_mut(&mut self, node: &NodeId) -> Option<&mut V> {
+        self.find(*node).ok().map(|(number, at)| &mut self.0.chunk_mut(number)[at].1)
+    }
+
+    /// The place of a node, to be filled or changed.
+    #[inline]
+    pub fn entry(&mut self, node: NodeId) -> Entry<'_, NodeId, V> {
+        Entry { place: self.find(node), key: node, map: &mut self.0 }
+    }
+}
+
+impl<V> Deref for NodeMap<V> {
+    type Target = SortedMap<NodeId, V>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+impl<V> DerefMut for NodeMap<V> {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut self.0
+    }
+}
+
+impl<V> Default for NodeMap<V> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<V> FromIterator<(NodeId, V)> for NodeMap<V> {
+    fn from_iter<I: IntoIterator<Item = (NodeId, V)>>(entries: I) -> Self {
+        Self(entries.into_iter().collect())
+    }
+}
+
+impl<'a, V> IntoIterator for &'a NodeMap<V> {
+    type Item = (&'a NodeId, &'a V);
+    type IntoIter = super::Iter<'a, NodeId, V>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.iter()
+    }
+}
+
+impl<V: Debug> Debug for NodeMap<V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_is_found_however_many_are_missing() {
+        for gap in [2, 128, 200, 999] {
+            let map: NodeMap<u32> =
+                (0..300).filter(|it| (it + 1) % gap != 0).map(|it| (NodeId(it), it)).collect();
+            assert!((0..600).map(NodeId).all(|node| map.get(&node) == map.0.get(&node)), "{gap}");
+        }
+    }
+}
