@@ -73,32 +73,30 @@ fn cost(protocol: &str, [nodes, rate, seconds]: [u32; 3]) -> Option<[f64; 3]> {
         seconds + 2
     );
     let simulation = of_text("growth.toml", &text).ok()?.points.remove(0).simulation;
-    let (mut events, mut least) = (0, f64::INFINITY);
+    let (mut events, mut runs, clock) = (0, 0.0, Clock::start());
     let memory = allocation_counter::measure(|| {
-        for _ in 0..TIMES {
-            let clock = Clock::start();
+        // The processor's clock advances in steps of some milliseconds.
+        while runs == 0.0 || clock.seconds() < 0.2 {
             events = simulation.run(1).events;
-            least = least.min(clock.seconds());
-            if least > 1.0 {
-                break;
-            }
+            runs += 1.0;
         }
     });
-    Some([events as f64, least, memory.bytes_max as f64])
+    Some([events as f64, clock.seconds() / runs, memory.bytes_max as f64])
 }
 
 fn tenfold() {
-    const USUAL: [u32; 3] = [4, 50, 5];
     println!(
         "Ten times the size: how many times the events, and the time and the memory of one event"
     );
     println!("{:28}{:>20}{:>20}{:>20}", "", "nodes", "rate", "length");
     for entry in protocols::REGISTRY {
-        let usual = cost(entry.name, USUAL);
+        // Some protocols refuse four nodes.
+        let mut sizes = [4, 6, 2].into_iter().map(|nodes| [nodes, 50, 5]);
+        let usual = sizes.find_map(|size| Some((size, cost(entry.name, size)?)));
         let cell = |which: usize| {
-            let mut size = USUAL;
+            let (mut size, usual) = usual?;
             size[which] *= 10;
-            let (usual, large) = (usual?, cost(entry.name, size)?);
+            let large = cost(entry.name, size)?;
             let [events, time, memory] = [0, 1, 2].map(|at| large[at] / usual[at]);
             Some(format!("{events:>8.1}{:>6.1}{:>6.1}", time / events, memory / events))
         };

@@ -6,7 +6,7 @@
 
 use crate::error::Error;
 use crate::plot::Picture;
-use crate::plot::{self, CHARTS, ChartSpec};
+use crate::plot::{self, Asked, CHARTS, Chart, ChartSpec, Drawing, Frame, Size};
 use crate::row::Tables;
 use crate::table::write_points;
 use std::fs::{self, File};
@@ -76,41 +76,128 @@ pub fn render(dir: &Path) -> Result<Rendered, Error> {
 ///
 /// As [`render`].
 pub fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Result<Rendered, Error> {
-    let tables = Tables::read_pictured(dir, plot::pictured)?;
+    let asked = |spec: &ChartSpec| Asked { is_printed: !with_usual, ..spec.clone().into() };
+    render_asked(dir, &specs.iter().map(asked).collect::<Vec<_>>(), with_usual)
+}
+
+/// The folder within `figures` that has each picture for a page on a phone.
+pub(crate) const NARROW: &str = "narrow";
+
+/// A chart that is to be drawn.
+#[derive(Clone, Copy)]
+enum Wanted<'a> {
+    Asked(&'a Asked),
+    Usual(&'static Chart),
+}
+
+impl<'a> Wanted<'a> {
+    fn all(asked: &'a [Asked], with_usual: bool) -> impl Iterator<Item = Self> {
+        // One chart of latency over loss is enough.
+        let is_twice = asked.iter().filter(|it| !it.is_printed).any(|Asked { spec, .. }| {
+            spec.x == "network_loss_pct"
+                && spec.y.iter().any(|(metric, _)| metric.starts_with("decide_"))
+        });
+        let usual = CHARTS
+            .iter()
+            .filter(move |chart| with_usual && !(is_twice && chart.name == "latency-vs-loss"));
+        asked.iter().map(Self::Asked).chain(usual.map(Self::Usual))
+    }
+
+    fn draw(self, tables: &mut Tables, frame: Frame) -> Result<Drawing, Error> {
+        (tables.size, tables.fit) = (frame.size, frame.fit);
+        match self {
+            Self::Asked(asked) => asked.framed(frame).draw(tables),
+            Self::Usual(chart) => (chart.draw)(tables),
+        }
+    }
+}
+
+fn read(dir: &Path, asked: &[Asked]) -> Result<Tables, Error> {
+    Tables::read_pictured(dir, |runs| {
+        let chosen = asked.iter().map(|asked| asked.spec.points.as_ref());
+        chosen.chain([None]).flat_map(|points| plot::pictured(runs, points)).collect()
+    })
+}
+
+fn folder(path: PathBuf) -> Result<PathBuf, Error> {
+    fs::create_dir_all(&path).map_err(|source| Error::Write { path: path.clone(), source })?;
+    Ok(path)
+}
+
+/// The same with charts that have a height, a reference curve or outlines.
+///
+/// # Errors
+///
+/// As [`render`].
+pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Rendered, Error> {
+    let mut tables = read(dir, asked)?;
     let mut warnings = Vec::new();
     write_atomically(&dir.join("points.csv"), |file| {
         warnings = write_points(&tables.runs, file)?;
         Ok(())
     })?;
-    let figures = dir.join("figures");
-    fs::create_dir_all(&figures)
-        .map_err(|source| Error::Write { path: figures.clone(), source })?;
+    let figures = folder(dir.join("figures"))?;
+    let narrow = folder(figures.join(NARROW))?;
+    let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
     let mut rendered = Rendered { warnings, ..Rendered::default() };
-    let asked = specs.iter().map(|spec| ("asked", "", plot::asked(spec, &tables)));
-    // One chart of latency over loss is enough.
-    let is_twice = |name: &str| {
-        let over_loss = |spec: &ChartSpec| {
-            spec.x == "network_loss_pct"
-                && spec.y.iter().any(|(metric, _)| metric.starts_with("decide_"))
+    for wanted in Wanted::all(asked, with_usual) {
+        let (chart, question, asked) = match wanted {
+            Wanted::Asked(asked) => ("asked", "", Some(asked)),
+            Wanted::Usual(chart) => (chart.name, chart.question, None),
         };
-        name == "latency-vs-loss" && specs.iter().any(over_loss)
-    };
-    let usual = CHARTS.iter().filter(|chart| with_usual && !is_twice(chart.name));
-    let usual = usual.map(|chart| (chart.name, chart.question, (chart.draw)(&tables)));
-    for (chart, question, drawing) in asked.chain(usual) {
-        let drawing = drawing?;
-        for picture in drawing.pictures {
-            if !with_usual {
-                // Who asks for a chart may need it in print.
-                write_pdf(&figures, &picture)?;
+        let frame = asked.map(Asked::frame).unwrap_or_default();
+        let Drawing { pictures, left_out } = wanted.draw(&mut tables, frame)?;
+        let small = if pictures.is_empty() {
+            Vec::new()
+        } else {
+            wanted.draw(&mut tables, phone)?.pictures
+        };
+        for (mut picture, small) in pictures.into_iter().zip(small) {
+            // A chart for print takes the name of its kind, and the one for the screen stays beside it.
+            if rendered.figures.iter().any(|known| known.name == picture.name) {
+                picture.name.push_str("-screen");
             }
-            rendered.figures.push(written(&figures, (chart, question), picture)?);
+            rendered.skipped.extend(
+                picture.too_high(frame.fit).map(|reason| Skipped { chart: "height", reason }),
+            );
+            let path = narrow.join(format!("fig-{}.svg", picture.name));
+            write_atomically(&path, |file| file.write_all(small.svg.as_bytes()))?;
+            rendered.figures.push(written(&figures, (chart, question), picture, asked)?);
         }
-        if let Some(reason) = drawing.left_out {
-            rendered.skipped.push(Skipped { chart, reason });
-        }
+        rendered.skipped.extend(left_out.map(|reason| Skipped { chart, reason }));
     }
     Ok(rendered)
+}
+
+/// Writes the first picture of each chart onto one sheet for each preset, light and dark. Returns the
+/// files, and which charts are too high for a preset.
+///
+/// # Errors
+///
+/// As [`render`].
+pub fn contact_sheets(dir: &Path, asked: &[Asked]) -> Result<(Vec<PathBuf>, Vec<Skipped>), Error> {
+    let (mut tables, figures) = (read(dir, asked)?, folder(dir.join("figures"))?);
+    let (mut files, mut high) = (Vec::new(), Vec::new());
+    for (preset, frame) in Frame::PRESETS {
+        let mut charts = Vec::new();
+        for wanted in Wanted::all(asked, true) {
+            let first = wanted.draw(&mut tables, frame)?.pictures.into_iter().next();
+            let Some(picture) = first.filter(|it| !charts.contains(&it.svg)) else { continue };
+            high.extend(
+                picture.too_high(frame.fit).map(|reason| Skipped { chart: "height", reason }),
+            );
+            charts.push(picture.svg);
+        }
+        for theme in ["light", "dark"] {
+            let figure = format!("contact-{preset}-{theme}.png");
+            let path = figures.join(&figure);
+            let png = plot::contact_sheet(&charts, theme == "dark")
+                .map_err(|message| Error::Draw { figure, message })?;
+            write_atomically(&path, |file| file.write_all(&png))?;
+            files.push(path);
+        }
+    }
+    Ok((files, high))
 }
 
 /// Writes a single picture, with its pixels and its data, into the folder `figures` of this one.
@@ -119,39 +206,39 @@ pub fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Resul
 ///
 /// [`Error::Write`] when the folder cannot be written to, [`Error::Draw`] when there are no pixels.
 pub fn save(dir: &Path, chart: &'static str, picture: Picture) -> Result<Figure, Error> {
-    let figures = dir.join("figures");
-    fs::create_dir_all(&figures)
-        .map_err(|source| Error::Write { path: figures.clone(), source })?;
-    written(&figures, (chart, ""), picture)
+    written(&folder(dir.join("figures"))?, (chart, ""), picture, None)
 }
 
 fn written(
     figures: &Path,
     (chart, question): (&'static str, &'static str),
     picture: Picture,
+    asked: Option<&Asked>,
 ) -> Result<Figure, Error> {
-    let [svg, png, csv] = write_picture(figures, &picture)?;
-    let Picture { name, title, description, caption, .. } = picture;
-    Ok(Figure { chart, question, name, title, description, caption, svg, png, csv })
-}
-
-fn write_pdf(figures: &Path, picture: &Picture) -> Result<(), Error> {
-    let pdf = plot::pdf(&picture.svg)
-        .map_err(|message| Error::Draw { figure: picture.name.clone(), message })?;
-    let path = figures.join(format!("fig-{}.pdf", picture.name));
-    write_atomically(&path, |file| file.write_all(&pdf))
-}
-
-fn write_picture(figures: &Path, picture: &Picture) -> Result<[PathBuf; 3], Error> {
-    let paths = ["svg", "png", "csv"]
-        .map(|extension| figures.join(format!("fig-{}.{extension}", picture.name)));
-    let png = plot::png(&picture.svg)
-        .map_err(|message| Error::Draw { figure: picture.name.clone(), message })?;
-    let files = [picture.svg.as_bytes(), &png, picture.slice.as_bytes()];
-    for (path, bytes) in paths.iter().zip(files) {
-        write_atomically(path, |file| file.write_all(bytes))?;
+    let Picture { name, title, description, caption, mut svg, slice } = picture;
+    let failed = |message| Error::Draw { figure: name.clone(), message };
+    // Earlier releases wrote `chart2` for `chart-2`.
+    let alias = name
+        .strip_prefix("chart-")
+        .and_then(|it| it.parse::<u32>().ok())
+        .map(|it| format!("chart{it}"));
+    let write = |extension: &str, bytes: &[u8]| {
+        let path = |name: &str| figures.join(format!("fig-{name}.{extension}"));
+        for name in alias.iter().chain([&name]) {
+            write_atomically(&path(name), |file| file.write_all(bytes))?;
+        }
+        Ok::<_, Error>(path(&name))
+    };
+    let png = write("png", &plot::png(&svg).map_err(failed)?)?;
+    if asked.is_some_and(|asked| asked.outlines) {
+        let pdf;
+        (svg, pdf) = plot::outlined(&svg).map_err(failed)?;
+        write("pdf", &pdf)?;
+    } else if asked.is_some_and(|asked| asked.is_printed) {
+        write("pdf", &plot::pdf(&svg).map_err(failed)?)?;
     }
-    Ok(paths)
+    let (svg, csv) = (write("svg", svg.as_bytes())?, write("csv", slice.as_bytes())?);
+    Ok(Figure { chart, question, name, title, description, caption, svg, png, csv })
 }
 
 /// Writes a file under a temporary name beside it and renames it, so that nobody ever reads half

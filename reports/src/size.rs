@@ -1,4 +1,4 @@
-//! Size of a chart: its width, and that of its text.
+//! Size of a chart: its width, its height, its text, and what it leaves out.
 
 /// The width of a chart for a page on a screen, in pixels.
 pub(crate) const WIDTH: f64 = 960.0;
@@ -32,5 +32,53 @@ impl Size {
 impl Default for Size {
     fn default() -> Self {
         Self::SCREEN
+    }
+}
+
+/// How a chart is fitted into the place where it is used.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Fit {
+    /// Its height in pixels; `None` for as much as it takes.
+    pub height: Option<f64>,
+    /// Whether the title is drawn.
+    pub title: bool,
+    /// Whether the note on N and method is drawn.
+    pub note: bool,
+}
+
+impl Default for Fit {
+    fn default() -> Self {
+        Self { height: None, title: true, note: true }
+    }
+}
+
+/// The place where a chart is used.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Frame {
+    /// Its width and its text.
+    pub size: Size,
+    /// Its height and its parts.
+    pub fit: Fit,
+}
+
+impl Frame {
+    /// A slide, and a column and the page of a two-column paper, whose caption has title and note.
+    pub const PRESETS: [(&str, Self); 3] = [
+        ("slide", Self::SLIDE),
+        ("column", Self::print(85.0, 70.0)),
+        ("page", Self::print(170.0, 85.0)),
+    ];
+
+    const SLIDE: Self = Self {
+        size: Size { width: 1280.0, text: 18.0 },
+        fit: Fit { height: Some(720.0), title: true, note: false },
+    };
+
+    /// So many millimetres, with text of 8 pt.
+    const fn print(width: f64, height: f64) -> Self {
+        Self {
+            size: Size { width: width * 96.0 / 25.4, text: 8.0 * 96.0 / 72.0 },
+            fit: Fit { height: Some(height * 96.0 / 25.4), title: false, note: false },
+        }
     }
 }

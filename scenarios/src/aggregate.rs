@@ -124,6 +124,8 @@ pub struct Aggregate {
     pub latencies: Histogram,
     /// The slices of the timeline; [`Aggregate::timeline`] does not keep them in memory.
     pub timeline: Timeline,
+    /// What the clients of each region got over time.
+    pub service: records::service::Service,
     /// The length of a slice.
     pub slice_ns: u64,
     /// Whether any run knew a leader.
@@ -197,6 +199,7 @@ impl Aggregate {
             broken_within: [0; 2],
             latencies: Histogram::default(),
             timeline: Timeline::new(slice_ns(setup)),
+            service: records::service::Service::default(),
             slice_ns: slice_ns(setup),
             has_leader: false,
             scripted: Vec::new(),
@@ -262,6 +265,7 @@ impl Aggregate {
         self.add_measures(outcome);
         self.has_leader |= outcome.has_leader;
         self.timeline.add(outcome, &mut self.latencies);
+        self.service.add(outcome, self.slice_ns);
     }
 
     fn add_judgements(&mut self, outcome: &Outcome) {

@@ -1,6 +1,6 @@
 //! The charts that a scenario asks for in its `[[chart]]` tables.
 
-use reports::plot::{CHARTS, Size};
+use reports::plot::{CHARTS, Fit, Frame, Size};
 use sim_core::outcome::Verdict;
 use sim_core::places::place_metrics;
 use sim_core::settings::{Origin, Settings, Value};
@@ -26,12 +26,58 @@ pub(crate) struct Keys {
     pub(crate) series: Option<String>,
     /// Varied settings that tell the panels apart, separated by commas.
     pub(crate) panels: Option<String>,
-    /// Title; by default that of the scenario.
-    pub(crate) title: Option<String>,
+    /// Title, or false for none; by default it says what the chart shows.
+    title: Option<Title>,
+    /// Whether the note on N and method stands below the chart.
+    note: Option<bool>,
+    /// Name of its files after `fig-`: letters, digits, `-` and `_`.
+    pub(crate) name: Option<String>,
+    /// Sizes, title and note for a place: slide, column or page.
+    pub(crate) preset: Option<String>,
+    /// Whether the letters of SVG and PDF are outlines in place of text.
+    pub(crate) outlines: Option<bool>,
+    /// A level or a curve to compare with.
+    pub(crate) reference: Option<Reference>,
+    /// Height with its unit; by default as much as the chart takes.
+    height: Option<String>,
     /// Width with its unit, such as 85mm or 960px.
     width: Option<String>,
     /// Size of the text, such as 8pt or 24px.
     text: Option<String>,
+}
+
+/// A title, or whether there is one.
+#[derive(Clone, Debug, PartialEq, serde::Deserialize, schemars::JsonSchema)]
+#[serde(untagged, expecting = "expected a text, or false for no title")]
+enum Title {
+    Text(String),
+    Drawn(bool),
+}
+
+/// A level or a curve to compare with, in the units of the columns.
+#[derive(Clone, Debug, PartialEq, serde::Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Reference {
+    /// What the chart calls it.
+    pub(crate) name: String,
+    /// The height of a level.
+    y: Option<f64>,
+    /// The x and y of each corner of a curve.
+    #[serde(default)]
+    points: Vec<[f64; 2]>,
+}
+
+impl Reference {
+    /// Its corners, one for a level; `None` if it is neither.
+    pub(crate) fn corners(&self) -> Option<Vec<(f64, f64)>> {
+        let corners: Vec<(f64, f64)> = match (self.y, self.points.len()) {
+            (Some(level), 0) => vec![(0.0, level)],
+            (None, 2..) => self.points.iter().map(|at| (*at).into()).collect(),
+            _ => return None,
+        };
+        let has_place = |value: &f64| (0.0..1e18).contains(value);
+        corners.iter().all(|(x, y)| has_place(x) && has_place(y)).then_some(corners)
+    }
 }
 
 /// A chart that a scenario asks for.
@@ -42,7 +88,7 @@ pub struct Chart {
     pub(crate) kind: Option<&'static str>,
     /// The points of the scenario that it shows.
     pub(crate) points: Vec<usize>,
-    pub(crate) size: Size,
+    pub(crate) frame: Frame,
 }
 
 /// What may be written in a `[[chart]]`.
@@ -100,6 +146,36 @@ pub fn read(
             }
         }
     }
+    let invalid = |key, label| Err(Diagnostic::new("E0403", "invalid chart", at(key)).label(label));
+    let is_letter = |it: char| it.is_alphanumeric() || "-_".contains(it);
+    if keys
+        .name
+        .as_ref()
+        .is_some_and(|name| !(1..=80).contains(&name.len()) || !name.chars().all(is_letter))
+    {
+        return invalid("name", "a name has 1 to 80 letters, digits, `-` and `_`");
+    }
+    if keys.reference.as_ref().is_some_and(|it| kind.is_some() || it.corners().is_none()) {
+        return invalid(
+            "reference",
+            "a chart without `kind` takes y = 50, or points = [[0, 10], [5, 20]], from 0 up",
+        );
+    }
+    let frame = frame(&keys, &at)?;
+    let points = (0..points.len()).filter(|at| meets(&points[*at], &condition)).collect();
+    Ok(Chart { keys, kind, points, frame })
+}
+
+/// The place of a chart: its preset, changed by the other keys.
+fn frame(keys: &Keys, at: &dyn Fn(&str) -> Origin) -> Result<Frame, Diagnostic> {
+    let preset = keys.preset.as_ref().map(|name| {
+        let found = Frame::PRESETS.iter().find(|(known, _)| known == name).map(|it| it.1);
+        let title = format!("unknown preset `{}`", clean(name));
+        found.ok_or_else(|| {
+            Diagnostic::unknown("E0403", title, at("preset"), name, &Frame::PRESETS.map(|it| it.0))
+        })
+    });
+    let Frame { size, fit } = preset.transpose()?.unwrap_or_default();
     let wrong = |key: &str| {
         Diagnostic::new("E0403", "invalid chart", at(key))
             .label("give a length with its unit: 85mm, 8.5cm, 3.4in, 8pt or 960px")
@@ -112,10 +188,16 @@ pub fn read(
     let (width, text) = (length("width", &keys.width, 120.0)?, length("text", &keys.text, 4.0)?);
     let is_print = keys.width.as_ref().is_some_and(|width| !width.trim().ends_with("px"));
     // What a paper's captions are set in.
-    let usual = if is_print { 8.0 * 96.0 / 72.0 } else { Size::SCREEN.text };
-    let size = Size { width: width.unwrap_or(Size::SCREEN.width), text: text.unwrap_or(usual) };
-    let points = (0..points.len()).filter(|at| meets(&points[*at], &condition)).collect();
-    Ok(Chart { keys, kind, points, size })
+    let usual = if is_print && keys.preset.is_none() { 8.0 * 96.0 / 72.0 } else { size.text };
+    let fit = Fit {
+        height: length("height", &keys.height, 60.0)?.or(fit.height),
+        title: keys.title.as_ref().map_or(fit.title, |title| *title != Title::Drawn(false)),
+        note: keys.note.unwrap_or(fit.note),
+    };
+    Ok(Frame {
+        size: Size { width: width.unwrap_or(size.width), text: text.unwrap_or(usual) },
+        fit,
+    })
 }
 
 /// Whether a `[[chart]]` is over one of these settings.
@@ -146,6 +228,11 @@ pub(crate) fn all(
 }
 
 impl Keys {
+    /// The title, if one is given.
+    pub(crate) fn title(&self) -> Option<String> {
+        if let Some(Title::Text(text)) = &self.title { Some(text.clone()) } else { None }
+    }
+
     /// The metrics on the vertical axis.
     pub(crate) fn metrics(&self) -> Vec<&str> {
         self.y.iter().flat_map(|text| list(text)).collect()
@@ -165,7 +252,8 @@ fn kind(keys: &Keys, at: &dyn Fn(&str) -> Origin) -> Result<Option<&'static str>
         return Err(Diagnostic::unknown("E0403", title, at("kind"), name, &names));
     };
     let own = [("y", &keys.y), ("x", &keys.x), ("series", &keys.series), ("panels", &keys.panels)];
-    let own = own.into_iter().chain([("title", &keys.title)]);
+    let title = keys.title();
+    let own = own.into_iter().chain([("title", &title)]);
     match own.into_iter().find(|(_, value)| value.is_some()) {
         Some((key, _)) => {
             let title = format!("the chart {known} has its own `{key}`");

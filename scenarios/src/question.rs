@@ -113,6 +113,14 @@ pub fn plain_words(metric: &str) -> &str {
     }
 }
 
+/// A metric in words that stand alone, as on an axis: a median or a mean within a run says so.
+pub fn label(metric: &str) -> String {
+    let words = plain_words(metric);
+    let mut within = [("_p50_", "median "), ("_mean_", "mean ")].into_iter();
+    let lacking = within.find(|(part, word)| metric.contains(part) && !words.contains(word));
+    format!("{}{words}", lacking.map_or("", |(_, word)| word))
+}
+
 /// A metric in words, with its name.
 pub fn words(metric: &str) -> String {
     match meaning(metric).words {

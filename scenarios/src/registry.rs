@@ -121,6 +121,12 @@ pub fn unit(name: &str) -> Option<&'static str> {
     UNITS.iter().find(|(end, _)| name.ends_with(end)).map(|(_, unit)| *unit)
 }
 
+/// What makes comparisons with this protocol unequal, if it says so.
+pub(crate) fn caveat(entry: &Entry) -> Option<String> {
+    let [own, _] = (entry.keys)(&mut schemars::SchemaGenerator::default());
+    own.get("x-caveat")?.as_str().map(str::to_owned)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -14,7 +14,7 @@ use sim_core::gauge::CurvePoint;
 use sim_core::id::NodeId;
 use sim_core::outcome::{
     Bucket, FaultEvent, Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome,
-    Unjudged, Verdict, ViolationEvent,
+    RegionRequests, Unjudged, Verdict, ViolationEvent,
 };
 use sim_core::places::place_metrics;
 use sim_core::setup::Setup;
@@ -71,6 +71,7 @@ pub fn encode(outcome: &Outcome, setup: &Setup) -> String {
     out.bytes.extend(outcome.fingerprint.to_le_bytes());
     outcome.metrics.values().skip(WITHIN).for_each(|measure| out.measure(measure));
     out.judged(outcome);
+    out.requests(&outcome.requests, slice_ns(setup));
     base64(&out.bytes)
 }
 
@@ -138,6 +139,7 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
         curves,
         timeline,
         latencies,
+        requests: from.requests(slice_ns(setup))?,
         strikes,
         marks,
         has_leader,
@@ -245,6 +247,19 @@ impl Writer {
             self.number(known.fulfilled);
             self.number(known.overdue);
             self.number(u64::from(known.of_requests));
+        }
+    }
+
+    fn requests(&mut self, regions: &[RegionRequests], slice_ns: u64) {
+        if regions.is_empty() {
+            return;
+        }
+        self.number(regions.len() as u64);
+        for RegionRequests { region, in_time, late, open, refused } in regions {
+            self.text(region);
+            for requests in [in_time, late, open, refused] {
+                self.latencies(requests, slice_ns);
+            }
         }
     }
 
@@ -387,8 +402,23 @@ impl Reader<'_> {
                 of_requests: from.flag()?,
             })
         })?;
-        // What comes after it is of a later release.
         Some(Judged { properties, unjudged, is_cut, out_of_use, messages_seen, timers })
+    }
+
+    /// What comes after them is of a later release.
+    fn requests(&mut self, slice_ns: u64) -> Option<Vec<RegionRequests>> {
+        if self.bytes.is_empty() {
+            return Some(Vec::new());
+        }
+        self.list(|from| {
+            Some(RegionRequests {
+                region: from.text()?,
+                in_time: from.latencies(slice_ns)?,
+                late: from.latencies(slice_ns)?,
+                open: from.latencies(slice_ns)?,
+                refused: from.latencies(slice_ns)?,
+            })
+        })
     }
 
     fn curves(&mut self) -> Option<Vec<CurvePoint>> {

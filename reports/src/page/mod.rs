@@ -3,12 +3,13 @@
 //! The page is one file that loads nothing: its content policy allows one script, by its digest, and
 //! no address. Whatever people wrote is text there. Without a script, all but the runs can be read.
 
+mod regions;
 mod strip;
 
 use crate::cell::plain_text;
 use crate::error::Error;
-use crate::plot::{label, page_colours, themed};
-use crate::render::Figure;
+use crate::plot::{label, page_colours, sentence, themed};
+use crate::render::{Figure, NARROW};
 use crate::row::Runs;
 use miniz_oxide::deflate::compress_to_vec;
 use sha2::{Digest as _, Sha256};
@@ -16,7 +17,7 @@ use std::fmt::Write as _;
 use std::fs;
 
 const STYLE: &str = include_str!("style.css");
-const SCRIPT: &str = include_str!("script.js");
+const SCRIPT: &str = concat!(include_str!("script.js"), include_str!("charts.js"));
 
 /// Rows of a chart's data that the page shows; its CSV file has all.
 const MOST_ROWS: usize = 200;
@@ -109,7 +110,7 @@ impl Page<'_> {
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
              <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; \
-             style-src 'unsafe-inline'; script-src 'sha256-{digest}'\">\n\
+             img-src data:; style-src 'unsafe-inline'; script-src 'sha256-{digest}'\">\n\
              <title>{title}</title>\n<style>\n:root {{ color-scheme: light dark; {light} }}\n\
              @media (prefers-color-scheme: dark) {{ :root:not([data-theme=light]) {{ {dark} }} }}\n\
              :root[data-theme=dark] {{ color-scheme: dark; {dark} }}\n\
@@ -122,6 +123,7 @@ impl Page<'_> {
             _ = writeln!(page, "<p class=\"warning\">{}</p>", escaped(warning));
         }
         self.write_expectations(&mut page);
+        page.push_str(&regions::html(self.runs));
         self.write_figures(&mut page)?;
         if !self.runs.points.is_empty() {
             _ = write!(page, "<h2>All runs</h2>\n{}", strip::html(self.runs));
@@ -171,20 +173,31 @@ impl Page<'_> {
             fs::read_to_string(path).map_err(|source| Error::Read { path: path.clone(), source })
         };
         for figure in self.figures {
-            let (svg, data) = (themed(&read(&figure.svg)?), read(&figure.csv)?);
-            // The page has the colours once for all charts.
-            let plain = match (svg.find("<style>"), svg.find("</style>\n")) {
-                (Some(from), Some(to)) => format!("{}{}", &svg[..from], &svg[to + 9..]),
-                _ => svg,
-            };
-            let question = if figure.question.is_empty() { &figure.title } else { figure.question };
+            if let Some(sentence) = sentence(self.runs).filter(|_| figure.chart == "verdicts") {
+                _ = writeln!(page, "<p>{}</p>", escaped(&sentence));
+                continue;
+            }
+            let narrow =
+                figure.svg.with_file_name(NARROW).join(figure.svg.file_name().unwrap_or_default());
+            let mut pictures = String::new();
+            for path in [&figure.svg].into_iter().chain(narrow.exists().then_some(&narrow)) {
+                let mut svg = themed(&read(path)?);
+                // The page has the colours once for all charts.
+                if let Some((from, to)) = svg.find("<style>").zip(svg.find("</style>\n")) {
+                    svg.replace_range(from..to + 9, "");
+                }
+                pictures.push_str(&svg);
+            }
+            // The picture has the title; one that was asked for is known by its file.
+            let file = format!("figures/fig-{}", figure.name);
+            let question = if figure.question.is_empty() { &file } else { figure.question };
             let name = escaped(&figure.title);
             _ = writeln!(
                 page,
-                "<figure>\n<figcaption>{}</figcaption>\n<div class=\"wide\" tabindex=\"0\" \
-                 role=\"region\" aria-label=\"{name}\">\n{plain}</div>\n{}</figure>",
+                "<figure>\n<figcaption>{}</figcaption>\n<div class=\"chart\" tabindex=\"0\" \
+                 role=\"group\" aria-label=\"{name}\">\n{pictures}</div>\n{}</figure>",
                 escaped(question),
-                table(&data, &name, &figure.csv)
+                table(&read(&figure.csv)?, &name, &figure.csv)
             );
         }
         if !self.skipped.is_empty() {

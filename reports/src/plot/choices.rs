@@ -7,7 +7,7 @@ use super::palette::{GRID, INK, MUTED, SERIES};
 use super::pictured::{Pictured, each_point};
 use super::scale::rough;
 use super::series::{by_place, with_curve};
-use super::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet, Size, TOP, Told};
+use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, Size, TOP, Told, WIDTH};
 use super::shown::Shown;
 use super::{Chart, Drawing, Picture, Undrawn, shares};
 use crate::cell::{Cell, CsvText};
@@ -37,7 +37,7 @@ const HEAD: f64 = 24.0;
 const SIZE: f64 = 14.0;
 
 /// Where things stand.
-struct Frame {
+struct Layout {
     /// The left ends of the two axes, and how long they are.
     axes: [f64; 2],
     length: f64,
@@ -49,10 +49,10 @@ struct Frame {
     canvas: f64,
 }
 
-impl Frame {
+impl Layout {
     fn of(size: Size) -> Self {
         let canvas = size.canvas();
-        let is_narrow = canvas < NARROW;
+        let is_narrow = canvas < WIDTH;
         if is_narrow {
             let half = (canvas - 2.0 * MARGIN) / 2.0;
             let axes = [MARGIN, MARGIN + half];
@@ -167,7 +167,7 @@ impl<'a> View<'a> {
         let runs = self.rows().map(|row| row.decided.total).max().unwrap_or(0);
         let each: Vec<String> = self.rows().map(Row::description).collect();
         let told = Told {
-            size: self.of.size,
+            frame: self.of.frame,
             subject: self.of.subject.clone(),
             description: format!("{}.", each.join("; ")),
             caption: format!(
@@ -179,23 +179,26 @@ impl<'a> View<'a> {
             ),
             slice: self.slice(),
         };
-        let frame = Frame::of(self.of.size);
-        let body = HEAD + self.rows().count() as f64 * frame.row.0 + LINE + 14.0;
+        let mut layout = Layout::of(self.of.frame.size);
+        let (rows, (height, middle)) = (self.rows().count() as f64, layout.row);
+        let fitted = told.fitted(HEAD + LINE + 14.0, [height * rows, (height - 8.0) * rows]) / rows;
+        layout.row = (fitted, middle + (fitted - height) / 2.0);
+        let body = HEAD + self.rows().count() as f64 * layout.row.0 + LINE + 14.0;
         told.picture([&self.of.name, "Decisions and their worth"], body, |sheet| {
-            self.paint(sheet, &frame)
+            self.paint(sheet, &layout)
         })
     }
 
-    fn paint(&self, sheet: &Sheet<'_>, frame: &Frame) -> Drawn {
+    fn paint(&self, sheet: &Sheet<'_>, layout: &Layout) -> Drawn {
         let top = TOP + HEAD;
-        let bottom = top + self.rows().count() as f64 * frame.row.0;
-        for (left, head) in frame.axes.into_iter().zip(frame.heads) {
+        let bottom = top + self.rows().count() as f64 * layout.row.0;
+        for (left, head) in layout.axes.into_iter().zip(layout.heads) {
             sheet.text((left, TOP + 10.0), head, SIZE, INK, Anchor::Start)?;
             for tick in [0.0, 0.5, 1.0] {
-                let x = left + tick * frame.length;
+                let x = left + tick * layout.length;
                 sheet.line(&[(x, top), (x, bottom)], GRID, 1.0)?;
                 let text = format!("{} %", share(tick));
-                let (x, anchor) = if frame.is_narrow && tick == 0.0 {
+                let (x, anchor) = if layout.is_narrow && tick == 0.0 {
                     (x, Anchor::Start)
                 } else {
                     (x, Anchor::Middle)
@@ -203,15 +206,15 @@ impl<'a> View<'a> {
                 sheet.text((x, bottom + 10.0), &text, SMALL, INK, anchor)?;
             }
         }
-        if !frame.is_narrow {
+        if !layout.is_narrow {
             sheet.text((BETWEEN, TOP + 10.0), "first choice of", SIZE, INK, Anchor::Middle)?;
         }
-        let middle = |place: usize| top + place as f64 * frame.row.0 + frame.row.1;
+        let middle = |place: usize| top + place as f64 * layout.row.0 + layout.row.1;
         for (place, row) in self.rows().enumerate() {
-            row.paint_decided(sheet, frame, middle(place))?;
+            row.paint_decided(sheet, layout, middle(place))?;
         }
         for (place, option) in self.options.things.iter().enumerate() {
-            option.paint_worth(sheet, frame, middle(place))?;
+            option.paint_worth(sheet, layout, middle(place))?;
         }
         Ok(())
     }
@@ -245,13 +248,13 @@ impl<'a> View<'a> {
 
 impl Row {
     /// Draws the name and how often it is decided, around this height.
-    fn paint_decided(&self, sheet: &Sheet<'_>, frame: &Frame, y: f64) -> Drawn {
-        let left = frame.axes[0];
-        if frame.is_narrow {
+    fn paint_decided(&self, sheet: &Sheet<'_>, layout: &Layout, y: f64) -> Drawn {
+        let left = layout.axes[0];
+        if layout.is_narrow {
             let name = label::shorten(
                 &label::clean(&self.name),
                 SIZE,
-                frame.canvas - 2.0 * MARGIN - 130.0,
+                layout.canvas - 2.0 * MARGIN - 130.0,
             );
             sheet.text((left, y - 24.0), &name, SIZE, INK, Anchor::Start)?;
         } else {
@@ -262,36 +265,36 @@ impl Row {
             }
         }
         let rate = self.decided.share().unwrap_or(0.0);
-        bar(sheet, (left, y), rate * frame.length, SERIES[0])?;
+        bar(sheet, (left, y), rate * layout.length, SERIES[0])?;
         let (low, high) = self.decided.ends();
-        let ends = [low, high].map(|end| (left + end * frame.length, y));
+        let ends = [low, high].map(|end| (left + end * layout.length, y));
         sheet.line(&ends, INK, 1.6)?;
         for (x, y) in ends {
             sheet.line(&[(x, y - 4.0), (x, y + 4.0)], INK, 1.6)?;
         }
-        let figures_at = (left + frame.length, y);
+        let figures_at = (left + layout.length, y);
         figures(sheet, figures_at, [&format!("{} %", percent(rate)), &self.decided.bound()])
     }
 
     /// Draws who prefers the option, and its worth, around this height.
-    fn paint_worth(&self, sheet: &Sheet<'_>, frame: &Frame, y: f64) -> Drawn {
-        let left = frame.axes[1];
+    fn paint_worth(&self, sheet: &Sheet<'_>, layout: &Layout, y: f64) -> Drawn {
+        let left = layout.axes[1];
         let lacking = "no data";
         let supporters = self.supporters().unwrap_or_else(|| lacking.to_owned());
-        if frame.is_narrow {
+        if layout.is_narrow {
             let text = format!("first choice of {supporters}");
-            sheet.text((frame.canvas - MARGIN, y - 24.0), &text, SMALL, MUTED, Anchor::End)?;
+            sheet.text((layout.canvas - MARGIN, y - 24.0), &text, SMALL, MUTED, Anchor::End)?;
         } else {
             sheet.text((BETWEEN, y), &supporters, SIZE, INK, Anchor::Middle)?;
         }
         let (Some(mean), Some(least)) = (self.mean, self.least) else {
             return sheet.text((left + 8.0, y), lacking, SIZE, INK, Anchor::Start);
         };
-        bar(sheet, (left, y), mean.clamp(0.0, 1.0) * frame.length, SERIES[2])?;
-        let x = left + least.clamp(0.0, 1.0) * frame.length;
+        bar(sheet, (left, y), mean.clamp(0.0, 1.0) * layout.length, SERIES[2])?;
+        let x = left + least.clamp(0.0, 1.0) * layout.length;
         sheet.line(&[(x, y - 11.0), (x, y + 11.0)], INK, 3.0)?;
         let texts = [format!("{} %", share(mean)), format!("least {} %", share(least))];
-        figures(sheet, (left + frame.length, y), [&texts[0], &texts[1]])
+        figures(sheet, (left + layout.length, y), [&texts[0], &texts[1]])
     }
 }
 

@@ -7,7 +7,7 @@ use super::palette::{Dash, GRID, INK, MUTED, Marker};
 use super::scale::Scale;
 use super::sheet::{
     Anchor, Drawn, Failed, LINE, MARGIN, NARROW, Rect, SMALL, Sheet, TOP, Told, UNITS, X_LABELS,
-    Y_LABELS, stroke, style, units,
+    stroke, style, units,
 };
 use super::shown::Shown;
 use super::{Drawing, Picture, Undrawn, label};
@@ -18,6 +18,11 @@ use plotters::prelude::{
 };
 use plotters::style::Color;
 use std::cell::RefCell;
+
+/// Room for the name of a vertical axis, above its panel.
+pub(super) const Y_NAME: f64 = 23.0;
+/// The least height of a panel.
+const LOWEST: f64 = 110.0;
 
 /// How much room there is for what, in pixels.
 #[derive(Clone, Copy)]
@@ -54,32 +59,44 @@ impl Curves {
         paint: impl Fn(&mut Panel<'_, '_>) -> Drawn,
     ) -> Result<Picture, Error> {
         let Room { head, height, names } = self.room;
-        let canvas = told.size.canvas();
+        let canvas = told.frame.size.canvas();
         let is_narrow = canvas < NARROW;
-        let top = TOP + head.max(4.0);
+        let top = TOP + Y_NAME + head;
         let beside = if is_narrow { NUMBERS } else { names };
-        let (left, right) = (MARGIN + Y_LABELS, canvas - MARGIN - beside);
+        let (left, right) = (MARGIN + y.room(), canvas - MARGIN - beside);
         let (x_name, y_name) = (x.name(self.x.0, self.x.1), y.name(self.y.0, self.y.1));
-        let height = height.min((right - left) * 0.9).max(label::width(&y_name, 13.0) + 8.0);
-        let rect = Rect { left, right, top, bottom: top + height };
-        let panel = |sheet: &Sheet<'_>, then: &dyn Fn(Panel<'_, '_>) -> Drawn| -> Drawn {
-            let mut panel = Panel::new(sheet, rect, (x, Some(&x_name)), (y, &y_name))?;
+        let panel = |sheet: &Sheet<'_>, height: f64| -> Result<(Rect, Vec<EndLabel>), Failed> {
+            let rect = Rect { left, right, top, bottom: top + height };
+            let mut panel = Panel::new(sheet, rect, (x, Some(&x_name)), (y, ""))?;
+            panel.name_y(&y_name, head)?;
             paint(&mut panel)?;
-            then(panel)
+            Ok((rect, panel.names))
         };
-        let below = TOP + head + height + X_LABELS + 14.0;
-        let legend = match is_narrow {
-            true => Legend::of(canvas, |sheet, found| {
-                panel(sheet, &|panel| {
-                    found.replace(panel.names);
-                    Ok(())
-                })
-            }),
-            false => Legend::default(),
-        };
-        told.picture([name, self.title], below - TOP + legend.height(), |sheet| {
-            panel(sheet, &|panel| if is_narrow { panel.number() } else { panel.finish() })?;
-            legend.paint(sheet, below)
+        let (usual, fixed) = (height.min((right - left) * 0.75).round(), top - TOP + X_LABELS);
+        let mut legend = Legend::default();
+        if is_narrow {
+            // The names are known once the chart was drawn; what fails in this trial fails again below.
+            let mut trial = String::new();
+            let root = SVGBackend::with_string(&mut trial, (units(canvas) as u32, 10_000))
+                .into_drawing_area();
+            let found = panel(&Sheet { root, metadata: RefCell::default(), canvas }, usual);
+            let names = found.map(|(_, names)| names).unwrap_or_default();
+            legend = Legend::of(canvas, &names, true);
+            if told.fitted(fixed + legend.height(), [LOWEST, 0.0]) < LOWEST {
+                legend = Legend::of(canvas, &names, false);
+            }
+        }
+        let height = told.fitted(fixed + legend.height(), [usual, LOWEST]);
+        told.picture([name, self.title], fixed + height + legend.height(), |sheet| {
+            let (rect, mut names) = panel(sheet, height)?;
+            for (place, label) in names.iter_mut().enumerate() {
+                sheet.key(label.color, &label.name);
+                if is_narrow {
+                    (label.name, label.remark) = ((place + 1).to_string(), String::new());
+                }
+            }
+            write_names(sheet, rect, &names)?;
+            legend.paint(sheet, rect.bottom + X_LABELS + 6.0)
         })
     }
 
@@ -104,6 +121,8 @@ pub(super) struct Panel<'s, 'a> {
     pub(super) x: Scale,
     pub(super) y: Scale,
     axes: ChartContext<'s, SVGBackend<'a>, Cartesian2d<Scale, Scale>>,
+    /// The names of the axes.
+    called: [String; 2],
     /// The names of the curves drawn so far.
     pub(super) names: Vec<EndLabel>,
 }
@@ -118,13 +137,10 @@ impl<'s, 'a> Panel<'s, 'a> {
         (y, y_name): (&Scale, &str),
     ) -> Result<Self, Failed> {
         let (width, height) = sheet.root.dim_in_pixel();
-        let zoom = sheet.zoom;
-        let length = (rect.right - rect.left) / zoom;
-        let thinned =
-            (sheet.canvas < NARROW).then(|| x.fitting(length, |text| label::width(text, SMALL)));
-        let x = thinned.as_ref().unwrap_or(x);
-        let x_labels = if x_name.is_some() { X_LABELS * zoom } else { 0.0 };
-        let y_labels = Y_LABELS * zoom;
+        let x = &x.fitting(rect.right - rect.left, |text| label::width(text, SMALL) + 2.0);
+        let y = &y.fitting(rect.bottom - rect.top, |_| SMALL - 2.0);
+        let x_labels = if x_name.is_some() { X_LABELS } else { 0.0 };
+        let y_labels = y.room().min(rect.left);
         let mut axes = ChartBuilder::on(&sheet.root)
             .margin_left(units(rect.left - y_labels))
             .margin_top(units(rect.top))
@@ -137,18 +153,70 @@ impl<'s, 'a> Panel<'s, 'a> {
             .axis_style(stroke(MUTED, 1.0))
             .bold_line_style(stroke(GRID, 1.0))
             .light_line_style(GRID.mix(0.0))
-            .label_style(style(SMALL * zoom, INK, Anchor::Middle))
-            .axis_desc_style(style(13.0 * zoom, INK, Anchor::Middle))
+            .label_style(style(SMALL, INK, Anchor::Middle))
+            .axis_desc_style(style(SMALL, INK, Anchor::Middle))
             // Long enough to keep the numbers at the corner of the two axes apart.
-            .set_all_tick_mark_size(units(7.0 * zoom))
-            .x_desc(x_name.unwrap_or_default())
-            .y_desc(y_name)
+            .set_all_tick_mark_size(units(7.0))
+            .x_desc(label::capitalised(x_name.unwrap_or_default()))
             .draw()?;
-        Ok(Self { sheet, rect, x: x.clone(), y: y.clone(), axes, names: Vec::new() })
+        let called = [x_name.unwrap_or("at").to_owned(), "value".to_owned()];
+        let mut panel =
+            Self { sheet, rect, x: x.clone(), y: y.clone(), axes, called, names: Vec::new() };
+        if !y_name.is_empty() {
+            panel.name_y(y_name, 0.0)?;
+        }
+        Ok(panel)
+    }
+
+    /// Writes the name of the vertical axis so far above the panel, where no number can run into it.
+    fn name_y(&mut self, name: &str, above: f64) -> Drawn {
+        name.clone_into(&mut self.called[1]);
+        let name = label::shorten(&label::capitalised(name), SMALL, self.sheet.canvas - MARGIN);
+        self.sheet.text((MARGIN, self.rect.top - above - 15.0), &name, SMALL, INK, Anchor::Start)
+    }
+
+    /// Notes the value of a place for the page.
+    fn spot(&self, at: (f64, f64), color: RGBColor) {
+        let [x, y] = &self.called;
+        let told = format!("{x}: {}; {y}: {}", self.x.told(at.0), self.y.told(at.1));
+        self.sheet.spot(color, [self.pixel(at); 2], &[told]);
+    }
+
+    /// A line whose values a page can tell.
+    pub(super) fn curve(
+        &mut self,
+        points: &[(f64, f64)],
+        color: RGBColor,
+        width: f64,
+        dash: Dash,
+    ) -> Drawn {
+        let mut last = (f64::INFINITY, 0.0);
+        for &at in points {
+            let (x, y) = self.pixel(at);
+            if (x - last.0).abs() + (y - last.1).abs() >= 12.0 {
+                self.spot(at, color);
+                last = (x, y);
+            }
+        }
+        self.line(points, color, width, dash)
+    }
+
+    /// A line that stops before each unknown place, since it would give that place a value.
+    pub(super) fn broken(
+        &mut self,
+        points: &[Option<(f64, f64)>],
+        color: RGBColor,
+        width: f64,
+        dash: Dash,
+    ) -> Drawn {
+        for piece in points.split(Option::is_none).filter(|piece| piece.len() > 1) {
+            self.line(&piece.iter().flatten().copied().collect::<Vec<_>>(), color, width, dash)?;
+        }
+        Ok(())
     }
 
     /// A line, solid or dashed.
-    pub(super) fn curve(
+    pub(super) fn line(
         &mut self,
         points: &[(f64, f64)],
         color: RGBColor,
@@ -182,6 +250,7 @@ impl<'s, 'a> Panel<'s, 'a> {
 
     /// A data point.
     pub(super) fn marker(&self, marker: Marker, at: (f64, f64), color: RGBColor) -> Drawn {
+        self.spot(at, color);
         self.sheet.marker(marker, self.pixel(at), color)
     }
 
@@ -215,14 +284,6 @@ impl<'s, 'a> Panel<'s, 'a> {
     pub(super) fn finish(self) -> Drawn {
         write_names(self.sheet, self.rect, &self.names)
     }
-
-    /// Writes their numbers there.
-    fn number(mut self) -> Drawn {
-        for (place, label) in self.names.iter_mut().enumerate() {
-            (label.name, label.remark) = ((place + 1).to_string(), String::new());
-        }
-        self.finish()
-    }
 }
 
 /// The names of the curves below the axes, in lines with their colour; the first of each has its number.
@@ -230,18 +291,13 @@ impl<'s, 'a> Panel<'s, 'a> {
 struct Legend(Vec<(Option<usize>, String, RGBColor)>);
 
 impl Legend {
-    /// The names that are found where the chart is drawn for a trial.
-    fn of(canvas: f64, draw: impl FnOnce(&Sheet<'_>, &RefCell<Vec<EndLabel>>) -> Drawn) -> Self {
-        let (mut trial, found) = (String::new(), RefCell::default());
-        let area = (units(canvas) as u32, units(canvas) as u32);
-        let root = SVGBackend::with_string(&mut trial, area).into_drawing_area();
-        // What fails here fails again where it is drawn for good.
-        let _ = draw(&Sheet { root, zoom: 1.0, canvas }, &found);
+    fn of(canvas: f64, names: &[EndLabel], with_remarks: bool) -> Self {
         let room = canvas - 2.0 * MARGIN - NUMBERS;
         let mut lines = Vec::new();
-        for (place, label) in found.into_inner().into_iter().enumerate() {
+        for (place, label) in names.iter().enumerate() {
             let name = label::wrap(&label.name, SMALL, room, 3).into_iter();
-            let remark = label::wrap(&label.remark, SMALL, room, 3).into_iter();
+            let remark =
+                label::wrap(&label.remark, SMALL, room, 3).into_iter().filter(|_| with_remarks);
             let named = name.map(|line| (line, label.color)).chain(remark.map(|line| (line, INK)));
             for (turn, (line, ink)) in named.filter(|(line, _)| !line.is_empty()).enumerate() {
                 lines.push(((turn == 0).then_some(place + 1), line, ink));
@@ -290,7 +346,7 @@ const GAP: f64 = 6.0;
 fn write_names(sheet: &Sheet<'_>, rect: Rect, labels: &[EndLabel]) -> Drawn {
     let left = rect.right + JOINT + 4.0;
     let room = sheet.canvas - MARGIN - left;
-    let lines: Vec<Vec<(String, RGBColor)>> = labels
+    let mut lines: Vec<Vec<(String, RGBColor)>> = labels
         .iter()
         .map(|label| {
             let name = label::wrap(&label.name, SMALL, room, 2).into_iter();
@@ -300,6 +356,12 @@ fn write_names(sheet: &Sheet<'_>, rect: Rect, labels: &[EndLabel]) -> Drawn {
         })
         .collect();
     let height = |lines: &Vec<_>| lines.len() as f64 * LINE + GAP;
+    // In a low chart the remarks stay in its description only.
+    if lines.iter().map(height).sum::<f64>() > rect.bottom - rect.top + 50.0 {
+        for (lines, label) in lines.iter_mut().zip(labels) {
+            lines.retain(|(_, ink)| *ink == label.color);
+        }
+    }
     let wanted = labels.iter().zip(&lines).map(|(label, lines)| (label.end.1, height(lines)));
     let centres = label::spread(&wanted.collect::<Vec<_>>(), rect.top - 10.0, rect.bottom + 40.0);
     for ((label, lines), centre) in labels.iter().zip(&lines).zip(centres) {

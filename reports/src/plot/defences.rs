@@ -115,7 +115,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     });
     let points = runs.points.iter().filter(|point: &&Point| !point.runs.is_empty());
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(points),
         description: description(&matrix),
         caption: format!(

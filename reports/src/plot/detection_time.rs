@@ -66,7 +66,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let periods = |count: f64| format!("{} periods", rough(count));
     let told: Vec<String> = all.iter().map(|one| one.told(LOOK.waiting, periods)).collect();
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(all.iter().map(|one| one.point)),
         description: format!("Time from a crash until it was detected. {}.", told.join("; ")),
         caption: format!(

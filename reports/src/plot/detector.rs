@@ -103,7 +103,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
         None => String::new(),
     };
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(all.iter().map(|series| series.point)),
         description: format!(
             "Corrupt agents detected against false alarms (ROC curve). {}.",

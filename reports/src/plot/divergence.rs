@@ -3,7 +3,7 @@
 //! The panels share their axes, so that what drifts apart further, or for longer, looks it. Faults
 //! are hatched through them, and named above the first panel that has them.
 
-use super::curves::{EndLabel, Panel};
+use super::curves::{EndLabel, Panel, Y_NAME};
 use super::fan::{self, Column, Course, Fan};
 use super::fault_lanes::FaultLanes;
 use super::label;
@@ -124,11 +124,13 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
         (Scale::linear(0.0, horizon, 10), Scale::linear(0.0, most, most.min(TICKS) as usize));
     let (panels, heads) = (views.len() as f64, views.iter().map(View::head).sum::<f64>());
     let heads = heads + panels * above;
-    let body = 4.0 + heads + panels * PANEL + (panels - 1.0) * GAP + X_LABELS + 14.0;
+    let fixed = Y_NAME + heads + (panels - 1.0) * GAP + X_LABELS;
     let names = [CHART.name, "Divergence of replicas"];
-    let told = told(&views, (&shown.note(), tables.size));
-    let picture =
-        told.picture(names, body, |sheet| paint(sheet, &views, (&x, &y), (right, above)))?;
+    let told = told(&views, (&shown.note(), tables.frame()));
+    let height = told.fitted(fixed, [panels * PANEL, panels * 30.0]);
+    let picture = told.picture(names, fixed + height, |sheet| {
+        paint(sheet, &views, (&x, &y), [right, above, height / panels])
+    })?;
     Ok(Drawing { pictures: vec![picture], left_out: shown.left_out() })
 }
 
@@ -139,12 +141,12 @@ fn are_alike(one: &[&FaultRow], other: &[&FaultRow]) -> bool {
     one.iter().map(told).eq(other.iter().map(told))
 }
 
-fn told(views: &[View<'_>], (note, size): (&str, Size)) -> Told {
+fn told(views: &[View<'_>], (note, frame): (&str, crate::size::Frame)) -> Told {
     let told: Vec<String> =
         views.iter().map(|view| format!("{}: {}", view.name, view.remark())).collect();
     let named = views.iter().filter(|view| !view.named_above).map(|view| &view.faults);
     Told {
-        size,
+        frame,
         subject: subject(views.iter().map(|view| view.point)),
         description: format!("Different states that replicas are in. {}.", told.join("; ")),
         caption: format!(
@@ -162,9 +164,16 @@ fn paint(
     sheet: &Sheet<'_>,
     views: &[View<'_>],
     (x, y): (&Scale, &Scale),
-    (right, above): (f64, f64),
+    [right, above, height]: [f64; 3],
 ) -> Drawn {
-    let mut top = TOP + 4.0;
+    sheet.text(
+        (MARGIN, TOP + 8.0),
+        "Different states of the replicas",
+        SMALL,
+        INK,
+        Anchor::Start,
+    )?;
+    let mut top = TOP + Y_NAME;
     for (index, view) in views.iter().enumerate() {
         let (name, remark) = (view.name.clone(), view.remark());
         if above > 0.0 {
@@ -180,10 +189,10 @@ fn paint(
             view.faults.paint_names(sheet, top)?;
         }
         top += view.head();
-        let rect = Rect { left: LEFT, right, top, bottom: top + PANEL };
+        let rect = Rect { left: LEFT, right, top, bottom: top + height };
         view.faults.hatch(sheet, rect)?;
         let x_name = (index + 1 == views.len()).then_some("simulated time (s)");
-        let mut panel = Panel::new(sheet, rect, (x, x_name), (y, "different states"))?;
+        let mut panel = Panel::new(sheet, rect, (x, x_name), (y, ""))?;
         let color = SERIES[index];
         let end = view.fan.paint(&mut panel, (1.0, Course::Stepped), color)?;
         let end = end.map_or((rect.right, rect.bottom), |end| panel.pixel(end));

@@ -26,6 +26,14 @@ pub(super) struct Font {
     outlines: Bytes,
 }
 
+/// A letter of a line of text.
+pub(super) struct Letter {
+    pub(super) character: char,
+    pub(super) glyph: usize,
+    /// Where it begins, in units.
+    pub(super) x: f32,
+}
+
 /// The file from some place on. Its numbers are big-endian.
 #[derive(Clone, Copy)]
 struct Bytes(&'static [u8]);
@@ -81,7 +89,7 @@ impl Font {
         }
     }
 
-    fn advance(&self, glyph: usize) -> usize {
+    pub(super) fn advance(&self, glyph: usize) -> usize {
         self.advances[glyph.min(self.advances.len() - 1)]
     }
 
@@ -90,20 +98,29 @@ impl Font {
         text.chars().map(|character| self.advance(self.glyph(character))).sum()
     }
 
-    /// Draws a line of text and gives its width, all in units: its baseline is the x axis, and y
-    /// points upwards.
-    pub(super) fn draw(&self, text: &str, path: &mut PathBuilder) -> f32 {
-        let (mut x, mut before) = (0.0, None);
-        for glyph in shaped(text).chars().map(|character| self.glyph(character)) {
+    /// The letters of a line of text, and its width in units.
+    pub(super) fn set(&self, text: &str) -> (Vec<Letter>, f32) {
+        let (mut x, mut before, mut letters) = (0.0, None, Vec::new());
+        for character in shaped(text).chars() {
+            let glyph = self.glyph(character);
             let pair = before.map(|before| [before, glyph]);
             let known = pair
                 .and_then(|pair| self.kerning.binary_search_by_key(&pair, |(pair, _)| *pair).ok());
             x += known.map_or(0.0, |index| f32::from(self.kerning[index].1));
-            self.outline(glyph, (x, 0.0), path);
+            letters.push(Letter { character, glyph, x });
             x += self.advance(glyph) as f32;
             before = Some(glyph);
         }
-        x
+        (letters, x)
+    }
+
+    /// Their outlines: the baseline is the x axis, and y points upwards.
+    pub(super) fn outlines(&self, letters: &[Letter]) -> Option<tiny_skia::Path> {
+        let mut path = PathBuilder::new();
+        for letter in letters {
+            self.outline(letter.glyph, (letter.x, 0.0), &mut path);
+        }
+        path.finish()
     }
 
     /// Draws a glyph, with its origin at this place.
@@ -263,7 +280,7 @@ mod tests {
     #[test]
     fn letters_that_fit_into_each_other_stand_closer() {
         let font = Font::get();
-        let drawn = |text| font.draw(text, &mut PathBuilder::new());
+        let drawn = |text| font.set(text).1;
         assert_eq!([drawn("on"), drawn("AV")], [font.width("on") as f32, 2802.0 - 131.0]);
         assert_eq!(font.width("AV"), 2802);
     }

@@ -4,7 +4,7 @@
 use super::Picture;
 use super::label::shorten;
 use super::palette::{GRID, INK, MUTED, SERIES};
-use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, Size, TOP, Told, WIDTH};
+use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, TOP, Told, WIDTH};
 use crate::cell::{Cell, CsvText};
 use crate::error::Error;
 use crate::stats::Proportion;
@@ -64,7 +64,7 @@ impl Frontier {
         let total: u64 =
             self.cells.iter().map(|cell| cell.worst[0].broken.total).max().unwrap_or(0);
         let told = Told {
-            size: Size::SCREEN,
+            frame: crate::size::Frame::default(),
             subject: self.title.clone(),
             description: self.description(),
             caption: format!(

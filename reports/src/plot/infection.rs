@@ -86,7 +86,7 @@ impl View<'_> {
             }
         };
         let told = Told {
-            size: self.of.size,
+            frame: self.of.frame,
             subject: self.of.subject.clone(),
             description: match has_median {
                 true => format!("In the median run {}; {}.", said(0.5, "half"), said(0.99, "99 %")),

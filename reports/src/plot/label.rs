@@ -112,6 +112,12 @@ pub(super) fn protocol(name: &str) -> &str {
     if name == "epaxos" { "EPaxos*" } else { name }
 }
 
+/// The text with a capital first letter.
+pub(super) fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -132,7 +132,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
         format!("{}: {median}, {}", s.label, s.remark().trim_start_matches("▷ "))
     });
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(all.iter().map(|s| s.point)),
         description: format!(
             "Distribution of operation latency. {}.",

@@ -1,6 +1,6 @@
 //! Operation latency by message loss rate.
 
-use super::spec::{ChartSpec, Statistic, drawn};
+use super::spec::{Asked, ChartSpec, Statistic};
 use super::{Chart, Drawing, Undrawn};
 use crate::row::Tables;
 
@@ -10,7 +10,7 @@ pub(super) const CHART: Chart = Chart {
     table: "runs.csv",
     feeds: &PERCENTILES,
     draw: |tables| match spec(tables) {
-        Ok(spec) => drawn(&spec, &tables.runs),
+        Ok(spec) => Asked::from(spec).framed(tables.frame()).metrics(&tables.runs),
         Err(lacking) => Drawing::of(Err(lacking)),
     },
 };
@@ -36,7 +36,7 @@ fn spec(tables: &Tables) -> Result<ChartSpec, Undrawn> {
         kind: None,
         title: "Latency against message loss".to_owned(),
         y: measured.map(named).collect(),
-        y_name: "percentiles of each run, median over runs (ms)".to_owned(),
+        y_name: "Time to an answer (ms)".to_owned(),
         statistic: Statistic::Quantile(0.5),
         x: LOSS.to_owned(),
         x_name: "message loss (%)".to_owned(),

@@ -1,21 +1,24 @@
-//! All charts, one per file.
+//! All charts.
 //!
 //! A chart is a function from the tables to pictures. It decides for itself whether the tables hold
 //! what it needs, and says why not otherwise. The SVG is the source of truth: coordinates are whole
 //! tenths of a pixel, so its bytes are the same everywhere, and the PNG is that SVG rasterised with
-//! an embedded font. To add a chart, add its file and its line in [`CHARTS`].
+//! an embedded font. To add a chart, add its line in [`CHARTS`], and its file or, for one metric over
+//! one setting, its description in `trends.rs`.
 
 mod palette;
-mod pixels;
-mod pdf;
-mod scale;
 mod shape;
 mod font;
 pub(crate) mod label;
+mod pixels;
+mod pdf;
+mod outlines;
+mod scale;
 mod raster;
 mod sheet;
 mod shown;
 mod curves;
+mod legend;
 pub(crate) mod series;
 mod spec;
 mod fan;
@@ -29,21 +32,16 @@ mod defences;
 mod divergence;
 mod pictured;
 mod availability;
-mod accuracy;
 mod choices;
 mod detection_time;
 mod detector;
-mod exposure;
 mod infection;
 mod latency_cdf;
 mod latency_vs_loss;
 mod opinions;
-mod sizes;
-mod rounds_by_size;
-mod sybil;
 mod time_to_detect;
-mod traffic;
-mod unavailability;
+mod trend;
+mod trends;
 mod verdicts;
 mod visibility;
 mod waits;
@@ -51,13 +49,17 @@ mod welfare;
 #[cfg(test)]
 mod tests;
 
+pub use crate::size::{Fit, Frame};
 pub use frontier::{Frontier, FrontierCell, Worst};
 pub(crate) use palette::page_colours;
 pub use palette::themed;
 pub(crate) use pictured::pictured;
+pub(crate) use raster::{contact_sheet, outlined};
 pub use raster::{pdf, png};
+pub(crate) use scale::rough;
 pub use sheet::Size;
-pub use spec::{ChartSpec, Statistic, drawn};
+pub use spec::{Asked, ChartSpec, Statistic, drawn};
+pub(crate) use verdicts::sentence;
 
 use crate::error::Error;
 use crate::row::{Runs, Tables};
@@ -112,17 +114,17 @@ pub const CHARTS: &[Chart] = &[
     waits::ELECTION_DOWNTIME,
     detection_time::CHART,
     infection::CHART,
-    rounds_by_size::CHART,
-    unavailability::CHART,
+    trends::ROUNDS_BY_SIZE,
+    trends::UNAVAILABILITY,
     visibility::CHART,
     waits::CONVERGENCE,
     divergence::CHART,
-    traffic::CHART,
-    accuracy::CHART,
+    trends::TRAFFIC,
+    trends::ACCURACY,
     detector::CHART,
     time_to_detect::CHART,
-    sybil::CHART,
-    exposure::CHART,
+    trends::SYBIL,
+    trends::EXPOSURE,
     defences::CHART,
     opinions::CHART,
     welfare::CHART,
@@ -134,9 +136,37 @@ pub const CHARTS: &[Chart] = &[
 /// # Errors
 /// When the drawing library refuses.
 pub fn asked(spec: &ChartSpec, tables: &Tables) -> Result<Drawing, Error> {
-    match CHARTS.iter().find(|chart| Some(chart.name) == spec.kind) {
-        Some(chart) => (chart.draw)(&tables.of(spec.points.as_ref(), spec.size)),
-        None => drawn(spec, &tables.runs),
+    Asked::from(spec.clone()).draw(tables)
+}
+
+impl Asked {
+    /// Draws it, or says what it lacks.
+    ///
+    /// # Errors
+    /// When the drawing library refuses.
+    pub fn draw(&self, tables: &Tables) -> Result<Drawing, Error> {
+        let Some(chart) = CHARTS.iter().find(|chart| Some(chart.name) == self.spec.kind) else {
+            return self.metrics(&tables.runs);
+        };
+        let mut drawing = (chart.draw)(&tables.of(self.spec.points.as_ref(), self.frame()))?;
+        for picture in &mut drawing.pictures {
+            picture.name = picture.name.replacen(chart.name, &self.spec.name, 1);
+        }
+        Ok(drawing)
+    }
+}
+
+impl Picture {
+    /// What is to be said if it is higher than was asked for.
+    pub(crate) fn too_high(&self, fit: Fit) -> Option<String> {
+        let height: f64 = self.svg.split_once(" height=\"")?.1.split_once('"')?.0.parse().ok()?;
+        let asked = fit.height.filter(|asked| height > asked + 0.5)?;
+        let [height, asked] =
+            [height, asked].map(|px| format!("{px:.0}px ({:.0}mm)", px * 25.4 / 96.0));
+        Some(format!(
+            "{} is {height} high, since it does not fit into {asked}; choose fewer points with `where`, or a smaller `text`",
+            self.name
+        ))
     }
 }
 

@@ -129,7 +129,7 @@ impl<'a> View<'a> {
             }
         };
         let told = Told {
-            size: self.of.size,
+            frame: self.of.frame,
             subject: self.of.subject.clone(),
             description: format!(
                 "In run {} the agents begin {} apart and end {} apart, after {} rounds.",

@@ -65,6 +65,14 @@ pub fn themed(svg: &str) -> String {
     themed
 }
 
+/// A figure in the colours for a dark ground.
+pub(super) fn darkened(svg: &str) -> String {
+    let swap = |svg: String, (light, _, dark): &(&str, &str, &str)| {
+        svg.replace(&format!("\"{light}\""), &format!("\"{dark}\""))
+    };
+    THEME.iter().fold(svg.to_owned(), swap)
+}
+
 /// The colours of all charts as CSS variables, on a light ground and on a dark one.
 pub(crate) fn page_colours() -> [String; 2] {
     let of = |value: fn(&(&str, &str, &str)) -> String| THEME.iter().map(value).collect();

@@ -4,7 +4,7 @@ use super::series::{distinguishing, settings, subject};
 use super::shown::Shown;
 use super::{Drawing, Picture, Undrawn};
 use crate::row::{Point, Runs, Tables};
-use crate::size::Size;
+use crate::size::Frame;
 use std::collections::BTreeSet;
 
 /// At most so many points have a picture of their own: nobody looks through a hundred.
@@ -17,12 +17,13 @@ pub(super) struct Pictured<'a> {
     pub(super) subject: String,
     /// The picture's name, which is part of a file's.
     pub(super) name: String,
-    pub(super) size: Size,
+    pub(super) frame: Frame,
 }
 
-/// The names of the points that have pictures where all points could.
-pub(crate) fn pictured(runs: &Runs) -> BTreeSet<&str> {
-    let points = runs.points.iter().map(|point| point.id.as_str()).collect();
+/// The names of the points that have pictures where all points could, or all of those `asked` for.
+pub(crate) fn pictured<'a>(runs: &'a Runs, asked: Option<&BTreeSet<String>>) -> BTreeSet<&'a str> {
+    let points = runs.points.iter().map(|point| point.id.as_str());
+    let points = points.filter(|id| asked.is_none_or(|asked| asked.contains(*id))).collect();
     Shown::of(points, PICTURES_MAX, "points").things.into_iter().collect()
 }
 
@@ -32,7 +33,7 @@ pub(super) fn each_point<'a>(
     (chart, points): (&str, Vec<&'a Point>),
     picture: impl Fn(Pictured<'a>) -> Result<Picture, Undrawn>,
 ) -> Result<Drawing, Undrawn> {
-    let (runs, size) = (&tables.runs, tables.size);
+    let (runs, frame) = (&tables.runs, tables.frame());
     let params = distinguishing(runs, &points, &[]);
     let shown = Shown::of(points, PICTURES_MAX, "points");
     let mut taken: Vec<String> = Vec::new();
@@ -44,7 +45,7 @@ pub(super) fn each_point<'a>(
         if !params.is_empty() {
             subject = format!("{subject}, {}", settings(runs, point, &params));
         }
-        match picture(Pictured { point, subject, name, size }) {
+        match picture(Pictured { point, subject, name, frame }) {
             Ok(picture) => pictures.push(picture),
             Err(Undrawn::Lacking(reason)) => lacking.push(reason),
             Err(failed) => return Err(failed),

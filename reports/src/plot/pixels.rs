@@ -3,6 +3,7 @@
 //! Without the compression the format is small (RFC 2083): a header, the rows and an end, each with
 //! a checksum.
 
+use super::font::Letter;
 use tiny_skia::{Color, FillRule, Paint, Path, Pixmap, Stroke, Transform};
 
 /// The file of a picture without transparent pixels.
@@ -44,6 +45,10 @@ pub(super) trait Surface {
     fn fill(&mut self, outline: &Path, color: Color, place: Transform);
     /// Draws a line of this width, before it is scaled.
     fn stroke(&mut self, line: &Path, width: f32, color: Color, place: Transform);
+    /// Writes letters as text; `false` if it takes their outlines only.
+    fn text(&mut self, _letters: &[Letter], _color: Color, _place: Transform) -> bool {
+        false
+    }
 }
 
 impl Surface for Pixmap {

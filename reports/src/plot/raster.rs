@@ -4,10 +4,11 @@
 //! known here: whatever else an SVG holds is an error, so nothing is missing from a PNG unnoticed.
 
 use super::font::{self, Font};
+use super::outlines::Outlines;
 use super::pdf::Page;
 use super::pixels::{self, Surface};
 use roxmltree::{Document, Node};
-use tiny_skia::{Color, Path, PathBuilder, Pixmap, Rect, Transform};
+use tiny_skia::{Color, Path, PathBuilder, Pixmap, PixmapPaint, Rect, Transform};
 
 /// Pixels of the PNG per pixel of the SVG: enough for slides.
 const ZOOM: f32 = 2.0;
@@ -30,7 +31,52 @@ pub fn png(svg: &str) -> Result<Vec<u8>, String> {
 ///
 /// As [`png`].
 pub fn pdf(svg: &str) -> Result<Vec<u8>, String> {
-    drawn(svg, 1.0, |width, height| Ok(Page::new(width, height))).map(Page::finish)
+    drawn(svg, 1.0, |width, height| Ok(Page::new(width, height, true)))?.finish()
+}
+
+/// The SVG and the PDF of a chart with outlines for its letters.
+pub(crate) fn outlined(svg: &str) -> Result<(String, Vec<u8>), String> {
+    let told = svg.find(" role=").zip(svg.find("<metadata>")).ok_or("it is no chart")?;
+    let root = |w, h| {
+        let size = format!("width=\"{w}\" height=\"{h}\" viewBox=\"0 0 {w} {h}\"");
+        Ok(Outlines(format!(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" {size}{}",
+            &svg[told.0..told.1]
+        )))
+    };
+    let pdf = drawn(svg, 1.0, |width, height| Ok(Page::new(width, height, false)))?.finish()?;
+    Ok((drawn(svg, 1.0, root)?.0 + "</svg>\n", pdf))
+}
+
+/// Charts of one width side by side in a PNG.
+pub(crate) fn contact_sheet(charts: &[String], is_dark: bool) -> Result<Vec<u8>, String> {
+    const GAP: u32 = 16;
+    const WIDEST: u32 = 2_700;
+    let paint =
+        |svg: &String| if is_dark { painted(&super::palette::darkened(svg)) } else { painted(svg) };
+    let charts = charts.iter().map(paint).collect::<Result<Vec<_>, _>>()?;
+    let cell = charts.first().ok_or("no chart has data")?.width() + GAP;
+    let columns = (WIDEST / cell).max(2).min(charts.len() as u32);
+    let rows = charts.chunks(columns as usize);
+    let tall = |row: &[Pixmap]| row.iter().map(Pixmap::height).max().unwrap_or(0) + GAP;
+    let mut sheet = Pixmap::new(columns * cell + GAP, rows.clone().map(tall).sum::<u32>() + GAP)
+        .ok_or("it is too large")?;
+    sheet.fill(Color::from_rgba8(128, 128, 128, 255));
+    let mut y = GAP;
+    for row in rows {
+        for (chart, x) in row.iter().zip((GAP as i32..).step_by(cell as usize)) {
+            sheet.draw_pixmap(
+                x,
+                y as i32,
+                chart.as_ref(),
+                &PixmapPaint::default(),
+                Transform::identity(),
+                None,
+            );
+        }
+        y += tall(row);
+    }
+    Ok(pixels::png(&sheet))
 }
 
 /// The pixels of a picture, white where nothing is drawn.
@@ -79,12 +125,15 @@ impl<S: Surface> Canvas<S> {
     ) -> Result<Self, String> {
         let names = ["width", "height", "viewBox", "role", "aria-label"];
         let [width, height, view, _, _] = attributes(root, names)?;
-        let [0.0, 0.0, units, _] = numbers(view)?[..] else {
-            return Err(format!("the view box `{view}` does not begin at 0 0"));
+        let [0.0, top, units, _] = numbers(view)?[..] else {
+            return Err(format!("the view box `{view}` does not begin at 0"));
         };
         let [width, height] = [number(width)? * zoom, number(height)? * zoom];
         let scale = width / units;
-        Ok(Self { surface: surface(width, height)?, scale: Transform::from_scale(scale, scale) })
+        Ok(Self {
+            surface: surface(width, height)?,
+            scale: Transform::from_scale(scale, scale).pre_translate(0.0, -top),
+        })
     }
 
     fn draw(&mut self, node: Node<'_, '_>) -> Result<(), String> {
@@ -93,7 +142,7 @@ impl<S: Surface> Canvas<S> {
         }
         match node.tag_name().name() {
             // For those who cannot see the picture.
-            "title" | "desc" => Ok(()),
+            "title" | "desc" | "metadata" => Ok(()),
             "rect" => {
                 let names = ["x", "y", "width", "height", "opacity", "fill", "stroke"];
                 let [x, y, width, height, opacity, fill, stroke] = attributes(node, names)?;
@@ -148,8 +197,8 @@ impl<S: Surface> Canvas<S> {
             _ => return Err(format!("dy `{dy}` is neither in `em` nor in `ex`")),
         };
         let words: Vec<&str> = node.text().unwrap_or_default().split_ascii_whitespace().collect();
-        let mut letters = PathBuilder::new();
-        let width = Font::get().draw(&words.join(" "), &mut letters);
+        let (letters, width) = Font::get().set(&words.join(" "));
+
         let before = match anchor {
             "start" => 0.0,
             "middle" => width / 2.0,
@@ -163,7 +212,10 @@ impl<S: Surface> Canvas<S> {
             .pre_translate(x, y + below)
             .pre_scale(scale, -scale)
             .pre_translate(-before, 0.0);
-        self.fill(letters.finish(), place, fill, opacity)
+        if self.surface.text(&letters, colour(fill, opacity)?, place) {
+            return Ok(());
+        }
+        self.fill(Font::get().outlines(&letters), place, fill, opacity)
     }
 
     /// Fills an outline, if there is one.

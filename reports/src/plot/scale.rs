@@ -16,6 +16,8 @@ pub(super) struct Scale {
     ticks: Vec<f64>,
     /// What stands at the ticks in place of their numbers.
     names: Vec<String>,
+    /// Whether shares are written in per cent.
+    is_percent: bool,
 }
 
 impl Scale {
@@ -35,28 +37,61 @@ impl Scale {
                 ticks.push(value);
             }
         }
-        Self { from, to, logarithmic: false, ticks, names: Vec::new() }
+        Self { from, to, logarithmic: false, ticks, names: Vec::new(), is_percent: false }
     }
 
     /// The same with no more ticks than have room for their numbers on an axis so many pixels long.
     pub(super) fn fitting(&self, length: f64, width: impl Fn(&str) -> f64) -> Self {
-        const CLEAR: f64 = 8.0;
-        let mut ticks: Vec<f64> = Vec::new();
+        const CLEAR: f64 = 4.0;
         let end = |tick: f64, side: f64| {
             self.position(tick) * length + side * width(&self.format_ext(&tick)) / 2.0
         };
-        for &tick in &self.ticks {
-            if ticks.last().is_none_or(|last| end(tick, -1.0) >= end(*last, 1.0) + CLEAR) {
-                ticks.push(tick);
-            }
-        }
-        Self { ticks, ..self.clone() }
+        let is_clear = |ticks: &Vec<f64>| {
+            ticks.windows(2).all(|it| end(it[1], -1.0) >= end(it[0], 1.0) + CLEAR)
+        };
+        let every = |step: usize| self.ticks.iter().copied().step_by(step).collect::<Vec<_>>();
+        // The end of an axis of shares keeps its number.
+        let is_share = !self.logarithmic && self.from == 0.0 && [1.0, 100.0].contains(&self.to);
+        let halves = [vec![0.0, self.to / 2.0, self.to], vec![0.0, self.to]]
+            .into_iter()
+            .filter(|_| is_share);
+        let mut choices =
+            [every(1)].into_iter().chain(halves).chain((2..=self.ticks.len()).map(every));
+        Self { ticks: choices.find(is_clear).unwrap_or_default(), ..self.clone() }
+    }
+
+    /// The same with its shares in per cent, or without.
+    pub(super) fn in_percent(self, is_percent: bool) -> Self {
+        Self { is_percent, ..self }
+    }
+
+    /// A value for a reader.
+    pub(super) fn told(&self, value: f64) -> String {
+        if self.is_percent { format!("{} %", rough(value * 100.0)) } else { rough(value) }
+    }
+
+    /// Whether equal distances are equal factors.
+    pub(super) const fn is_logarithmic(&self) -> bool {
+        self.logarithmic
+    }
+
+    /// The room that its numbers take left of a panel.
+    pub(super) fn room(&self) -> f64 {
+        let width = |tick| super::label::width(&self.format_ext(tick), crate::size::SMALL);
+        self.ticks.iter().map(width).fold(20.0, f64::max).ceil() + 14.0
     }
 
     /// An axis of names, evenly spaced.
     pub(super) fn named(names: Vec<String>) -> Self {
         let ticks = (0..names.len()).map(|place| place as f64).collect();
-        Self { from: -0.5, to: names.len() as f64 - 0.5, logarithmic: false, ticks, names }
+        Self {
+            from: -0.5,
+            to: names.len() as f64 - 0.5,
+            logarithmic: false,
+            ticks,
+            names,
+            is_percent: false,
+        }
     }
 
     /// A linear axis of exactly this extent with about `ticks_max` ticks at round numbers.
@@ -67,7 +102,7 @@ impl Scale {
             .map(|i| ((from / step).ceil() + f64::from(i)) * step)
             .take_while(|&tick| tick <= to + step * 1e-9)
             .collect();
-        Self { from, to, logarithmic: false, ticks, names: Vec::new() }
+        Self { from, to, logarithmic: false, ticks, names: Vec::new(), is_percent: false }
     }
 
     /// 0 to 1.
@@ -108,7 +143,7 @@ impl Scale {
         const ROOM: f64 = 1.15;
         let from = values.first().map_or(1.0, |first| first / ROOM);
         let to = values.last().map_or(2.0, |last| last * ROOM);
-        Self { from, to, logarithmic: true, ticks: values, names: Vec::new() }
+        Self { from, to, logarithmic: true, ticks: values, names: Vec::new(), is_percent: false }
     }
 
     /// A logarithmic axis that reaches the 1-2-5 numbers around `min..=max`.
@@ -134,7 +169,7 @@ impl Scale {
         while ticks.len() > ticks_max {
             ticks = ticks.into_iter().step_by(2).collect();
         }
-        Self { from, to, logarithmic: true, ticks, names: Vec::new() }
+        Self { from, to, logarithmic: true, ticks, names: Vec::new(), is_percent: false }
     }
 
     /// The lower end.
@@ -189,6 +224,9 @@ impl Ranged for Scale {
 
 impl ValueFormatter<f64> for Scale {
     fn format_ext(&self, value: &f64) -> String {
+        if self.is_percent {
+            return format!("{} %", number(value * 100.0));
+        }
         let name = self.names.get(*value as usize);
         name.map_or_else(|| number(*value), Clone::clone)
     }
@@ -222,7 +260,7 @@ pub(super) fn number(value: f64) -> String {
 }
 
 /// A number to three significant digits, for labels.
-pub(super) fn rough(value: f64) -> String {
+pub(crate) fn rough(value: f64) -> String {
     if value == 0.0 {
         return "0".to_owned();
     }

@@ -5,11 +5,10 @@
 
 use super::Undrawn;
 use super::label::clean;
-use super::palette::SERIES_MAX;
-use super::scale::number;
+use super::scale::{number, rough};
 use super::shown::Shown;
-use crate::cell::{Cell, CsvText};
 use crate::row::{Point, Runs, SeriesRow, Tables};
+use crate::stats::Observation;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One curve, of a combination of settings.
@@ -28,21 +27,29 @@ pub(super) fn marks<'s, 'a, M>(
     all.iter().flat_map(|series| series.marks.iter().map(move |mark| (series, mark)))
 }
 
-/// The data drawn, as CSV: of each mark its point, its place in the column `x`, its runs, and in
-/// the column `y` its value with the ends of the interval.
-pub(super) fn slice<'a, M>(
-    all: &[Series<'a, M>],
-    [x, y]: [&str; 2],
-    cells: impl Fn(&M) -> (&'a Point, f64, u64, [Option<f64>; 3]),
-) -> String {
-    let mut csv = CsvText::new(&["point_id", "series", x, "runs_count", y, "ci_lo", "ci_hi"]);
-    for (series, mark) in marks(all) {
-        let (point, x, runs, value) = cells(mark);
-        let names = [&point.id, &series.name].map(|name| Cell::text(name));
-        let place = names.into_iter().chain([Cell::number(x), Cell::count(runs)]);
-        csv.row(place.chain(value.map(Cell::number)));
-    }
-    csv.finish()
+/// What a page tells of a mark: its value, and its runs, the failed and the highest first.
+pub(super) fn runs_told(value: String, runs: &Runs, point: &Point, metric: &str) -> Vec<String> {
+    // The page stays small where there are thousands of points.
+    let most = (2_000 / runs.points.len().max(1)).clamp(1, 12);
+    let column = runs.column(metric);
+    let mut all: Vec<_> =
+        point.runs.iter().map(|run| (run, column.and_then(|it| run.observation(it)))).collect();
+    let height = |seen: Option<Observation>| seen.map_or(f64::NEG_INFINITY, |it| it.value);
+    all.sort_by(|a, b| {
+        (b.0.verdict as u8).cmp(&(a.0.verdict as u8)).then(height(b.1).total_cmp(&height(a.1)))
+    });
+    let each = all.iter().take(most).map(|(run, seen)| {
+        let value = seen
+            .map(|it| format!(", {}{}", if it.censored { "over " } else { "" }, rough(it.value)));
+        format!("seed {}: {}{}", run.seed, run.verdict, value.unwrap_or_default())
+    });
+    let head = format!(
+        "Point {} in runs.csv, {} of {} runs, failed and highest first:",
+        point.id,
+        each.len(),
+        runs.total(point)
+    );
+    [value, head].into_iter().chain(each).collect()
 }
 
 /// What is so at the first and at the last mark of each curve, in words.
@@ -64,8 +71,9 @@ pub(super) type Line<'a> = Vec<(f64, &'a Point)>;
 /// The points that differ in this parameter only, and perhaps in those `besides`; lines of one value
 /// are left out.
 pub(super) fn along<'a>(runs: &'a Runs, param: usize, besides: &[&str]) -> Vec<Line<'a>> {
-    let others = |i: &usize| *i != param && !besides.contains(&runs.params[*i].as_str());
-    let others: Vec<usize> = (0..runs.params.len()).filter(others).collect();
+    let mut others = distinguishing(runs, &runs.points.iter().collect::<Vec<_>>(), besides);
+    others.retain(|other| *other != param);
+
     let mut lines: Vec<Line<'_>> = Vec::new();
     let mut places = BTreeMap::new();
     for point in &runs.points {
@@ -85,21 +93,6 @@ pub(super) fn along<'a>(runs: &'a Runs, param: usize, besides: &[&str]) -> Vec<L
     lines
 }
 
-/// The lines along this parameter, as many as can be told apart.
-pub(super) fn lines(
-    runs: &Runs,
-    param: usize,
-) -> Result<Shown<Series<'_, (f64, &Point)>>, Undrawn> {
-    let name = &runs.params[param];
-    let lines = along(runs, param, &[]);
-    if lines.is_empty() {
-        let reason = format!("`{name}` has one value only: there is no curve");
-        return Err(Undrawn::Lacking(reason));
-    }
-    let shown = Shown::of(lines, SERIES_MAX, "curves").labelled(runs, &[name], |line| line[0].1);
-    Ok(shown.map(|(marks, name)| Series { point: marks[0].1, name, marks }))
-}
-
 impl<T> Shown<T> {
     /// Each with the label of its point.
     pub(super) fn labelled<'a>(
@@ -111,20 +104,6 @@ impl<T> Shown<T> {
         let points: Vec<&Point> = self.things.iter().map(point).collect();
         let mut labels = labels(runs, &points, except).into_iter();
         self.map(|thing| (thing, labels.next().unwrap_or_default()))
-    }
-}
-
-impl<'a> Shown<Series<'a, (f64, &'a Point)>> {
-    /// The same with what is found at each place; without the curves along which nothing is.
-    pub(super) fn with<M>(
-        self,
-        find: impl Fn(f64, &'a Point) -> Option<M>,
-    ) -> Shown<Series<'a, M>> {
-        self.flat_map(|Series { point, name, marks }| {
-            let found = marks.into_iter().filter_map(|(x, point)| find(x, point));
-            let marks: Vec<M> = found.collect();
-            (!marks.is_empty()).then_some(Series { point, name, marks })
-        })
     }
 }
 
@@ -182,15 +161,18 @@ pub(super) fn named<'a>(
 
 /// The parameters that tell these points apart, but for those in `except`.
 ///
-/// The sizes `n` and `f` mostly follow from the protocol and its number of nodes. They count only
+/// The sizes `n` and `f` mostly follow from the protocol and its settings. They count only
 /// where they differ beside these. A parameter that is the name of the protocol tells nothing more.
 pub(super) fn distinguishing(runs: &Runs, points: &[&Point], except: &[&str]) -> Vec<usize> {
-    let nodes = runs.param(NODES).filter(|_| !except.contains(&NODES));
     let tells_apart = |&index: &usize| {
-        // The first value of each protocol and number of nodes, or of all together.
+        let is_cause = |other: &usize| *other != index && runs.params[*other] != "f";
+        let causes: Vec<usize> = (0..runs.params.len()).filter(is_cause).collect();
+        // The first value of each protocol with its settings, or of all together.
         let mut first = BTreeMap::new();
         points.iter().any(|point| {
-            let size = || (&*point.protocol, nodes.map(|nodes| &*point.params[nodes]));
+            let size = || {
+                (&*point.protocol, causes.iter().map(|it| &*point.params[*it]).collect::<Vec<_>>())
+            };
             let group = is_size(&runs.params[index]).then(size);
             *first.entry(group).or_insert(&point.params[index]) != &point.params[index]
         })
@@ -201,9 +183,6 @@ pub(super) fn distinguishing(runs: &Runs, points: &[&Point], except: &[&str]) ->
         .filter(tells_apart)
         .collect()
 }
-
-/// The parameter that sets the number of nodes.
-const NODES: &str = "protocol_nodes";
 
 /// Whether it is a size that follows from other parameters.
 pub(super) fn is_size(param: &str) -> bool {
@@ -355,7 +334,7 @@ mod tests {
         let grown = [["3", one[0], "3", "1"], ["5", one[0], "5", "2"]];
         assert_eq!(named(sizes, grown), ["nodes 3", "nodes 5"]);
         let other = [["5", one[0], "5", "1"], ["5", one[1], "5", "2"]];
-        assert_eq!(named(sizes, other), ["target n2, n3, f = 1", "target n2, f = 2"]);
+        assert_eq!(named(sizes, other), ["target n2, n3", "target n2"]);
         let two = ["fault_0_target", "fault_1_target", "protocol_weights", "n"];
         let cells = [[one[0], "random", "[1,0]", "5"], [one[1], "random", "[1,2]", "5"]];
         let expected = ["fault 0 target n2, n3, weights 1, 0", "fault 0 target n2, weights 1, 2"];

@@ -24,18 +24,6 @@ pub(super) struct Seen<'a> {
     pub(super) expected: Option<f64>,
 }
 
-/// In how many of the runs that have this metric it is so; `None` if none has it.
-pub(super) fn of_runs(
-    point: &Point,
-    metric: usize,
-    is_so: impl Fn(f64) -> bool,
-) -> Option<Proportion> {
-    let values = point.runs.iter().filter_map(|run| run.metrics[metric]);
-    let total = values.clone().count() as u64;
-    let hits = values.filter(|value| is_so(*value)).count() as u64;
-    (total > 0).then_some(Proportion { hits, total })
-}
-
 /// How many intervals hold what was expected, as "3 of 4"; `None` if nothing was.
 pub(super) fn held(all: &[Series<'_, Seen<'_>>]) -> Option<String> {
     let expected = marks(all).filter_map(|(_, seen)| Some((seen.rate, seen.expected?)));

@@ -4,9 +4,10 @@
 //! box says so: coordinates are rounded to a tenth of a pixel, which is finer than a screen and
 //! coarse enough for the same bytes on every machine.
 
-use super::palette::{HATCH, INK, MUTED, Marker, PAPER};
+use super::palette::{HATCH, INK, MUTED, Marker, PAPER, SERIES};
 use super::{Picture, label};
 use crate::error::Error;
+use crate::size::Frame;
 pub use crate::size::Size;
 pub(super) use crate::size::{SMALL, WIDTH};
 use plotters::coord::Shift;
@@ -16,6 +17,8 @@ use plotters::prelude::{
 };
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 use plotters::style::{Color, ShapeStyle, TextStyle};
+use std::cell::RefCell;
+use std::fmt::Write as _;
 use std::io;
 
 /// What lies between the figure's edge and its text.
@@ -24,8 +27,8 @@ pub(super) const MARGIN: f64 = 16.0;
 pub(super) const TOP: f64 = 46.0;
 /// From line to line of small text.
 pub(super) const LINE: f64 = 16.0;
-/// Room for the numbers and the name of a vertical axis.
-pub(super) const Y_LABELS: f64 = 66.0;
+/// Room for the numbers of a vertical axis that several panels share.
+pub(super) const Y_LABELS: f64 = 50.0;
 /// Room for the numbers and the name of a horizontal axis.
 pub(super) const X_LABELS: f64 = 44.0;
 
@@ -57,7 +60,7 @@ pub(super) struct Told {
     pub(super) description: String,
     pub(super) caption: String,
     pub(super) slice: String,
-    pub(super) size: Size,
+    pub(super) frame: Frame,
 }
 
 /// Where a panel's axes enclose, in pixels.
@@ -98,13 +101,41 @@ pub(super) enum Anchor {
 /// A figure being drawn.
 pub(super) struct Sheet<'a> {
     pub(super) root: DrawingArea<SVGBackend<'a>, Shift>,
-    /// The size of its text, relative to that of a chart for the screen.
-    pub(super) zoom: f64,
+    /// Names and values for the script of a page, a line each.
+    pub(super) metadata: RefCell<String>,
+
     /// The width that it has room for, in pixels of a chart for the screen.
     pub(super) canvas: f64,
 }
 
 impl Told {
+    fn note(&self) -> Vec<String> {
+        let room = self.frame.size.canvas() - 2.0 * MARGIN;
+        if self.frame.fit.note {
+            label::wrap(&label::clean(&self.caption), SMALL, room, 24)
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// The height of what stands above the body, and of what stands below it.
+    fn margins(&self) -> [f64; 2] {
+        let above = if self.frame.fit.title { TOP } else { 4.0 };
+        [
+            above,
+            if self.frame.fit.note { self.note().len() as f64 * LINE + MARGIN + 10.0 } else { 4.0 },
+        ]
+    }
+
+    /// The height of the part of the body that can stretch, beside a `fixed` one: what the frame leaves.
+    pub(super) fn fitted(&self, fixed: f64, [usual, least]: [f64; 2]) -> f64 {
+        let taken = fixed + self.margins().iter().sum::<f64>();
+        self.frame
+            .fit
+            .height
+            .map_or(usual, |height| (height / self.frame.size.zoom() - taken).max(least))
+    }
+
     /// Draws the figure: title and caption around what `paint` draws, which is so many pixels high. All
     /// lengths are those of a chart for the screen, [`Size::canvas`] wide; the picture is scaled as a whole.
     pub(super) fn picture(
@@ -113,101 +144,77 @@ impl Told {
         body: f64,
         paint: impl FnOnce(&Sheet<'_>) -> Drawn,
     ) -> Result<Picture, Error> {
-        let title = format!("{what}: {}", self.subject);
-        // The title takes one line, or two or three smaller ones.
-        let titled = |sheet: &Sheet<'_>| sheet.title(&label::clean(&title));
-        let (scale, width) = (self.size.zoom(), self.size.canvas());
-        let size = (Size { width, text: SMALL }, scale);
-        self.drawn(name, (&title, size), TOP + body, |sheet| {
-            titled(sheet)?;
-            paint(sheet)
-        })
-    }
-
-    /// A figure of this size. `paint` draws what is so many pixels high below the title, and is told where
-    /// that ends.
-    pub(super) fn sized(
-        self,
-        name: &str,
-        (title, size): (&str, Size),
-        body: f64,
-        paint: impl FnOnce(&Sheet<'_>, f64) -> Drawn,
-    ) -> Result<Picture, Error> {
-        let zoom = size.zoom();
-        let (margin, line) = (MARGIN * zoom, 21.0 * zoom);
-        let room = size.width - 2.0 * margin;
-        let lines = label::wrap(&label::clean(title), 16.0 * zoom, room, 4);
-        let top = margin + lines.len() as f64 * line;
-        self.drawn(name, (title, (size, 1.0)), top + body, |sheet| {
-            for (index, text) in lines.iter().enumerate() {
-                let y = margin + (index as f64 + 0.5) * line;
-                sheet.text((margin, y), text, 16.0, INK, Anchor::Start)?;
-            }
-            paint(sheet, top)
-        })
-    }
-
-    /// Draws the figure with its caption below this height, and scales the picture.
-    fn drawn(
-        self,
-        name: &str,
-        (title, (size, scale)): (&str, (Size, f64)),
-        body: f64,
-        paint: impl FnOnce(&Sheet<'_>) -> Drawn,
-    ) -> Result<Picture, Error> {
-        let Self { description, caption, slice, .. } = self;
-        let zoom = size.zoom();
-        let room = size.width - 2.0 * MARGIN * zoom;
-        let lines = label::wrap(&label::clean(&caption), SMALL * zoom, room, 24);
-        let height = body + (lines.len() as f64 * LINE + MARGIN) * zoom;
+        let title = if self.subject.is_empty() {
+            what.to_owned()
+        } else {
+            format!("{what}: {}", self.subject)
+        };
+        let (Frame { size, fit }, [above, below]) = (self.frame, self.margins());
+        let body = self.fitted(0.0, [body; 2]);
+        // Without a title the view begins below its place.
+        let [top, w, h] = [TOP - above, size.canvas(), above + body + below].map(units);
         let mut svg = String::new();
-        let draw = |svg: &mut String| -> Drawn {
-            let area = (units(size.width) as u32, units(height) as u32);
-            let root = SVGBackend::with_string(svg, area).into_drawing_area();
-            let sheet = Sheet { root, zoom, canvas: size.canvas() };
+        let draw = |svg: &mut String| -> Result<String, Failed> {
+            let root =
+                SVGBackend::with_string(svg, (w as u32, (top + h) as u32)).into_drawing_area();
+            let sheet = Sheet { root, metadata: RefCell::default(), canvas: size.canvas() };
             sheet.root.fill(&PAPER)?;
+            if fit.title {
+                sheet.title(&label::clean(&title))?;
+            }
             paint(&sheet)?;
-            for (index, line) in lines.iter().enumerate() {
-                let y = body + (LINE / 2.0 + index as f64 * LINE) * zoom;
-                sheet.text((MARGIN * zoom, y), line, SMALL, MUTED, Anchor::Start)?;
+            for (index, line) in self.note().iter().enumerate() {
+                let y = TOP + body + 10.0 + (index as f64 + 0.5) * LINE;
+                sheet.text((MARGIN, y), line, SMALL, MUTED, Anchor::Start)?;
             }
             sheet.root.present()?;
-            Ok(())
+            Ok(sheet.metadata.take())
         };
-        draw(&mut svg)
-            .map_err(|Failed(message)| Error::Draw { figure: name.to_owned(), message })?;
-        let told = [title, &description].map(escape);
-        let svg = accessible(&svg, (size.width, height, scale), told);
-        let [name, title] = [name, title].map(str::to_owned);
+        let name = name.to_owned();
+        let metadata = draw(&mut svg)
+            .map_err(|Failed(message)| Error::Draw { figure: name.clone(), message })?;
+        let Self { description, caption, slice, .. } = self;
+        let [said, seen] = [&title, &description].map(|text| escape(text));
+        let [px_w, px_h] = [size.width, (above + body + below) * size.zoom()]
+            .map(|it| f64::from(units(it)) / UNITS);
+        // The root element is replaced by one that has the size in pixels and says what is to be seen.
+        let svg = format!(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{px_w}\" height=\"{px_h}\" \
+             viewBox=\"0 {top} {w} {h}\" role=\"img\" aria-label=\"{said}. {seen}\">\n\
+             <title>{said}</title>\n<desc>{seen}</desc>\n<metadata>\n{metadata}</metadata>\n{}",
+            svg.split_once(">\n").map_or("", |(_, body)| body)
+        );
         Ok(Picture { name, title, description, caption, svg, slice })
     }
 }
 
-/// Replaces the root element by one that has the size in pixels and says what is to be seen.
-fn accessible(
-    svg: &str,
-    (width, height, scale): (f64, f64, f64),
-    [title, description]: [String; 2],
-) -> String {
-    let body = svg.split_once(">\n").map_or("", |(_, body)| body);
-    let (w, h) = (units(width), units(height));
-    let [px_w, px_h] = [w, h].map(|units| (f64::from(units) * scale).round() / UNITS);
-    format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{px_w}\" height=\"{px_h}\" \
-         viewBox=\"0 0 {w} {h}\" role=\"img\" \
-         aria-label=\"{title}. {description}\">\n\
-         <title>{title}</title>\n<desc>{description}</desc>\n{body}"
-    )
-}
+impl Sheet<'_> {
+    /// Notes the name of the series that has this colour.
+    pub(super) fn key(&self, color: RGBColor, name: &str) {
+        self.annotate("key", color, &escape(name));
+    }
 
-impl<'a> Sheet<'a> {
+    /// Notes what a page tells of a level stretch of a series: its value, then its runs.
+    pub(super) fn spot(&self, color: RGBColor, [from, to]: [(f64, f64); 2], told: &[String]) {
+        let place = [from.0, to.0, from.1].map(|pixels| units(pixels).to_string());
+        let fields: Vec<String> =
+            place.into_iter().chain(told.iter().map(|text| escape(text))).collect();
+        self.annotate("spot", color, &fields.join("\t"));
+    }
+
+    fn annotate(&self, kind: &str, color: RGBColor, fields: &str) {
+        if let Some(place) = SERIES.iter().position(|known| *known == color) {
+            _ = writeln!(self.metadata.borrow_mut(), "{kind}\t{}\t{fields}", place + 1);
+        }
+    }
+
     /// The title: in one line, or smaller in two. What tells it from its neighbours stands at its end.
     fn title(&self, title: &str) -> Drawn {
         let room = self.canvas - 2.0 * MARGIN;
         if label::width(title, 18.0) <= room {
             return self.text((MARGIN, 26.0), title, 18.0, INK, Anchor::Start);
         }
-        if self.canvas < NARROW {
+        if self.canvas < NARROW && label::wrap(title, 14.0, room, 3).len() > 2 {
             for (line, y) in label::wrap(title, 12.0, room, 3).iter().zip([10.0, 24.0, 38.0]) {
                 self.text((MARGIN, y), line, 12.0, INK, Anchor::Start)?;
             }
@@ -229,11 +236,7 @@ impl<'a> Sheet<'a> {
         anchor: Anchor,
     ) -> Drawn {
         let at = (units(x), units(y));
-        self.root.draw(&Text::new(
-            label::clean(text),
-            at,
-            style(size * self.zoom, color, anchor),
-        ))?;
+        self.root.draw(&Text::new(label::clean(text), at, style(size, color, anchor)))?;
         Ok(())
     }
 
@@ -273,7 +276,7 @@ impl<'a> Sheet<'a> {
 
     /// A data point.
     pub(super) fn marker(&self, marker: Marker, (x, y): (f64, f64), color: RGBColor) -> Drawn {
-        let r = 4.0 * self.zoom;
+        let r = 4.0;
         let outline: &[(f64, f64)] = match marker {
             Marker::Circle => &[
                 (0.0, -1.0),

@@ -4,17 +4,17 @@
 //! width and the size of the text are those of the place where the chart is used.
 
 use super::curves::Panel;
-use super::label::{shorten, width, wrap};
+use super::label::{capitalised, shorten, width, wrap};
+use super::legend::Legend;
 use super::palette::{DASHES, INK, MARKERS, MUTED, SERIES, SERIES_MAX};
 use super::scale::{Scale, rough};
-use super::series::{counts, distinguishing, readable, settings};
-use super::sheet::{
-    Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, Size, Told, X_LABELS, Y_LABELS,
-};
+use super::series::{counts, distinguishing, readable, runs_told, settings};
+use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, Size, TOP, Told, X_LABELS};
 use super::{Drawing, Picture, Undrawn};
 use crate::cell::{Cell, CsvText};
 use crate::error::Error;
 use crate::row::{Point, Run, Runs, VERDICTS};
+use crate::size::{Fit, Frame};
 use crate::stats::{
     CensoredSample, Interval, Observation, Proportion, metric_mean, middle_of,
     percentile_with_interval,
@@ -51,6 +51,53 @@ pub struct ChartSpec {
     pub points: Option<BTreeSet<String>>,
     /// Where it is used.
     pub size: Size,
+}
+
+/// A chart that somebody asks for, and how it is to be delivered.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Asked {
+    /// What it shows.
+    pub spec: ChartSpec,
+    /// Its height and its parts.
+    pub fit: Fit,
+    /// Whether it is written as PDF, too.
+    pub is_printed: bool,
+    /// Whether the letters of SVG and PDF are outlines.
+    pub outlines: bool,
+    /// What its note says besides, such as what makes a comparison unequal.
+    pub remark: String,
+    /// The name and the corners of a curve to compare with; a single corner is a level.
+    pub reference: Option<(String, Vec<(f64, f64)>)>,
+}
+
+impl From<ChartSpec> for Asked {
+    fn from(spec: ChartSpec) -> Self {
+        Self {
+            spec,
+            fit: Fit::default(),
+            is_printed: false,
+            outlines: false,
+            remark: String::new(),
+            reference: None,
+        }
+    }
+}
+
+impl Asked {
+    /// The same chart for another place.
+    pub(crate) fn framed(&self, Frame { size, fit }: Frame) -> Self {
+        Self { spec: ChartSpec { size, ..self.spec.clone() }, fit, ..self.clone() }
+    }
+
+    pub(crate) const fn frame(&self) -> Frame {
+        Frame { size: self.spec.size, fit: self.fit }
+    }
+
+    /// Draws its metrics over its setting.
+    pub(super) fn metrics(&self, runs: &Runs) -> Result<Drawing, Error> {
+        Drawing::of(View::of(self, runs).and_then(|view| view.drawing()))
+    }
 }
 
 /// A statistic over the runs of a point.
@@ -118,6 +165,7 @@ struct Mark<'a> {
 struct Curve<'a> {
     /// Its place among all curves: colour, dash and marker.
     place: usize,
+    metric: &'a str,
     marks: Vec<Mark<'a>>,
 }
 
@@ -138,8 +186,8 @@ struct View<'a> {
     y: Scale,
     /// The settings that all points here share and others do not.
     only: String,
-    /// Pixels per pixel of a chart for the screen.
-    zoom: f64,
+    asked: &'a Asked,
+    runs: &'a Runs,
 }
 
 /// Draws a chart, or says what it lacks.
@@ -147,7 +195,7 @@ struct View<'a> {
 /// # Errors
 /// When the drawing library refuses.
 pub fn drawn(spec: &ChartSpec, runs: &Runs) -> Result<Drawing, Error> {
-    Drawing::of(View::of(spec, runs).and_then(|view| view.drawing()))
+    Asked::from(spec.clone()).metrics(runs)
 }
 
 /// The keys that tell panels apart, and those that tell the curves of a panel apart.
@@ -159,6 +207,14 @@ fn dealt_out(spec: &ChartSpec, runs: &Runs, points: &[&Point], x: Option<Key>) -
     let params = distinguishing(runs, points, &besides).into_iter().map(Key::Param);
     let mut keys: Vec<Key> = [Key::Protocol, Key::Script].into_iter().chain(params).collect();
     keys.retain(|key| Some(*key) != x && key.values(points) > 1);
+    // A setting that has a value of its own at each place of the axis would make a curve of each point.
+    let follows = |key: Key, x: Key| {
+        let pairs: BTreeSet<_> =
+            points.iter().map(|point| (key.cell(point), x.cell(point))).collect();
+        matches!([key, x], [Key::Param(_), Key::Param(_)])
+            && [key, x].iter().all(|it| it.values(points) == pairs.len())
+    };
+    keys.retain(|key| !x.is_some_and(|x| follows(*key, x)));
     let named = |names: &[String]| -> Vec<Key> {
         names.iter().filter_map(|name| Key::named(runs, name)).collect()
     };
@@ -196,7 +252,8 @@ fn along(spec: &ChartSpec, runs: &Runs, points: &[&Point]) -> Option<Key> {
 }
 
 impl<'a> View<'a> {
-    fn of(spec: &'a ChartSpec, runs: &'a Runs) -> Result<Self, Undrawn> {
+    fn of(asked: &'a Asked, runs: &'a Runs) -> Result<Self, Undrawn> {
+        let spec = &asked.spec;
         let is_asked =
             |point: &&Point| spec.points.as_ref().is_none_or(|points| points.contains(&point.id));
         let mut points: Vec<&Point> = runs.points.iter().filter(is_asked).collect();
@@ -235,9 +292,20 @@ impl<'a> View<'a> {
         };
         let (mut plots, mut names): (Vec<Plot<'a>>, Vec<String>) = (Vec::new(), Vec::new());
         for (metric, called) in &spec.y {
-            for &point in &points {
-                let Some(x) = place(point) else { continue };
-                let Some(mark) = Mark::of(spec, runs, metric, (x, point)) else { continue };
+            let marks = points
+                .iter()
+                .filter_map(|point| Some(Mark::of(spec, runs, metric, (place(point)?, point))));
+            let marks: Vec<Mark<'a>> = marks.collect();
+            let measured: BTreeSet<String> = marks
+                .iter()
+                .filter(|it| it.runs > 0)
+                .map(|it| label(&series_keys, it.point))
+                .collect();
+            // A point without the metric is a gap in its curve.
+            for mark in
+                marks.into_iter().filter(|it| measured.contains(&label(&series_keys, it.point)))
+            {
+                let point = mark.point;
                 let called = if spec.y.len() > 1 { called.as_str() } else { "" };
                 let series = label(&series_keys, point);
                 let comma = if called.is_empty() || series.is_empty() { "" } else { ", " };
@@ -255,29 +323,14 @@ impl<'a> View<'a> {
                 let curves = &mut plots[at].curves;
                 match curves.iter_mut().find(|it| it.place == curve) {
                     Some(found) => found.marks.push(mark),
-                    None => curves.push(Curve { place: curve, marks: vec![mark] }),
+                    None => curves.push(Curve { place: curve, metric, marks: vec![mark] }),
                 }
             }
         }
         for curve in plots.iter_mut().flat_map(|plot| &mut plot.curves).filter(|_| !is_measured) {
             curve.marks.sort_by(|one, other| one.x.total_cmp(&other.x));
         }
-        let marks = plots.iter().flat_map(|plot| &plot.curves).flat_map(|curve| &curve.marks);
-        let values = marks.flat_map(|mark| [mark.value, mark.interval.lo, mark.interval.hi]);
-        let values: Vec<f64> = values
-            .flatten()
-            .filter(|value| value.is_finite())
-            .map(|value| value.max(0.0))
-            .collect();
-        let marks = plots.iter().flat_map(|plot| &plot.curves).flat_map(|curve| &curve.marks);
-        let has_zero = marks.filter_map(|mark| mark.value).any(|value| value <= 0.0);
-        let most = values.iter().copied().fold(0.0, f64::max);
-        let y = match has_zero && most > 0.0 {
-            // A logarithmic axis has no place for 0.
-            true => Some(Scale::linear(0.0, most * 1.05, 6)),
-            false => Scale::spanning(values.into_iter(), 6),
-        }
-        .ok_or_else(|| {
+        let y = Self::y_axis(asked, &plots).ok_or_else(|| {
             let metrics: Vec<&str> = spec.y.iter().map(|(name, _)| name.as_str()).collect();
             Undrawn::lacking(format!("no point has enough runs with {}", metrics.join(" or ")))
         })?;
@@ -286,9 +339,42 @@ impl<'a> View<'a> {
             |key: &Key| Some(*key) != x && key.values(&points) == 1 && key.values(&all) > 1;
         let keys = distinguishing(runs, &all, &[]).into_iter().map(Key::Param).filter(is_chosen);
         let only: Vec<String> = keys.map(|key| key.label(runs, points[0])).collect();
-        let zoom = spec.size.text / SMALL;
         let categories = readable(categories);
-        Ok(Self { spec, plots, names, categories, is_measured, y, only: only.join(", "), zoom })
+        Ok(Self {
+            spec,
+            plots,
+            names,
+            categories,
+            is_measured,
+            y,
+            only: only.join(", "),
+            asked,
+            runs,
+        })
+    }
+
+    fn y_axis(asked: &Asked, plots: &[Plot<'a>]) -> Option<Scale> {
+        let marks = || Self::marks(plots).map(|(.., mark)| mark);
+        let values = marks().flat_map(|mark| [mark.value, mark.interval.lo, mark.interval.hi]);
+        let mut values: Vec<f64> =
+            values.flatten().filter(|it| it.is_finite()).map(|it| it.max(0.0)).collect();
+        values.first()?;
+        let references = || asked.reference.iter().flat_map(|it| &it.1).map(|at| at.1);
+        values.extend(references().map(|value| value * 1.1));
+        let is_share = asked.spec.y.iter().all(|(metric, _)| {
+            (metric.ends_with("_ratio") && !metric.contains("_per_"))
+                || VERDICTS.iter().any(|it| it.word() == metric)
+        });
+        let scale = match marks()
+            .filter_map(|mark| mark.value)
+            .chain(references())
+            .any(|value| value <= 0.0)
+        {
+            // A logarithmic axis has no place for 0.
+            true => Scale::linear(0.0, values.into_iter().fold(0.0, f64::max) * 1.05, 6),
+            false => Scale::spanning(values.into_iter(), 6)?,
+        };
+        Some(scale.in_percent(is_share))
     }
 
     fn drawing(&self) -> Result<Drawing, Undrawn> {
@@ -316,6 +402,8 @@ impl<'a> View<'a> {
         let spec = self.spec;
         let name = match page {
             0 => spec.name.clone(),
+            // `chart-2` is the next chart without a name.
+            page if spec.name == "chart" => format!("chart-part{}", page + 1),
             page => format!("{}-{}", spec.name, page + 1),
         };
         let unknown = Self::marks(plots).filter(|(.., mark)| mark.value.is_none());
@@ -330,6 +418,17 @@ impl<'a> View<'a> {
                 " Where too many runs lack a value, an arrow starts at the least that it can be.",
             );
         }
+        for (metric, called) in &spec.y {
+            if Self::marks(&self.plots).all(|(_, curve, _)| curve.metric != metric) {
+                note += &format!(" Not drawn, since no run has it: {called}.");
+            }
+        }
+        let statistic = match spec.statistic {
+            _ if VERDICTS.iter().any(|it| it.word() == spec.y[0].0) => "Share".to_owned(),
+            Statistic::Mean => "Mean".to_owned(),
+            Statistic::Quantile(0.5) => "Median".to_owned(),
+            Statistic::Quantile(q) => format!("Percentile {}", rough(q * 100.0)),
+        };
         let is_latency = spec.y.iter().any(|(metric, _)| metric.starts_with("decide_"));
         let slow = match Self::marks(plots).any(|(.., mark)| mark.censored > 0) && is_latency {
             true => " Runs without this latency count as slower than all others.",
@@ -339,21 +438,22 @@ impl<'a> View<'a> {
             "" => String::new(),
             only => format!(" Shown: {only}."),
         };
-        let runs: Vec<u64> = Self::marks(plots).map(|(.., mark)| mark.runs).collect();
+        let runs: Vec<u64> =
+            Self::marks(plots).map(|(.., mark)| mark.runs).filter(|runs| *runs > 0).collect();
         let told = Told {
-            size: self.spec.size,
+            frame: self.asked.frame(),
             subject: String::new(),
             description: self.description(plots),
             caption: format!(
-                "N = {} runs at each point. Bars: 95 % confidence intervals.{only}{slow}{note}",
-                counts(runs.into_iter())
+                "{statistic} of N = {} runs at each point. Bars: 95 % confidence \
+                 intervals.{only}{slow}{note}{}",
+                counts(runs.into_iter()),
+                self.asked.remark
             ),
             slice: self.slice(plots),
         };
-        let layout = Layout::of(self, plots);
-        told.sized(&name, (&spec.title, spec.size), layout.height, |sheet, top| {
-            self.paint(sheet, plots, &layout, top)
-        })
+        let layout = Layout::of(self, plots, &told);
+        told.picture([&name, &spec.title], layout.height, |sheet| self.paint(sheet, plots, &layout))
     }
 
     fn description(&self, plots: &[Plot<'_>]) -> String {
@@ -389,7 +489,7 @@ impl<'a> View<'a> {
             "ci_lo",
             "ci_hi",
         ]);
-        for (plot, curve, mark) in Self::marks(plots) {
+        for (plot, curve, mark) in Self::marks(plots).filter(|(.., mark)| mark.runs > 0) {
             let x = match self.categories.get(mark.x as usize) {
                 Some(name) => Cell::text(name),
                 None => Cell::number(mark.x),
@@ -403,62 +503,57 @@ impl<'a> View<'a> {
         csv.finish()
     }
 
-    fn paint(&self, sheet: &Sheet<'_>, plots: &[Plot<'_>], layout: &Layout, top: f64) -> Drawn {
-        let zoom = self.zoom;
-        let left = MARGIN * zoom;
+    fn paint(&self, sheet: &Sheet<'_>, plots: &[Plot<'_>], layout: &Layout) -> Drawn {
+        layout.legend.paint(sheet, TOP, true)?;
         for (line, text) in layout.y_name.iter().enumerate() {
-            let y = top + (8.0 + LINE * line as f64) * zoom;
-            sheet.text((left, y), text, SMALL, INK, Anchor::Start)?;
-        }
-        for (place, (x, y)) in layout.legend.iter().enumerate() {
-            let at = (left + x, top + y);
-            let line = [at, (at.0 + 22.0 * zoom, at.1)];
-            sheet.line(&line, SERIES[place % SERIES_MAX], 2.0)?;
-            sheet.marker(
-                MARKERS[place % SERIES_MAX],
-                (at.0 + 11.0 * zoom, at.1),
-                SERIES[place % SERIES_MAX],
-            )?;
-            let name = shorten(&self.names[place], SMALL * zoom, layout.inner);
-            sheet.text((at.0 + 28.0 * zoom, at.1), &name, SMALL, INK, Anchor::Start)?;
+            let y = TOP + layout.legend.height() + 9.0 + LINE * line as f64;
+            sheet.text((MARGIN, y), text, SMALL, INK, Anchor::Start)?;
         }
         for (place, plot) in plots.iter().enumerate() {
-            self.paint_plot(sheet, plot, layout.rect(place, top), layout)?;
+            self.paint_plot(sheet, plot, layout.rect(place), layout)?;
         }
         Ok(())
     }
 
     fn paint_plot(&self, sheet: &Sheet<'_>, plot: &Plot<'_>, rect: Rect, layout: &Layout) -> Drawn {
-        let zoom = self.zoom;
         if !plot.label.is_empty() {
-            let name = shorten(&plot.label, SMALL * zoom, rect.right - rect.left);
-            let at = (rect.left, rect.top - 10.0 * zoom);
+            let name = shorten(&plot.label, SMALL, rect.right - rect.left);
+            let at = (rect.left, rect.top - 10.0);
             sheet.text(at, &name, SMALL, MUTED, Anchor::Start)?;
         }
-        let x_name = shorten(&self.spec.x_name, 13.0 * zoom, rect.right - rect.left);
+        let x_name = shorten(&self.spec.x_name, SMALL, rect.right - rect.left + 2.0 * MARGIN);
         let mut panel = Panel::new(sheet, rect, (&layout.x, Some(&x_name)), (&self.y, ""))?;
+        self.paint_reference(&mut panel)?;
         let curves = plot.curves.len() as f64;
         for (turn, curve) in plot.curves.iter().enumerate() {
             let place = curve.place % SERIES_MAX;
             let (color, is_curve) = (SERIES[place], self.categories.is_empty());
             // Side by side, so that intervals at one place do not hide each other.
-            let aside = (turn as f64 - (curves - 1.0) / 2.0) * 7.0 * zoom;
-            let known: Vec<(f64, f64)> =
-                curve.marks.iter().filter_map(|mark| Some((mark.x, mark.value?))).collect();
-            if is_curve && known.len() > 1 {
-                panel.curve(&known, color, 1.8, DASHES[place])?;
+            let aside = (turn as f64 - (curves - 1.0) / 2.0) * 7.0;
+            let line: Vec<_> = curve.marks.iter().map(|mark| Some((mark.x, mark.value?))).collect();
+            if is_curve {
+                panel.broken(&line, color, 1.8, DASHES[place])?;
             }
             for mark in &curve.marks {
                 let pixel = |y: f64| {
                     let (x, y) = panel.pixel((mark.x, y));
                     (if is_curve { x } else { x + aside }, y)
                 };
+                if let Some(height) = mark.value.or(mark.least()) {
+                    let told = runs_told(
+                        self.mark_told(mark, height),
+                        self.runs,
+                        mark.point,
+                        curve.metric,
+                    );
+                    sheet.spot(color, [pixel(height); 2], &told);
+                }
                 let Some(value) = mark.value else {
                     if let Some(least) = mark.least() {
                         // Two arrows at one place would be one line.
                         let apart = |(x, y): (f64, f64)| (if is_curve { x + aside } else { x }, y);
                         let (foot, (x, y)) = (apart(pixel(least)), apart(pixel(self.y.to())));
-                        let [wide, long] = [4.0, 8.0].map(|side| side * zoom);
+                        let [wide, long] = [4.0, 8.0];
                         sheet.line(&[foot, (x, y)], color, 1.2)?;
                         sheet.fill(
                             &[(x, y), (x - wide, y + long), (x + wide, y + long)],
@@ -481,111 +576,105 @@ impl<'a> View<'a> {
         }
         panel.finish()
     }
+
+    fn mark_told(&self, mark: &Mark<'_>, height: f64) -> String {
+        let x = self.categories.get(mark.x as usize).cloned().unwrap_or_else(|| rough(mark.x));
+        let least = if mark.value.is_none() { "at least " } else { "" };
+        let ends = mark.interval.lo.zip(mark.interval.hi);
+        let interval =
+            ends.map(|(lo, hi)| format!(" ({} to {})", self.y.told(lo), self.y.told(hi)));
+        format!("{least}{}{} at {x}", self.y.told(height), interval.unwrap_or_default())
+    }
+
+    fn paint_reference(&self, panel: &mut Panel<'_, '_>) -> Drawn {
+        let Some((name, corners)) = &self.asked.reference else { return Ok(()) };
+        let line = match corners[..] {
+            [(_, level)] => vec![(panel.x.from(), level), (panel.x.to(), level)],
+            _ => corners.clone(),
+        };
+        panel.line(&line, MUTED, 1.2, Some((1.5, 3.0)))?;
+        let Some((x, y)) = line.last().map(|end| panel.pixel(*end)) else { return Ok(()) };
+        let name = shorten(name, SMALL, x - panel.rect.left);
+        panel.sheet.text((x, y - 8.0), &name, SMALL, MUTED, Anchor::End)
+    }
 }
 
 /// Where everything stands, from the end of the title on.
 struct Layout {
     y_name: Vec<String>,
-    /// The beginnings of the names of the curves.
-    legend: Vec<(f64, f64)>,
+    legend: Legend,
     x: Scale,
-    /// From the first panel's top on.
-    panels: f64,
+    /// The axes of the first panel.
+    first: Rect,
     columns: usize,
     cell: (f64, f64),
-    /// The width of a panel within its axes.
-    inner: f64,
-    zoom: f64,
-    /// Room for the name of a panel.
-    head: f64,
     height: f64,
 }
 
 impl Layout {
-    fn of(view: &View<'_>, plots: &[Plot<'_>]) -> Self {
-        const NARROWEST: f64 = 170.0;
-        let zoom = view.zoom;
-        let text = SMALL * zoom;
-        let room = view.spec.size.width - 2.0 * MARGIN * zoom;
-        let fitting = (room / ((NARROWEST + Y_LABELS) * zoom)) as usize;
-        let columns = fitting.clamp(1, 4).min(plots.len().max(1));
-        let inner = room / columns as f64 - (Y_LABELS + 14.0) * zoom;
-        let tall = (inner * 0.62).clamp(110.0 * zoom, 330.0 * zoom);
-        let y_name = wrap(&view.spec.y_name, text, room, 3);
-        let below = (12.0 + LINE * y_name.len() as f64) * zoom;
-        let (mut legend, mut at) = (Vec::new(), (0.0, below));
-        let names = if view.names.len() > 1 { &view.names[..] } else { &[] };
-        for name in names {
-            let long = 28.0 * zoom + width(&shorten(name, text, inner), text) + 18.0 * zoom;
-            if at.0 > 0.0 && at.0 + long > room {
-                at = (0.0, at.1 + 18.0 * zoom);
-            }
-            legend.push(at);
-            at.0 += long;
-        }
-        let head = if plots.iter().all(|plot| plot.label.is_empty()) { 4.0 } else { 22.0 } * zoom;
-        let panels = if legend.is_empty() { below - 8.0 * zoom } else { at.1 + 12.0 * zoom };
-        let cell = (room / columns as f64, head + tall + (X_LABELS + 8.0) * zoom);
-        let height = panels + cell.1 * plots.len().div_ceil(columns) as f64 + 6.0 * zoom;
+    fn of(view: &View<'_>, plots: &[Plot<'_>], told: &Told) -> Self {
+        // Where the height is given, panels stand side by side for longer.
+        let narrowest = if view.asked.fit.height.is_some() { 100.0 } else { 180.0 };
+        let (canvas, labels) = (view.spec.size.canvas(), view.y.room());
+        let room = canvas - 2.0 * MARGIN;
+        let rows =
+            plots.len().div_ceil(((room / (narrowest + labels)) as usize).clamp(1, 4)).max(1);
+        let (columns, rows) = (plots.len().div_ceil(rows).max(1), rows as f64);
+        let inner = room / columns as f64 - labels - 8.0;
+        let log = if view.y.is_logarithmic() { ", log scale" } else { "" };
+        let y_name = wrap(&(capitalised(&view.spec.y_name) + log), SMALL, room, 3);
+        let legend = Legend::of(&view.names, canvas);
+        let head = if plots.iter().all(|plot| plot.label.is_empty()) { 8.0 } else { 22.0 };
+        let above = legend.height() + LINE * y_name.len() as f64;
+        let fixed = above + rows * (head + X_LABELS);
+        let tall = told
+            .fitted(fixed, [(inner * 0.62).clamp(110.0, 330.0).round() * rows, 45.0 * rows])
+            / rows;
+        let first = Rect::within((MARGIN + labels, TOP + above + head), (inner, tall), 0.0);
+        let corners = view.asked.reference.iter().filter(|it| it.1.len() > 1).flat_map(|it| &it.1);
+        let values = View::marks(plots).map(|(.., mark)| mark.x).chain(corners.map(|at| at.0));
         let x = match &view.categories[..] {
             [] if view.is_measured => {
-                let ticks = (inner / (70.0 * zoom)).max(2.0) as usize;
-                let values = View::marks(plots).map(|(.., mark)| mark.x);
+                let ticks = (inner / 50.0).max(2.0) as usize;
                 Scale::spanning(values, ticks).unwrap_or_else(|| Scale::named(Vec::new()))
             }
             [] => {
-                let marks = View::marks(plots);
-                let mut values: Vec<f64> = marks.map(|(.., mark)| mark.x).collect();
+                let mut values: Vec<f64> = values.collect();
                 values.sort_by(f64::total_cmp);
                 values.dedup();
-                Scale::marked(&values, |value| (width(&rough(value), text) + 8.0 * zoom) / inner)
+                Scale::marked(&values, |value| (width(&rough(value), SMALL) + 8.0) / inner)
             }
             names => {
-                let each = inner / names.len() as f64 - 6.0 * zoom;
-                Scale::named(names.iter().map(|name| shorten(name, text, each)).collect())
+                let each = inner / names.len() as f64 - 6.0;
+                Scale::named(names.iter().map(|name| shorten(name, SMALL, each)).collect())
             }
         };
-        Self { y_name, legend, x, panels, columns, cell, inner, zoom, head, height }
+        let cell = (room / columns as f64, head + tall + X_LABELS);
+        Self { y_name, legend, x, first, columns, cell, height: fixed + rows * tall }
     }
 
     /// The axes of a panel.
-    fn rect(&self, place: usize, top: f64) -> Rect {
-        let (column, row) = (place % self.columns, place / self.columns);
-        let left = (MARGIN + Y_LABELS) * self.zoom + column as f64 * self.cell.0;
-        let top = top + self.panels + row as f64 * self.cell.1 + self.head;
-        let bottom = top + self.cell.1 - self.head - (X_LABELS + 8.0) * self.zoom;
-        Rect { left, top, right: left + self.inner, bottom }
+    fn rect(&self, place: usize) -> Rect {
+        let x = (place % self.columns) as f64 * self.cell.0;
+        let y = (place / self.columns) as f64 * self.cell.1;
+        let Rect { left, top, right, bottom } = self.first;
+        Rect { left: left + x, top: top + y, right: right + x, bottom: bottom + y }
     }
 }
 
 impl<'a> Mark<'a> {
-    /// What the runs of a point say of a metric; `None` if they have none.
-    fn of(
-        spec: &ChartSpec,
-        runs: &Runs,
-        metric: &str,
-        (x, point): (f64, &'a Point),
-    ) -> Option<Self> {
+    /// What the runs of a point say of a metric.
+    fn of(spec: &ChartSpec, runs: &Runs, metric: &str, (x, point): (f64, &'a Point)) -> Self {
         if let Some(verdict) = VERDICTS.into_iter().find(|verdict| verdict.word() == metric) {
             let count = runs.total(point);
             let rate = Proportion { hits: runs.count(point, verdict), total: count };
             let interval = rate.interval().unwrap_or(Interval { lo: None, hi: None });
-            return Some(Self {
-                point,
-                x,
-                runs: count,
-                censored: 0,
-                value: rate.share(),
-                interval,
-            });
+            return Self { point, x, runs: count, censored: 0, value: rate.share(), interval };
         }
         let sample = sample(runs, point, metric);
-        if sample.is_empty() {
-            return None;
-        }
         let (value, interval) = spec.statistic.of(metric, &sample);
         let censored = sample.iter().filter(|it| it.censored).count() as u64;
-        Some(Self { point, x, runs: sample.len() as u64, censored, value, interval })
+        Self { point, x, runs: sample.len() as u64, censored, value, interval }
     }
 
     /// What an unknown value is at least, as far as the runs tell.
@@ -611,11 +700,12 @@ fn sample(runs: &Runs, point: &Point, metric: &str) -> Vec<Observation> {
 
 impl Statistic {
     /// The statistic with its interval; no value where the sample does not carry it.
-    fn of(self, metric: &str, sample: &[Observation]) -> (Option<f64>, Interval) {
+    pub(crate) fn of(self, metric: &str, sample: &[Observation]) -> (Option<f64>, Interval) {
         let unknown = Interval { lo: None, hi: None };
         let censored = CensoredSample::new(sample.iter().copied());
         let is_complete = censored.watched().is_empty();
         match self {
+            _ if sample.is_empty() => (None, unknown),
             Self::Mean => {
                 let values: Vec<f64> = sample.iter().map(|it| it.value).collect();
                 let mean = metric_mean(metric, &values).filter(|_| is_complete);

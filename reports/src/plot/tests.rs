@@ -60,11 +60,11 @@ fn assert_legible(picture: &Picture) {
     // Texts are in tenths of a pixel before the picture is scaled.
     let view = document.root_element().attribute("viewBox").expect("present").split(' ');
     let view: Vec<f64> = view.map(|number| number.parse().expect("a number")).collect();
-    let (width, height) = (view[2] / 10.0, view[3] / 10.0);
+    let (width, top, height) = (view[2] / 10.0, view[1] / 10.0, (view[1] + view[3]) / 10.0);
     let texts = texts(&picture.svg);
     assert!(texts.len() > 3, "{}", picture.name);
     for (at, (text, a)) in texts.iter().enumerate() {
-        let inside = a[0] >= 0.0 && a[1] >= 0.0 && a[2] <= width && a[3] <= height;
+        let inside = a[0] >= 0.0 && a[1] >= top && a[2] <= width && a[3] <= height;
         assert!(inside, "{}: {text:?} leaves the picture: {a:?}", picture.name);
         for (other, b) in &texts[..at] {
             let apart = a[2] <= b[0] || b[2] <= a[0] || a[3] <= b[1] || b[3] <= a[1];
@@ -74,8 +74,8 @@ fn assert_legible(picture: &Picture) {
 }
 
 #[test]
-fn each_chart_draws_its_golden_picture() {
-    for chart in CHARTS {
+fn a_grid_and_a_chart_of_curves_draw_their_golden_pictures() {
+    for chart in [verdicts::CHART, detector::CHART] {
         let draws = |tables: &Tables| (chart.draw)(tables).expect("a drawing").pictures;
         let picture = fixtures().iter().find_map(|tables| draws(tables).into_iter().next());
         let picture = picture.expect("a fixture that it draws");
@@ -123,6 +123,34 @@ fn no_label_lies_on_another_or_leaves_the_picture() {
     }
 }
 
+#[test]
+fn every_chart_can_be_read_in_every_preset_and_curves_have_its_height() {
+    for (preset, Frame { size, fit }) in Frame::PRESETS {
+        for picture in fixtures().into_iter().flat_map(|it| pictures(&Tables { size, fit, ..it })) {
+            assert_legible(&picture);
+            assert!(texts(&picture.svg).iter().all(|(text, _)| !text.contains("N = ")));
+            let has_rows = ["verdicts", "defences", "choices", "divergence"]
+                .iter()
+                .any(|it| picture.name.starts_with(it));
+            assert_eq!(picture.too_high(fit).filter(|_| !has_rows), None, "{preset}");
+        }
+    }
+}
+
+#[test]
+fn a_line_stops_before_a_point_without_a_value_and_a_missing_metric_is_named() {
+    let mut runs = epidemic().runs;
+    let y = ["rounds_99_count", "absent"].map(|it| (it.to_owned(), it.to_owned())).to_vec();
+    let spec = ChartSpec { x: "n".to_owned(), y, ..asked(Size::SCREEN) };
+    let draw = |runs: &Runs| drawn(&spec, runs).expect("a drawing").pictures.remove(0);
+    let lines = |picture: &Picture| picture.svg.matches("stroke-width=\"18\"").count();
+    let whole = draw(&runs);
+    assert!(whole.caption.contains("no run has it: absent"), "{}", whole.caption);
+    assert!(texts(&whole.svg).iter().any(|(text, _)| text == "rounds_99_count"));
+    runs.points[1].runs.iter_mut().for_each(|run| run.metrics.fill(None));
+    assert_eq!([lines(&whole), lines(&draw(&runs))], [1, 0]);
+}
+
 /// In a paper's column, and on a phone.
 #[test]
 fn every_chart_can_be_read_where_there_is_little_room() {
@@ -159,13 +187,13 @@ fn an_infection_is_drawn_with_the_median_of_its_runs_and_the_bands_that_they_sup
 
 #[test]
 fn rounds_that_double_with_the_logarithm_have_a_slope_of_two() {
-    let drawing = (rounds_by_size::CHART.draw)(&epidemic()).expect("a drawing");
+    let drawing = (trends::ROUNDS_BY_SIZE.draw)(&epidemic()).expect("a drawing");
     let picture = &drawing.pictures[0];
     assert!(picture.description.contains("(2 ± "), "{}", picture.description);
     assert!(picture.description.ends_with("log₂ n + 0."), "{}", picture.description);
     let mut two = epidemic();
     two.runs.points.pop();
-    assert!((rounds_by_size::CHART.draw)(&two).expect("a drawing").pictures.is_empty());
+    assert!((trends::ROUNDS_BY_SIZE.draw)(&two).expect("a drawing").pictures.is_empty());
 }
 
 #[test]
@@ -179,7 +207,7 @@ fn a_size_of_which_a_run_never_reaches_nearly_all_has_no_mean() {
         run.metrics.push(Some(0.0));
     }
     tables.runs.points[3].runs[7].metrics[1] = Some(1.0);
-    let drawing = (rounds_by_size::CHART.draw)(&tables).expect("a drawing");
+    let drawing = (trends::ROUNDS_BY_SIZE.draw)(&tables).expect("a drawing");
     let rows = rows(&drawing.pictures[0].slice);
     let sizes: Vec<&str> = rows.iter().map(|row| &row[2]).collect();
     assert_eq!(sizes, ["16", "64", "256"]);
@@ -266,7 +294,7 @@ fn a_title_that_is_too_long_for_a_line_is_told_to_its_end_in_two() {
 
 #[test]
 fn bytes_that_grow_with_a_power_of_the_replicas_have_it_for_their_slope() {
-    let drawing = (traffic::CHART.draw)(&replicas(&[4, 8, 16, 32])).expect("a drawing");
+    let drawing = (trends::TRAFFIC.draw)(&replicas(&[4, 8, 16, 32])).expect("a drawing");
     let [picture] = drawing.pictures.as_slice() else { panic!("one picture") };
     for told in ["slope 1.00 ± ", "slope 2.00 ± ", "slope 3.00 ± "] {
         assert!(picture.svg.contains(told), "{told}: {}", picture.description);
@@ -277,10 +305,10 @@ fn bytes_that_grow_with_a_power_of_the_replicas_have_it_for_their_slope() {
     let rows = rows(&picture.slice);
     assert_eq!([&rows[3][2], &rows[3][3], &rows[3][7]], ["32", "60", "0"]);
     let mut two = replicas(&[4, 8]);
-    assert!((traffic::CHART.draw)(&two).expect("a drawing").pictures.is_empty());
+    assert!((trends::TRAFFIC.draw)(&two).expect("a drawing").pictures.is_empty());
     two = replicas(&[4, 8, 16]);
     two.runs.metrics[3] = "other".to_owned();
-    let drawing = (traffic::CHART.draw)(&two).expect("a drawing");
+    let drawing = (trends::TRAFFIC.draw)(&two).expect("a drawing");
     assert!(drawing.pictures[0].description.contains("redundant: no data"));
 }
 
@@ -334,7 +362,7 @@ fn an_attack_that_was_watched_for_a_short_time_does_not_count_as_unnoticed_for_e
 
 #[test]
 fn a_stolen_key_works_until_the_news_is_out_and_has_no_median_where_half_of_them_work_to_the_end() {
-    let drawing = (exposure::CHART.draw)(&thefts()).expect("a drawing");
+    let drawing = (trends::EXPOSURE.draw)(&thefts()).expect("a drawing");
     let [picture] = drawing.pictures.as_slice() else { panic!("one picture") };
     let rows = rows(&picture.slice);
     let told: Vec<[&str; 2]> = rows.iter().map(|row| [&row[2], &row[4]]).collect();
@@ -345,7 +373,7 @@ fn a_stolen_key_works_until_the_news_is_out_and_has_no_median_where_half_of_them
     assert!(picture.caption.contains("Without a mark: 1 where half"), "{}", picture.caption);
     let mut one = thefts();
     one.runs.points.truncate(1);
-    let drawing = (exposure::CHART.draw)(&one).expect("a drawing");
+    let drawing = (trends::EXPOSURE.draw)(&one).expect("a drawing");
     assert!(drawing.pictures.is_empty(), "no curve of one point");
 }
 
@@ -383,7 +411,7 @@ fn what_a_defence_stops_is_0_and_what_nobody_tried_is_hatched() {
 
 #[test]
 fn juries_are_captured_as_often_as_counting_says_and_never_where_one_counts_once() {
-    let drawing = (sybil::CHART.draw)(&juries()).expect("a drawing");
+    let drawing = (trends::SYBIL.draw)(&juries()).expect("a drawing");
     let [picture] = drawing.pictures.as_slice() else { panic!("one picture") };
     let rows = rows(&picture.slice);
     let told: Vec<[f64; 4]> = rows
@@ -397,7 +425,7 @@ fn juries_are_captured_as_often_as_counting_says_and_never_where_one_counts_once
     assert!(picture.caption.contains("6 of 6 intervals hold it"), "{}", picture.caption);
     let mut one = juries();
     one.runs.points.retain(|point| point.params[1] == "4");
-    assert!((sybil::CHART.draw)(&one).expect("a drawing").pictures.is_empty());
+    assert!((trends::SYBIL.draw)(&one).expect("a drawing").pictures.is_empty());
 }
 
 #[test]
@@ -622,7 +650,7 @@ fn settings_without_numbers_stand_side_by_side_under_their_names() {
 
 #[test]
 fn a_run_in_which_nobody_decides_is_one_without_a_quorum() {
-    let drawing = (unavailability::CHART.draw)(&failing_nodes()).expect("a drawing");
+    let drawing = (trends::UNAVAILABILITY.draw)(&failing_nodes()).expect("a drawing");
     let [picture] = drawing.pictures.as_slice() else { panic!("one picture") };
     let rows = rows(&picture.slice);
     let cells = |row: usize| [1, 2, 3, 4, 5].map(|cell| rows[row][cell].to_owned());
@@ -635,7 +663,7 @@ fn a_run_in_which_nobody_decides_is_one_without_a_quorum() {
 
 #[test]
 fn a_group_is_right_in_the_runs_that_decided_so_and_a_jury_as_often_as_the_theorem_says() {
-    let drawing = (accuracy::CHART.draw)(&doubtful_juries()).expect("a drawing");
+    let drawing = (trends::ACCURACY.draw)(&doubtful_juries()).expect("a drawing");
     let [picture] = drawing.pictures.as_slice() else { panic!("one picture") };
     let rows = rows(&picture.slice);
     let counted = rows.iter().map(|row| [2, 3, 4, 5].map(|cell| row[cell].to_owned()));
@@ -669,7 +697,7 @@ fn where_no_operation_is_due_there_is_no_picture_and_a_reason() {
 fn a_protocol_without_a_leader_is_not_applicable_and_not_zero() {
     let pictures = (availability::CHART.draw)(&fixture()).expect("a drawing").pictures;
     let pbft = pictures.last().expect("a picture");
-    assert!(pbft.svg.contains("n/a: the protocol has no leader"));
+    assert!(pbft.svg.contains("n/a: no leader"));
     assert!(!pictures[0].svg.contains("n/a"));
 }
 

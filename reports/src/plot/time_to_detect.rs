@@ -88,7 +88,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let at_once =
         if is_any_at_once { " Attacks detected at once are at the left edge." } else { "" };
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(all.iter().map(|series| series.of.point)),
         description: format!(
             "Time from the first attempt until an honest node raised an alarm about a corrupt one. \

@@ -189,6 +189,18 @@ fn description(matrix: &Matrix<Tally>, columns: usize) -> String {
     text
 }
 
+/// The verdicts of a sweep of one point, which need no picture.
+pub(crate) fn sentence(runs: &Runs) -> Option<String> {
+    let [point] = &runs.points[..] else { return None };
+    let mut tally = Tally::default();
+    tally.add(runs, point);
+    let ([_, word, bound], count) = (tally.lines(), tally.count(tally.headline().1));
+    Some(format!(
+        "The worst verdict is “{word}”, in {count} of {} runs (95 % confidence: {bound}).",
+        tally.total
+    ))
+}
+
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     if tables.runs.points.is_empty() {
         return Err(Undrawn::lacking("runs.csv has no rows"));
@@ -204,7 +216,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let drawn = crossed.as_ref().unwrap_or(&matrix);
     let grid = Grid::of(drawn, columns.min(drawn.columns.len()), tables.size);
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(tables.runs.points.iter()),
         description: description(&matrix, columns),
         caption: "Each cell: the worst verdict that occurred, in how many of the runs, and the \

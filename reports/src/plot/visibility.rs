@@ -53,7 +53,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let reads =
         |series: &Series<'_, Seen<'_>>| series.marks.iter().map(|seen| seen.rate.total).sum();
     let told = Told {
-        size: tables.size,
+        frame: tables.frame(),
         subject: subject(all.iter().map(|series| series.point)),
         description: format!(
             "Share of reads that return the latest acknowledged write. {}.",

@@ -7,7 +7,7 @@ use super::curves::{Curves, Room};
 use super::distribution::{self, Distribution, Look, durations};
 use super::scale::{Scale, rough};
 use super::series::{counts, subject};
-use super::sheet::{Size, Told};
+use super::sheet::Told;
 use super::{Chart, Drawing, Undrawn};
 use crate::error::Error;
 use crate::row::Tables;
@@ -87,14 +87,18 @@ impl Wait {
             return Err(Undrawn::Lacking(reason));
         };
         let has_bands = all.len() <= BANDS_MAX;
-        let told = self.told(all, (has_bands, tables.size));
+        let told = self.told(all, (has_bands, tables.frame()));
         self.curves.draw(&shown, told, (&x, &Scale::share()), |panel| {
             let band_opacity = self.look.band_opacity.filter(|_| has_bands);
             distribution::paint(panel, all, Look { band_opacity, ..self.look })
         })
     }
 
-    fn told(&self, all: &[Distribution<'_>], (has_bands, size): (bool, Size)) -> Told {
+    fn told(
+        &self,
+        all: &[Distribution<'_>],
+        (has_bands, frame): (bool, crate::size::Frame),
+    ) -> Told {
         let bands = match has_bands {
             true => "Band: exact pointwise 95 % interval.",
             false => "Intervals are in the figure's CSV.",
@@ -105,7 +109,7 @@ impl Wait {
         let told: Vec<String> =
             all.iter().map(|one| one.told(self.look.waiting, duration)).collect();
         Told {
-            size,
+            frame,
             subject: subject(all.iter().map(|one| one.point)),
             description: format!("{}. {}.", self.measured, told.join("; ")),
             caption: format!(

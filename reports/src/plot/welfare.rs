@@ -160,7 +160,7 @@ impl<'a> View<'a> {
         let runs = self.of.point.runs.len();
         let shown = (count > RUNS_MAX).then(|| format!(" The first {RUNS_MAX} are drawn."));
         let told = Told {
-            size: self.of.size,
+            frame: self.of.frame,
             subject: self.of.subject.clone(),
             description: format!(
                 "{} of {runs} runs agreed: mean utility {}, minimum utility {}; {}.",

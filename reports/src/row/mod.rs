@@ -10,6 +10,7 @@ mod pooled;
 mod quorums;
 mod run;
 mod series;
+mod service;
 
 pub use cells::open_table;
 pub use pooled::{FaultRow, HistRow, TimelineRow};
@@ -19,9 +20,10 @@ pub use run::{
     VERDICTS, Verdict,
 };
 pub use series::SeriesRow;
+pub use service::ServiceRow;
 
 use crate::error::Error;
-use crate::size::Size;
+use crate::size::{Fit, Frame, Size};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -42,16 +44,25 @@ pub struct Tables {
     pub series: Vec<SeriesRow>,
     /// How large the charts of these tables are drawn.
     pub size: Size,
+    /// Their height and their parts.
+    pub fit: Fit,
+    /// `service.csv`: what the clients of each region got over time.
+    pub service: Vec<ServiceRow>,
 }
 
 impl Tables {
+    pub(crate) const fn frame(&self) -> Frame {
+        Frame { size: self.size, fit: self.fit }
+    }
+
     /// What they say of some points, for charts of this size.
-    pub(crate) fn of(&self, points: Option<&BTreeSet<String>>, size: Size) -> Self {
-        let mut own = Self { size, ..self.clone() };
+    pub(crate) fn of(&self, points: Option<&BTreeSet<String>>, Frame { size, fit }: Frame) -> Self {
+        let mut own = Self { size, fit, ..self.clone() };
         let Some(points) = points else { return own };
         own.runs.points.retain(|point| points.contains(&point.id));
         own.hist.retain(|row| points.contains(&row.point_id));
         own.timeline.retain(|row| points.contains(&row.point_id));
+        own.service.retain(|row| points.contains(&row.point_id));
         own.faults.retain(|row| points.contains(&row.point_id));
         own.quorums.retain(|row| points.contains(&row.point_id));
         own.series.retain(|row| points.contains(&row.point_id));
@@ -59,7 +70,7 @@ impl Tables {
     }
 
     /// Reads `runs.csv` and, where they exist, `hist.csv`, `timeline.csv`, `faults.csv`,
-    /// `quorums.csv` and `series.csv`.
+    /// `quorums.csv`, `series.csv` and `service.csv`.
     ///
     /// # Errors
     ///
@@ -98,6 +109,8 @@ impl Tables {
             quorums: QuorumRow::read(&dir.join("quorums.csv"))?,
             series: SeriesRow::read(&dir.join("series.csv"))?,
             size: Size::SCREEN,
+            fit: Fit::default(),
+            service: ServiceRow::read(&dir.join("service.csv"))?,
         })
     }
 }

@@ -524,10 +524,13 @@ pub struct ManArgs {
 pub struct ReportArgs {
     /// Folder of a sweep, e.g. results/latest.
     pub dir: PathBuf,
-    /// Chart to draw in place of the usual ones, as a metric or with the keys that `chart` has in a scenario, e.g.
+    /// Chart to add to those of the folder, as a metric or with the keys that `chart` has in a scenario, e.g.
     /// --chart 'y = "unavailable_ms", x = "network.loss", width = "85mm"'. Can be repeated.
     #[arg(long, value_name = "KEYS")]
     pub chart: Vec<String>,
+    /// Also draw all charts onto one sheet for each preset, light and dark.
+    #[arg(long)]
+    pub contact_sheet: bool,
 }
 
 impl SweepArgs {

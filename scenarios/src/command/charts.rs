@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use reports::plot::{ChartSpec, Size, Statistic};
+use reports::plot::{Asked, ChartSpec, Size, Statistic};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place, place_metrics};
 
+use super::answer::capitalised;
 use crate::chart::{Chart, list, path, read, varied};
 use crate::column::Parameter;
 use crate::diagnostic::draw;
@@ -15,7 +16,7 @@ use crate::expect::Stat;
 use crate::grid::{PROTOCOL_AXES, TOLERATES};
 use crate::plan::Plan;
 use crate::point::{self, Point};
-use crate::question::{asked, is_latency, plain_words, region_of, unit, words};
+use crate::question::{asked, is_latency, label, region_of, unit};
 use crate::registry::kind_of_answer;
 use crate::scenario::Scenario;
 use crate::sources::Sources;
@@ -28,7 +29,7 @@ use crate::terminal::Terminal;
 pub(super) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
     let long = crate::phrase::with_colons(text);
     let text = match long.split_once(':') {
-        _ if text.contains(['"', '\'']) => text.to_owned(),
+        _ if text.contains(['"', '\'', '=']) => text.to_owned(),
         Some((metric, stat)) => format!("y = {metric:?}, stat = {stat:?}"),
         None => format!("y = {long:?}"),
     };
@@ -47,30 +48,40 @@ pub(super) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
 
 /// The charts of a plan, the answer first, and whether anybody asks for them: those `wanted`, or else those
 /// of the scenarios.
-pub(super) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<ChartSpec>, bool) {
+pub(super) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
     let charts = Charts { plan, columns: &plan.parameters };
-    let mut specs = Vec::new();
+    let mut all = Vec::new();
     for (index, scenario) in plan.scenarios.iter().enumerate() {
         let asked = if wanted.is_empty() { &scenario.charts } else { wanted };
-        specs.extend(asked.iter().map(|chart| charts.wanted(index, scenario, chart)));
+        all.extend(asked.iter().map(|chart| charts.wanted(index, scenario, chart)));
     }
-    let are_wanted = !specs.is_empty();
+    let are_wanted = !all.is_empty();
     if !are_wanted {
         for (index, scenario) in plan.scenarios.iter().enumerate() {
-            specs.extend(charts.usual(index, scenario));
+            all.extend(charts.usual(index, scenario).into_iter().map(Asked::from));
         }
     }
-    for place in 1..specs.len() {
-        let name = specs[place].name.clone();
-        let known = specs[..place]
-            .iter()
-            .filter(|spec| spec.name.trim_end_matches(char::is_numeric) == name);
-        let count = known.count();
-        if count > 0 {
-            specs[place].name = format!("{name}{}", count + 1);
-        }
+    let entries = crate::expect::entries(plan.points.iter());
+    let caveat = |entry: &&sim_core::simulation::Entry| {
+        Some(format!(" {}: {}.", entry.name, crate::registry::caveat(entry)?.trim_end_matches('.')))
+    };
+    let remark: String = entries.iter().filter_map(caveat).collect();
+    for place in 0..all.len() {
+        all[place].spec.name = free(&all[place].spec.name, &all[..place]);
+        all[place].remark.clone_from(&remark);
     }
-    (specs, are_wanted)
+    (all, are_wanted)
+}
+
+/// The name of a chart that has none.
+pub(super) const UNNAMED: &str = "chart";
+
+/// This name, with the lowest number that tells it from those `taken`.
+pub(super) fn free(name: &str, taken: &[Asked]) -> String {
+    let dash = if name == UNNAMED { "-" } else { "" };
+    let mut names =
+        [name.to_owned()].into_iter().chain((2..).map(|it| format!("{name}{dash}{it}")));
+    names.find(|name| taken.iter().all(|it| it.spec.name != *name)).expect("numbers have no end")
 }
 
 struct Charts<'a> {
@@ -91,8 +102,8 @@ impl Charts<'_> {
     }
 
     /// The chart that a scenario asks for.
-    fn wanted(&self, index: usize, scenario: &Scenario, chart: &Chart) -> ChartSpec {
-        let Chart { keys, kind, points, size } = chart;
+    fn wanted(&self, index: usize, scenario: &Scenario, chart: &Chart) -> Asked {
+        let Chart { keys, kind, points, frame } = chart;
         let varied = varied(&self.plan.points[self.plan.ranges[index].clone()]);
         let columns = |text: &Option<String>| -> Vec<String> {
             let names = text.iter().flat_map(|text| list(text));
@@ -110,12 +121,18 @@ impl Charts<'_> {
         let metrics = keys.metrics();
         let is_ratio = metrics.first().is_some_and(|metric| metric.ends_with("_ratio"));
         let stat = keys.stat.unwrap_or(if is_ratio { Stat::Mean } else { Stat::P50 });
-        let title = keys.title.clone().or_else(|| scenario.title.clone());
-        ChartSpec {
-            name: kind.unwrap_or("chart").to_owned(),
+        let name = keys.name.clone().unwrap_or_else(|| match (kind, &keys.preset) {
+            (Some(kind), Some(preset)) => format!("{kind}-{preset}"),
+            _ => kind.unwrap_or(UNNAMED).to_owned(),
+        });
+        let mut asked = Asked::from(ChartSpec {
+            name,
             kind: *kind,
-            title: title.unwrap_or_else(|| scenario.name.clone()),
-            y: metrics.iter().map(|metric| ((*metric).to_owned(), words(metric))).collect(),
+            title: keys.title().unwrap_or_else(|| title(&quantity(&metrics), &x_name)),
+            y: metrics
+                .iter()
+                .map(|metric| ((*metric).to_owned(), called(metric, &metrics)))
+                .collect(),
             y_name: y_name(&metrics, stat),
             statistic: statistic(stat),
             x_name,
@@ -123,8 +140,13 @@ impl Charts<'_> {
             series: columns(&keys.series),
             panels: columns(&keys.panels),
             points: Some(self.ids(index, points.iter().copied())),
-            size: *size,
-        }
+            size: frame.size,
+        });
+        (asked.fit, asked.is_printed, asked.outlines) =
+            (frame.fit, true, keys.outlines == Some(true));
+        asked.reference =
+            keys.reference.as_ref().and_then(|it| Some((it.name.clone(), it.corners()?)));
+        asked
     }
 
     /// The axis that a chart is over unless another is named: the numbers with the most values, then other
@@ -163,14 +185,18 @@ impl Charts<'_> {
             points.iter().flat_map(|point| &point.params).any(|(path, _)| !is_axis(path));
         let is_swept = !is_drawn && scenario.axes.iter().any(|axis| axis.values.len() > 1);
         let x = self.main_axis(scenario);
-        let title = scenario.title.clone().unwrap_or_else(|| scenario.name.clone());
+        let which = if self.plan.scenarios.len() > 1 {
+            format!(": {}", scenario.name)
+        } else {
+            String::new()
+        };
         let spec =
             |name: &str, metrics: &[(String, String)], stat: Stat, points: BTreeSet<String>| {
                 let names: Vec<&str> = metrics.iter().map(|(metric, _)| metric.as_str()).collect();
                 ChartSpec {
                     name: name.to_owned(),
                     kind: None,
-                    title: title.clone(),
+                    title: title(&quantity(&names), &x_name(&x, &self.column(&x))) + &which,
                     y: metrics.to_vec(),
                     y_name: y_name(&names, stat),
                     statistic: statistic(stat),
@@ -186,10 +212,7 @@ impl Charts<'_> {
         let all = asked(&scenario.expectations, points);
         // Outages under faults, latencies without.
         let is_calm = points.iter().all(|point| point.simulation.setup().faults.is_empty());
-        let (what, name) = match is_calm {
-            true => (Place::Latency, "time to an answer"),
-            false => (Place::Outage, "longest outage"),
-        };
+        let what = if is_calm { Place::Latency } else { Place::Outage };
         let regions: Vec<(String, String)> = points
             .iter()
             .flat_map(|point| place_metrics(point.simulation.setup()))
@@ -200,10 +223,7 @@ impl Charts<'_> {
             .collect();
         if regions.len() > 1 {
             let points = self.ids(index, 0..points.len());
-            specs.push(ChartSpec {
-                y_name: format!("{name} for the clients of each region, median over runs (ms)"),
-                ..spec("regions", &regions, Stat::P50, points)
-            });
+            specs.push(spec("regions", &regions, Stat::P50, points));
         }
         if !is_swept || points.len() < 2 {
             return specs;
@@ -228,7 +248,7 @@ impl Charts<'_> {
                 let own = (0..points.len()).filter(|at| kind(&points[*at]) == *of);
                 let mut spec = spec(
                     "answer",
-                    &[(metric.to_owned(), words(metric))],
+                    &[(metric.to_owned(), label(metric))],
                     first.stat,
                     self.ids(index, own),
                 );
@@ -260,22 +280,52 @@ const fn statistic(stat: Stat) -> Statistic {
     }
 }
 
-/// What is on the vertical axis.
-fn y_name(metrics: &[&str], stat: Stat) -> String {
-    let Some(first) = metrics.first() else { return String::new() };
-    if Verdict::ALL.iter().any(|verdict| verdict.word() == *first) {
-        return "share of the runs".to_owned();
+/// What one of these metrics is called beside the others: by its region, if they differ in nothing else.
+fn called(metric: &str, all: &[&str]) -> String {
+    of_place(metric)
+        .filter(|_| are_regions(all))
+        .map_or_else(|| label(metric), |it| it.region.to_owned())
+}
+
+fn are_regions(metrics: &[&str]) -> bool {
+    let what = |metric: &&str| of_place(metric).map(|it| it.what);
+    metrics.len() > 1
+        && metrics.iter().all(|it| what(it).is_some() && what(it) == what(&metrics[0]))
+}
+
+/// What these metrics measure.
+fn quantity(metrics: &[&str]) -> String {
+    let labels: Vec<String> = metrics.iter().map(|metric| label(metric)).collect();
+    match labels.first().and_then(|first| first.rsplit_once(" in ")) {
+        _ if Verdict::ALL.iter().any(|it| metrics.contains(&it.word())) => {
+            format!("runs with the verdict {}", metrics.join(", "))
+        }
+        Some((what, _)) if are_regions(metrics) => format!("{what} in each region"),
+        _ if metrics.len() > 1 && metrics.iter().all(|it| is_latency(it)) => {
+            crate::question::plain_words(Metrics::LATENCY).to_owned()
+        }
+        _ => labels.join(", "),
     }
-    let named = match metrics {
-        // The name of the column says nothing to who has no table.
-        [metric] => plain_words(metric).to_owned(),
-        _ => "values".to_owned(),
+}
+
+/// A title that says what a chart shows.
+fn title(quantity: &str, x_name: &str) -> String {
+    format!("{} by {}", capitalised(quantity), x_name.split(" (").next().unwrap_or_default())
+}
+
+/// What is on the vertical axis. The note tells the statistic over runs; an unusual one stands here too.
+fn y_name(metrics: &[&str], stat: Stat) -> String {
+    let mut units: Vec<&str> =
+        metrics.iter().map(|metric| unit(metric).trim()).filter(|it| !it.is_empty()).collect();
+    units.dedup();
+    let unit = if units.is_empty() { String::new() } else { format!(" ({})", units.join(", ")) };
+    let is_share = metrics.iter().all(|metric| metric.ends_with("_ratio"));
+    let over = match stat {
+        Stat::P50 => String::new(),
+        Stat::Mean if is_share => String::new(),
+        stat => format!(", {} over runs", super::answer::statistic(stat)),
     };
-    let unit = match unit(first) {
-        "" => String::new(),
-        unit => format!(" ({})", unit.trim()),
-    };
-    format!("{named}, {} over runs{unit}", crate::command::answer::statistic(stat))
+    format!("{}{over}{unit}", quantity(metrics))
 }
 
 /// What is on the horizontal axis: `network.loss` in per cent is "network loss (%)".

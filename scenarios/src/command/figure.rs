@@ -24,16 +24,13 @@ pub(super) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
     let metric = phrase::metric(&stem).or_else(usual).ok_or_else(nothing)?;
     let ending = file.extension().unwrap_or_default();
     let chart = charts::argument(&format!("y = \"{metric}\", width = \"85mm\""), &plan.points)?;
-    let mut spec = charts::specs(plan, &[chart]).0.swap_remove(0);
+    let mut asked = charts::specs(plan, &[chart]).0.swap_remove(0);
     // All scenarios stand in the one chart.
-    spec.points = None;
-    if plan.scenarios[0].title.is_none() {
-        spec.title = super::answer::capitalised(crate::question::plain_words(metric));
-    }
+    (asked.spec.points, asked.spec.name) = (None, metric.to_owned());
     if ending != "pdf" {
-        spec.size = Size::SCREEN;
+        asked.spec.size = Size::SCREEN;
     }
-    let rendered = reports::render_charts(dir, &[spec], false)?;
+    let rendered = reports::render_asked(dir, &[asked], false)?;
     let drawn = rendered.figures.first().ok_or_else(nothing)?.svg.with_extension(ending);
-    fs::copy(drawn, file).map(drop).map_err(Error::io("write", file))
+    crate::text_file::write(file, fs::read(&drawn).map_err(Error::io("read", &drawn))?)
 }

@@ -2,11 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use reports::plot::Asked;
 use serde_json::json;
 
 use super::charts;
 use crate::cli::{Format, ReportArgs};
 use crate::error::Error;
+use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::results;
 use crate::terminal::Terminal;
@@ -16,7 +18,16 @@ use crate::terminal::Terminal;
 /// # Errors
 /// When a table is missing or broken, or the folder takes nothing.
 pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let (rendered, page) = write(&results::meant(&args.dir), &args.chart)?;
+    let dir = results::meant(&args.dir);
+    let (mut rendered, page) = write(&dir, &args.chart)?;
+    let mut sheets = Vec::new();
+    if args.contact_sheet {
+        let asked = match page {
+            Some(_) => Folder::read(&dir, &PlanFile::read(&dir)?.plan(None)?)?.charts,
+            None => Vec::new(),
+        };
+        (sheets, rendered.skipped) = reports::contact_sheets(&dir, &asked)?;
+    }
     if format == Format::Json {
         let figures: Vec<_> = rendered
             .figures
@@ -24,6 +35,7 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
             .map(|figure| {
                 json!({
                     "name": figure.name, "chart": figure.chart, "title": figure.title,
+                    "note": figure.caption,
                     "svg": figure.svg, "png": figure.png, "csv": figure.csv,
                 })
             })
@@ -35,12 +47,17 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
             .collect();
         let document = json!({
             "schema": "synod.report/1", "figures": figures, "skipped": skipped,
-            "warnings": rendered.warnings, "page": page,
+            "warnings": rendered.warnings, "page": page, "contact_sheets": sheets,
         });
         terminal.document(&document)?;
         return Ok(0);
     }
-    let lines = rendered.figures.iter().map(figure_line);
+    let note = |figure: &reports::Figure| {
+        (!args.chart.is_empty()).then(|| format!("  note     {}", figure.caption))
+    };
+    let lines =
+        rendered.figures.iter().flat_map(|it| [figure_line(it)].into_iter().chain(note(it)));
+    let lines = lines.chain(sheets.iter().map(|sheet| format!("  sheet    {}", sheet.display())));
     for line in lines.chain(rendered.skipped.iter().map(skipped_line)) {
         terminal.line(&line)?;
     }
@@ -53,7 +70,54 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
     Ok(0)
 }
 
-/// Draws the charts of a folder, those `wanted` or the usual ones, and writes its page.
+/// The file that has the keys of the charts that were added to a folder.
+const ADDED: &str = "figures/added.json";
+
+/// The charts of a folder.
+struct Folder {
+    charts: Vec<Asked>,
+    with_usual: bool,
+    /// The keys of those that were added, in their order, with the names that they got.
+    added: Vec<(String, Vec<String>)>,
+}
+
+impl Folder {
+    fn read(dir: &Path, plan: &Plan) -> Result<Self, Error> {
+        let (charts, are_wanted) = charts::specs(plan, &[]);
+        let mut folder = Self { charts, with_usual: !are_wanted, added: Vec::new() };
+        let path = dir.join(ADDED);
+        if path.exists() {
+            let texts: Vec<String> = serde_json::from_str(&crate::text_file::read(&path)?)
+                .map_err(|error| Error::io("read", &path)(error.into()))?;
+            for text in &texts {
+                folder.add(text, plan)?;
+            }
+        }
+        Ok(folder)
+    }
+
+    /// Adds a chart for each scenario, in the place of one with its name; returns the names.
+    fn add(&mut self, text: &str, plan: &Plan) -> Result<Vec<String>, Error> {
+        let chart = charts::argument(text, &plan.points)?;
+        let is_named = chart.kind.is_some() || chart.keys.name.is_some();
+        if let Some((_, names)) = self.added.iter().find(|it| !is_named && it.0 == text) {
+            return Ok(names.clone());
+        }
+        let mut names = Vec::new();
+        for mut asked in charts::specs(plan, &[chart]).0 {
+            if !is_named {
+                asked.spec.name = charts::free(charts::UNNAMED, &self.charts);
+            }
+            names.push(asked.spec.name.clone());
+            self.charts.retain(|known| known.spec.name != asked.spec.name);
+            self.charts.push(asked);
+        }
+        self.added.push((text.to_owned(), names.clone()));
+        Ok(names)
+    }
+}
+
+/// Draws the charts of a folder and writes its page. Those `wanted` are added, and then only they are returned.
 pub(super) fn write(
     dir: &Path,
     wanted: &[String],
@@ -64,11 +128,19 @@ pub(super) fn write(
     }
     let recipe = PlanFile::read(dir)?;
     let plan = recipe.plan(None)?;
-    let wanted = wanted.iter().map(|text| charts::argument(text, &plan.points));
-    let (specs, are_wanted) = charts::specs(&plan, &wanted.collect::<Result<Vec<_>, _>>()?);
-    let rendered = reports::render_charts(dir, &specs, !are_wanted)?;
+    let (mut folder, mut names) = (Folder::read(dir, &plan)?, Vec::new());
+    for text in wanted {
+        names.extend(folder.add(text, &plan)?);
+    }
+    let rendered = reports::render_asked(dir, &folder.charts, folder.with_usual)?;
     let page = super::page::write(dir, (&recipe, &plan), &rendered)?;
-    Ok((rendered, Some(page)))
+    if wanted.is_empty() {
+        return Ok((rendered, Some(page)));
+    }
+    let texts: Vec<&String> = folder.added.iter().map(|(text, _)| text).collect();
+    crate::text_file::write(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
+    folder.charts.retain(|asked| names.contains(&asked.spec.name));
+    Ok((reports::render_asked(dir, &folder.charts, false)?, Some(page)))
 }
 
 /// What was drawn and what was skipped, in one line.
@@ -87,5 +159,8 @@ fn figure_line(figure: &reports::Figure) -> String {
 }
 
 fn skipped_line(skipped: &reports::Skipped) -> String {
-    format!("  skipped  {}: {}", skipped.chart, skipped.reason)
+    match skipped.chart {
+        "height" => format!("  warning  {}", skipped.reason),
+        chart => format!("  skipped  {chart}: {}", skipped.reason),
+    }
 }

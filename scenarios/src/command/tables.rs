@@ -1,7 +1,7 @@
 //! Writes the tables of a sweep's folder.
 
 use reports::cell::{number_cell, text_cell};
-use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, TimelineRow};
+use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
 
 use crate::aggregate::Aggregate;
@@ -76,6 +76,7 @@ impl<'a> Tables<'a> {
         };
         write("hist.csv", &HistRow::HEADER, hist_rows)?;
         write("timeline.csv", &TimelineRow::HEADER, timeline_rows)?;
+        write("service.csv", &ServiceRow::HEADER, service_rows)?;
         write("faults.csv", &FaultRow::HEADER, fault_rows)
     }
 }
@@ -106,6 +107,23 @@ fn timeline_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
             number_cell(slice.latencies.quantile(0.99)),
             number_cell(slice.led().filter(|_| aggregate.has_leader)),
         ]
+    });
+    rows.collect()
+}
+
+fn service_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
+    let millis = |slices: u16| Some((u64::from(slices) * aggregate.slice_ns) as f64 / 1e6);
+    let rows = aggregate.service.buckets().map(|(region, bucket)| {
+        let latencies = ServiceRow::PERCENTILES.map(|percent| bucket.percentile(percent));
+        let censored = latencies.iter().position(|it| it.is_some_and(|(_, is_bound)| is_bound));
+        let censored = censored.map(|at| ServiceRow::PERCENTILES[at] as f64);
+        let [due, ok] = [bucket.due, bucket.in_time()].map(|count| Some(count as f64));
+        let numbers = [millis(bucket.from), millis(bucket.to - bucket.from), due, ok, censored];
+        let numbers = numbers.into_iter().chain(latencies.map(|it| Some(it?.0)));
+        [point.to_owned(), text_cell(region).into_owned()]
+            .into_iter()
+            .chain(numbers.map(number_cell))
+            .collect()
     });
     rows.collect()
 }

@@ -2,6 +2,7 @@
 
 use crate::checking::gauge::Measure;
 use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload, nearest};
+use crate::results::outcome::RegionRequests;
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::rng::{ChaCha, Random as _, Stream, Streams};
 use crate::values::time::{Duration, Time};
@@ -567,6 +568,36 @@ impl Clients {
             }
         }
         places.into_iter().map(|operations| Served::of(operations, end)).collect()
+    }
+
+    /// What the clients outside of all regions got, then those of each of these regions.
+    pub(crate) fn by_region<'a>(
+        &self,
+        names: impl Iterator<Item = &'a str>,
+        [end, horizon]: [Time; 2],
+    ) -> Vec<RegionRequests> {
+        let named = |name: &str| RegionRequests { region: name.to_owned(), ..Default::default() };
+        let mut all: Vec<RegionRequests> = std::iter::once("").chain(names).map(named).collect();
+        let deadline = self.workload.deadline.unwrap_or(self.workload.timeout);
+        // A run that ends early has answered all; without it only slow runs would have late requests.
+        let watched = if self.waiting == 0 { horizon } else { end.min(horizon) };
+        let is_due =
+            |it: &&Operation| it.started.checked_add(deadline).is_some_and(|due| due <= watched);
+        for (client, caller) in self.ids().zip(&self.callers) {
+            let own = &mut all[self.region_of(client).map_or(0, |region| region + 1)];
+            for operation in caller.operations.iter().filter(is_due) {
+                let waited = operation.ended.unwrap_or(end).since(operation.started);
+                let list = match operation.stage {
+                    Stage::Done if waited <= deadline => &mut own.in_time,
+                    Stage::Done => &mut own.late,
+                    Stage::Refused => &mut own.refused,
+                    Stage::Abandoned if !self.has_waited(operation, deadline) => continue,
+                    Stage::Abandoned | Stage::Waiting => &mut own.open,
+                };
+                list.push((operation.started, waited));
+            }
+        }
+        all
     }
 
     /// The region in which a client stands.

@@ -123,8 +123,21 @@ impl Ledger {
     }
 
     /// The node leads no more, if it did.
-    pub(crate) fn follow(&mut self, now: Time, node: NodeId) {
-        self.leadership.follow(now, node, &mut self.timeline);
+    pub(crate) fn follow(&mut self, node: NodeId) {
+        self.leadership.follow(node);
+    }
+
+    /// The nodes that lead some term.
+    pub(crate) fn claimants(&self) -> impl Iterator<Item = NodeId> {
+        self.leadership.claimants()
+    }
+
+    /// Notes whether one of them reaches a majority from now on.
+    pub(crate) fn set_led(&mut self, now: Time, is_led: bool) {
+        match is_led {
+            true => self.leadership.open(now),
+            false => self.leadership.close(now, &mut self.timeline),
+        }
     }
 
     /// The leader is about to be crashed or cut off.
@@ -143,7 +156,7 @@ impl Ledger {
             ProtocolEvent::Candidate { term } => {
                 self.leadership.elections += 1;
                 self.leadership.reached(term);
-                self.follow(now, node);
+                self.follow(node);
             }
             ProtocolEvent::QuorumFormed { .. } => {
                 self.leadership.first_quorum.get_or_insert(now);
@@ -151,7 +164,7 @@ impl Ledger {
             ProtocolEvent::Leader { term } => self.leadership.lead(now, node, term),
             ProtocolEvent::Follower { term } | ProtocolEvent::ViewChanged { term } => {
                 self.leadership.reached(term);
-                self.follow(now, node);
+                self.follow(node);
             }
             ProtocolEvent::Round { round } => self.rounds = self.rounds.max(Some(round)),
             ProtocolEvent::Agreed { is_fast } => {

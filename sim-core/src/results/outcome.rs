@@ -295,8 +295,24 @@ pub struct Bucket {
     pub due: u32,
     /// Number of these that were answered successfully before the client timeout.
     pub ok: u32,
-    /// Time with a leader within the slice.
+    /// Time within the slice in which a leader reached a majority.
     pub led: Duration,
+}
+
+/// What the clients of one region got: the intended start of each request that was due, and how long its
+/// client waited.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct RegionRequests {
+    /// The region; empty for clients that are in none.
+    pub region: String,
+    /// Requests that were answered within the deadline.
+    pub in_time: Vec<(Time, Duration)>,
+    /// Requests that were answered after it.
+    pub late: Vec<(Time, Duration)>,
+    /// Requests that were still open when the run ended or their client left.
+    pub open: Vec<(Time, Duration)>,
+    /// Requests that were refused.
+    pub refused: Vec<(Time, Duration)>,
 }
 
 /// An injected fault and its effect.
@@ -354,6 +370,8 @@ pub struct Outcome {
     pub timeline: Vec<Bucket>,
     /// Intended start and latency of every successful operation.
     pub latencies: Vec<(Time, Duration)>,
+    /// What clients got, by region; empty for a run that an earlier release stored.
+    pub requests: Vec<RegionRequests>,
     /// The injected faults.
     pub strikes: Vec<FaultEvent>,
     /// The protocol's coverage marks in the order of its list, with the number of times each was
@@ -395,6 +413,7 @@ impl Outcome {
             curves: Vec::new(),
             timeline: vec![Bucket::default(); Self::BUCKETS],
             latencies: Vec::new(),
+            requests: Vec::new(),
             strikes: Vec::new(),
             marks: Vec::new(),
             has_leader: false,

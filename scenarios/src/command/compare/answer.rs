@@ -388,8 +388,7 @@ fn caveat(about: &About) -> Option<String> {
     let entry = crate::registry::entries()
         .iter()
         .find(|it| about.settings["protocol"]["kind"] == it.name)?;
-    let [own, _] = (entry.keys)(&mut schemars::SchemaGenerator::default());
-    own.get("x-caveat")?.as_str().map(str::to_owned)
+    crate::registry::caveat(entry)
 }
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.

@@ -58,7 +58,6 @@ impl Leadership {
             self.leading.resize(node.index() + 1, None);
         }
         self.leading[node.index()] = Some(term);
-        self.led_since.get_or_insert(now);
         if self.elects && self.elections > 0 {
             self.first_quorum.get_or_insert(now);
         }
@@ -70,11 +69,18 @@ impl Leadership {
     }
 
     /// The node leads no more, if it did.
-    pub(super) fn follow(&mut self, now: Time, node: NodeId, timeline: &mut Timeline) {
-        let led = self.leading.get_mut(node.index()).and_then(Option::take);
-        if led.is_some() && self.leading.iter().all(Option::is_none) {
-            self.close(now, timeline);
-        }
+    pub(super) fn follow(&mut self, node: NodeId) {
+        self.leading.get_mut(node.index()).and_then(Option::take);
+    }
+
+    /// The nodes that lead some term.
+    pub(super) fn claimants(&self) -> impl Iterator<Item = NodeId> {
+        self.leading.iter().zip(0..).filter_map(|(term, node)| term.map(|_| NodeId(node)))
+    }
+
+    /// One of them reaches a majority from now on.
+    pub(super) fn open(&mut self, now: Time) {
+        self.led_since.get_or_insert(now);
     }
 
     /// The leader is about to be crashed or cut off.

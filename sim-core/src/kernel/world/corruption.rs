@@ -61,7 +61,8 @@ impl World<'_> {
         if self.ledger.leads(identity) && self.ledger.leader() == Some(identity) {
             self.ledger.lose_leader(self.now, identity);
         }
-        self.ledger.follow(self.now, identity);
+        self.ledger.follow(identity);
+        self.review_leader();
         self.count_faulty(identity);
         self.enter(instance, Seen::Corrupted);
     }

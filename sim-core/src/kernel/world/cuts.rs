@@ -90,5 +90,23 @@ impl World<'_> {
         }
         self.news = true;
         self.network.cut(cut);
+        self.review_leader();
+    }
+
+    /// Notes whether a leader and a majority of the members are at work and hear each other.
+    pub(super) fn review_leader(&mut self) {
+        let is_led = self.ledger.claimants().any(|leader| {
+            let removed: NodeSet = self.removed().collect();
+            let is_paused = |node: NodeId| {
+                self.nodes[node.index()].faults.as_ref().is_some_and(|it| it.pauses > 0)
+            };
+            let works = |node: NodeId| self.up.contains(node) && !is_paused(node);
+            let hears = |from, to| from == to || self.network.stopped_by(from, to).is_none();
+            let follows =
+                |node: &NodeId| works(*node) && hears(leader, *node) && hears(*node, leader);
+            let members = || self.setup.cluster().nodes().filter(|node| !removed.contains(*node));
+            works(leader) && 2 * members().filter(follows).count() > members().count()
+        });
+        self.ledger.set_led(self.now, is_led);
     }
 }

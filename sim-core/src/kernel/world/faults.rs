@@ -358,6 +358,7 @@ impl World<'_> {
         if mended {
             self.news = true;
             self.ledger.regain_leader();
+            self.review_leader();
         }
         // The corrupt stay corrupt; what else their strike did, as a cut between two sides, ends.
         let strike = self.nemesis.active_faults[active].strike;

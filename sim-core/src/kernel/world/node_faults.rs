@@ -140,6 +140,7 @@ impl World<'_> {
     pub(super) fn pause(&mut self, active: usize, nodes: NodeSet) {
         for node in nodes.iter() {
             self.nodes[node.index()].node_faults().pauses += 1;
+            self.review_leader();
         }
         self.nemesis.active_faults[active].held = nodes;
     }
@@ -293,6 +294,7 @@ impl World<'_> {
             match fault {
                 Fault::Pause { .. } => {
                     self.nodes[node.index()].node_faults().pauses -= 1;
+                    self.review_leader();
                     self.work(instance_of(node), true);
                 }
                 Fault::SlowNode { work, .. } => {

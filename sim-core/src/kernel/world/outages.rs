@@ -53,7 +53,8 @@ impl World<'_> {
             if self.ledger.leads(identity) && self.ledger.leader() == Some(identity) {
                 self.ledger.lose_leader(self.now, identity);
             }
-            self.ledger.follow(self.now, identity);
+            self.ledger.follow(identity);
+            self.review_leader();
             self.count_faulty(identity);
             self.enter(instance, Seen::Crashed);
         }
@@ -83,6 +84,7 @@ impl World<'_> {
             }
         }
         self.boot(instance);
+        self.review_leader();
     }
 
     /// Keeps account of whether safety's assumptions still hold; they never come back.

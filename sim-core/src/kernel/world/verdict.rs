@@ -9,12 +9,12 @@ use crate::interface::erased::{Closing, Shown};
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
 use crate::results::outcome::{
-    FaultEvent, Judgement, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
+    FaultEvent, Judgement, OutOfUse, Outcome, PropertyOutcome, RegionRequests, Unjudged, Verdict,
 };
 use crate::results::trace::StepKind;
 use crate::values::digest::Digest;
 use crate::values::id::{NodeId, NodeSet};
-use crate::values::time::Duration;
+use crate::values::time::{Duration, Time};
 
 /// The name under which problems promise that requests are answered.
 const TERMINATION: &str = "termination";
@@ -45,6 +45,7 @@ pub(super) struct Ending {
     fingerprint: Digest,
     /// What became of the operations until the end, if the measured time ended before.
     books: Option<Books>,
+    requests: Vec<RegionRequests>,
 }
 
 impl World<'_> {
@@ -137,6 +138,10 @@ impl World<'_> {
             events: self.event,
             fingerprint: self.fingerprint,
             books,
+            requests: self.clients.by_region(
+                setup.regions_in_turn().into_iter().map(|(name, _)| name),
+                [end.at, Time::ZERO + setup.horizon],
+            ),
             end,
         }
     }
@@ -212,6 +217,7 @@ impl World<'_> {
             curves,
             timeline,
             latencies,
+            requests: ending.requests,
             strikes,
             marks,
             has_leader,

@@ -1,0 +1,54 @@
+//! Legend above the panels: a sample and a name for each series, in as many lines as they take.
+
+use super::label::{shorten, width};
+use super::palette::{DASHES, INK, MARKERS, SERIES, SERIES_MAX};
+use super::sheet::{Anchor, Drawn, MARGIN, SMALL, Sheet};
+
+const ROW: f64 = 18.0;
+const SAMPLE: f64 = 22.0;
+
+/// The names, and where their samples begin.
+pub(super) struct Legend(Vec<(String, (f64, f64))>);
+
+impl Legend {
+    pub(super) fn of(names: &[String], canvas: f64) -> Self {
+        let mut at = (MARGIN, ROW / 2.0);
+        let placed = names.iter().filter(|name| !name.is_empty()).map(|name| {
+            let name = shorten(name, SMALL, canvas - 2.0 * MARGIN - SAMPLE - 6.0);
+            let long = SAMPLE + 6.0 + width(&name, SMALL);
+            if at.0 > MARGIN && at.0 + long > canvas - MARGIN {
+                at = (MARGIN, at.1 + ROW);
+            }
+            let own = at;
+            at.0 += long + 14.0;
+            (name, own)
+        });
+        Self(placed.collect())
+    }
+
+    pub(super) fn height(&self) -> f64 {
+        self.0.last().map_or(0.0, |(_, at)| at.1 + ROW / 2.0)
+    }
+
+    /// Series are told apart by their markers if they have some, and else by their dashes.
+    pub(super) fn paint(&self, sheet: &Sheet<'_>, top: f64, has_markers: bool) -> Drawn {
+        for (place, (name, (x, y))) in self.0.iter().enumerate() {
+            let (place, y) = (place % SERIES_MAX, top + y);
+            let (on, off) = DASHES[place].filter(|_| !has_markers).unwrap_or((SAMPLE, 0.0));
+            let starts = (0..).map(|dash| f64::from(dash) * (on + off));
+            for from in starts.take_while(|from| *from < SAMPLE) {
+                sheet.line(
+                    &[(x + from, y), (x + (from + on).min(SAMPLE), y)],
+                    SERIES[place],
+                    2.0,
+                )?;
+            }
+            if has_markers {
+                sheet.marker(MARKERS[place], (x + SAMPLE / 2.0, y), SERIES[place])?;
+            }
+            sheet.text((x + SAMPLE + 6.0, y), name, SMALL, INK, Anchor::Start)?;
+            sheet.key(SERIES[place], name);
+        }
+        Ok(())
+    }
+}
