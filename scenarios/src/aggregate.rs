@@ -72,6 +72,8 @@ pub struct Requests {
     pub silent_runs: u64,
     /// In how many runs every node that ended did so without a decision.
     pub undecided_runs: u64,
+    /// Answers that were refusals.
+    pub refused: u64,
 }
 
 /// A fault that the scenario gives a time.
@@ -303,6 +305,7 @@ impl Aggregate {
             .map(|it| it.requests)
             .sum();
         self.requests.answered += answered;
+        self.requests.refused += count(metrics.ops_refused_count);
         self.requests.unanswered += asked.saturating_sub(answered + under_way);
         self.requests.silent_runs += u64::from(asked > 0 && answered == 0);
         let [decided, undecided] =

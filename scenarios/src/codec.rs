@@ -98,9 +98,9 @@ mod tests {
         assert!(decoded(&word).is_some(), "whole, it is read");
         let whole = decoded(&word);
         for end in 0..word.len() {
-            // Without its last measurements, or without judgements, it is a word of an earlier release.
+            // Without its last measurements, judgements or requests, it is a word of an earlier release.
             let read = decoded(&word[..end]);
-            let is_older = read.as_ref().is_none_or(|read| read.properties.is_empty());
+            let is_older = read.as_ref().is_none_or(|read| read.requests.is_empty());
             assert!(is_older || read == whole, "cut at {end}");
         }
         for at in 0..word.len() {

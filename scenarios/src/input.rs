@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use csv::StringRecord;
 
 use crate::diagnostic::clean;
+pub(crate) use crate::sheet::words;
 use crate::sheet::{Sheet, Wrong};
 
 /// The most lines of a table or a history.
@@ -156,12 +157,6 @@ pub(crate) fn listed(names: impl IntoIterator<Item = impl AsRef<str>>) -> String
         0 => first.join(", "),
         more => format!("{} and {more} more", first.join(", ")),
     }
-}
-
-/// The words of a heading in lower case: `Delay (ms)` has those of `delay_ms`.
-pub(crate) fn words(name: &str) -> Vec<String> {
-    let words = name.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty());
-    words.map(str::to_lowercase).collect()
 }
 
 /// The nanoseconds of a unit of time.

@@ -196,6 +196,12 @@ fn ungrouped(cell: &str, mark: char) -> Option<String> {
     (is_whole && !rest.contains(mark)).then(|| whole.replace(mark, "") + rest)
 }
 
+/// The words of a heading in lower case: `Delay (ms)` has those of `delay_ms`.
+pub(crate) fn words(name: &str) -> Vec<String> {
+    let words = name.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty());
+    words.map(str::to_lowercase).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -46,7 +46,8 @@ impl FaultLanes {
         let mut marks: Vec<Mark> = faults
             .map(|fault| {
                 let text = if fault.label.is_empty() { &fault.kind } else { &fault.label };
-                let name = label::shorten(&label::clean(text), SMALL, (right - left) / 3.0);
+                let name =
+                    label::shorten(&label::clean(text), SMALL, ((right - left) / 3.0).max(135.0));
                 let from = x(fault.from_ms).min(right - WIDTH_MIN);
                 Mark {
                     from,

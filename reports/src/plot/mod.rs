@@ -148,7 +148,13 @@ impl Asked {
         let Some(chart) = CHARTS.iter().find(|chart| Some(chart.name) == self.spec.kind) else {
             return self.metrics(&tables.runs);
         };
-        let mut drawing = (chart.draw)(&tables.of(self.spec.points.as_ref(), self.frame()))?;
+        let mut own = tables.of(self.spec.points.as_ref(), self.frame());
+        // Titles name the scenario, and after it the settings by which the points were chosen.
+        let only = series::chosen(&tables.runs, &own.runs.points.iter().collect::<Vec<_>>());
+        for point in own.runs.points.iter_mut().filter(|_| !only.is_empty()) {
+            point.fault_script += &format!(", {only}");
+        }
+        let mut drawing = (chart.draw)(&own)?;
         for picture in &mut drawing.pictures {
             picture.name = picture.name.replacen(chart.name, &self.spec.name, 1);
         }

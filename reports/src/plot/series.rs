@@ -184,6 +184,14 @@ pub(super) fn distinguishing(runs: &Runs, points: &[&Point], except: &[&str]) ->
         .collect()
 }
 
+/// The settings that these points share and other points do not, for a reader.
+pub(super) fn chosen(runs: &Runs, points: &[&Point]) -> String {
+    let Some(first) = points.first() else { return String::new() };
+    let mut params = distinguishing(runs, &runs.points.iter().collect::<Vec<_>>(), &[]);
+    params.retain(|at| points.iter().all(|point| point.params[*at] == first.params[*at]));
+    settings(runs, first, &params)
+}
+
 /// Whether it is a size that follows from other parameters.
 pub(super) fn is_size(param: &str) -> bool {
     matches!(param, "n" | "f")

@@ -334,23 +334,9 @@ impl<'a> View<'a> {
             let metrics: Vec<&str> = spec.y.iter().map(|(name, _)| name.as_str()).collect();
             Undrawn::lacking(format!("no point has enough runs with {}", metrics.join(" or ")))
         })?;
-        let all: Vec<&Point> = runs.points.iter().collect();
-        let is_chosen =
-            |key: &Key| Some(*key) != x && key.values(&points) == 1 && key.values(&all) > 1;
-        let keys = distinguishing(runs, &all, &[]).into_iter().map(Key::Param).filter(is_chosen);
-        let only: Vec<String> = keys.map(|key| key.label(runs, points[0])).collect();
+        let only = super::series::chosen(runs, &points);
         let categories = readable(categories);
-        Ok(Self {
-            spec,
-            plots,
-            names,
-            categories,
-            is_measured,
-            y,
-            only: only.join(", "),
-            asked,
-            runs,
-        })
+        Ok(Self { spec, plots, names, categories, is_measured, y, only, asked, runs })
     }
 
     fn y_axis(asked: &Asked, plots: &[Plot<'a>]) -> Option<Scale> {
@@ -529,7 +515,7 @@ impl<'a> View<'a> {
             let place = curve.place % SERIES_MAX;
             let (color, is_curve) = (SERIES[place], self.categories.is_empty());
             // Side by side, so that intervals at one place do not hide each other.
-            let aside = (turn as f64 - (curves - 1.0) / 2.0) * 7.0;
+            let aside = (turn as f64 - (curves - 1.0) / 2.0) * if is_curve { 2.5 } else { 7.0 };
             let line: Vec<_> = curve.marks.iter().map(|mark| Some((mark.x, mark.value?))).collect();
             if is_curve {
                 panel.broken(&line, color, 1.8, DASHES[place])?;
@@ -537,7 +523,7 @@ impl<'a> View<'a> {
             for mark in &curve.marks {
                 let pixel = |y: f64| {
                     let (x, y) = panel.pixel((mark.x, y));
-                    (if is_curve { x } else { x + aside }, y)
+                    (x + aside, y)
                 };
                 if let Some(height) = mark.value.or(mark.least()) {
                     let told = runs_told(
@@ -550,9 +536,7 @@ impl<'a> View<'a> {
                 }
                 let Some(value) = mark.value else {
                     if let Some(least) = mark.least() {
-                        // Two arrows at one place would be one line.
-                        let apart = |(x, y): (f64, f64)| (if is_curve { x + aside } else { x }, y);
-                        let (foot, (x, y)) = (apart(pixel(least)), apart(pixel(self.y.to())));
+                        let (foot, (x, y)) = (pixel(least), pixel(self.y.to()));
                         let [wide, long] = [4.0, 8.0];
                         sheet.line(&[foot, (x, y)], color, 1.2)?;
                         sheet.fill(

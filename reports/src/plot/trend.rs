@@ -1,7 +1,7 @@
 //! Draws a chart of one metric over one setting from its description, with a reference curve beside it.
 
 use super::curves::{Curves, Panel};
-use super::palette::{DASHES, MARKERS, MUTED, SERIES, SERIES_MAX};
+use super::palette::{MARKERS, MUTED, SERIES, SERIES_MAX};
 use super::scale::{Scale, rough};
 use super::series::{Series, along, counts, marks, runs_told, subject};
 use super::sheet::{Drawn, Told};
@@ -281,20 +281,18 @@ impl Trend {
                 1.2,
                 Some((1.5, 3.0)),
             )?;
-            panel.broken(
-                &line(series, |it| it.value),
-                color,
-                1.8,
-                DASHES[place].filter(|_| is_shared),
-            )?;
+            panel.broken(&line(series, |it| it.value), color, 1.8, None)?;
+            // Side by side, so that intervals at one place do not hide each other.
+            let aside =
+                |(x, y): (f64, f64)| (x + (place as f64 - (all.len() as f64 - 1.0) / 2.0) * 3.0, y);
             let mut end = None;
             for mark in series.marks.iter().filter(|mark| self.has_place(mark.x)) {
                 let ends =
                     [mark.interval.lo.unwrap_or(0.0), mark.interval.hi.unwrap_or(panel.y.to())];
-                panel.bar(ends.map(|y| (mark.x, y)), color, 1.2)?;
+                panel.sheet.line(&ends.map(|y| aside(panel.pixel((mark.x, y)))), color, 1.2)?;
                 let Some(value) = mark.value else { continue };
                 let at = (mark.x, if self.has_place(value) { value } else { ends[1] });
-                let (x, y) = panel.pixel(at);
+                let (x, y) = aside(panel.pixel(at));
                 match self.has_place(value) {
                     true => panel.sheet.marker(MARKERS[place], (x, y), color)?,
                     false => panel.sheet.line(

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use csv::StringRecord;
 
+use super::words;
 use super::{Sheet, width};
-use crate::input::words;
 
 /// Words with which the label of a totals row begins or ends.
 const TOTALS: [&str; 12] = [

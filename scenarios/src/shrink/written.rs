@@ -149,7 +149,10 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
         root["corrections"] = json!(Correction::ALL);
     }
     let mut text: String = comments.iter().map(|words| format!("# {words}\n")).collect();
-    for key in ORDER {
+    // A plain value after a table would belong to that table.
+    let mut order = ORDER;
+    order.sort_by_key(|key| root[key].is_object() || root[key][0].is_object());
+    for key in order {
         // A table that says nothing is left out.
         let says = |value: &&Json| !value.as_object().is_some_and(Map::is_empty);
         if let Some(value) = root.get(key).filter(says) {

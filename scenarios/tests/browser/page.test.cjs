@@ -135,6 +135,45 @@ test("every key and control does what the page says", async () => {
   assert.deepEqual(wrong, []);
 });
 
+const REGIONS = `protocol = ["raft", "multi-paxos"]
+nodes = 3
+regions = ["frankfurt", "washington", "tokyo"]
+`;
+
+test("a chart tells values and runs, hides a protocol, shows a region alone and is copied", async () => {
+  const file = page_of("regions", REGIONS, "--seeds", "0..6");
+  for (const width of [1000, 420]) {
+    const permissions = ["clipboard-read", "clipboard-write"];
+    const { page, wrong } = await open(file, { viewport: { width, height: 900 }, permissions });
+    const figure = text => page.locator("figure", { hasText: text }).first();
+    const lines = of => of.locator("svg:visible").evaluate(svg => new Set([...svg.querySelectorAll("[stroke*=series]")]
+      .filter(line => line.style.opacity !== "0").map(line => line.getAttribute("stroke"))).size);
+    const [cdf, availability, regions] = ["How long do operations", "How available", "fig-regions"].map(figure);
+    assert.deepEqual([await lines(cdf), await lines(availability)], [2, 3]);
+    await cdf.getByRole("button", { name: "raft" }).click();
+    await page.locator("#regions").getByRole("button", { name: "tokyo" }).press("Enter");
+    assert.deepEqual([await lines(cdf), await lines(availability)], [1, 1]);
+
+    await regions.locator(".chart").press("ArrowRight");
+    const value = await regions.locator(".value").textContent();
+    assert.match(value, /^tokyo · \d/);
+    await regions.locator(".ring").scrollIntoViewIfNeeded();
+    const ring = await regions.locator(".ring").boundingBox();
+    await regions.locator(".chart").press("ArrowRight");
+    await page.mouse.click(ring.x + ring.width / 2, ring.y + ring.height / 2);
+    assert.equal(await regions.locator(".value").textContent(), value);
+    assert.equal(await regions.locator(".runs li", { hasText: "seed" }).count(), 6);
+
+    await regions.getByRole("button", { name: "Copy as picture" }).click();
+    await regions.getByText("Copied.").waitFor();
+    const copied = await page.evaluate(async () =>
+      (await createImageBitmap(await (await navigator.clipboard.read())[0].getType("image/png"))).width);
+    assert.equal(copied, width === 420 ? 776 : 1920);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+    assert.deepEqual(wrong, []);
+  }
+});
+
 test("what people write stays text", async () => {
   const { page } = await open(stale);
   assert.equal(await page.textContent("h1"), 'A <b>title</b> & "more"');

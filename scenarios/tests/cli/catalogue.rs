@@ -29,7 +29,11 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
         let few = desk.synod(&[&words[..], &["--profile", "ci"]].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
-        let said = if few.code != 20 || is_drawn { few } else { desk.synod(&words) };
+        let said = if few.code != 20 || is_drawn {
+            few
+        } else {
+            desk.synod(&[&words[..], &["--no-figures"]].concat())
+        };
         let mut failure = String::new();
         if said.code != 0 && !(said.code == 20 && is_drawn) {
             let _ = writeln!(failure, "{name} exits with {}\n{}{}", said.code, said.out, said.err);

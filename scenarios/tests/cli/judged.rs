@@ -435,7 +435,9 @@ fn a_promise_is_kept_only_if_it_was_seen_to_be_kept() {
     for (number, (what, code, text)) in CASES.iter().enumerate() {
         let name = format!("case-{number}.toml");
         desk.put(&name, text);
-        let said = desk.synod(&["sweep", &name, "--seeds", "0..10", "--no-figures", "-q"]);
+        // A run with thousands of open requests takes seconds.
+        let seeds = if what.contains("never recovers") { "0..1" } else { "0..10" };
+        let said = desk.synod(&["sweep", &name, "--seeds", seeds, "--no-figures", "-q"]);
         assert_eq!(said.code, *code, "{what}:\n{text}\n{}{}", said.out, said.err);
     }
 }

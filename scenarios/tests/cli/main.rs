@@ -2,6 +2,7 @@
 
 mod cases;
 mod catalogue;
+mod charts;
 mod clients;
 mod compare;
 mod diagnostics;

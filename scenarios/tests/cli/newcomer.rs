@@ -73,7 +73,7 @@ fn a_wrong_name_is_told_with_the_nearest_that_there_is() {
 fn a_wrong_unit_is_told_with_a_right_one() {
     let desk = Desk::with_vote("wrong_unit");
     for (set, says) in [
-        ("horizon=5 sec", "(ns, us, ms, s, m, h)"),
+        ("horizon=5 sec", "(ns, us, ms, s, m, h, d)"),
         ("horizon=200", "a duration with a unit"),
         ("horizon=-1ms", "such as \"150ms\""),
         ("network.latency=20ms..5ms", "write \"5ms..20ms\""),

@@ -167,7 +167,7 @@ fn a_shard_of_another_build_merges_with_one_of_this() {
     sweep(&desk, "0..20", "new", &["--shard", "1/2"]).exits(0);
     age(&latest(&desk, "old"), "0ld1d", |_, _| {});
     desk.synod(&["merge", "new", "old", "-o", "both", "--no-figures", "--no-fail"]).exits(0);
-    for table in ["runs.csv", "hist.csv", "timeline.csv"] {
+    for table in ["runs.csv", "hist.csv", "timeline.csv", "service.csv"] {
         let [both, whole] =
             ["both", "whole"].map(|out| fs::read(latest(&desk, out).join(table)).expect("a table"));
         assert!(both == whole, "{table} differs");

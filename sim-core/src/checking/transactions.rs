@@ -4,9 +4,9 @@
 //! (Adya 1999, *Weak consistency*; Kingsbury and Alvaro 2020, *Elle*). A history holds only if an order of all
 //! versions was found without such a cycle. Registers do not show that order, so it is guessed, and then searched.
 
+mod versions;
 mod graph;
 mod orders;
-mod versions;
 
 #[cfg(test)]
 mod tests;

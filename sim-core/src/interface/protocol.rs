@@ -60,7 +60,7 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Numbers that never fall, such as a term: the kernel checks what [`rising`](Self::rising) reports.
     const RISING: &'static [RisingNumber] = &[];
     /// The most nodes whose states fit into a few gigabytes; a larger cluster is refused.
-    const MOST_NODES: u32 = crate::environment::setup::MAX_NODES;
+    const MOST_NODES: u32 = u32::MAX;
     /// The problem that the protocol solves.
     type Problem: Problem;
     /// The protocol's keys in the `[protocol]` of a scenario.

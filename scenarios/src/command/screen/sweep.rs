@@ -168,6 +168,10 @@ impl Swept<'_> {
             return Some(format!("no decision was reached in {undecided} of {} runs", self.runs()));
         }
         let at = all.find(|at| points.is_overloaded(*at))?;
+        let crate::aggregate::Requests { refused, answered, .. } = self.folds[at].requests;
+        if refused * 40 > answered {
+            return Some(format!("{refused} of {answered} answers are refusals{}", points.at(at)));
+        }
         Some(format!("requests pile up, as the load is too high{}", points.at(at)))
     }
 

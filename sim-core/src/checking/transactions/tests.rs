@@ -1,3 +1,5 @@
+//! Histories of transactions with known anomalies.
+
 use super::Isolation::{ReadCommitted, Serializable, SnapshotIsolation, StrictSerializable};
 use super::*;
 use crate::values::rng::{Random as _, Stream, Streams};

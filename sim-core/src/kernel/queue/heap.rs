@@ -18,6 +18,10 @@ pub(crate) struct Heap {
 }
 
 impl Heap {
+    pub(crate) fn with_capacity(entries: usize) -> Self {
+        Self { keys: Vec::with_capacity(entries), places: Vec::with_capacity(entries) }
+    }
+
     pub(crate) const fn len(&self) -> usize {
         self.keys.len()
     }

@@ -264,11 +264,17 @@ impl Truth {
     /// Whether an accepted log lacks what was acknowledged the grace before the audit was asked for.
     fn blindness(&self, answers: Option<OpId>, entries: &[LogEntry]) -> Option<Breach> {
         let (_, _, asked) = self.requests.get(&answers?)?;
-        let held: SortedSet<LogEntry> = entries.iter().copied().collect();
-        let is_due = |recorded: Time| recorded + self.grace <= *asked;
-        let lacks =
-            |(recorded, entry): &(Time, LogEntry)| is_due(*recorded) && !held.contains(entry);
-        self.recorded.iter().any(lacks).then_some(Breach::Blind)
+        // An honest log has what was recorded in nearly that order, so each search begins where the last ended.
+        let mut next = 0_usize;
+        let mut due = self.recorded.iter().filter(|(at, _)| *at + self.grace <= *asked);
+        let lacks = |(_, entry): &(Time, LogEntry)| {
+            let mut near =
+                (0..entries.len()).flat_map(|far| [next + far, next.wrapping_sub(far + 1)]);
+            let found = near.find(|at| entries.get(*at) == Some(entry));
+            next = found.map_or(next, |at| at + 1);
+            found.is_none()
+        };
+        due.any(lacks).then_some(Breach::Blind)
     }
 
     /// Whether a stolen key is still good.

@@ -1,0 +1,158 @@
+//! Charts show what happened, fit their place, and add up in a folder.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use crate::driver::Desk;
+
+type Row = BTreeMap<String, String>;
+
+fn rows(desk: &Desk, file: &str) -> Vec<Row> {
+    let mut reader =
+        csv::Reader::from_path(desk.path(&format!("results/latest/{file}"))).expect("a table");
+    reader.deserialize().collect::<Result<_, _>>().expect("rows")
+}
+
+fn number(row: &Row, column: &str) -> f64 {
+    row[column].parse().expect("a number")
+}
+
+/// A sweep of two rates of loss.
+fn swept(test: &str) -> Desk {
+    let desk = Desk::new(test);
+    desk.says("sweep raft loss=0%,2% --seeds 0..6 --no-fail", 0, "");
+    desk
+}
+
+fn chart(desk: &Desk, keys: &str) -> crate::driver::Said {
+    desk.synod(&["report", "results/latest", "--chart", keys])
+}
+
+#[test]
+fn nobody_leads_and_nothing_is_answered_without_a_majority() {
+    let desk = Desk::new("charts_leader");
+    for protocol in ["raft", "multi-paxos", "viewstamped-replication"] {
+        for fault in [
+            "'partition', groups = [['n0'], ['n1'], ['n2']]",
+            "'crash', target = ['n1', 'n2']",
+            "'pause', target = ['n1', 'n2']",
+        ] {
+            let rest = "defaults = 7\nhorizon = '12s'\nworkload = { rate = '50/s', until = '9s' }";
+            let fault = format!("fault = [{{ at = '3s', permanent = true, kind = {fault} }}]");
+            desk.put(
+                "a.toml",
+                format!("{rest}\nprotocol = {{ kind = '{protocol}', nodes = 3 }}\n{fault}"),
+            );
+            desk.says("sweep a.toml --seeds 0..4 --no-fail --no-figures", 0, "");
+            let led = rows(&desk, "timeline.csv");
+            assert_eq!(
+                [70, 76].map(|at| number(&led[at], "leader_share")),
+                [1.0, 0.0],
+                "{protocol} {fault}"
+            );
+            let buckets = rows(&desk, "service.csv");
+            assert!(buckets.iter().all(|row| number(row, "due_count") >= 10.0));
+            let last = buckets.last().expect("a bucket");
+            assert_eq!(
+                [&last["ok_count"], &last["censored_from_pct"]],
+                ["0", "10"],
+                "{protocol} {fault}"
+            );
+        }
+    }
+}
+
+#[test]
+fn each_region_has_one_curve_and_buckets_that_agree_with_its_metric() {
+    let desk = Desk::new("charts_regions");
+    desk.says("sweep questions/dark-region-quorum --seeds 0..2 --no-fail", 0, "");
+    let (marks, buckets, runs) = (
+        rows(&desk, "figures/fig-regions.csv"),
+        rows(&desk, "service.csv"),
+        rows(&desk, "runs.csv"),
+    );
+    assert_eq!(marks.len(), 9);
+    for mark in &marks {
+        let region = &mark["series"];
+        let of_point = |row: &&Row| row["point_id"] == mark["point_id"];
+        let own = || {
+            buckets.iter().filter(of_point).filter(|row| row["region"].replace('-', "_") == *region)
+        };
+        let [ok, due] = ["ok_count", "due_count"]
+            .map(|column| own().map(|row| number(row, column)).sum::<f64>());
+        let measured: f64 = runs
+            .iter()
+            .filter(of_point)
+            .map(|run| number(run, &format!("in_time_{region}_ratio")))
+            .sum();
+        assert!((ok / due - measured / 2.0).abs() < 0.02, "{region}: {ok} of {due}, {measured}");
+    }
+}
+
+#[test]
+fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
+    let desk = swept("charts_added");
+    let svg = |name: &str| desk.text(&format!("results/latest/figures/fig-{name}.svg"));
+    let wide = svg("latency-cdf");
+    for keys in [
+        "latency",
+        "ops_ok_count",
+        "latency",
+        "kind = 'latency-cdf', width = '85mm'",
+        "y = 'latency', name = 'mine'",
+        "y = 'msgs_count', name = 'mine'",
+    ] {
+        chart(&desk, keys).exits(0);
+    }
+    desk.says("report results/latest", 0, "fig-chart-2.svg  Answered requests by network loss");
+    assert!(
+        svg("chart").contains("Median time to an answer (ms)")
+            && svg("mine").contains("Messages by")
+    );
+    assert_eq!([svg("latency-cdf-screen"), svg("chart2")], [wide, svg("chart-2")]);
+    let page = desk.text("results/latest/report.html");
+    let times = ["fig-chart<", "fig-chart-2<", "fig-chart-3<", "fig-mine<", "fig-answer<"]
+        .map(|it| page.matches(it).count());
+    assert_eq!(times, [1, 1, 0, 1, 1]);
+}
+
+#[test]
+fn a_chart_has_the_size_and_the_parts_that_are_asked_for() {
+    let desk = swept("charts_fitted");
+    let drawn = |keys: &str| {
+        chart(&desk, &format!("y = 'latency', name = 'a', {keys}")).exits(0);
+        let pdf = Command::new("pdftotext")
+            .arg(desk.path("results/latest/figures/fig-a.pdf"))
+            .arg("-")
+            .output();
+        let text = pdf.inspect_err(|_| eprintln!("skipped in part: pdftotext is not there")).ok();
+        (
+            desk.text("results/latest/figures/fig-a.svg"),
+            text.map(|it| String::from_utf8_lossy(&it.stdout).into_owned()),
+        )
+    };
+    let (svg, text) =
+        drawn("preset = 'slide', title = false, reference = { name = 'our target', y = 50 }");
+    assert!(svg.contains("width=\"1280\" height=\"720\"") && !svg.contains("N = "));
+    assert!(text.is_none_or(|it| it.contains("Network loss (%)")
+        && it.contains("our target")
+        && !it.contains(" by ")));
+    let (svg, text) = drawn("outlines = true");
+    assert!(!svg.contains("<text") && text.is_none_or(|it| it.trim().is_empty()));
+    assert!(
+        chart(&desk, "y = 'latency', height = '20mm'")
+            .exits(0)
+            .out
+            .contains("does not fit into 76px (20mm)")
+    );
+    for wrong in [
+        "preset = 'slides'",
+        "name = '../a'",
+        "height = '5'",
+        "title = 3",
+        "reference = { name = 'a' }",
+    ] {
+        chart(&desk, &format!("y = 'latency', {wrong}")).exits(3);
+    }
+    desk.says("report results/latest --contact-sheet", 0, "contact-column-dark.png");
+}
