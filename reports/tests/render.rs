@@ -211,8 +211,8 @@ fn a_folder_with_runs_alone_is_rendered_as_far_as_it_goes() {
                  `caught_by_threshold`"
             ),
             ("time-to-detect", "runs.csv has no column `detect_attack_ms`"),
-            ("sybil", "runs.csv has no column `identities_hostile_ratio`"),
-            ("exposure", "runs.csv has no column `exposure_ms`"),
+            ("sybil", "runs.csv has no parameter that ends in `protocol_identities`"),
+            ("exposure", "runs.csv has no parameter that ends in `_theft_noticed_ms`"),
             ("defences", "runs.csv has no column `attack_success_ratio`"),
             ("opinions", "series.csv has no curve `opinion_by_round`"),
             ("welfare", "series.csv has no curve `welfare`"),

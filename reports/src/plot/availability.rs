@@ -226,7 +226,7 @@ impl<'a> View<'a> {
         let latency = match self.is_pooled {
             true => {
                 "Without service.csv the median is that of the answered requests of all regions, and a \
-                     leader may be cut off; a new sweep has both."
+                     leader may be cut off; a new sweep mends both. No interval."
             }
             false => {
                 "Line: median, unless it lies between two groups of requests. Band: 10th to 90th \

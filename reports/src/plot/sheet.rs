@@ -123,7 +123,7 @@ impl Told {
         let above = if self.frame.fit.title { TOP } else { 4.0 };
         [
             above,
-            if self.frame.fit.note { self.note().len() as f64 * LINE + MARGIN + 10.0 } else { 4.0 },
+            if self.frame.fit.note { self.note().len() as f64 * LINE + MARGIN + 10.0 } else { 6.0 },
         ]
     }
 

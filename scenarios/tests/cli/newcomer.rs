@@ -90,7 +90,7 @@ fn a_wrong_unit_is_told_with_a_right_one() {
     check(
         &desk,
         &[
-            (&["trace", "vote.toml", "--from", "5 sec"], 2, &["(ns, us, ms, s, m, h)"]),
+            (&["trace", "vote.toml", "--from", "5 sec"], 2, &["(ns, us, ms, s, m, h, d)"]),
             (&["sweep", "vote.toml", "--seeds", "5..1"], 2, &["did you mean 1..5?"]),
             (&["sweep", "vote.toml", "--seeds", "0.."], 2, &["`0..` is not a seed; write 0..1000"]),
             (&["sweep", "vote.toml", "--over", "protocol.nodes=3..9"], 3, &["write 3..9:1"]),

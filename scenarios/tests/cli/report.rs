@@ -36,7 +36,7 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
     let keys = "y = \"msgs_count\", x = \"heartbeat\", panels = \"network.loss\"";
     desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
     let panels: BTreeSet<String> =
-        rows(&desk, "chart").into_iter().map(|row| row[1].clone()).collect();
+        rows(&desk, "chart-2").into_iter().map(|row| row[1].clone()).collect();
     assert_eq!(panels.len(), 2, "a panel for each loss rate: {panels:?}");
     let keys = "kind = \"latency-cdf\", width = \"85mm\", where = { \"network.loss\" = \"5%\" }";
     desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
