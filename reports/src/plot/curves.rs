@@ -21,7 +21,7 @@ use std::cell::RefCell;
 
 /// Room for the name of a vertical axis, above its panel.
 pub(super) const Y_NAME: f64 = 23.0;
-/// The least height of a panel.
+/// Below this height of a panel, the remarks of a legend are left out.
 const LOWEST: f64 = 110.0;
 
 /// How much room there is for what, in pixels.
@@ -86,7 +86,7 @@ impl Curves {
                 legend = Legend::of(canvas, &names, false);
             }
         }
-        let height = told.fitted(fixed + legend.height(), [usual, LOWEST]);
+        let height = told.fitted(fixed + legend.height(), [usual, LOWEST * 0.8]);
         told.picture([name, self.title], fixed + height + legend.height(), |sheet| {
             let (rect, mut names) = panel(sheet, height)?;
             for (place, label) in names.iter_mut().enumerate() {
