@@ -61,6 +61,12 @@ impl<Pr: Problem> Checked<Pr> {
         Self { property, promised, is_broken, is_tested, counts, at_rest }
     }
 
+    #[cold]
+    fn broken(&mut self, witness: String) -> Finding {
+        self.is_broken = true;
+        (self.property.class, Violation { property: self.property.name, witness })
+    }
+
     /// What it reports; `None` if its checker reports nothing.
     fn report<'a>(&self, end: &'a End, answers: &'a Answers) -> Option<Obligations<'a>> {
         let mut obligations = Obligations::with_answers(end, answers);
@@ -101,6 +107,8 @@ pub(crate) struct ProblemApplication<Pr: Problem> {
     /// What nodes indicated, until it leaves them.
     pub(crate) indications: Store<Pr::Indication>,
     properties: Vec<Checked<Pr>>,
+    /// Whether all were tested in this part of the run: before the last requests, or since.
+    are_tested: bool,
     /// What clients ask at the end, once that is known.
     last: Option<VecDeque<Option<Pr::Request>>>,
     gauge: Option<ProblemGauge<Pr>>,
@@ -173,6 +181,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
                 let properties = Pr::properties(cluster, &all).into_iter();
                 properties.map(|property| Checked::of(property, promise)).collect()
             }),
+            are_tested: false,
             last: None,
             gauge: Pr::gauge(load, cluster),
             history: keeps_history.then(Vec::new),
@@ -188,6 +197,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             clients: Clients(Vec::new()),
             indications: Store::new(),
             properties,
+            are_tested: false,
             last: None,
             gauge: None,
             history: None,
@@ -242,12 +252,27 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             let Some(obligations) = checked.report(end, answers) else { continue };
             next = next.into_iter().chain(obligations.next()).min();
             if let Some(witness) = obligations.broken() {
-                checked.is_broken = true;
-                let Property { name, class, .. } = checked.property;
-                findings.push((class, Violation { property: name, witness }));
+                findings.push(checked.broken(witness));
             }
         }
         next
+    }
+
+    /// Notes the properties that an entry could have broken.
+    #[inline(never)]
+    fn note_tested(&mut self, entry: &Entry<Pr::Request, Pr::Indication>) {
+        // Who is pointed elsewhere has learned nothing that could be wrong.
+        if matches!(&entry.event, Event::Indicated { indication, .. }
+            if matches!(Pr::answer(indication), Answer::Elsewhere(_)))
+        {
+            return;
+        }
+        self.are_tested = true;
+        for Checked { property, is_tested, .. } in &mut self.properties {
+            let is_tested = &mut is_tested[usize::from(self.last.is_some())];
+            *is_tested = *is_tested || property.checker.is_tested_by(entry);
+            self.are_tested &= *is_tested;
+        }
     }
 
     /// Shows an event to all that read the history.
@@ -265,19 +290,13 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         if let Some(gauge) = &mut self.gauge {
             gauge.observe(&entry);
         }
-        let is_last = usize::from(self.last.is_some());
-        // Who is pointed elsewhere has learned nothing that could be wrong.
-        let is_redirect = matches!(&entry.event, Event::Indicated { indication, .. }
-            if matches!(Pr::answer(indication), Answer::Elsewhere(_)));
-        for Checked { property, is_broken, is_tested, .. } in &mut self.properties {
-            let Property { name, class, checker } = property;
-            if let Some(witness) = checker.observe(&entry) {
-                *is_broken = true;
-                findings.push((*class, Violation { property: name, witness }));
+        for checked in &mut self.properties {
+            if let Some(witness) = checked.property.checker.observe(&entry) {
+                findings.push(checked.broken(witness));
             }
-            if !is_tested[is_last] && !is_redirect && checker.is_tested_by(&entry) {
-                is_tested[is_last] = true;
-            }
+        }
+        if !self.are_tested {
+            self.note_tested(&entry);
         }
         if let Some(history) = &mut self.history {
             history.push(entry);
@@ -399,7 +418,7 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         let made = &mut self.clients.0.iter().flat_map(|requests| &requests.made);
         let last: VecDeque<_> = Pr::last_requests(made).into();
         let count = last.len() as u32;
-        self.last = Some(last);
+        (self.last, self.are_tested) = (Some(last), false);
         count
     }
 
@@ -420,10 +439,8 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn conclude(&mut self, end: &End, findings: &mut Vec<Finding>) {
         let open = self.properties.iter_mut().filter(|it| !it.is_broken && it.counts.is_none());
         for checked in open {
-            let Property { name, class, checker } = &mut checked.property;
-            if let Some(witness) = checker.conclude(end) {
-                checked.is_broken = true;
-                findings.push((*class, Violation { property: name, witness }));
+            if let Some(witness) = checked.property.checker.conclude(end) {
+                findings.push(checked.broken(witness));
             }
         }
     }

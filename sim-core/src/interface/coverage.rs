@@ -89,6 +89,8 @@ struct Term {
 pub(crate) struct Tally {
     marks: &'static [CoverageMark],
     counts: Vec<u64>,
+    /// The kinds of event that reach a mark, a bit each.
+    kinds: u64,
     last_led: Option<u64>,
     terms: BTreeMap<u64, Term>,
 }
@@ -96,7 +98,12 @@ pub(crate) struct Tally {
 impl Tally {
     pub(crate) fn of(marks: &'static [CoverageMark]) -> Self {
         let counts = vec![0; marks.len()];
-        Self { marks, counts, last_led: None, terms: BTreeMap::new() }
+        let bit = |mark: &CoverageMark| match mark.sign {
+            MarkCondition::Kind(kind) => 1 << kind as u32,
+            _ => 0,
+        };
+        let kinds = marks.iter().fold(0, |kinds, mark| kinds | bit(mark));
+        Self { marks, counts, kinds, last_led: None, terms: BTreeMap::new() }
     }
 
     fn count(&mut self, is_reached: impl Fn(&CoverageMark) -> bool) {
@@ -130,7 +137,9 @@ impl Tally {
             _ => {}
         }
         let kind = event.kind();
-        self.count(|mark| mark.sign == MarkCondition::Kind(kind));
+        if self.kinds >> kind as u32 & 1 == 1 {
+            self.count(|mark| mark.sign == MarkCondition::Kind(kind));
+        }
     }
 
     /// How often each mark was reached, in the order of the protocol's list.

@@ -434,18 +434,31 @@ impl Clients {
             let count = caller.operations.len() - caller.last;
             let first = if with_all { 0 } else { caller.over.min(count) };
             let all = caller.operations[first..count].iter().zip(first as u32..);
-            all.map(move |(operation, sequence)| {
-                let &Operation { started, stage, node, .. } = operation;
-                Request {
-                    op: OpId { client: ClientId(client), sequence },
-                    asked: started,
-                    node,
-                    is_answered: matches!(stage, Stage::Done | Stage::Refused),
-                    left: self.left(operation),
-                    repeats: self.workload.timeout,
-                }
-            })
+            all.map(move |(operation, sequence)| self.request_of(client, sequence, operation))
         })
+    }
+
+    /// The requests of a client that may still be owed, without those that were made until this time.
+    pub(crate) fn requests_after(
+        &self,
+        client: ClientId,
+        time: Option<Time>,
+    ) -> impl Iterator<Item = Request> + '_ {
+        let caller = &self.callers[client.0 as usize];
+        let all = &caller.operations[..caller.operations.len() - caller.last];
+        let first = all.partition_point(|it| Some(it.started) <= time).max(caller.over);
+        (first..all.len()).map(move |at| self.request_of(client.0, at as u32, &all[at]))
+    }
+
+    fn request_of(&self, client: u32, sequence: u32, operation: &Operation) -> Request {
+        Request {
+            op: OpId { client: ClientId(client), sequence },
+            asked: operation.started,
+            node: operation.node,
+            is_answered: matches!(operation.stage, Stage::Done | Stage::Refused),
+            left: self.left(operation),
+            repeats: self.workload.timeout,
+        }
     }
 
     /// When the client gave up. One that does not retry leaves at its timeout.

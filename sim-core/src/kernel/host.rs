@@ -1,7 +1,7 @@
 //! Protocol instances of all nodes, behind the type-erased interface.
 //!
 //! This is the one layer between the kernel and a protocol that is compiled for each protocol: it is
-//! kept thin, since every line of it costs build time 24 times.
+//! kept thin, since every line of it costs build time once for each of them.
 
 use std::borrow::Cow;
 use std::fmt;

@@ -8,6 +8,7 @@
 
 use crate::checking::obligations::Answers;
 use crate::kernel::clients::Request;
+use crate::values::id::ClientId;
 use crate::values::time::{Duration, Time};
 
 /// A request that counts, with why it does not if it is excused.
@@ -165,6 +166,34 @@ impl Service {
         answers
     }
 
+    /// The same for a service that is behind, where one request falls due after the other. It reads only the first
+    /// `waiting` requests of each client, and the first that were made after a time; `None` if these do not tell.
+    pub(crate) fn glance<I: Iterator<Item = Claim>>(
+        &self,
+        (now, calm, patience): (Time, Time, Duration),
+        clients: impl Iterator<Item = ClientId>,
+        waiting: impl Fn(ClientId, Option<Time>) -> I,
+    ) -> Option<Answers> {
+        if now.since(self.backlog?.since) >= patience || now.since(self.last_answer) * 2 >= patience
+        {
+            return None;
+        }
+        let made = Time::from_nanos(now.as_nanos().checked_sub(patience.as_nanos())?);
+        let mut claims = Vec::new();
+        for client in clients {
+            claims.extend(waiting(client, None).next());
+            claims.extend(waiting(client, Some(made)).next());
+        }
+        // Requests fall due in their order unless a fault may have lost them, or their clients leave.
+        let is_in_order = |Claim { request, .. }: &Claim| {
+            request.left.is_none() && (request.asked >= calm || made.since(calm) >= request.repeats)
+        };
+        let mut judge = self.clone();
+        let answers = judge.look(now, calm, patience, &claims);
+        (claims.iter().all(is_in_order) && judge.backlog.is_some() && answers.broken.is_none())
+            .then_some(answers)
+    }
+
     /// Counts what became of the requests until the end of the run, and why some were not judged.
     pub(crate) fn count(
         now: Time,
@@ -208,7 +237,8 @@ impl Service {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::values::id::{ClientId, NodeId, OpId};
+    use crate::values::id::{NodeId, OpId};
+    use crate::values::rng::{Random as _, Stream, Streams};
 
     const fn at(seconds: u64) -> Time {
         Time::from_nanos(seconds * 1_000_000_000)
@@ -235,6 +265,44 @@ mod tests {
 
     fn broken(service: &mut Service, now: u64, all: &[(u64, Option<u64>, bool)]) -> bool {
         service.look(at(now), Time::ZERO, PATIENCE, &claims(all)).broken.is_some()
+    }
+
+    #[test]
+    fn a_glance_says_what_a_look_says_or_nothing() {
+        let (mut random, mut told) = (Streams::new(1).chacha(Stream::Load, 0), 0);
+        for _ in 0..3_000 {
+            let mut asked = 0;
+            let all = [(); 12].map(|()| {
+                asked += random.below(6);
+                (
+                    asked,
+                    (random.below(9) == 0).then(|| asked + random.below(15)),
+                    random.below(3) == 0,
+                )
+            });
+            let (all, now, calm) = (claims(&all), asked + 1, at(random.below(asked + 1)));
+            let [since, last_answer, newest] =
+                [14, 8, 40].map(|most| at(now.saturating_sub(random.below(most))));
+            let backlog = Some(Backlog { since, requests: 3, grew: 2 });
+            let mut service =
+                Service { last_answer, newest, backlog, kept_up: Some(true), is_silent: false };
+            let waiting = |_, after| {
+                all.iter()
+                    .copied()
+                    .filter(move |it| !it.request.is_answered && Some(it.request.asked) > after)
+            };
+            let glance =
+                service.glance((at(now), calm, PATIENCE), [ClientId(0)].into_iter(), waiting);
+            let Some(glance) = glance else { continue };
+            let before = format!("{service:?}");
+            let look = service.look(at(now), calm, PATIENCE, &all);
+            assert_eq!(
+                (glance.next, glance.broken, before),
+                (look.next, look.broken, format!("{service:?}"))
+            );
+            told += 1;
+        }
+        assert!(told > 100, "{told}");
     }
 
     #[test]

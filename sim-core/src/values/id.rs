@@ -161,19 +161,24 @@ impl NodeSet {
     pub const EMPTY: Self = Self { low: 0, high: Vec::new() };
 
     /// Adds `node`. Returns whether it was new.
+    #[inline]
     pub fn insert(&mut self, node: NodeId) -> bool {
-        let new = !self.contains(node);
-        match node.0 {
-            low @ 0..128 => self.low |= 1 << low,
-            high => {
-                let (word, bit) = Self::place(high);
-                if self.high.len() <= word {
-                    self.high.resize(word + 1, 0);
-                }
-                self.high[word] |= 1 << bit;
-            }
+        if node.0 < 128 {
+            let before = self.low;
+            self.low |= 1 << node.0;
+            return self.low != before;
         }
-        new
+        self.insert_high(node.0)
+    }
+
+    fn insert_high(&mut self, node: u32) -> bool {
+        let (place, bit) = Self::place(node);
+        let Some(word) = self.high.get_mut(place) else {
+            self.high.resize(place, 0);
+            self.high.push(1 << bit);
+            return true;
+        };
+        std::mem::replace(word, *word | 1 << bit) >> bit & 1 == 0
     }
 
     /// Removes `node`. Returns whether it was in the set.

@@ -67,6 +67,11 @@ impl<K, V> SortedMap<K, V> {
         Iter { now: self.first.iter(), rest: self.rest.iter(), last: [].iter() }
     }
 
+    /// The entries in order, in slices: a loop over a slice is faster than one over [`iter`](Self::iter).
+    pub fn slices(&self) -> impl Iterator<Item = &[(K, V)]> {
+        (0..self.rest.len() + 1).map(|number| self.chunk(number))
+    }
+
     /// The entries in order, with values that can be changed.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
         let rest = self.rest.iter_mut().flatten();

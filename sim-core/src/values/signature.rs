@@ -19,7 +19,7 @@
 //! let stolen = sim_core::signature::Signer::new(NodeId(1));
 //! ```
 
-use std::hash::Hash;
+use std::hash::{Hash, Hasher as _};
 
 use crate::values::digest::Digest;
 use crate::values::id::NodeId;
@@ -42,7 +42,7 @@ impl Signature {
     }
 
     /// Whether the signature is valid for this data and purpose.
-    #[inline]
+    #[inline(always)]
     pub fn covers<T: Hash + ?Sized>(&self, domain: &'static str, what: &T) -> bool {
         self.digest == digest(self.signer, domain, what)
     }
@@ -70,9 +70,15 @@ impl Signer {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn digest<T: Hash + ?Sized>(signer: NodeId, domain: &'static str, what: &T) -> u64 {
-    Digest::of(&(signer, domain, Digest::of(what)))
+    let mut digest = Digest::default();
+    digest.word(signer.0.into());
+    digest.write(domain.as_bytes());
+    // What ends a text in a hash of the standard library.
+    digest.word(0xff);
+    digest.word(Digest::of(what));
+    digest.value()
 }
 
 #[cfg(test)]
@@ -84,6 +90,7 @@ mod tests {
         let (ann, bob) = (Signer::new(NodeId(0)), Signer::new(NodeId(1)));
         let signature = ann.sign("vote", &(3_u64, "yes"));
         assert!(signature.covers("vote", &(3_u64, "yes")));
+        assert_eq!(signature.digest, Digest::of(&(NodeId(0), "vote", Digest::of(&(3_u64, "yes")))));
         assert!(!signature.covers("vote", &(4_u64, "yes")), "another term");
         assert!(!signature.covers("vote", &(3_u64, "no")), "another choice");
         assert!(!signature.covers("veto", &(3_u64, "yes")), "another purpose");

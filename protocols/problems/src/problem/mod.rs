@@ -21,4 +21,4 @@ pub mod rumour;
 pub mod secure_messaging;
 pub mod service;
 
-pub use operation::place;
+pub use operation::{place, rarely};

@@ -32,14 +32,11 @@ impl<T: Clone> PerOp<T> {
         self.0.get(op.client.0 as usize)?.get(op.sequence as usize)?.as_ref()
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn slot(&mut self, op: OpId) -> &mut Option<T> {
         let (own, at) = (place(&mut self.0, op.client.0 as usize), op.sequence as usize);
-        if own.len() <= at {
-            // An empty slot means nothing, so many are made at once.
-            own.resize_with(at + 1 + at / 4, || None);
-        }
-        &mut own[at]
+        // An empty slot means nothing, so many are made at once.
+        if at < own.len() { &mut own[at] } else { grow(own, at, at + at / 8) }
     }
 
     /// All that is remembered, by client and sequence number.
@@ -58,15 +55,24 @@ impl<T: Clone> PerOp<T> {
 /// The place `at` of a vector that grows to have it.
 #[inline(always)]
 pub fn place<T: Clone + Default>(places: &mut Vec<T>, at: usize) -> &mut T {
-    if places.len() <= at {
-        grow(places, at);
+    if at < places.len() { &mut places[at] } else { grow(places, at, at) }
+}
+
+/// Makes all places up to the last, and returns one of them.
+#[cold]
+#[inline(never)]
+fn grow<T: Default>(places: &mut Vec<T>, at: usize, last: usize) -> &mut T {
+    while places.len() <= last {
+        places.push(T::default());
     }
     &mut places[at]
 }
 
+/// A finding, made out of line: its words would slow down every check that finds nothing.
+#[cold]
 #[inline(never)]
-fn grow<T: Default>(places: &mut Vec<T>, last: usize) {
-    places.resize_with(last + 1, T::default);
+pub fn rarely<T>(finding: impl FnOnce() -> T) -> T {
+    finding()
 }
 
 /// How often each operation waits for an answer at each node: an answer may be told again to whoever

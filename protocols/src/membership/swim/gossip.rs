@@ -16,6 +16,10 @@ struct Rumour {
 pub(super) struct Gossip(Vec<Rumour>);
 
 impl Gossip {
+    pub(super) const fn has_news(&self) -> bool {
+        !self.0.is_empty()
+    }
+
     /// Takes up news; it replaces what was told of that member before.
     pub(super) fn add(&mut self, update: Update) {
         self.0.retain(|rumour| rumour.update.member != update.member);

@@ -40,6 +40,10 @@ struct Case {
 }
 
 impl Lifeguard {
+    pub(super) const fn has_news(&self) -> bool {
+        !self.news.is_empty()
+    }
+
     /// A member is suspected no more, or anew.
     pub(super) fn close(&mut self, member: NodeId) {
         self.cases.remove(&member);

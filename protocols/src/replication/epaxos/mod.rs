@@ -159,6 +159,11 @@ impl Epaxos {
 
     /// Executes the commands among these whose dependencies are committed.
     fn execute(&mut self, among: &[Instance], ctx: &mut Context<'_>) {
+        if let [only] = *among
+            && execution::is_free(&self.instances, only)
+        {
+            return self.execute_one(only, ctx);
+        }
         let among = among.iter().copied();
         let order = execution::order(&self.instances, among, ctx.mutant("EP4"));
         for (instance, missing) in order.blocked {
@@ -168,14 +173,16 @@ impl Epaxos {
             if component.len() > 1 {
                 ctx.announce(marks::CYCLE_EXECUTED.reached());
             }
-            for instance in component {
-                self.instances.execute(instance);
-                let outcome = self.instances.get(instance).and_then(|entry| entry.outcome());
-                let commands = outcome.map(|proposal| proposal.commands.clone());
-                for operation in commands.iter().flat_map(|commands| commands.operations()) {
-                    self.apply(instance, *operation, ctx);
-                }
-            }
+            component.into_iter().for_each(|instance| self.execute_one(instance, ctx));
+        }
+    }
+
+    fn execute_one(&mut self, instance: Instance, ctx: &mut Context<'_>) {
+        self.instances.execute(instance);
+        let outcome = self.instances.get(instance).and_then(|entry| entry.outcome());
+        let Some(commands) = outcome.map(|proposal| proposal.commands.clone()) else { return };
+        for operation in commands.operations() {
+            self.apply(instance, *operation, ctx);
         }
     }
 

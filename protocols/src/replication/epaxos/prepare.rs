@@ -138,7 +138,8 @@ impl Epaxos {
         let conflicts = self.conflicts_with(instance, &proposal, ctx);
         let Some(recovery) = self.recovery(instance, ballot) else { return };
         let quorum: NodeSet = recovery.promises.keys().copied().collect();
-        recovery.validation = Some(Validation::new(proposal.clone(), support, quorum.clone()));
+        recovery.validation =
+            Some(Box::new(Validation::new(proposal.clone(), support, quorum.clone())));
         let me = ctx.me();
         for replica in quorum.iter().filter(|replica| *replica != me) {
             let proposal = proposal.clone();
@@ -214,6 +215,9 @@ impl Epaxos {
 
     /// Looks at the recoveries that wait, since something they wait for may have come.
     pub(super) fn go_on_waiting(&mut self, ctx: &mut Context<'_>) {
+        if self.waiting.is_empty() {
+            return;
+        }
         let waits = |instance: &&Instance| {
             let task = self.instances.get(**instance).and_then(|entry| entry.task.as_ref());
             let Some(Task::Recover(recovery)) = task else { return false };

@@ -17,7 +17,7 @@ use super::quorums::Quorums;
 #[derive(Clone, Debug, Hash)]
 pub struct Recovery {
     pub(super) promises: BTreeMap<NodeId, Evidence>,
-    pub(super) validation: Option<Validation>,
+    pub(super) validation: Option<Box<Validation>>,
 }
 
 /// The validation of a proposal that may have been committed on the fast path.

@@ -83,14 +83,18 @@ impl Rules {
 
     #[inline]
     fn covers(&self, signature: Signature, phase: Phase, proposal: &Proposal) -> bool {
-        match self.bound {
-            true => signature.covers(phase.domain(), proposal),
-            false => signature.covers("vote", &proposal.digest),
+        // With a constant domain, its letters are read when this is compiled.
+        match (self.bound, phase) {
+            (true, Phase::Prepare) => signature.covers(Phase::Prepare.domain(), proposal),
+            (true, Phase::Commit) => signature.covers(Phase::Commit.domain(), proposal),
+            (true, Phase::PrePrepare) => signature.covers(phase.domain(), proposal),
+            (false, _) => signature.covers("vote", &proposal.digest),
         }
     }
 
     /// Whose vote this is, if it is anybody's. A signed vote counts for its signer, whoever passes
     /// it on; another one for the sender, whom the channel names.
+    #[inline]
     pub fn voter(
         &self,
         from: NodeId,

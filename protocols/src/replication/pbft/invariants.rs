@@ -13,7 +13,7 @@ use super::message::{Fingerprint, Proposal, Sequence, View};
 use super::replica::{Milestone, Replica};
 use crate::problem::kv::LINEARIZABILITY;
 use crate::problem::log::{AGREEMENT, DURABILITY};
-use crate::problem::place;
+use crate::problem::{place, rarely};
 use crate::replication::machine::Machine;
 
 /// Honest replicas hold prepared certificates for one digest only in a view and at a sequence
@@ -125,6 +125,7 @@ impl<M: Machine> Monitor<Pbft<M>> for Invariants {
         WATERMARKS,
     ];
 
+    #[inline]
     fn observe(
         &mut self,
         node: NodeId,
@@ -132,16 +133,11 @@ impl<M: Machine> Monitor<Pbft<M>> for Invariants {
         state: &Pbft<M>,
     ) -> Option<Violation> {
         let Pbft::Replica(replica) = state else { return None };
-        let mut found = self.watermarks(node, incarnation, replica);
-        for milestone in replica.milestones() {
-            let broken = match *milestone {
-                Milestone::Prepared(proposal) => self.prepared(node, proposal),
-                Milestone::Committed(proposal) => self.committed(node, proposal),
-                Milestone::Stable { sequence, digest } => self.stable(node, sequence, digest),
-            };
-            found = found.or(broken);
+        let found = self.watermarks(node, incarnation, replica);
+        match replica.milestones() {
+            [] => found,
+            milestones => self.pass(node, milestones, found),
         }
-        found
     }
 }
 
@@ -154,6 +150,24 @@ impl Invariants {
         place(&mut self.places, sequence as usize)
     }
 
+    /// Keeps all milestones. Returns the first violation, which may have been found before.
+    #[inline(never)]
+    fn pass(
+        &mut self,
+        node: NodeId,
+        milestones: &[Milestone],
+        found: Option<Violation>,
+    ) -> Option<Violation> {
+        milestones.iter().fold(found, |found, milestone| {
+            found.or(match *milestone {
+                Milestone::Prepared(proposal) => self.prepared(node, proposal),
+                Milestone::Committed(proposal) => self.committed(node, proposal),
+                Milestone::Stable { sequence, digest } => self.stable(node, sequence, digest),
+            })
+        })
+    }
+
+    #[inline(always)]
     fn watermarks<M: Machine>(
         &mut self,
         node: NodeId,
@@ -164,19 +178,23 @@ impl Invariants {
         let now = Seen { incarnation, low: log.low() };
         let before = std::mem::replace(place(&mut self.seen, node.index()), now);
         if before.incarnation == incarnation && log.low() < before.low {
-            let witness = format!(
-                "the stable checkpoint of {node} went back from {} to {}",
-                before.low, now.low
-            );
+            let witness = rarely(move || {
+                format!(
+                    "the stable checkpoint of {node} went back from {} to {}",
+                    before.low, now.low
+                )
+            });
             return violation(CHECKPOINT_STABILITY, witness);
         }
         let executed = replica.executed();
         if executed < log.low() || executed > log.high() {
-            let witness = format!(
-                "{node} has executed {executed}, outside its watermarks {} to {}",
-                log.low(),
-                log.high()
-            );
+            let witness = rarely(move || {
+                format!(
+                    "{node} has executed {executed}, outside its watermarks {} to {}",
+                    log.low(),
+                    log.high()
+                )
+            });
             return violation(WATERMARKS, witness);
         }
         None

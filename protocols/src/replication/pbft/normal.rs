@@ -169,6 +169,7 @@ impl<M: Machine> Replica<M> {
     }
 
     /// Counts a genuine vote.
+    #[inline]
     pub(super) fn count(
         &mut self,
         voter: NodeId,
@@ -190,10 +191,14 @@ impl<M: Machine> Replica<M> {
         } else {
             ballots.add(voter, proposal.digest, seal);
         }
-        self.certify(proposal.sequence, ctx);
+        // Most votes complete nothing.
+        if slot.is_due(self.view, self.rules.quorum, ctx.mutant("B03")) {
+            self.certify(proposal.sequence, ctx);
+        }
     }
 
     /// Looks whether the votes on a sequence number make a certificate.
+    #[inline(never)]
     fn certify(&mut self, sequence: Sequence, ctx: &mut Context<'_, M>) {
         let (view, quorum) = (self.view, self.rules.quorum);
         let primary = self.rules.primary(view);
@@ -201,15 +206,7 @@ impl<M: Machine> Replica<M> {
         let Some(offer) = &slot.accepted else { return };
         let proposal = offer.proposal;
         let hasty = ctx.mutant("B03");
-        let completes = match slot.is_prepared_in(view) {
-            false => slot.prepares.reach(quorum, proposal.digest),
-            true => {
-                !slot.is_committed_in(view)
-                    && (hasty || slot.commits.reach(quorum, proposal.digest))
-            }
-        };
-        // Most votes complete nothing.
-        if !completes {
+        if !slot.is_due(view, quorum, hasty) {
             return;
         }
         let offer = Arc::clone(offer);

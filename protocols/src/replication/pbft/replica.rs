@@ -156,10 +156,10 @@ impl<M: Machine> Replica<M> {
             assigned: 0,
             stable: None,
             ahead: None,
-            checkpoints: vec![Vec::new(); n],
+            checkpoints: (0..n).map(|_| Vec::new()).collect(),
             view_changes: vec![None; n],
             new_view: None,
-            early: vec![Vec::new(); n],
+            early: (0..n).map(|_| Vec::new()).collect(),
             attempts: 0,
             patience: Patience::default(),
             repeating: None,
@@ -185,6 +185,7 @@ impl<M: Machine> Replica<M> {
     }
 
     /// Handles a message. Who is no replica can only ask.
+    #[inline(always)]
     pub(super) fn take(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, M>) {
         if let Message::Request(request) = message {
             return self.on_request(from, request, ctx);

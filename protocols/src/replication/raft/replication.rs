@@ -484,7 +484,7 @@ impl<M: Machine> Raft<M> {
         let before = append.previous.index;
         let through = before + entries.len() as Index;
         let own = self.log.range(before + 1, entries.len());
-        let known = own.iter().zip(entries).take_while(|(own, new)| own.term == new.term).count();
+        let known = (0..own.len()).take_while(|at| own[*at].term == entries[*at].term).count();
         let first = before + 1 + known as Index;
         let surplus = self.log.last().index >= first;
         if known < entries.len() || (surplus && ctx.mutant("R07")) {

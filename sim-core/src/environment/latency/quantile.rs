@@ -14,8 +14,8 @@ const STEPS: usize = 1 << 12;
 const STEEP: usize = STEPS - STEPS / 16;
 
 /// The quantile function of the standard exponential distribution at the ends of equal steps.
-static EXPONENTIAL: LazyLock<Vec<f64>> =
-    LazyLock::new(|| (0..=STEEP).map(|step| -libm::log1p(-(step as f64) / STEPS as f64)).collect());
+static EXPONENTIAL: LazyLock<[f64; STEEP + 1]> =
+    LazyLock::new(|| std::array::from_fn(|step| -libm::log1p(-(step as f64) / STEPS as f64)));
 
 /// The quantile function of the standard exponential distribution for 64 uniform bits, rising.
 ///

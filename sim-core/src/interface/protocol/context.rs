@@ -37,6 +37,13 @@ impl<P: Protocol> Stores<P> {
 /// does not.
 const EFFECTS_MAX: usize = 1 << 24;
 
+#[cold]
+#[inline(never)]
+fn make_room(actions: &mut Vec<Action>) {
+    assert!(actions.len() < EFFECTS_MAX, "one handler requested {EFFECTS_MAX} effects");
+    actions.reserve(1);
+}
+
 /// Context of a handler: access to the node's environment, and methods that request effects. More
 /// than 16,777,216 effects in one handler make the run panic.
 pub struct Context<'a, P: Protocol> {
@@ -146,7 +153,9 @@ impl<P: Protocol> Context<'_, P> {
     #[inline(always)]
     fn push(&mut self, action: Action) {
         let actions = &mut *self.call.actions;
-        assert!(actions.len() < EFFECTS_MAX, "one handler requested {EFFECTS_MAX} effects");
+        while actions.len() == actions.capacity() {
+            make_room(actions);
+        }
         actions.push(action);
     }
 
@@ -154,18 +163,21 @@ impl<P: Protocol> Context<'_, P> {
     #[inline]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
         let bytes = message.bytes();
-        let messages = &mut self.stores.messages;
-        let message =
-            if to == self.call.me { messages.put(message) } else { messages.send(message) };
+        self.stores.messages.count(&message, (to != self.call.me).into());
+        let message = self.stores.messages.put(message);
         self.push(Action::Send { to, bytes, message });
     }
 
     /// Sends `message` to every other node.
     #[inline]
     pub fn broadcast(&mut self, message: P::Message) {
+        let (bytes, mut others) = (message.bytes(), 0);
         for to in self.call.common.cluster.others(self.call.me) {
-            self.send(to, message.clone());
+            let message = self.stores.messages.put(message.clone());
+            self.push(Action::Send { to, bytes, message });
+            others += 1;
         }
+        self.stores.messages.count(&message, others);
     }
 
     /// Starts the timer, or restarts it if it runs.

@@ -11,6 +11,8 @@ use crate::values::time::Time;
 pub(super) struct Ordinals {
     entries: Vec<(Time, u64, u32)>,
     now: Time,
+    /// The first link of this instant with its count. Mostly it is the only one, and the table is not needed.
+    first: (u64, u64),
     used: usize,
     /// The part of the table that this instant uses, less one; all ones.
     mask: usize,
@@ -22,16 +24,34 @@ const EXPIRED: (Time, u64, u32) = (Time::from_nanos(u64::MAX), 0, 0);
 
 impl Default for Ordinals {
     fn default() -> Self {
-        Self { entries: vec![EXPIRED; SMALL], now: Time::ZERO, used: 0, mask: SMALL - 1 }
+        Self {
+            entries: vec![EXPIRED; SMALL],
+            now: EXPIRED.0,
+            first: (0, 0),
+            used: 0,
+            mask: SMALL - 1,
+        }
     }
 }
 
 impl Ordinals {
     #[inline]
     pub(super) fn next(&mut self, place: u64, now: Time) -> u64 {
-        if now != self.now {
-            (self.now, self.used, self.mask) = (now, 0, SMALL - 1);
-        } else if self.used * 2 > self.mask {
+        if now == self.now {
+            return self.count(place);
+        }
+        (self.now, self.first, self.used, self.mask) = (now, (place, 0), 0, SMALL - 1);
+        0
+    }
+
+    #[inline(never)]
+    fn count(&mut self, place: u64) -> u64 {
+        if place == self.first.0 {
+            self.first.1 += 1;
+            return self.first.1;
+        }
+        let now = self.now;
+        if self.used * 2 > self.mask {
             self.spread();
         }
         let slot = self.slot(place);

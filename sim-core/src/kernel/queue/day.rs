@@ -1,7 +1,7 @@
-//! The day at hand of the calendar: a sorted list that is taken from at its front and added to near its end.
+//! The day at hand of the calendar: a sorted list that is taken from at its front and added to near either end.
 
-/// Up to this many later entries, moving them costs less than a heap.
-const SHORT: usize = 64;
+/// To move up to this many entries costs less than a heap.
+const SHORT: usize = 32;
 
 /// How many entries are shown at once before their turn.
 const AHEAD: usize = 16;
@@ -36,34 +36,55 @@ impl Day {
         &mut self.entries
     }
 
-    /// Adds the newest entry, unless too many come after it.
+    /// Adds the newest entry, unless too many would have to move.
     #[inline(always)]
     pub(super) fn add(&mut self, due: Due) -> bool {
-        if self.entries.len() == self.entries.capacity() {
-            self.make_room();
-        }
-        if self.entries.last().is_none_or(|last| last.0 <= due.0) {
+        let is_last = self.entries.last().is_none_or(|last| last.0 <= due.0);
+        if is_last && self.entries.len() != self.entries.capacity() {
             self.entries.push(due);
             return true;
         }
         self.insert(due)
     }
 
+    /// Moves the earlier entries or the later ones, whichever are fewer.
+    #[inline(never)]
     fn insert(&mut self, due: Due) -> bool {
-        let waiting = &self.entries[self.taken..];
-        let before = waiting.partition_point(|other| other.0 <= due.0);
-        let is_short = waiting.len() - before <= SHORT;
-        if is_short {
-            self.entries.insert(self.taken + before, due);
+        let reach = ((self.entries.len() - self.taken) / 2).min(SHORT);
+        let front = self.entries.get_mut(self.taken.wrapping_sub(1)..self.taken + reach + 1);
+        let Some([hole, earlier @ .., later]) = front else { return self.insert_from_end(due) };
+        if later.0 <= due.0 {
+            return self.insert_from_end(due);
         }
-        is_short
+        shift(hole, earlier.iter_mut().take_while(|other| other.0 <= due.0), due);
+        self.taken -= 1;
+        true
+    }
+
+    #[inline(never)]
+    fn insert_from_end(&mut self, due: Due) -> bool {
+        if self.entries.len() == self.entries.capacity() {
+            return self.make_room_for(due);
+        }
+        if self.entries[self.taken..].iter().nth_back(SHORT).is_some_and(|other| other.0 > due.0) {
+            return false;
+        }
+        let taken = self.taken;
+        self.entries.push(due);
+        if let [waiting @ .., hole] = &mut self.entries[taken..] {
+            shift(hole, waiting.iter_mut().rev().take_while(|other| other.0 > due.0), due);
+        }
+        true
     }
 
     #[cold]
-    fn make_room(&mut self) {
-        self.entries.drain(..self.taken);
-        self.entries.reserve(self.entries.len().max(2 * SHORT));
-        (self.taken, self.shown) = (0, 0);
+    #[inline(never)]
+    fn make_room_for(&mut self, due: Due) -> bool {
+        let free = self.taken.min(SHORT);
+        self.entries.drain(free..self.taken);
+        self.entries.reserve(self.entries.len().max(8 * SHORT));
+        (self.taken, self.shown) = (free, 0);
+        self.insert_from_end(due)
     }
 
     /// The next entries, once those that were shown before are taken out.
@@ -75,4 +96,14 @@ impl Day {
         self.shown = self.entries.len().min(self.taken + AHEAD);
         &self.entries[self.taken..self.shown]
     }
+}
+
+/// Moves each of these entries into the hole before it, and fills the last hole.
+#[inline(always)]
+fn shift<'a>(mut hole: &'a mut Due, entries: impl Iterator<Item = &'a mut Due>, due: Due) {
+    for entry in entries {
+        *hole = *entry;
+        hole = entry;
+    }
+    *hole = due;
 }

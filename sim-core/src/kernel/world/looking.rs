@@ -72,9 +72,14 @@ impl World<'_> {
     fn look(&mut self) {
         let end = self.moment_of_look();
         self.clients.pass_over(self.service.last_answer);
-        let claims = self.claims(&end.core, false);
         let gst = self.gst.unwrap_or(self.now);
-        let mut answers = self.service.look(self.now, gst, end.patience, &claims);
+        let waiting = |client, after| self.waiting(client, after, &end.core);
+        let glance =
+            self.service.glance((self.now, gst, end.patience), self.clients.ids(), waiting);
+        let mut answers = glance.unwrap_or_else(|| {
+            let claims = self.claims(&end.core, false);
+            self.service.look(self.now, gst, end.patience, &claims)
+        });
         answers.has_lasting_loss = self.has_lasting_loss();
         let next = self.protocol.application().look(&end, &answers, &mut self.findings);
         if let Some(witness) = answers.broken.filter(|_| self.service.is_silent) {

@@ -16,7 +16,7 @@ use crate::kernel::service::Claim;
 use crate::results::outcome::OutOfUse;
 use crate::values::id::{ClientId, NodeId, NodeSet};
 use crate::values::rng::Ratio;
-use crate::values::time::Duration;
+use crate::values::time::{Duration, Time};
 
 /// A node that needs this part of the liveness timeout for each input, or more, is out of use: the timeout
 /// is at least that many of the protocol's longest timers.
@@ -148,6 +148,20 @@ impl World<'_> {
                 && self.network.stopped_by(node, client).is_none()
         };
         !sound.iter().any(reaches)
+    }
+
+    /// The requests of a client that wait for an answer of the sound nodes, and were made after this time.
+    pub(super) fn waiting(
+        &self,
+        client: ClientId,
+        after: Option<Time>,
+        sound: &NodeSet,
+    ) -> impl Iterator<Item = Claim> {
+        let waits = move |it: &Request| !it.is_answered && !self.is_cut_off(client, it.node, sound);
+        self.clients
+            .requests_after(client, after)
+            .filter(waits)
+            .map(|request| Claim { request, is_cut_off: false })
     }
 
     /// The requests of clients, without those that were answered if these do not matter.

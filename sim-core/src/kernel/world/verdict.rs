@@ -117,8 +117,10 @@ impl World<'_> {
         self.take_measures();
         // A panic may come between the sending of a message and its leaving.
         self.ledger.counts.in_flight = self.in_flight();
-        debug_assert!(
-            panicked || self.ledger.counts.missing() == 0,
+        assert!(
+            !cfg!(any(debug_assertions, test, feature = "mutants"))
+                || panicked
+                || self.ledger.counts.missing() == 0,
             "{} messages are missing: {:?}",
             self.ledger.counts.missing(),
             self.ledger.counts

@@ -16,24 +16,32 @@ impl<V> NodeMap<V> {
         Self(SortedMap::new())
     }
 
+    /// The place of a node, if it stands where its number says.
     #[inline(always)]
-    fn find(&self, node: NodeId) -> Result<Place, Place> {
+    fn at_once(entries: &[(NodeId, V)], at: usize, node: NodeId) -> Option<usize> {
+        let is_at = |at: usize| entries.get(at).is_some_and(|entry| entry.0 == node);
         // A view of the others lacks its owner, so the later ones stand one place earlier.
+        let earlier = at.wrapping_sub(1);
+        if is_at(at) { Some(at) } else { is_at(earlier).then_some(earlier) }
+    }
+
+    fn find(&self, node: NodeId) -> Result<Place, Place> {
         let (number, at) = (node.index() / MOST, node.index() % MOST);
         let chunk = if number <= self.0.rest.len() { self.0.chunk(number) } else { &[] };
-        let is_at = |at: usize| chunk.get(at).is_some_and(|entry| entry.0 == node);
-        if is_at(at) {
-            Ok((number, at))
-        } else if is_at(at.wrapping_sub(1)) {
-            Ok((number, at - 1))
-        } else {
-            self.0.find(&node)
-        }
+        Self::at_once(chunk, at, node).map_or_else(|| self.0.find(&node), |at| Ok((number, at)))
     }
 
     /// The value of a node.
-    #[inline]
+    #[inline(always)]
     pub fn get(&self, node: &NodeId) -> Option<&V> {
+        match Self::at_once(&self.0.first, node.index(), *node) {
+            Some(at) => Some(&self.0.first[at].1),
+            None => self.search(node),
+        }
+    }
+
+    #[inline(never)]
+    fn search(&self, node: &NodeId) -> Option<&V> {
         self.find(*node).ok().map(|(number, at)| &self.0.chunk(number)[at].1)
     }
 
@@ -43,10 +51,24 @@ impl<V> NodeMap<V> {
         self.find(*node).ok().map(|(number, at)| &mut self.0.chunk_mut(number)[at].1)
     }
 
+    /// Gives a node a value, and returns the one that it had.
+    #[inline]
+    pub fn insert(&mut self, node: NodeId, value: V) -> Option<V> {
+        match Self::at_once(&self.0.first, node.index(), node) {
+            Some(at) => Some(std::mem::replace(&mut self.0.first[at].1, value)),
+            None => self.0.insert(node, value),
+        }
+    }
+
     /// The place of a node, to be filled or changed.
     #[inline]
     pub fn entry(&mut self, node: NodeId) -> Entry<'_, NodeId, V> {
-        Entry { place: self.find(node), key: node, map: &mut self.0 }
+        let at = Self::at_once(&self.0.first, node.index(), node);
+        Entry {
+            place: at.map_or_else(|| self.find(node), |at| Ok((0, at))),
+            key: node,
+            map: &mut self.0,
+        }
     }
 }
 

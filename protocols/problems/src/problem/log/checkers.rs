@@ -9,7 +9,7 @@ use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::obligations::Obligations;
 use sim_core::time::{Duration, Time};
 
-use super::super::operation::{PerOp, place};
+use super::super::operation::{PerOp, place, rarely};
 use super::{Command, Indication};
 
 /// That a node said something about an operation and a position, and when.
@@ -19,12 +19,13 @@ struct Saying {
     at: Time,
     op: OpId,
     position: u64,
-    verb: &'static str,
+    is_delivery: bool,
 }
 
 impl std::fmt::Display for Saying {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { node, at, op, position, verb } = self;
+        let Self { node, at, op, position, is_delivery } = self;
+        let verb = if *is_delivery { "delivered" } else { "acknowledged" };
         write!(f, "{node} {verb} {op} at position {position} at {at} s")
     }
 }
@@ -37,7 +38,7 @@ fn delivery(entry: &Entry<Command, Indication>) -> Option<(Saying, Command)> {
         return None;
     };
     let (node, at) = (entry.node, entry.at);
-    Some((Saying { node, at, op, position, verb: "delivered" }, command))
+    Some((Saying { node, at, op, position, is_delivery: true }, command))
 }
 
 /// The acknowledgement that an entry reports, if it reports one.
@@ -48,7 +49,7 @@ fn acknowledgement(entry: &Entry<Command, Indication>) -> Option<Saying> {
         return None;
     };
     let (node, at) = (entry.node, entry.at);
-    Some(Saying { node, at, op: answers?, position, verb: "acknowledged" })
+    Some(Saying { node, at, op: answers?, position, is_delivery: false })
 }
 
 /// Checks [`AGREEMENT`].
@@ -66,7 +67,7 @@ impl Checker<Command, Indication> for Agreement {
         if (earlier.op, *agreed) == (saying.op, command) {
             return None;
         }
-        Some(format!("{saying} ({command:?}), but {earlier} ({agreed:?})"))
+        rarely(move || Some(format!("{saying} ({command:?}), but {earlier} ({agreed:?})")))
     }
 }
 
@@ -84,8 +85,9 @@ impl Checker<Command, Indication> for PrefixAgreement {
         }
         let (saying, _) = delivery(entry)?;
         let before = std::mem::replace(place(&mut self.last, entry.node.index()), saying.position);
-        (saying.position != before + 1)
-            .then(|| format!("{saying}, but its position before that was {before}"))
+        (saying.position != before + 1).then(move || {
+            rarely(move || format!("{saying}, but its position before that was {before}"))
+        })
     }
 }
 
@@ -105,10 +107,12 @@ impl Checker<Command, Indication> for Validity {
         let (saying, command) = delivery(entry)?;
         match self.requested.get(saying.op) {
             Some(requested) if *requested == command => None,
-            Some(requested) => Some(format!(
-                "{saying} with {command:?}, but its client had requested {requested:?}"
-            )),
-            None => Some(format!("{saying}, but no client had requested it")),
+            Some(requested) => rarely(move || {
+                Some(format!(
+                    "{saying} with {command:?}, but its client had requested {requested:?}"
+                ))
+            }),
+            None => rarely(move || Some(format!("{saying}, but no client had requested it"))),
         }
     }
 }
@@ -129,7 +133,7 @@ impl Checker<Command, Indication> for ExactlyOnce {
         let delivered = place(&mut self.nodes, entry.node.index());
         let (position, at) = delivered.slot(saying.op).replace((saying.position, saying.at))?;
         let earlier = Saying { position, at, ..saying };
-        Some(format!("{saying}, and {earlier}"))
+        rarely(move || Some(format!("{saying}, and {earlier}")))
     }
 }
 
@@ -153,24 +157,24 @@ impl Checker<Command, Indication> for Durability {
             let at = saying.position as usize;
             place(&mut self.delivered, at).get_or_insert(saying);
             self.placed.slot(saying.op).get_or_insert(saying);
-            let here = self.acknowledged.get(at).copied().flatten();
-            let there = self.answered.get(saying.op).copied();
+            let here = self.acknowledged.get(at).and_then(Option::as_ref);
+            let there = self.answered.get(saying.op);
             (saying, here, there)
         } else {
             let saying = acknowledgement(entry)?;
             let at = saying.position as usize;
-            let here = *place(&mut self.acknowledged, at).get_or_insert(saying);
-            let answered = *self.answered.slot(saying.op).get_or_insert(saying);
-            let placed = self.placed.get(saying.op).copied();
+            let here = &*place(&mut self.acknowledged, at).get_or_insert(saying);
+            let answered = &*self.answered.slot(saying.op).get_or_insert(saying);
+            let placed = self.placed.get(saying.op);
             let elsewhere = placed.filter(|placed| placed.position != saying.position);
-            let delivered = self.delivered.get(at).copied().flatten();
+            let delivered = self.delivered.get(at).and_then(Option::as_ref);
             (saying, delivered.or(Some(here)), elsewhere.or(Some(answered)))
         };
         let (saying, here, there) = contradiction;
         let other = here
             .filter(|other| other.op != saying.op)
             .or_else(|| there.filter(|other| other.position != saying.position))?;
-        Some(format!("{saying}, but {other}"))
+        rarely(move || Some(format!("{saying}, but {other}")))
     }
 
     fn is_tested_by(&self, entry: &Entry<Command, Indication>) -> bool {

@@ -1,6 +1,7 @@
 //! Membership as the history shows it: which nodes are members, and what each believes of the
 //! others; shared by checkers and metrics.
 
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim_core::history::{Entry, Event};
@@ -8,7 +9,7 @@ use sim_core::id::NodeId;
 use sim_core::map::NodeMap;
 use sim_core::time::Time;
 
-use super::{Belief, Indication, Request};
+use super::{Belief, Indication, Request, Status};
 
 /// What is believed, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,17 +49,12 @@ impl NodeRecord {
         self.understood(self.beliefs.get(&node))
     }
 
-    /// What it believes of each of these nodes, which are in ascending order.
+    /// What it believes of each of these nodes.
     pub(super) fn sees_each(
         &self,
         nodes: impl Iterator<Item = NodeId>,
     ) -> impl Iterator<Item = (NodeId, (bool, Time))> {
-        let mut beliefs = self.beliefs.iter().peekable();
-        nodes.map(move |node| {
-            while beliefs.next_if(|(other, _)| **other < node).is_some() {}
-            let held = beliefs.next_if(|(other, _)| **other == node).map(|(_, held)| held);
-            (node, self.understood(held))
-        })
+        nodes.map(|node| (node, self.sees(node)))
     }
 
     fn understood(&self, held: Option<&HeldBelief>) -> (bool, Time) {
@@ -78,11 +74,9 @@ impl NodeRecord {
     /// Returns whether the member counts as present now and did not before, or the other way round.
     fn believes(&mut self, at: Time, member: NodeId, belief: Belief) -> bool {
         let is_present = belief.is_present();
-        let Some(held) = self.beliefs.get_mut(&member) else {
-            self.beliefs.insert(member, HeldBelief { belief, since: at });
-            self.present += u32::from(is_present);
-            return is_present;
-        };
+        // Who was not known was not present.
+        let unknown = HeldBelief { belief: belief.turned(Status::Left), since: at };
+        let held = self.beliefs.entry(member).or_insert(unknown);
         let has_turned = held.belief.is_present() != is_present;
         match (has_turned, is_present) {
             (true, true) => self.present += 1,
@@ -177,29 +171,33 @@ impl Standings {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SharedStandings {
     /// With the number of entries that they have seen.
-    standings: Arc<Mutex<(Standings, u64)>>,
+    standings: Arc<(Mutex<Standings>, AtomicU64)>,
     /// How many entries this checker has seen.
     seen: u64,
 }
 
 impl SharedStandings {
+    #[inline]
     pub(super) fn observe(&mut self, entry: &Entry<Request, Indication>) {
-        let mut shared = Self::open(&self.standings);
-        let (standings, taken) = &mut *shared;
-        if *taken == self.seen {
-            standings.observe(entry);
-            *taken += 1;
-        }
         self.seen += 1;
+        if self.standings.1.load(Relaxed) < self.seen {
+            self.take_in(entry);
+        }
+    }
+
+    #[inline(never)]
+    fn take_in(&self, entry: &Entry<Request, Indication>) {
+        self.open().observe(entry);
+        self.standings.1.store(self.seen, Relaxed);
     }
 
     /// What `of` makes of the standings after all entries that this checker has seen.
     pub(super) fn with<T>(&self, of: impl FnOnce(&Standings) -> T) -> T {
-        of(&Self::open(&self.standings).0)
+        of(&self.open())
     }
 
-    fn open(standings: &Mutex<(Standings, u64)>) -> MutexGuard<'_, (Standings, u64)> {
+    fn open(&self) -> MutexGuard<'_, Standings> {
         // A run that panicked has no use for them.
-        standings.lock().unwrap_or_else(PoisonError::into_inner)
+        self.standings.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -37,6 +37,8 @@ pub(super) struct Divergence {
     sharers: SortedMap<u64, u64>,
     /// How many pairs of members share a view.
     equal: u64,
+    /// A view that is not counted yet: one instant often brings many changes of one node.
+    pending: Option<(NodeId, Option<u64>)>,
     /// The unequal share from each time on at which it changed.
     steps: Vec<(Time, f64)>,
 }
@@ -55,6 +57,7 @@ impl Divergence {
             views: Default::default(),
             sharers: Default::default(),
             equal: 0,
+            pending: None,
             steps: vec![(Time::ZERO, 0.0)],
         }
     }
@@ -88,12 +91,26 @@ impl Divergence {
         let is_member = standings.of(entry.node).is_some_and(|standing| standing.is_member());
         let others = self.others.get(entry.node.index()).copied().unwrap_or(0);
         let view = is_member.then(|| self.word(entry.node) ^ others);
+        let is_same_instant = self.steps.last().is_some_and(|(at, _)| *at == entry.at);
+        if !is_same_instant || self.pending.is_some_and(|(node, _)| node != entry.node) {
+            self.count_pending();
+        }
+        if is_same_instant {
+            self.pending = Some((entry.node, view));
+            return;
+        }
         self.replace(entry.node, view);
         let share = self.unequal();
-        match self.steps.last_mut() {
-            Some((at, last)) if *at == entry.at => *last = share,
-            Some((_, last)) if *last == share => {}
-            _ => self.steps.push((entry.at, share)),
+        if self.steps.last().is_none_or(|(_, last)| *last != share) {
+            self.steps.push((entry.at, share));
+        }
+    }
+
+    fn count_pending(&mut self) {
+        if let Some((node, view)) = self.pending.take() {
+            self.replace(node, view);
+            let last = self.steps.len() - 1;
+            self.steps[last].1 = self.unequal();
         }
     }
 
@@ -130,6 +147,7 @@ impl Divergence {
 
     /// Sums up until the end.
     pub(super) fn close(&mut self, end: Time) -> Total {
+        self.count_pending();
         let ends = self.steps[1..].iter().map(|(at, _)| *at).chain([end]);
         let spans = self.steps.iter().zip(ends).map(|(&(at, share), until)| (at, until, share));
         let spans: Vec<(Time, Time, f64)> = spans.collect();
