@@ -442,7 +442,12 @@ fn told_of_block(block: &[&(&Point, Estimate)], all: usize) -> String {
         block.iter().filter_map(|it| it.1.value().map(|value| (value, it))).collect();
     known.sort_by(|one, other| one.0.total_cmp(&other.0));
     let ([(_, lowest), .., (_, highest)], count) = (&known[..], block.len()) else {
-        return format!("not known at {} of {} points", block.len() - known.len(), block.len());
+        let needed = block.iter().find_map(|it| match it.1 {
+            Estimate::TooFew(_, _, [_, need]) => Some(format!(", as {need} runs are needed")),
+            _ => None,
+        });
+        let (unknown, needed) = (block.len() - known.len(), needed.unwrap_or_default());
+        return format!("not known at {unknown} of {} points{needed}", block.len());
     };
     let ends = [lowest, highest].map(|it| format!("{}{}", it.1, at(it.0)));
     if known.len() == count && lowest.1.to_string() == highest.1.to_string() {

@@ -313,7 +313,8 @@ impl Points<'_> {
         }
         left_out.extend((count > ROWS).then(|| format!("{} more rows", count - ROWS)));
         lines.extend((!left_out.is_empty()).then(|| {
-            clipped(&format!("  with -v and in the report: {}", left_out.join("; ")), WIDTH - 1)
+            let place = if count > ROWS { "points.csv" } else { "the report" };
+            clipped(&format!("  with -v and in {place}: {}", left_out.join("; ")), WIDTH - 1)
         }));
         lines
     }
