@@ -109,7 +109,7 @@ impl Latency {
 
     /// The same for the distributions that take longer than a call.
     #[inline(never)]
-    pub(crate) fn sample_slowly(&self, bits: u64) -> Duration {
+    fn sample_slowly(&self, bits: u64) -> Duration {
         match self {
             Self::Constant(_) | Self::Uniform(_) | Self::Exponential { .. } => self.sample(bits),
             Self::Normal { mean, deviation } => Duration::from_nanos_f64(

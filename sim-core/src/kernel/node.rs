@@ -37,8 +37,6 @@ pub(crate) struct NodeFaults {
     pub(crate) signed: Option<u64>,
     /// Messages that it still gets out before it goes down, and the strike that wants it so.
     pub(crate) delayed_crash: Option<DelayedCrash>,
-    /// How the wall clock goes wrong and right.
-    pub(crate) sway: Option<Sway>,
 }
 
 impl Default for NodeFaults {
@@ -52,7 +50,6 @@ impl Default for NodeFaults {
             interface_free: Time::ZERO,
             signed: None,
             delayed_crash: None,
-            sway: None,
         }
     }
 }
@@ -97,6 +94,8 @@ pub(crate) struct ColdState {
     /// The repeating timers but the first in a ring, with their periods by the node's clock.
     repeating: Vec<(TimerId, Duration)>,
     pub(crate) clock: Clock,
+    /// How the wall clock goes wrong and right.
+    pub(crate) sway: Option<Box<Sway>>,
     pub(crate) corrupt: bool,
     /// `None` for a node that never had any.
     pub(crate) faults: Option<Box<NodeFaults>>,
@@ -109,6 +108,7 @@ impl ColdState {
         output: VecDeque::new(),
         repeating: Vec::new(),
         clock: Clock::TRUE,
+        sway: None,
         corrupt: false,
         faults: None,
     };

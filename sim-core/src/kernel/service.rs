@@ -42,6 +42,8 @@ pub(crate) struct Service {
     kept_up: Option<bool>,
     /// Whether it was found silent, and nobody was answered since.
     pub(crate) is_silent: bool,
+    /// Whether a checker has taken a witness; later ones are dropped.
+    pub(crate) is_told: bool,
 }
 
 /// Requests that were not judged, by reason.
@@ -174,8 +176,7 @@ impl Service {
         clients: impl Iterator<Item = ClientId>,
         waiting: impl Fn(ClientId, Option<Time>) -> I,
     ) -> Option<Answers> {
-        if now.since(self.backlog?.since) >= patience || now.since(self.last_answer) * 2 >= patience
-        {
+        if now.since(self.backlog?.since) >= patience || self.is_silent {
             return None;
         }
         let made = Time::from_nanos(now.as_nanos().checked_sub(patience.as_nanos())?);
@@ -190,8 +191,11 @@ impl Service {
         };
         let mut judge = self.clone();
         let answers = judge.look(now, calm, patience, &claims);
-        (claims.iter().all(is_in_order) && judge.backlog.is_some() && answers.broken.is_none())
-            .then_some(answers)
+        // The oldest request is overdue, so it has waited through all silence. Only a witness counts the others.
+        let is_same = judge.backlog.is_some()
+            && !judge.is_silent
+            && (answers.broken.is_none() || self.is_told);
+        (is_same && claims.iter().all(is_in_order)).then_some(answers)
     }
 
     /// Counts what became of the requests until the end of the run, and why some were not judged.
@@ -282,10 +286,16 @@ mod tests {
             });
             let (all, now, calm) = (claims(&all), asked + 1, at(random.below(asked + 1)));
             let [since, last_answer, newest] =
-                [14, 8, 40].map(|most| at(now.saturating_sub(random.below(most))));
-            let backlog = Some(Backlog { since, requests: 3, grew: 2 });
-            let mut service =
-                Service { last_answer, newest, backlog, kept_up: Some(true), is_silent: false };
+                [14, 14, 40].map(|most| at(now.saturating_sub(random.below(most))));
+            let backlog = Some(Backlog { since, requests: 3, grew: random.below(5) as u32 });
+            let mut service = Service {
+                last_answer,
+                newest,
+                backlog,
+                kept_up: Some(true),
+                is_silent: false,
+                is_told: random.below(2) == 0,
+            };
             let waiting = |_, after| {
                 all.iter()
                     .copied()
@@ -297,8 +307,8 @@ mod tests {
             let before = format!("{service:?}");
             let look = service.look(at(now), calm, PATIENCE, &all);
             assert_eq!(
-                (glance.next, glance.broken, before),
-                (look.next, look.broken, format!("{service:?}"))
+                (glance.next, glance.broken.is_some(), before),
+                (look.next, look.broken.is_some(), format!("{service:?}"))
             );
             told += 1;
         }

@@ -181,8 +181,10 @@ impl<K: Ord, V> SortedMap<K, V> {
     fn find(&self, key: &K) -> Result<Place, Place> {
         // Keys often come in order.
         let end = self.rest.last().unwrap_or(&self.first);
-        if end.last().is_none_or(|(last, _)| last < key) {
-            return Err((self.rest.len(), end.len()));
+        match end.last().map(|(last, _)| last.cmp(key)) {
+            None | Some(cmp::Ordering::Less) => return Err((self.rest.len(), end.len())),
+            Some(cmp::Ordering::Equal) => return Ok((self.rest.len(), end.len() - 1)),
+            Some(cmp::Ordering::Greater) => {}
         }
         let number = match self.rest.last() {
             None => 0,

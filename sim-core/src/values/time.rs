@@ -123,7 +123,14 @@ impl Duration {
     #[inline]
     pub fn from_nanos_f64(nanos: f64) -> Self {
         // A cast saturates and maps NaN to zero, on every machine alike.
-        Self((nanos + 0.5) as u64)
+        #[cold]
+        #[inline(never)]
+        const fn long(nanos: f64) -> u64 {
+            nanos as u64
+        }
+        // Most delays are below four seconds, and the cast to 32 bits is much shorter.
+        let nanos = nanos + 0.5;
+        Self(if nanos < 4e9 { u64::from(nanos as u32) } else { long(nanos) })
     }
 
     /// Returns `self + other`, or the longest duration on overflow.

@@ -158,11 +158,18 @@ impl Epaxos {
     }
 
     /// Executes the commands among these whose dependencies are committed.
-    fn execute(&mut self, among: &[Instance], ctx: &mut Context<'_>) {
-        if let [only] = *among
-            && execution::is_free(&self.instances, only)
-        {
-            return self.execute_one(only, ctx);
+    fn execute(&mut self, mut among: &[Instance], ctx: &mut Context<'_>) {
+        // Most commands follow no other that is still to be executed, and need no search.
+        loop {
+            let [first, rest @ ..] = among else { return };
+            match execution::edges(&self.instances, *first, ctx.mutant("EP4"))
+                .map(|mut it| it.next())
+            {
+                Ok(None) => self.execute_one(*first, ctx),
+                Err(missing) => self.instances.block(*first, missing),
+                Ok(Some(_)) => break,
+            }
+            among = rest;
         }
         let among = among.iter().copied();
         let order = execution::order(&self.instances, among, ctx.mutant("EP4"));

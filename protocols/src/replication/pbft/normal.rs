@@ -186,6 +186,7 @@ impl<M: Machine> Replica<M> {
             Phase::PrePrepare | Phase::Prepare => &mut slot.prepares,
             Phase::Commit => &mut slot.commits,
         };
+        ballots.expect(self.rules.cluster.n);
         if ctx.mutant("B06") {
             ballots.add_unchecked(voter, proposal.digest, seal);
         } else {

@@ -29,6 +29,33 @@ struct Audit {
     fetched: Option<Option<SignedHead>>,
 }
 
+/// The log of the last audit with its tree, so that the next one hashes only what is new. It is no part of a state.
+#[derive(Clone, PartialEq, Eq, Default)]
+struct Hashed(Vec<LogEntry>, Tree);
+
+impl Hashed {
+    fn tree(&mut self, entries: &[LogEntry]) -> &Tree {
+        if !entries.starts_with(&self.0) {
+            *self = Self::default();
+        }
+        for entry in &entries[self.0.len()..] {
+            self.0.push(*entry);
+            self.1.push(entry.leaf());
+        }
+        &self.1
+    }
+}
+
+impl std::hash::Hash for Hashed {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}
+
+impl std::fmt::Debug for Hashed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.len().fmt(f)
+    }
+}
+
 /// What an agent knows of the log.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
 pub(super) struct Recorder {
@@ -44,6 +71,7 @@ pub(super) struct Recorder {
     audits: SortedMap<OpId, Audit>,
     /// Who was convicted, and under which keys if they may have been stolen.
     convicted: SortedMap<NodeId, Option<[PublicKey; 2]>>,
+    hashed: Hashed,
 }
 
 impl Recorder {
@@ -245,7 +273,7 @@ impl Recorder {
             return true;
         }
         let keeper = key_of(policy::keeper(ctx.cluster()));
-        let tree = Tree::over(entries.iter().map(LogEntry::leaf));
+        let tree = self.hashed.tree(entries);
         let is_whole = head.is_signed_by(keeper)
             && head.answering() == known.map(|head| head.known())
             && (tree.len(), tree.root()) == (head.size() as usize, head.root());

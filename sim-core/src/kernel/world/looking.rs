@@ -82,6 +82,8 @@ impl World<'_> {
         });
         answers.has_lasting_loss = self.has_lasting_loss();
         let next = self.protocol.application().look(&end, &answers, &mut self.findings);
+        self.service.is_told |=
+            self.findings.iter().any(|(_, it)| answers.broken.as_ref() == Some(&it.witness));
         if let Some(witness) = answers.broken.filter(|_| self.service.is_silent) {
             self.silence.get_or_insert(ViolationEvent {
                 property: ANSWERED,

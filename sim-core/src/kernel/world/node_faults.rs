@@ -201,7 +201,7 @@ impl World<'_> {
             _ => None,
         });
         let sway = sways.last();
-        self.nodes[node.index()].node_faults().sway = sway;
+        self.nodes[node.index()].sway = sway.map(Box::new);
     }
 
     /// Keeps account of whether the clocks are as close to each other in pace as safety assumes.
@@ -377,7 +377,7 @@ mod tests {
             world.disturb_clocks(active, NodeSet::from_iter([NODE]), trouble);
         };
         let sway = |world: &mut World<'_>| {
-            let sway = world.nodes[NODE.index()].node_faults().sway;
+            let sway = world.nodes[NODE.index()].sway.as_deref();
             sway.map(|sway| (sway.jumps, sway.since.as_nanos() / 1_000_000_000))
         };
         let (strobe, wave) = (Some((true, 1)), Some((false, 2)));

@@ -54,8 +54,7 @@ impl World<'_> {
     fn clocks_apart(&self) -> Duration {
         let readings = self.nodes[..self.setup.nodes as usize].iter().map(|node| {
             let shown = node.clock.wall(self.now).as_nanos();
-            let sway = node.faults.as_ref().and_then(|faults| faults.sway);
-            let by = sway.map_or(0, |sway| sway.by.as_nanos());
+            let by = node.sway.as_ref().map_or(0, |sway| sway.by.as_nanos());
             [shown.saturating_sub(by), shown.saturating_add(by)]
         });
         let ends = readings.reduce(|one, other| [one[0].min(other[0]), one[1].max(other[1])]);

@@ -65,7 +65,12 @@ impl<V> NodeMap<V> {
     pub fn entry(&mut self, node: NodeId) -> Entry<'_, NodeId, V> {
         let at = Self::at_once(&self.0.first, node.index(), node);
         Entry {
-            place: at.map_or_else(|| self.find(node), |at| Ok((0, at))),
+            place: match at {
+                Some(at) => Ok((0, at)),
+                // Views are mostly filled in order.
+                None if node.index() >= self.0.len => self.0.find(&node),
+                None => self.find(node),
+            },
             key: node,
             map: &mut self.0,
         }

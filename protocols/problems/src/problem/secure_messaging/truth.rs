@@ -268,6 +268,10 @@ impl Truth {
         let mut next = 0_usize;
         let mut due = self.recorded.iter().filter(|(at, _)| *at + self.grace <= *asked);
         let lacks = |(_, entry): &(Time, LogEntry)| {
+            if entries.get(next) == Some(entry) {
+                next += 1;
+                return false;
+            }
             let mut near =
                 (0..entries.len()).flat_map(|far| [next + far, next.wrapping_sub(far + 1)]);
             let found = near.find(|at| entries.get(*at) == Some(entry));
