@@ -239,8 +239,8 @@ mod tests {
         let mut seen = 0;
         for (name, _) in catalog::built_in() {
             let name = format!("catalog:{name}");
-            let (scenarios, _) =
-                load(&[name], &Overrides::default(), false).unwrap_or_else(|e| panic!("{e}"));
+            let few = Overrides { profile: Some("ci".into()), ..Overrides::default() };
+            let (scenarios, _) = load(&[name], &few, false).unwrap_or_else(|e| panic!("{e}"));
             for point in scenarios.iter().flat_map(|scenario| &scenario.points) {
                 for spec in &point.simulation.setup().faults {
                     // Who wrote a fifth in a program reads 20 %: the same, from then on.

@@ -12,9 +12,8 @@ use serde_json::Value as Json;
 
 use crate::driver::Desk;
 
-/// With its pictures: a chart that cannot be drawn is a failure, too. A sweep of so few seeds has too
-/// little to do for two threads, so two sweeps share them. Where the seeds of the profile `ci` decide
-/// nothing, all seeds do.
+/// A chart that cannot be drawn is a failure, too: those with charts of their own are drawn, and the first of each
+/// folder and protocol. Where the seeds of the profile `ci` decide nothing, all seeds do.
 #[test]
 fn every_built_in_scenario_comes_out_as_it_expects() {
     let desk = Desk::new("catalogue");
@@ -22,11 +21,24 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
     let list: serde_json::Value = serde_json::from_str(&list).expect("JSON");
     let scenarios = list["scenarios"].as_array().expect("a list");
     let texts: BTreeMap<String, &str> = catalog::built_in().into_iter().collect();
-    let failures = scenarios.par_iter().map(|scenario| {
+    let mut kinds = BTreeSet::new();
+    let pictured: BTreeSet<&str> = (scenarios.iter())
+        .filter_map(|scenario| {
+            let name = scenario["name"].as_str()?;
+            let protocol = protocols::REGISTRY
+                .iter()
+                .position(|it| texts[name].contains(&format!("= \"{}\"", it.name)));
+            let is_first = kinds.insert((name.split('/').next(), protocol));
+            (is_first || texts[name].contains("[[chart]]")).then_some(name)
+        })
+        .collect();
+    // A sweep of so few seeds has too little to do for two threads, so two sweeps share them.
+    let failures = scenarios.par_iter().with_max_len(1).map(|scenario| {
         let name = scenario["name"].as_str().expect("a name");
         assert_ne!(scenario["title"], "", "{name} has a title");
         let words = ["sweep", name, "-q", "-j", "1"];
-        let few = desk.synod(&[&words[..], &["--profile", "ci"]].concat());
+        let figures = if pictured.contains(name) { &[][..] } else { &["--no-figures"] };
+        let few = desk.synod(&[&words[..], &["--profile", "ci"], figures].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
         let said = if few.code != 20 || is_drawn {

@@ -244,7 +244,7 @@ fn every_built_in_scenario_can_be_explained() {
     let said = desk.synod(&["list", "scenarios"]).exits(0);
     for line in said.out.lines() {
         let name = line.split_whitespace().next().expect("a name");
-        desk.synod(&["explain", name]).exits(0);
+        desk.synod(&["explain", name, "--profile", "ci"]).exits(0);
     }
 }
 

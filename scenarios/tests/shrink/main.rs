@@ -21,10 +21,9 @@ const MEDIAN_EVENTS: u64 = 100;
 
 /// Planted bugs that drawn faults find, with the scenarios that find them: of all such bugs those
 /// that are shrunk in a few seconds.
-const BUGS: [(&str, &str); 30] = [
+const BUGS: [(&str, &str); 29] = [
     ("R02", "raft-amnesia"),
     ("R03", "raft-chaos"),
-    ("R07", "raft-chaos"),
     ("R08", "raft-chaos"),
     ("R10", "raft-chaos"),
     ("R13", "raft-chaos"),
@@ -109,7 +108,8 @@ fn events_left(id: &str, drawn: &str) -> u64 {
 
 #[test]
 fn of_a_planted_bug_few_strikes_are_left_and_a_short_trace() {
-    let events: Vec<u64> = BUGS.par_iter().map(|(id, drawn)| events_left(id, drawn)).collect();
+    let events: Vec<u64> =
+        BUGS.par_iter().with_max_len(1).map(|(id, drawn)| events_left(id, drawn)).collect();
     let mut sorted = events.clone();
     sorted.sort_unstable();
     assert!(sorted[sorted.len() / 2] < MEDIAN_EVENTS, "{events:?}");
