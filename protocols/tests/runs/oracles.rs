@@ -245,6 +245,7 @@ fn split_votes_are_as_frequent_as_the_closed_form_says() {
         let mut experiment = Experiment::<Raft>::new(config, setup);
         experiment.workload.requests = Some(1);
         experiment.workload.start = ms(900);
+        experiment.setup.linger = Duration::ZERO;
         const SEEDS: u64 = 40_000;
         let split = (0..SEEDS)
             .filter(|seed| {

@@ -12,8 +12,8 @@ use serde_json::Value as Json;
 
 use crate::driver::Desk;
 
-/// A chart that cannot be drawn is a failure, too: those with charts of their own are drawn, and the first of each
-/// folder and protocol. Where the seeds of the profile `ci` decide nothing, all seeds do.
+/// Those with charts of their own, and the first of each folder and protocol, are also drawn and checked for
+/// determinism, which takes longer than their runs. Where the seeds of the profile `ci` decide nothing, all seeds do.
 #[test]
 fn every_built_in_scenario_comes_out_as_it_expects() {
     let desk = Desk::new("catalogue");
@@ -37,14 +37,15 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
         let name = scenario["name"].as_str().expect("a name");
         assert_ne!(scenario["title"], "", "{name} has a title");
         let words = ["sweep", name, "-q", "-j", "1"];
-        let figures = if pictured.contains(name) { &[][..] } else { &["--no-figures"] };
+        let bare = ["--no-figures", "--verify", "0%"];
+        let figures = if pictured.contains(name) { &[][..] } else { &bare };
         let few = desk.synod(&[&words[..], &["--profile", "ci"], figures].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
         let said = if few.code != 20 || is_drawn {
             few
         } else {
-            desk.synod(&[&words[..], &["--no-figures"]].concat())
+            desk.synod(&[&words[..], &bare].concat())
         };
         let mut failure = String::new();
         if said.code != 0 && !(said.code == 20 && is_drawn) {

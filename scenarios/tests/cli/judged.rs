@@ -437,7 +437,8 @@ fn a_promise_is_kept_only_if_it_was_seen_to_be_kept() {
         desk.put(&name, text);
         // A run with thousands of open requests takes seconds.
         let seeds = if what.contains("never recovers") { "0..1" } else { "0..10" };
-        let said = desk.synod(&["sweep", &name, "--seeds", seeds, "--no-figures", "-q"]);
+        let said =
+            desk.synod(&["sweep", &name, "--seeds", seeds, "--no-figures", "--verify", "0%", "-q"]);
         assert_eq!(said.code, *code, "{what}:\n{text}\n{}{}", said.out, said.err);
     }
 }
