@@ -122,6 +122,7 @@ pub fn unit(name: &str) -> Option<&'static str> {
 }
 
 /// What makes comparisons with this protocol unequal, if it says so.
+#[cfg(feature = "command-line")]
 pub(crate) fn caveat(entry: &Entry) -> Option<String> {
     let [own, _] = (entry.keys)(&mut schemars::SchemaGenerator::default());
     own.get("x-caveat")?.as_str().map(str::to_owned)
