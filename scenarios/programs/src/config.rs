@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::digest::Digest;
 use sim_core::id::Cluster;
+use sim_core::order::Order as _;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 use sim_core::transactions::Isolation;
@@ -157,7 +158,7 @@ pub fn digests(folder: &Path, command: &[String]) -> BTreeMap<String, String> {
         let beside = beside.map(|it| named.with_file_name(it.file_name()));
         let mut beside: Vec<PathBuf> =
             beside.filter(|it| it.extension() == named.extension()).collect();
-        beside.sort();
+        beside.order();
         names.extend(beside.into_iter().take(MOST_FILES));
     }
     names

@@ -9,6 +9,7 @@ use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::linearizability::CallOutcome;
 use sim_core::meaning::About;
+use sim_core::order::Order as _;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _};
 use sim_core::transactions::{Isolation, Step, Transaction, check};
@@ -182,7 +183,7 @@ impl Checker<Vec<Step>, Ending> for Isolated {
 
     fn conclude(&mut self, _: &End) -> Option<Witness> {
         let mut all = Vec::from_iter(self.history.clone());
-        all.sort_by_key(|(_, transaction)| transaction.invoked);
+        all.order_by_key(|(_, transaction)| transaction.invoked);
         let (ops, history): (Vec<OpId>, Vec<Transaction>) = all.into_iter().unzip();
         let found = check(&history, self.level, BUDGET);
         self.is_undecided = found == Ok(false);

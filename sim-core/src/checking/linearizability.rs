@@ -16,9 +16,10 @@ mod zones;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 
+use crate::values::map::SortedMap;
+use crate::values::order::Order as _;
 use crate::values::time::Time;
 
 pub use crate::renamed::linearizability::*;
@@ -108,8 +109,8 @@ pub fn check<S: SequentialSpec>(
 fn partition<S: SequentialSpec>(
     spec: &S,
     history: &[Operation<S::Op, S::Result>],
-) -> BTreeMap<S::Key, Vec<usize>> {
-    let mut places: BTreeMap<S::Key, Vec<usize>> = BTreeMap::new();
+) -> SortedMap<S::Key, Vec<usize>> {
+    let mut places: SortedMap<S::Key, Vec<usize>> = SortedMap::new();
     for (place, operation) in history.iter().enumerate() {
         if !matches!(operation.outcome, CallOutcome::Failed) {
             places.entry(spec.key(&operation.call)).or_default().push(place);
@@ -151,7 +152,7 @@ impl<'a, S: SequentialSpec> Object<'a, S> {
             Call { place, invoked: *invoked, op, answer }
         };
         let mut calls: Vec<_> = places.iter().map(call).collect();
-        calls.sort_by_key(|call| match call.answer {
+        calls.order_by_key(|call| match call.answer {
             Some((at, _)) => (false, at, call.place),
             None => (true, call.invoked, call.place),
         });

@@ -16,6 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use self::graph::Graph;
 use self::versions::Versions;
+use crate::values::order::Order as _;
+
 use super::linearizability::{CallOutcome, Operation};
 
 /// A level of isolation, from weak to strong.
@@ -90,7 +92,7 @@ pub struct Anomaly {
 impl Anomaly {
     fn of(what: &'static str, transactions: &[usize]) -> Self {
         let mut transactions = transactions.to_vec();
-        transactions.sort_unstable();
+        transactions.order();
         transactions.dedup();
         Self { what, transactions, reasons: Vec::new() }
     }

@@ -26,8 +26,14 @@ impl<P: Protocol> Experiment<P> {
 
     /// Returns the protocol's contract: the properties that it guarantees, and its assumptions.
     pub fn contract(&self) -> Contract {
-        let given = P::Problem::all_given(&self.load, &self.workload.in_order().1);
-        let given: Vec<_> = given.into_iter().flatten().flatten().collect();
+        let given = given::<P::Problem>(&self.load, &self.workload);
         P::contract_for(&self.config, self.setup.cluster(), &self.load, &given)
     }
+}
+
+/// The requests that a scenario lists.
+#[inline(never)]
+fn given<Pr: Problem>(load: &Pr::Load, workload: &Workload) -> Vec<Pr::Request> {
+    let all = Pr::all_given(load, &workload.in_order().1);
+    all.iter().filter_map(|given| given.as_ref().ok()?.clone()).collect()
 }

@@ -16,6 +16,7 @@ use crate::environment::fault::{CrashKeeps, Fault, FaultSpec};
 use crate::environment::latency::Latency;
 use crate::values::corrections::Correction;
 use crate::values::id::{Cluster, NodeId};
+use crate::values::order::Order as _;
 use crate::values::time::Duration;
 
 pub use network::{Bandwidth, Bursts, InFlight, LinkSpec, NetworkSpec, Reordering};
@@ -125,7 +126,7 @@ impl Setup {
         let regions = self.network.regions.iter();
         let mut all: Vec<_> = regions.map(|(name, nodes)| (name.as_str(), nodes)).collect();
         if self.has(Correction::EvenClients) {
-            all.sort_by_key(|(_, nodes)| nodes.iter().min().map_or(u32::MAX, |node| node.0));
+            all.order_by_key(|(_, nodes)| nodes.iter().min().map_or(u32::MAX, |node| node.0));
         }
         all
     }

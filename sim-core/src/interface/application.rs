@@ -9,10 +9,11 @@ use crate::checking::checker::{Class, End, Proof, Property, Violation};
 use crate::checking::gauge::{Reading, Traffic};
 use crate::checking::history::{Entry, Event};
 use crate::checking::obligations::{Answers, Counts, Obligations};
+use crate::checking::report::Section;
 use crate::interface::erased::{
     Closing, Described, ErasedApplication, Finding, Heard, Moment, Seen, Shown,
 };
-use crate::interface::problem::{Answer, Client, Problem, ProblemGauge, Promise};
+use crate::interface::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput};
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
@@ -205,10 +206,18 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         }
     }
 
-    /// The same, with digests of what is seen.
-    pub(crate) fn with_digests(mut self) -> Self {
-        self.digests = Some(Box::default());
-        self
+    /// The report of the run, with the sections of the protocol.
+    #[inline(never)]
+    pub(crate) fn report(
+        &self,
+        load: &Pr::Load,
+        cluster: Cluster,
+        seed: u64,
+        minutes: Vec<Section>,
+    ) -> Vec<Section> {
+        let load = &*Pr::drawn(load, cluster, Streams::new(seed).key(Stream::Load));
+        let history = self.history.as_deref().unwrap_or_default();
+        Pr::report(ReportInput { load, cluster, history, minutes })
     }
 
     /// What the application saw; empty if it was not kept.
@@ -449,6 +458,10 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         let Some(gauge) = &mut self.gauge else { return Reading::default() };
         gauge.record_traffic(traffic);
         gauge.conclude(end)
+    }
+
+    fn keep_digests(&mut self) {
+        self.digests = Some(Box::default());
     }
 
     fn digest(&self) -> u64 {

@@ -5,9 +5,8 @@
 //! sweep tells those that no run did. Marks are read off the protocol events that nodes announce: an
 //! ordinary one, a pattern among several, or one that the protocol announces for this alone.
 
-use std::collections::BTreeMap;
-
 use crate::interface::protocol_event::{ProtocolEvent, ProtocolEventKind};
+use crate::values::map::SortedMap;
 
 /// A coverage mark: a state that some run should reach.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,7 +91,7 @@ pub(crate) struct Tally {
     /// The kinds of event that reach a mark, a bit each.
     kinds: u64,
     last_led: Option<u64>,
-    terms: BTreeMap<u64, Term>,
+    terms: SortedMap<u64, Term>,
 }
 
 impl Tally {
@@ -103,7 +102,7 @@ impl Tally {
             _ => 0,
         };
         let kinds = marks.iter().fold(0, |kinds, mark| kinds | bit(mark));
-        Self { marks, counts, kinds, last_led: None, terms: BTreeMap::new() }
+        Self { marks, counts, kinds, last_led: None, terms: SortedMap::new() }
     }
 
     fn count(&mut self, is_reached: impl Fn(&CoverageMark) -> bool) {

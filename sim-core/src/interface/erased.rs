@@ -292,6 +292,8 @@ pub(crate) trait ErasedApplication {
     /// Reads the problem's own measurements.
     fn measure(&mut self, traffic: Traffic, end: &End) -> Reading;
 
+    /// Has digests made of what checkers see from here on.
+    fn keep_digests(&mut self);
     /// A digest of what checkers saw: what clients did in its order, and what each node indicated in its.
     fn digest(&self) -> u64;
 }

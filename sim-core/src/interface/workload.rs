@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::notation::decimal;
+use crate::values::order::Order as _;
 use crate::values::time::{Duration, DurationRange};
 
 /// A rate per second, from 0.001/s to 10⁹/s, written as `200/s`.
@@ -316,7 +317,7 @@ impl Workload {
     /// Returns the places of the given operations in the order of their times, and each with its name in a run.
     pub(crate) fn in_order(&self) -> (Vec<usize>, Vec<(OpId, &GivenOperation)>) {
         let mut places: Vec<usize> = (0..self.operations.len()).collect();
-        places.sort_by_key(|place| self.operations[*place].at);
+        places.order_by_key(|place| self.operations[*place].at);
         let mut counts = std::collections::BTreeMap::new();
         let named = places.iter().map(|place| {
             let operation = &self.operations[*place];
@@ -335,7 +336,7 @@ impl Workload {
                 own.push(operation);
             }
         }
-        given.iter_mut().for_each(|own| own.sort_by_key(|operation| operation.at));
+        given.iter_mut().for_each(|own| own.order_by_key(|operation| operation.at));
         given
     }
 }

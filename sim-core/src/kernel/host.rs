@@ -6,12 +6,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Deserialize as _;
 
 use crate::checking::checker::{Monitor, Violation};
+use crate::checking::report::Section;
 use crate::environment::experiment::Experiment;
 use crate::environment::fault::{Fault, FaultSpec};
-use crate::environment::setup::Checkers;
+use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
 use crate::interface::erased::{
     Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input, MessageId,
@@ -19,10 +20,11 @@ use crate::interface::erased::{
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Problem, Promise};
-use crate::interface::protocol::{Context, History, Protocol, Stores};
+use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::rising::RisingWatch;
+use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
-use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet};
+use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
 use crate::values::rng::{Stream, Streams};
 
 /// All nodes of one run of a protocol, and what uses them.
@@ -54,22 +56,78 @@ fn settings_of<'c, C>(
     }
 }
 
-/// What each deployment of a schedule makes of the settings, with its place; an error says what is wrong.
-pub(crate) fn deployments<'c, C: Serialize + DeserializeOwned>(
-    config: &'c C,
-    faults: &'c [FaultSpec],
-) -> impl Iterator<Item = (usize, Result<C, String>)> + 'c {
-    faults.iter().enumerate().filter_map(move |(place, spec)| {
+/// Has the settings of each deployment of a schedule read, with its place. Returns what could not be read.
+pub(crate) fn deployments(
+    config: &dyn erased_serde::Serialize,
+    faults: &[FaultSpec],
+    read: &mut dyn FnMut(usize, &serde_json::Value) -> serde_json::Result<()>,
+) -> Vec<(usize, String)> {
+    let errors = faults.iter().enumerate().filter_map(|(place, spec)| {
         let Fault::Deploy { set, .. } = &spec.fault else { return None };
-        let changed = || {
-            let mut settings = serde_json::to_value(config)?;
+        let done = serde_json::to_value(config).and_then(|mut settings| {
             for (key, value) in set.as_object().into_iter().flatten() {
                 settings[key] = value.clone();
             }
-            serde_json::from_value(settings)
-        };
-        Some((place, changed().map_err(|error| error.to_string())))
-    })
+            read(place, &settings)
+        });
+        Some((place, done.err()?.to_string()))
+    });
+    errors.collect()
+}
+
+/// An experiment without the types of its protocol.
+pub(crate) trait ErasedExperiment {
+    fn parts(&self) -> (&Setup, &Workload, Contract);
+    /// Hands the nodes of a seed to `run`. If that returns the corrupt nodes, the run is reported.
+    fn host(
+        &self,
+        promise: &Promise,
+        seed: u64,
+        keeps_history: bool,
+        run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
+    ) -> Vec<Section>;
+}
+
+impl<P: Protocol> ErasedExperiment for Experiment<P> {
+    fn parts(&self) -> (&Setup, &Workload, Contract) {
+        (&self.setup, &self.workload, self.contract())
+    }
+
+    fn host(
+        &self,
+        promise: &Promise,
+        seed: u64,
+        keeps_history: bool,
+        run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
+    ) -> Vec<Section> {
+        let mut host = ProtocolHost::new(self, promise, seed, keeps_history);
+        let Some(corrupt) = run(&mut host) else { return Vec::new() };
+        let (cluster, mut survivors) = (self.setup.cluster(), Vec::new());
+        for node in cluster.nodes() {
+            if let Some(state) = host.states.get_mut(node.index())
+                && !corrupt.contains(node)
+                && let Some(state) = state.take()
+            {
+                survivors.push((node, state));
+            }
+        }
+        let minutes = P::report(&self.config, cluster, &survivors);
+        host.application.report(&self.load, cluster, seed, minutes)
+    }
+}
+
+/// The application of the run with this seed.
+#[inline(never)]
+fn application<Pr: Problem>(
+    (setup, workload, load): (&Setup, &Workload, &Pr::Load),
+    promise: &Promise,
+    seed: u64,
+    keeps_history: bool,
+) -> ProblemApplication<Pr> {
+    let (cluster, streams) = (setup.cluster(), Streams::new(seed));
+    let load = &*Pr::drawn(load, cluster, streams.key(Stream::Load));
+    let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
+    ProblemApplication::new(load, cluster, workload, promise, &streams, keeps_history)
 }
 
 impl<'a, P: Protocol> ProtocolHost<'a, P> {
@@ -80,20 +138,14 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         seed: u64,
         keeps_history: bool,
     ) -> Self {
-        let (setup, streams) = (&experiment.setup, Streams::new(seed));
-        let cluster = setup.cluster();
-        let load = &*P::Problem::drawn(&experiment.load, cluster, streams.key(Stream::Load));
-        let workload = &experiment.workload;
-        let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
-        let application =
-            ProblemApplication::new(load, cluster, workload, promise, &streams, keeps_history);
-        let monitor =
-            (setup.judges == Checkers::All).then(|| P::monitor(&experiment.config, cluster));
-        let config = Cow::Borrowed(&experiment.config);
-        let mut host = Self::with(config, application, monitor);
-        host.deployed = deployments(&experiment.config, &setup.faults)
-            .filter_map(|(fault, config)| Some((fault, config.ok()?)))
-            .collect();
+        let Experiment { config, workload, load, setup } = experiment;
+        let application = application((setup, workload, load), promise, seed, keeps_history);
+        let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, setup.cluster()));
+        let mut host = Self::with(Cow::Borrowed(config), application, monitor);
+        deployments(config, &setup.faults, &mut |fault, settings| {
+            host.deployed.push((fault, P::Config::deserialize(settings)?));
+            Ok(())
+        });
         // A large world would take a third more if this grew by doubling.
         let on_network = if P::CLIENTS_ON_NETWORK { workload.clients } else { 0 };
         host.states.reserve_exact((setup.nodes + on_network) as usize);
@@ -117,12 +169,6 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         }
     }
 
-    /// The same, with digests of what the application sees.
-    pub(crate) fn with_digests(mut self) -> Self {
-        self.application = self.application.with_digests();
-        self
-    }
-
     /// Has a node that is up act.
     #[inline(always)]
     pub(crate) fn act<'c>(
@@ -139,18 +185,6 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 
     pub(crate) fn state(&self, instance: InstanceId) -> Option<&P> {
         self.states.get(instance.index())?.as_ref()
-    }
-
-    /// What the application saw, and the nodes of the electorate that are up and not corrupt.
-    pub(crate) fn finish(
-        self,
-        cluster: Cluster,
-        corrupt: &NodeSet,
-    ) -> (History<P>, Vec<(NodeId, P)>) {
-        let nodes = cluster.nodes().zip(self.states);
-        let correct = nodes.filter(|(node, _)| !corrupt.contains(*node));
-        let up = correct.filter_map(|(node, state)| Some((node, state?)));
-        (self.application.into_history(), up.collect())
     }
 
     /// How many messages, indications and records are stored.
@@ -190,8 +224,8 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         let config = settings_of(&**config, deployed, versions, instance);
         let mut ctx = Context { call, config, stores, indications };
         let state = P::boot(&disk, &mut ctx);
-        if self.states.len() <= instance.index() {
-            self.states.resize_with(instance.index() + 1, || None);
+        while self.states.len() <= instance.index() {
+            self.states.push(None);
         }
         self.states[instance.index()] = Some(state);
     }
@@ -261,7 +295,8 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     }
 
     fn timers(&self) -> Vec<String> {
-        self.stores.timers.names().iter().map(|timer| format!("{timer:?}")).collect()
+        let names = self.stores.timers.names();
+        all_words(names.len(), &|number| &names[number])
     }
 
     fn messages(&mut self) -> &mut dyn ErasedMessages {
@@ -285,15 +320,15 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     }
 
     fn describe_state(&self, instance: InstanceId) -> Option<String> {
-        Some(format!("{:?}", self.state(instance)?))
+        Some(words(true, self.state(instance)?))
     }
 
     fn describe(&self, subject: Subject, in_words: bool) -> Described {
         match subject {
-            Subject::Message(message) => {
-                let message = self.stores.messages.get(message);
-                (words(in_words, message), Digest::of(message))
-            }
+            Subject::Message(message) => (
+                words(in_words, self.stores.messages.get(message)),
+                self.stores.messages.digest(message),
+            ),
             Subject::Timer(timer) => {
                 let timer = self.stores.timers.name(timer);
                 (words(in_words, &timer), Digest::of(&timer))
@@ -307,6 +342,10 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 }
 
 /// A value in words, if they are asked for.
-fn words(in_words: bool, value: &impl fmt::Debug) -> String {
+fn words(in_words: bool, value: &dyn fmt::Debug) -> String {
     if in_words { format!("{value:?}") } else { String::new() }
+}
+
+fn all_words<'v>(count: usize, value: &dyn Fn(usize) -> &'v dyn fmt::Debug) -> Vec<String> {
+    (0..count).map(|number| words(true, value(number))).collect()
 }

@@ -9,6 +9,7 @@
 use crate::checking::obligations::Answers;
 use crate::kernel::clients::Request;
 use crate::values::id::ClientId;
+use crate::values::order::Order as _;
 use crate::values::time::{Duration, Time};
 
 /// A request that counts, with why it does not if it is excused.
@@ -84,7 +85,7 @@ impl Service {
             .map(|it| (it.request.wanted(calm).max(from), it.request.left.unwrap_or(now).min(now)))
             .filter(|(start, end)| start < end)
             .collect();
-        spans.sort_unstable();
+        spans.order();
         let (mut silent, mut until) = (Duration::ZERO, from);
         for (start, end) in spans {
             let start = start.max(until);

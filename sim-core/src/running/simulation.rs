@@ -17,7 +17,7 @@ use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Pr
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
 use crate::kernel::host::deployments;
-use crate::kernel::world;
+use crate::kernel::world::runs;
 use crate::results::exploration::{Bounds, Position};
 use crate::results::outcome::Outcome;
 use crate::results::trace::{NodeState, Trace};
@@ -27,6 +27,7 @@ use crate::values::digest::Digest;
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
 use crate::values::settings::{ConfigError, Settings, SettingsError, SettingsErrorKind};
 use crate::values::time::Duration;
+use serde::Deserialize as _;
 use std::ops::Range;
 
 /// The most errors of given operations that are shown at once.
@@ -215,40 +216,39 @@ impl Entry {
 
 impl<P: Protocol> Simulation for Experiment<P> {
     fn run(&self, seed: u64) -> Outcome {
-        world::run(self, &self.contract(), seed)
+        runs::run(self, seed)
     }
 
     fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        world::trace(self, &self.contract(), seed)
+        runs::trace(self, seed)
     }
 
     fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
-        world::states(self, &self.contract(), seed, events)
+        runs::states(self, seed, events)
     }
 
     fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
-        Some(world::explore(self, &self.contract(), (seed, order, bounds)))
+        Some(runs::explore(self, (seed, order, bounds)))
     }
 
     fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
-        world::words_of_order(self, &self.contract(), (seed, order, bounds))
+        runs::words_of_order(self, (seed, order, bounds))
     }
 
     fn horizon_needed(&self, seed: u64) -> Option<Duration> {
-        world::horizon_needed(self, &self.contract(), seed)
+        runs::horizon_needed(self, seed)
     }
 
     fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        world::run_with_contents(self, &self.contract(), seed)
+        runs::run_with_contents(self, seed)
     }
 
     fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        world::report(self, &self.contract(), seed, true)
+        runs::report(self, seed)
     }
 
     fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
-        let (outcome, _, sections) = world::report(self, &self.contract(), seed, false);
-        (outcome, sections)
+        runs::sections(self, seed)
     }
 
     fn record(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
@@ -280,10 +280,7 @@ impl<P: Protocol> Simulation for Experiment<P> {
     }
 
     fn liveness(&self) -> Vec<&'static str> {
-        let all = Promise(P::Problem::PROPERTIES.to_vec());
-        let properties = P::Problem::properties(self.setup.cluster(), &all).into_iter();
-        let of_liveness = properties.filter(|property| property.class == Class::Liveness);
-        of_liveness.map(|property| property.name).collect()
+        liveness::<P::Problem>(&self.setup)
     }
 
     fn config_errors(&self) -> Vec<ConfigError> {
@@ -300,48 +297,72 @@ impl<P: Protocol> Simulation for Experiment<P> {
             mutants: P::MUTANTS,
             changes_members: P::CHANGES_MEMBERS,
         };
-        let mut protocol = P::config_errors(&self.config, cluster);
-        let is_new = |error: &ConfigError| protocol.iter().all(|known| known.path != error.path);
-        let violated: Vec<_> = bounds::violated(&self.config).into_iter().filter(is_new).collect();
-        protocol.extend(violated);
-        let mut errors = config_errors(&self.setup, &self.workload, protocol, wrong_load, &known);
-        for (fault, config) in deployments(&self.config, &self.setup.faults) {
-            let found = match config {
-                Ok(config) => P::config_errors(&config, cluster),
-                Err(reason) => vec![ConfigError { path: String::new(), reason, runnable: false }],
-            };
-            let path = format!("fault[{fault}].set");
-            errors
-                .extend(found.into_iter().map(|error| ConfigError { path: path.clone(), ..error }));
-        }
-        let (places, operations) = self.workload.in_order();
-        let mut reasons = vec![None; places.len()];
-        for (place, given) in places.into_iter().zip(P::Problem::all_given(&self.load, &operations))
-        {
-            let operation = &self.workload.operations[place];
-            reasons[place] = match given {
-                _ if operation.level.is_some() && !P::Problem::HAS_LEVELS => {
-                    Some(format!("requests of {} have no consistency level", P::Problem::NAME))
-                }
-                _ if !self.setup.has(Correction::WholeFiles)
-                    && P::Problem::given(operation).is_ok() =>
-                {
-                    None
-                }
-                Ok(None) if operation.key.is_some() || operation.value.is_some() => Some(
-                    "the client draws this request, so it takes no key and no value".to_owned(),
-                ),
-                Ok(request) => request.and_then(|it| P::request_error(&self.config, &it)),
-                Err(reason) => Some(reason),
-            };
-        }
-        errors.extend(wrong_operations(&self.setup, &self.workload, &reasons));
+        let Self { config, workload, load, setup } = self;
+        let protocol = [P::config_errors(config, cluster), bounds::violated(config)];
+        let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
+        check_deployments(config, setup, &mut errors, &|settings| {
+            Ok(P::config_errors(&P::Config::deserialize(settings)?, cluster))
+        });
+        check_operations::<P::Problem>((setup, workload, load), &mut errors, &|request| {
+            P::request_error(config, request)
+        });
         errors
     }
 
     fn complaints(&self) -> Vec<ConfigError> {
         self.config_errors()
     }
+}
+
+// What follows is compiled once, or once for each problem, and not for each protocol.
+
+#[inline(never)]
+fn liveness<Pr: Problem>(setup: &Setup) -> Vec<&'static str> {
+    let properties = Pr::properties(setup.cluster(), &Promise(Pr::PROPERTIES.to_vec()));
+    let of_liveness = properties.iter().filter(|property| property.class == Class::Liveness);
+    of_liveness.map(|property| property.name).collect()
+}
+
+fn check_deployments(
+    config: &dyn erased_serde::Serialize,
+    setup: &Setup,
+    errors: &mut Vec<ConfigError>,
+    check: &dyn Fn(&serde_json::Value) -> serde_json::Result<Vec<ConfigError>>,
+) {
+    let path = |fault: usize| format!("fault[{fault}].set");
+    let unread = deployments(config, &setup.faults, &mut |fault, settings| {
+        let found = check(settings)?.into_iter();
+        errors.extend(found.map(|error| ConfigError { path: path(fault), ..error }));
+        Ok(())
+    });
+    for (fault, reason) in unread {
+        errors.push(ConfigError { path: path(fault), reason, runnable: false });
+    }
+}
+
+#[inline(never)]
+fn check_operations<Pr: Problem>(
+    (setup, workload, load): (&Setup, &Workload, &Pr::Load),
+    errors: &mut Vec<ConfigError>,
+    check: &dyn Fn(&Pr::Request) -> Option<String>,
+) {
+    let (places, operations) = workload.in_order();
+    let mut reasons = vec![None; places.len()];
+    for (place, given) in places.into_iter().zip(&Pr::all_given(load, &operations)) {
+        let operation = &workload.operations[place];
+        reasons[place] = match given {
+            _ if operation.level.is_some() && !Pr::HAS_LEVELS => {
+                Some(format!("requests of {} have no consistency level", Pr::NAME))
+            }
+            _ if !setup.has(Correction::WholeFiles) && Pr::given(operation).is_ok() => None,
+            Ok(None) if operation.key.is_some() || operation.value.is_some() => {
+                Some("the client draws this request, so it takes no key and no value".to_owned())
+            }
+            Ok(request) => request.as_ref().and_then(check),
+            Err(reason) => Some(reason.clone()),
+        };
+    }
+    errors.extend(wrong_operations(setup, workload, &reasons));
 }
 
 fn too_many(nodes: u32, most: u32, protocol: &str) -> Vec<ConfigError> {
@@ -355,11 +376,13 @@ fn too_many(nodes: u32, most: u32, protocol: &str) -> Vec<ConfigError> {
 fn config_errors(
     setup: &Setup,
     workload: &Workload,
-    protocol: Vec<ConfigError>,
+    [mut protocol, mut out_of_bounds]: [Vec<ConfigError>; 2],
     wrong_load: Option<(&'static str, String)>,
     known: &Known,
 ) -> Vec<ConfigError> {
     let mut errors = setup.config_errors();
+    out_of_bounds.retain(|error| protocol.iter().all(|known| known.path != error.path));
+    protocol.append(&mut out_of_bounds);
     errors.extend(protocol.into_iter().map(|error| {
         let path = format!("protocol.{}", error.path);
         ConfigError { path, ..error }
@@ -414,7 +437,7 @@ fn wrong_operations(
 
 /// Runs the experiment. Returns the history too, so that other checkers can evaluate it.
 pub fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Outcome, History<P>) {
-    world::history(experiment, &experiment.contract(), seed)
+    runs::history(experiment, seed)
 }
 
 fn build<P: Protocol>(
@@ -423,20 +446,33 @@ fn build<P: Protocol>(
     setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let config = protocol.read::<P::Config>().map_err(|error| error.under("protocol"))?;
-    let (pace, load) = workload.split(Pace::KEYS);
-    let mut experiment = Experiment::<P>::new(config, setup);
+    let mut experiment = Box::new(Experiment::<P>::new(config, setup));
+    let Experiment { workload: general, load, setup, .. } = &mut *experiment;
+    read_workload(workload, setup, P::CLIENTS_ON_NETWORK, general, &mut |own| {
+        own.read().map(|read| *load = read)
+    })?;
+    Ok(experiment)
+}
+
+/// Reads the general keys of `[workload]` over their defaults, and has the others read.
+fn read_workload(
+    settings: &Settings,
+    setup: &Setup,
+    on_network: bool,
+    workload: &mut Workload,
+    read_load: &mut dyn FnMut(&Settings) -> Result<(), SettingsError>,
+) -> Result<(), SettingsError> {
+    let (pace, load) = settings.split(Pace::KEYS);
     let pace = pace.read::<Pace>().map_err(|error| error.under("workload"))?;
-    let regions = match experiment.setup.has(Correction::EvenClients) {
-        true => experiment.setup.regions_in_turn().len() as u32,
+    let regions = match setup.has(Correction::EvenClients) {
+        true => setup.regions_in_turn().len() as u32,
         false => 1,
     };
-    experiment.workload = pace.of_scenario(experiment.workload, P::CLIENTS_ON_NETWORK, regions);
-    experiment.load = load.read().map_err(|error: SettingsError| {
-        let mut error = error.under("workload");
+    *workload = pace.of_scenario(workload.clone(), on_network, regions);
+    read_load(&load).map_err(|mut error| {
         if let SettingsErrorKind::UnknownKey { expected, .. } = &mut error.fault {
             expected.extend(Pace::KEYS);
         }
-        error
-    })?;
-    Ok(Box::new(experiment))
+        error.under("workload")
+    })
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
-use schemars::{JsonSchema, SchemaGenerator};
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -88,10 +88,17 @@ impl fmt::Display for Bounds {
 /// assert_eq!(violated(&Config { copies: 0 })[0].reason, "copies must be between 1 and 9, not 0");
 /// ```
 pub fn violated<T: JsonSchema + Serialize>(table: &T) -> Vec<ConfigError> {
+    violated_by(table, (std::any::type_name::<T>(), T::schema_id()), T::json_schema)
+}
+
+fn violated_by(
+    table: &dyn erased_serde::Serialize,
+    id: (&'static str, Cow<'static, str>),
+    schema: fn(&mut SchemaGenerator) -> Schema,
+) -> Vec<ConfigError> {
     // A sweep checks as many tables as it has points, and a schema takes longer than all else about them.
-    let id = (std::any::type_name::<T>(), T::schema_id());
     let bounds = KNOWN.with_borrow_mut(|known| {
-        let own = || of_table(T::json_schema(&mut SchemaGenerator::default()).as_value());
+        let own = || of_table(schema(&mut SchemaGenerator::default()).as_value());
         Rc::clone(known.entry(id).or_insert_with(own))
     });
     if bounds.is_empty() {

@@ -166,6 +166,7 @@ impl<K, V> SortedMap<K, V> {
 
     /// Makes room at a place, and returns where it is now.
     #[cold]
+    #[inline(never)]
     fn split(&mut self, (number, at): Place) -> Place {
         // Keys often come in order: then full vectors stay full.
         let is_last = number == self.rest.len() && at == MOST;

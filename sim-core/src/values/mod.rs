@@ -12,3 +12,4 @@ pub(crate) mod clock;
 pub mod signature;
 pub mod corrections;
 pub mod map;
+pub mod order;

@@ -4,11 +4,12 @@
 //! each, and `serde` reads typed settings out of it. An error then points at the very value that
 //! it is about, wherever that was written: file, profile or command line.
 
+mod reader;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
-use serde::de::{self, DeserializeOwned, IntoDeserializer, value::StrDeserializer};
-use serde::forward_to_deserialize_any;
+use serde::de::{self, DeserializeOwned};
 
 #[expect(deprecated, reason = "programs may use the old names")]
 pub use crate::renamed::Misfit;
@@ -244,118 +245,6 @@ fn in_words(expected: &dyn de::Expected) -> String {
         "a sequence" => "a list".to_owned(),
         "a map" => "a table".to_owned(),
         words => words.to_owned(),
-    }
-}
-
-impl<'de> de::Deserializer<'de> for &Settings {
-    type Error = SettingsError;
-
-    fn deserialize_any<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, SettingsError> {
-        match &self.value {
-            Value::Bool(value) => visitor.visit_bool(*value),
-            Value::Integer(value) => visitor.visit_i64(*value),
-            Value::Float(value) => visitor.visit_f64(*value),
-            Value::Text(value) => visitor.visit_str(value),
-            Value::List(items) => visitor.visit_seq(Items(items.iter().enumerate())),
-            Value::Table(table) => visitor.visit_map(Entries { rest: table.iter(), value: None }),
-        }
-        .map_err(|error| error.placed(self.origin))
-    }
-
-    fn deserialize_option<V: de::Visitor<'de>>(
-        self,
-        visitor: V,
-    ) -> Result<V::Value, SettingsError> {
-        visitor.visit_some(self)
-    }
-
-    fn deserialize_struct<V: de::Visitor<'de>>(
-        self,
-        _name: &'static str,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, SettingsError> {
-        match &self.value {
-            Value::List(_) | Value::Table(_) => self.deserialize_any(visitor),
-            _ => {
-                let keys: Vec<String> = fields.iter().map(|key| format!("{key} = …")).collect();
-                let error: SettingsError =
-                    de::Error::custom(format!("expected a table: {{ {} }}", keys.join(", ")));
-                Err(error.placed(self.origin))
-            }
-        }
-    }
-
-    fn deserialize_enum<V: de::Visitor<'de>>(
-        self,
-        _name: &'static str,
-        _variants: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, SettingsError> {
-        match &self.value {
-            Value::Text(word) => visitor.visit_enum(word.as_str().into_deserializer()),
-            _ => Err(de::Error::custom("expected one word, in quotes")),
-        }
-        .map_err(|error: SettingsError| error.placed(self.origin))
-    }
-
-    fn deserialize_newtype_struct<V: de::Visitor<'de>>(
-        self,
-        _name: &'static str,
-        visitor: V,
-    ) -> Result<V::Value, SettingsError> {
-        visitor.visit_newtype_struct(self)
-    }
-
-    forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf unit
-        unit_struct seq tuple tuple_struct map identifier ignored_any
-    }
-}
-
-struct Items<'a>(std::iter::Enumerate<std::slice::Iter<'a, Settings>>);
-
-impl<'de> de::SeqAccess<'de> for Items<'_> {
-    type Error = SettingsError;
-
-    fn next_element_seed<T: de::DeserializeSeed<'de>>(
-        &mut self,
-        seed: T,
-    ) -> Result<Option<T::Value>, SettingsError> {
-        let Some((index, item)) = self.0.next() else {
-            return Ok(None);
-        };
-        seed.deserialize(item).map(Some).map_err(|error| error.under(&format!("[{index}]")))
-    }
-}
-
-struct Entries<'a> {
-    rest: std::collections::btree_map::Iter<'a, String, Field>,
-    value: Option<(&'a str, &'a Settings)>,
-}
-
-impl<'de> de::MapAccess<'de> for Entries<'_> {
-    type Error = SettingsError;
-
-    fn next_key_seed<K: de::DeserializeSeed<'de>>(
-        &mut self,
-        seed: K,
-    ) -> Result<Option<K::Value>, SettingsError> {
-        let Some((key, field)) = self.rest.next() else {
-            return Ok(None);
-        };
-        self.value = Some((key, &field.settings));
-        let name: StrDeserializer<'_, SettingsError> = key.as_str().into_deserializer();
-        seed.deserialize(name).map(Some).map_err(|error| error.placed(field.key).under(key))
-    }
-
-    fn next_value_seed<V: de::DeserializeSeed<'de>>(
-        &mut self,
-        seed: V,
-    ) -> Result<V::Value, SettingsError> {
-        let (key, settings) = self.value.take().expect("serde asks for a key first");
-        seed.deserialize(settings)
-            .map_err(|error: SettingsError| error.placed(settings.origin).under(key))
     }
 }
 

@@ -8,6 +8,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::latency::Latency;
+use sim_core::order::Order as _;
 use sim_core::rng::{Draw, Random as _};
 
 /// Model for a PBS prediction.
@@ -76,8 +77,8 @@ impl Prediction {
                 acknowledged.push(write + back);
                 responses.push((read + response, write - read));
             }
-            acknowledged.sort_by(f64::total_cmp);
-            responses.sort_by(|one, other| one.0.total_cmp(&other.0));
+            acknowledged.order_by(f64::total_cmp);
+            responses.order_by(|one, other| one.0.total_cmp(&other.0));
             let committed = acknowledged[write_quorum as usize - 1];
             let first = &responses[..read_quorum as usize];
             let soonest = first.iter().map(|(_, ahead)| *ahead).fold(f64::INFINITY, f64::min);

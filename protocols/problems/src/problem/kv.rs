@@ -289,7 +289,7 @@ impl Problem for Kv {
 
     /// Each write stores its own name, so a `value` only lets a compare-and-set refer to it.
     fn all_given(_: &Load, operations: &[(OpId, &GivenOperation)]) -> Vec<problem::Given<Request>> {
-        let mut writers: std::collections::BTreeMap<_, Vec<OpId>> = Default::default();
+        let mut writers: sim_core::map::SortedMap<_, Vec<OpId>> = Default::default();
         for (op, operation) in operations {
             writers.entry((operation.key, operation.value)).or_default().push(*op);
         }

@@ -180,7 +180,7 @@ pub(super) fn of_single_writers<P: sim_core::problem::Problem>(
     writes: impl Fn(&P::Request) -> bool,
     advice: &str,
 ) -> Vec<sim_core::problem::Given<P::Request>> {
-    let mut writers = std::collections::BTreeMap::new();
+    let mut writers = SortedMap::new();
     let requests = operations.iter().map(|(op, operation)| {
         let (request, client) = (P::given(operation)?, op.client.0);
         match request.as_ref().filter(|it| writes(it)).map(|_| *writers.entry(operation.key).or_insert(client)) {

@@ -20,7 +20,7 @@ mod gauge;
 
 pub use level::{Level, Quorum};
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use schemars::JsonSchema;
@@ -375,7 +375,8 @@ impl Problem for Register {
 
     /// A read of each key that was written.
     fn last_requests(made: &mut dyn Iterator<Item = &Request>) -> Vec<Option<Request>> {
-        let written: BTreeSet<u32> = made.filter(|it| it.is_write()).map(|it| it.key()).collect();
+        let written: sim_core::map::SortedSet<u32> =
+            made.filter(|it| it.is_write()).map(|it| it.key()).collect();
         written.into_iter().map(|key| Some(Request::Read { key })).collect()
     }
 

@@ -397,7 +397,7 @@ fn not_an_element(value: i64) -> String {
 
 /// What each node showed last, with nodes that showed the same beside each other.
 fn last_states(history: &[Entry<Request, Indication>]) -> String {
-    let mut last: BTreeMap<NodeId, &Value> = BTreeMap::new();
+    let mut last = sim_core::map::SortedMap::<NodeId, &Value>::new();
     for entry in history {
         if let Event::Indicated { indication: Indication::View { value, .. }, .. } = &entry.event {
             last.insert(entry.node, value);

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::id::{Cluster, NodeId};
+use sim_core::order::Order as _;
 
 use super::config::{Config, Refinement};
 use super::evaluation;
@@ -146,7 +147,7 @@ impl Minutes {
             }
         }
         let mut options: Vec<Choice> = counts.keys().copied().collect();
-        options.sort_by_key(|option| std::cmp::Reverse(counts[option]));
+        options.order_by_key(|option| std::cmp::Reverse(counts[option]));
         options.truncate(crate::algorithms::election::OPTIONS_MAX);
         options.into_iter().collect::<BTreeSet<_>>().into_iter().collect()
     }

@@ -6,6 +6,7 @@
 //! left to prove is against liars, whose ballots are not the same for all.
 
 use sim_core::id::{Cluster, NodeId};
+use sim_core::order::Order as _;
 use sim_core::problem::Promise;
 
 use super::config::{Config, Electorate, Form, Tie};
@@ -160,7 +161,7 @@ impl Config {
         let weigh = |node| u128::from(self.rights(NodeId(node), 100).weight);
         let mut groups: Vec<(u128, u32)> = (0..listed).map(|node| (weigh(node), 1)).collect();
         groups.push((weigh(u32::MAX), cluster.n - listed));
-        groups.sort_unstable_by_key(|(each, _)| std::cmp::Reverse(*each));
+        groups.order_by_key(|(each, _)| std::cmp::Reverse(*each));
         let (mut left, mut light) = (weight, 0);
         for (each, count) in groups {
             // So many of them together weigh less than what is left.

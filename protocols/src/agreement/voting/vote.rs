@@ -9,6 +9,7 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::order::Order as _;
 use sim_core::rng::Draw;
 
 use crate::algorithms::election::{
@@ -188,7 +189,7 @@ impl Vote {
             Self::Ballot { ballot: Ballot::Scores(scores), .. } => {
                 let mut given: Vec<usize> =
                     options.filter(|option| scores.of(*option) > 0).collect();
-                given.sort_by_key(|option| Reverse(scores.of(*option)));
+                given.order_by_key(|option| Reverse(scores.of(*option)));
                 let points = |option| format!("{} {}", name(option), scores.of(option));
                 (given.into_iter().map(points).collect(), ", ")
             }

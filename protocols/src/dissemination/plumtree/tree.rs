@@ -3,6 +3,7 @@
 //! Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (SRDS 2007), section 3.
 
 use sim_core::id::{NodeId, OpId};
+use sim_core::order::Order as _;
 use sim_core::protocol::Context;
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
@@ -172,7 +173,7 @@ impl Plumtree {
         };
         let places = (0..NAMES_FOR_CONTACT).map(|_| ctx.random().below(count));
         let mut names: Vec<Name> = places.filter_map(|place| self.known.name_at(place)).collect();
-        names.sort_unstable_by_key(|name| name.rumour);
+        names.order_by_key(|name| name.rumour);
         names.dedup();
         if !names.is_empty() {
             ctx.send(contact, Message::IHave(names));

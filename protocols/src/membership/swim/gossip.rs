@@ -1,6 +1,7 @@
 //! Dissemination of membership updates: a bounded number of times each, the least sent first.
 
 use sim_core::id::NodeId;
+use sim_core::order::Order as _;
 
 use super::message::{UPDATE_BYTES, Update};
 
@@ -34,7 +35,7 @@ impl Gossip {
             return;
         }
         // Of what was told equally often the oldest goes first.
-        self.0.sort_by_key(|rumour| rumour.told);
+        self.0.order_by_key(|rumour| rumour.told);
         let is_new = |known: &[Update], member: NodeId| known.iter().all(|u| u.member != member);
         for rumour in &mut self.0 {
             if updates.len() == room {

@@ -8,6 +8,7 @@
 use sim_core::corrections::Correction;
 use sim_core::id::NodeId;
 use sim_core::map::SortedMap;
+use sim_core::order::Order as _;
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
@@ -55,7 +56,7 @@ impl Lifeguard {
         if self.news.is_empty() {
             return Vec::new();
         }
-        self.news.sort_by_key(|(_, told)| *told);
+        self.news.order_by_key(|(_, told)| *told);
         let told = self.news.iter_mut().take(room).map(|(suspicion, told)| {
             *told += 1;
             *suspicion

@@ -6,9 +6,8 @@
 //! none of them would know an interfering command that it does not depend on. So these are looked for
 //! before the proposal is accepted ("validation"), and what rules out the fast path voids the instance.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::map::{SortedMap, SortedSet};
 
 use super::message::{Conflict, Evidence, Instance, Proposal};
 use super::quorums::Quorums;
@@ -16,7 +15,7 @@ use super::quorums::Quorums;
 /// How far a recovery is.
 #[derive(Clone, Debug, Hash)]
 pub struct Recovery {
-    pub(super) promises: BTreeMap<NodeId, Evidence>,
+    pub(super) promises: SortedMap<NodeId, Evidence>,
     pub(super) validation: Option<Box<Validation>>,
 }
 
@@ -31,7 +30,7 @@ pub(super) struct Validation {
     /// Who answered.
     pub(super) answers: NodeSet,
     /// Commands of which only one outcome allows the fast path of this one.
-    conflicts: BTreeSet<Instance>,
+    conflicts: SortedSet<Instance>,
     /// Whether one of them is committed, and rules it out.
     is_refuted: bool,
     /// Whether the recovery waits for the others.
@@ -67,7 +66,7 @@ pub(super) enum Step {
 impl Recovery {
     /// A recovery that begins with the promise of its own replica.
     pub(super) fn new(me: NodeId, evidence: Evidence) -> Self {
-        Self { promises: BTreeMap::from([(me, evidence)]), validation: None }
+        Self { promises: SortedMap::from([(me, evidence)]), validation: None }
     }
 
     /// The next step. `fate` tells what the outcome of a conflicting command means.
@@ -115,7 +114,7 @@ impl Validation {
             support,
             quorum,
             answers: NodeSet::EMPTY,
-            conflicts: BTreeSet::new(),
+            conflicts: SortedSet::new(),
             is_refuted: false,
             waits: false,
         }

@@ -1,6 +1,7 @@
 //! What a replica knows of who gave leaders up, and its own timer.
 
 use sim_core::id::{Cluster, NodeId};
+use sim_core::order::Order as _;
 use sim_core::time::Time;
 
 use super::message::View;
@@ -44,7 +45,7 @@ impl Timeouts {
     /// The view that at least `count` replicas gave up.
     pub(super) fn given_up_by(&self, count: u32) -> View {
         let mut views = self.given_up.clone();
-        views.sort_unstable_by(|one, other| other.cmp(one));
+        views.order_by(|one, other| other.cmp(one));
         views.get((count as usize).saturating_sub(1)).copied().unwrap_or_default()
     }
 

@@ -9,6 +9,8 @@
 
 use std::sync::Arc;
 
+use sim_core::order::Order as _;
+
 use super::certificates::Rules;
 use super::message::{Batch, Certificate, Prepared, Proposal, Sequence, ViewChange};
 
@@ -61,7 +63,7 @@ fn highest(changes: &[Arc<ViewChange>], sequence: Sequence) -> Batch {
 fn believed(rules: &Rules, changes: &[Arc<ViewChange>], sequence: Sequence) -> Option<Batch> {
     let mut claims: Vec<&Prepared> =
         changes.iter().filter_map(|change| claim(change, sequence)).collect();
-    claims.sort_by_key(|prepared| {
+    claims.order_by_key(|prepared| {
         let Proposal { view, digest, .. } = prepared.proposal();
         (view, digest)
     });

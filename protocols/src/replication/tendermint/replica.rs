@@ -7,6 +7,7 @@ use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
 use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
+use sim_core::order::Order as _;
 use sim_core::protocol::{DiskMark, Stored};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
@@ -388,7 +389,7 @@ impl Replica {
         }
         // Line 55: f+1 replicas, one of them honest, are in a later round.
         let mut rounds = self.heard.clone();
-        rounds.sort_unstable_by(|one, other| other.cmp(one));
+        rounds.order_by(|one, other| other.cmp(one));
         if rounds.get(self.liars).is_some_and(|round| *round > self.round) {
             return self.start_round(rounds[self.liars], ctx);
         }

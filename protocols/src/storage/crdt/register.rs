@@ -1,6 +1,7 @@
 //! Registers: last-writer-wins, and multi-value with all concurrent writes.
 
 use sim_core::id::NodeId;
+use sim_core::order::Order as _;
 
 use super::causal::{Causal, DotFun};
 use super::data_type::{DataType, Origin, WORD};
@@ -97,7 +98,7 @@ impl DataType for MvRegister {
 
     fn value(&self) -> Value {
         let mut values: Vec<u64> = self.store.values().copied().collect();
-        values.sort_unstable();
+        values.order();
         Value::Siblings(values)
     }
 

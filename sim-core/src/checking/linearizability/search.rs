@@ -6,6 +6,8 @@
 
 use rustc_hash::FxHashSet;
 
+use crate::values::order::Order as _;
+
 use super::{Finding, Object, SequentialSpec};
 
 /// Looks for a linearization; gives up at the configuration after the `budget`th.
@@ -41,7 +43,7 @@ impl<'a, 'h, S: SequentialSpec> Search<'a, 'h, S> {
     fn new(object: &'a Object<'h, S>) -> Self {
         let count = object.calls.len();
         let mut order: Vec<usize> = (0..count).collect();
-        order.sort_by_key(|&call| (object.calls[call].invoked, object.calls[call].place));
+        order.order_by_key(|&call| (object.calls[call].invoked, object.calls[call].place));
         let (mut next, mut previous) = (vec![count; count + 1], vec![count; count + 1]);
         let mut last = count;
         for call in order {

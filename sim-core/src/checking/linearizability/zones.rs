@@ -9,6 +9,8 @@
 
 use rustc_hash::FxHashMap;
 
+use crate::values::order::Order as _;
+
 use super::specification::Access;
 use super::{Finding, Object, SequentialSpec};
 
@@ -115,7 +117,7 @@ impl Accesses {
     fn order(&self, answers: usize) -> Option<Vec<usize>> {
         let mut clusters = self.clusters(answers)?;
         let mut forward: Vec<&Cluster> = clusters.iter().filter(|c| c.is_forward()).collect();
-        forward.sort_by_key(|cluster| cluster.first_answer);
+        forward.order_by_key(|cluster| cluster.first_answer);
         if forward.windows(2).any(|pair| pair[0].last_invocation > pair[1].first_answer) {
             return None;
         }
@@ -124,7 +126,7 @@ impl Accesses {
             places.push((place(cluster, &forward)?, cluster.is_forward(), number));
         }
         // A backward cluster at the edge of a forward one stands before it.
-        places.sort_unstable();
+        places.order();
         let calls =
             places.iter().flat_map(|&(_, _, number)| std::mem::take(&mut clusters[number].calls));
         Some(calls.collect())
@@ -150,7 +152,7 @@ impl Accesses {
             }
         }
         let mut reads: Vec<usize> = (0..answers).collect();
-        reads.sort_by_key(|&call| self.calls[call].invoked);
+        reads.order_by_key(|&call| self.calls[call].invoked);
         for number in reads {
             let call = self.calls[number];
             if let Kind::Read(value) = call.kind {

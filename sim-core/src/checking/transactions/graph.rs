@@ -1,10 +1,12 @@
 //! The dependencies between transactions, and a short cycle of them that a level forbids.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use super::versions::{Version, Versions};
 use super::{Anomaly, Isolation, Transaction};
 use crate::checking::linearizability::CallOutcome;
+use crate::values::map::SortedSet;
+use crate::values::order::Order as _;
 
 /// From so many vertices of a cycle a shorter one is looked for.
 const STARTS: usize = 32;
@@ -28,7 +30,7 @@ pub(super) struct Graph {
 impl Graph {
     pub(super) fn of(history: &[Transaction], versions: &Versions, level: Isolation) -> Self {
         let mut graph = Self { edges: vec![Vec::new(); history.len()], level };
-        let nobody = BTreeSet::new();
+        let nobody = SortedSet::new();
         for (name, key) in &versions.keys {
             let readers = |version: Version| key.readers.get(&version).unwrap_or(&nobody);
             let mut version = None;
@@ -38,7 +40,8 @@ impl Graph {
             }
             graph.version(*name, version, readers(version), &key.later);
             for version in key.later.iter().copied().map(Some) {
-                graph.version(*name, version, readers(version), &(readers(version) & &key.later));
+                let both = readers(version).intersection(&key.later).copied().collect();
+                graph.version(*name, version, readers(version), &both);
             }
         }
         if level == Isolation::StrictSerializable {
@@ -61,8 +64,8 @@ impl Graph {
         &mut self,
         key: u32,
         version: Version,
-        readers: &BTreeSet<usize>,
-        later: &BTreeSet<usize>,
+        readers: &SortedSet<usize>,
+        later: &SortedSet<usize>,
     ) {
         if let Some(writer) = version {
             self.link(writer, readers, Edge::WriteRead(key));
@@ -91,7 +94,7 @@ impl Graph {
                 moments.push((at, true, place));
             }
         }
-        moments.sort_unstable();
+        moments.order();
         let mut now = self.junction();
         for (_, is_end, place) in moments {
             if is_end {

@@ -1,11 +1,10 @@
 //! The search for an order of transactions: the whole store as one linearizable object.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::versions::writers;
 use super::{Anomaly, Step, Transaction};
 use crate::checking::linearizability::{CallOutcome, SequentialSpec, Verdict, check};
 use crate::checking::minimal::minimal;
+use crate::values::map::{SortedMap, SortedSet};
 use crate::values::time::Time;
 
 /// The most states of a search that only shortens a counterexample.
@@ -65,10 +64,10 @@ impl SequentialSpec for Store {
 fn part(
     history: &[Transaction],
     places: &[usize],
-    writers: &BTreeMap<(u32, i64), usize>,
+    writers: &SortedMap<(u32, i64), usize>,
 ) -> Vec<Transaction> {
     let mut part: Vec<Transaction> = places.iter().map(|place| history[*place].clone()).collect();
-    let mut read = BTreeSet::new();
+    let mut read = SortedSet::new();
     for transaction in part.iter_mut().filter(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
         transaction.call.retain(|step| {
             let Step::Read(key, found) = step else { return true };
@@ -100,7 +99,7 @@ pub(super) fn search(
     // A state grows with the keys and the elements of lists, and the budget stands for memory.
     let slot =
         |step: &Step| (step.key(), step.written().filter(|_| matches!(step, Step::Append(..))));
-    let slots: BTreeSet<_> = history.iter().flat_map(|it| &it.call).map(slot).collect();
+    let slots: SortedSet<_> = history.iter().flat_map(|it| &it.call).map(slot).collect();
     let budget = budget / (1 + slots.len() / 4);
     let judge = |places: &[usize], budget| {
         let mut part = part(history, places, &writers);

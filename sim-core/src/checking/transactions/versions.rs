@@ -1,9 +1,9 @@
 //! Who wrote and who read each version of a key, and the anomalies that single reads show.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::{Anomaly, Step, Transaction};
 use crate::checking::linearizability::CallOutcome;
+use crate::values::map::{SortedMap, SortedSet};
+use crate::values::order::Order as _;
 use crate::values::time::Time;
 
 /// A version, by the transaction that wrote it; `None` is the empty one at the start.
@@ -15,12 +15,12 @@ pub(super) struct Key {
     /// The writers of the first versions, in order.
     pub(super) ordered: Vec<usize>,
     /// The other committed writers, which come later.
-    pub(super) later: BTreeSet<usize>,
-    pub(super) readers: BTreeMap<Version, BTreeSet<usize>>,
+    pub(super) later: SortedSet<usize>,
+    pub(super) readers: SortedMap<Version, SortedSet<usize>>,
 }
 
 pub(super) struct Versions {
-    pub(super) keys: BTreeMap<u32, Key>,
+    pub(super) keys: SortedMap<u32, Key>,
 }
 
 const INTERNAL: &str = "a transaction does not see its own steps in their order";
@@ -31,7 +31,7 @@ fn written(steps: &[Step], key: u32) -> Vec<i64> {
 }
 
 /// The transaction that writes each value of each key.
-pub(super) fn writers(history: &[Transaction]) -> BTreeMap<(u32, i64), usize> {
+pub(super) fn writers(history: &[Transaction]) -> SortedMap<(u32, i64), usize> {
     let steps = history
         .iter()
         .enumerate()
@@ -41,13 +41,13 @@ pub(super) fn writers(history: &[Transaction]) -> BTreeMap<(u32, i64), usize> {
 
 impl Versions {
     pub(super) fn of(history: &[Transaction]) -> Result<Self, Anomaly> {
-        let mut keys: BTreeMap<u32, Key> = BTreeMap::new();
+        let mut keys: SortedMap<u32, Key> = SortedMap::new();
         for step in history.iter().flat_map(|it| &it.call) {
             keys.entry(step.key()).or_default().is_register |= matches!(step, Step::Write(..));
         }
         let writers = writers(history);
         let is_ok = |place: &usize| matches!(history[*place].outcome, CallOutcome::Ok { .. });
-        let mut committed: BTreeSet<usize> = (0..history.len()).filter(is_ok).collect();
+        let mut committed: SortedSet<usize> = (0..history.len()).filter(is_ok).collect();
         for reader in (0..history.len()).filter(is_ok) {
             for (at, step) in history[reader].call.iter().enumerate() {
                 let Step::Read(name, found) = step else { continue };
@@ -78,7 +78,7 @@ impl Versions {
         for key in self.keys.values_mut() {
             let known = key.ordered.len();
             key.ordered.extend(std::mem::take(&mut key.later));
-            key.ordered[known..].sort_by_key(|writer| time(*writer));
+            key.ordered[known..].order_by_key(|writer| time(*writer));
         }
     }
 }
@@ -91,7 +91,7 @@ impl Key {
         mut found: &[i64],
         reader: usize,
         history: &[Transaction],
-        writers: &BTreeMap<(u32, i64), usize>,
+        writers: &SortedMap<(u32, i64), usize>,
     ) -> Result<Vec<usize>, Anomaly> {
         let mut seen = Vec::new();
         while let Some(value) = found.first() {

@@ -1,11 +1,12 @@
 //! Partitions: which links are cut, and which nodes stay connected.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use super::Network;
 use crate::environment::setup::InFlight;
 use crate::values::id::{ClientId, NodeId, NodeSet};
+use crate::values::map::SortedMap;
+use crate::values::order::Order as _;
 
 /// A cut that is in force.
 #[derive(Clone, Debug)]
@@ -57,7 +58,7 @@ fn largest(group: &[u32]) -> u32 {
     if let Some(side) = (0..2).find(has_majority) {
         return side;
     }
-    let mut sizes: BTreeMap<u32, usize> = BTreeMap::new();
+    let mut sizes: SortedMap<u32, usize> = SortedMap::new();
     group.iter().for_each(|group| *sizes.entry(*group).or_default() += 1);
     sizes.into_iter().max_by_key(|(group, size)| (*size, Reverse(*group))).map_or(0, |(it, _)| it)
 }
@@ -155,7 +156,7 @@ impl Network {
         if cuts.is_empty() {
             return nodes.clone();
         }
-        let mut classes: BTreeMap<Vec<u32>, Vec<NodeId>> = BTreeMap::new();
+        let mut classes: SortedMap<Vec<u32>, Vec<NodeId>> = SortedMap::new();
         for node in nodes.iter() {
             let stands = cuts.iter().map(|parts| parts.side(node)).collect();
             classes.entry(stands).or_default().push(node);
@@ -169,7 +170,7 @@ impl Network {
                 class.truncate(1);
             }
         }
-        classes.sort_by_key(|class| Reverse(class.len()));
+        classes.order_by_key(|class| Reverse(class.len()));
         let core_from = |first: usize| {
             let mut core: Vec<usize> = vec![first];
             for other in (0..classes.len()).filter(|other| *other != first) {

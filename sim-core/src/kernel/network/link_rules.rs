@@ -6,6 +6,7 @@ use crate::environment::link_fault::LinkFault;
 use crate::interface::message::Kinds;
 use crate::values::digest::Digest;
 use crate::values::id::NodeSet;
+use crate::values::order::Order as _;
 use crate::values::rng::{Draw, Key};
 
 /// Link faults that a strike brings over some messages.
@@ -115,7 +116,7 @@ impl Network {
         };
         let alike = self.link_rules.iter().filter(is_alike);
         let mut taken: Vec<u64> = alike.map(|other| other.same).collect();
-        taken.sort_unstable();
+        taken.order();
         let same = taken.iter().zip(0..).take_while(|(taken, same)| *taken == same).count() as u64;
         let name = name(same);
         let rule = Rule {

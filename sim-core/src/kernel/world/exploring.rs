@@ -17,6 +17,7 @@ use crate::results::exploration::{Bounds, Position};
 use crate::results::trace::{Ends, EventKind, StepKind};
 use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
+use crate::values::order::Order as _;
 use crate::values::time::{Duration, Time};
 
 type Link = (NodeId, InstanceId);
@@ -316,7 +317,7 @@ impl World<'_> {
         let safety = self.contract.safety;
         let mut timers: Vec<(Time, InstanceId, TimerId)> =
             self.queue.timers().map(|(at, (instance, timer))| (at, instance, timer)).collect();
-        timers.sort_unstable();
+        timers.order();
         let mut limit = Time::from_nanos(u64::MAX);
         if !self.is_untimed() {
             let late = |at: Time| {

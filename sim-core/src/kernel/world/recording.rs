@@ -3,7 +3,6 @@
 //! Whether one is kept is a value; what it takes lies in functions of its own, so that an untraced
 //! run pays for a comparison.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{Attempt, Occurrence, World};
@@ -13,6 +12,7 @@ use crate::kernel::queue::Popped;
 use crate::results::trace::{Ends, EventKind, Link, NodeState, Step, StepKind, Trace};
 use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId};
+use crate::values::map::SortedMap;
 
 /// A trace in the making.
 #[derive(Default)]
@@ -26,7 +26,7 @@ pub(super) struct Recording {
     pub(super) touched: Vec<(u64, InstanceId)>,
     pub(super) states: Vec<NodeState>,
     /// The event that armed each running timer.
-    pub(super) armed_by: BTreeMap<(InstanceId, TimerId), u64>,
+    pub(super) armed_by: SortedMap<(InstanceId, TimerId), u64>,
 }
 
 impl World<'_> {

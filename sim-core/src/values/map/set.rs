@@ -76,6 +76,12 @@ impl<T: Ord> SortedSet<T> {
         Items(self.0.range(range))
     }
 
+    /// The items of both sets, in order.
+    pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
+        let (few, many) = if self.len() < other.len() { (self, other) } else { (other, self) };
+        few.iter().filter(|item| many.contains(item))
+    }
+
     /// The items that the other set lacks.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
         self.iter().filter(|item| !other.contains(item))

@@ -6,6 +6,8 @@
 
 use std::cmp::Ordering;
 
+use sim_core::order::Order as _;
+
 use super::domain::Domain;
 
 /// A solution.
@@ -39,8 +41,8 @@ impl Share {
 
 /// Compares the least shares, then the next to least, and so on.
 fn compare_from_the_least(mut one: Vec<Share>, mut other: Vec<Share>) -> Ordering {
-    one.sort_by(|a, b| a.compare(*b));
-    other.sort_by(|a, b| a.compare(*b));
+    one.order_by(|a, b| a.compare(*b));
+    other.order_by(|a, b| a.compare(*b));
     let pairs = one.into_iter().zip(other);
     pairs.map(|(a, b)| a.compare(b)).find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
 }

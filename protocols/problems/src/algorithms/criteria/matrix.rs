@@ -1,5 +1,7 @@
 //! The decision matrix: the value of each alternative by each criterion.
 
+use sim_core::order::Order as _;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -119,7 +121,7 @@ impl Scores {
     /// The alternatives from best to worst; equals in the order of the list.
     pub fn order(&self) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.0.len()).collect();
-        order.sort_by_key(|alternative| std::cmp::Reverse(self.0[*alternative]));
+        order.order_by_key(|alternative| std::cmp::Reverse(self.0[*alternative]));
         order
     }
 

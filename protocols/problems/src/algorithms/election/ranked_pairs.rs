@@ -8,6 +8,7 @@
 //! The score of an option is the number of others that it stands above in each order.
 
 use sim_core::map::SortedSet;
+use sim_core::order::Order as _;
 
 use super::options::{OPTIONS_MAX, Options};
 use super::pairwise::{Pairwise, tiers};
@@ -71,7 +72,7 @@ fn locked(options: usize, pairwise: &Pairwise) -> (SortedSet<Graph>, bool) {
         .map(|(one, other)| (pairwise.strength(one, other), one, other))
         .filter(|(strength, ..)| *strength > 0)
         .collect();
-    victories.sort_by_key(|(strength, ..)| std::cmp::Reverse(*strength));
+    victories.order_by_key(|(strength, ..)| std::cmp::Reverse(*strength));
     let (mut graphs, mut is_whole) = (SortedSet::from([[Options::EMPTY; OPTIONS_MAX]]), true);
     for alike in victories.chunk_by(|one, other| one.0 == other.0) {
         let alike: Vec<_> = alike.iter().map(|&(_, one, other)| (one, other)).collect();

@@ -10,6 +10,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::order::Order as _;
 use sim_core::rng::Ratio;
 
 /// How the remaining values are averaged.
@@ -70,7 +71,7 @@ impl Average {
     /// The new value, from what was heard and with up to so many liars; `None` if fewer than
     /// 2f + 1 values were heard, since no value would be left.
     pub fn of(self, mut heard: Vec<i64>, liars: usize, timing: Timing) -> Option<i64> {
-        heard.sort_unstable();
+        heard.order();
         let end = heard.len().checked_sub(liars)?;
         let left = heard.get(liars..end).filter(|left| !left.is_empty())?;
         Some(match self {

@@ -6,6 +6,8 @@
 //! are estimates somebody gave (the smallest that a quarter, a half and three quarters do not
 //! exceed), so they are whole numbers as the estimates are.
 
+use sim_core::order::Order as _;
+
 /// What a panel is told.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub struct Feedback {
@@ -20,7 +22,7 @@ pub struct Feedback {
 impl Feedback {
     /// Of these estimates, in any order; `None` if there are none.
     pub fn of(mut estimates: Vec<i64>) -> Option<Self> {
-        estimates.sort_unstable();
+        estimates.order();
         let at = |quarters: usize| {
             let rank = (quarters * estimates.len()).div_ceil(4);
             estimates.get(rank.checked_sub(1)?).copied()

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::order::Order as _;
 
 use super::system::{Gate, System};
 
@@ -58,7 +59,7 @@ impl System {
 
     pub(super) fn minimal_words(&self) -> Result<Vec<Word>, Refusal> {
         let mut words = minimal(&self.gate)?;
-        words.sort_unstable_by_key(|word| (word.count_ones(), word.reverse_bits() ^ Word::MAX));
+        words.order_by_key(|word| (word.count_ones(), word.reverse_bits() ^ Word::MAX));
         Ok(words)
     }
 }
@@ -73,7 +74,7 @@ fn minimal(gate: &Gate) -> Result<Vec<Word>, Refusal> {
         return Err(Refusal::Members(MOST_MEMBERS));
     }
     let mut weighty: Vec<_> = members.iter().filter(|(weight, _)| *weight > 0).collect();
-    weighty.sort_by_key(|(weight, _)| std::cmp::Reverse(*weight));
+    weighty.order_by_key(|(weight, _)| std::cmp::Reverse(*weight));
     let mut parts = Vec::new();
     let (mut met, mut overlapping) = (0, false);
     for (weight, member) in weighty {
@@ -86,7 +87,7 @@ fn minimal(gate: &Gate) -> Result<Vec<Word>, Refusal> {
     let mut found = Vec::new();
     combine(&parts, needed, &[0], &mut found)?;
     if overlapping {
-        found.sort_unstable_by_key(|word| (word.count_ones(), *word));
+        found.order_by_key(|word| (word.count_ones(), *word));
         let mut kept: Vec<Word> = Vec::new();
         for word in found {
             if kept.iter().all(|smaller| smaller & word != *smaller) {

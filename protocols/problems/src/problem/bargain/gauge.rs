@@ -6,6 +6,7 @@ use sim_core::history::{Entry, Event};
 use sim_core::id::NodeSet;
 use sim_core::meaning::Better::{Less, More};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
+use sim_core::order::Order as _;
 
 use super::super::measures::{amount, measure, point};
 use super::{Ending, Negotiate};
@@ -169,7 +170,7 @@ impl Gauge<Negotiate, Ending> for Bargain {
             point(curve, self.mean(Some(outcome)), self.least(Some(outcome)))
         };
         let mut frontier = self.domain.frontier();
-        frontier.sort_by(|one, other| self.mean(Some(*one)).total_cmp(&self.mean(Some(*other))));
+        frontier.order_by(|one, other| self.mean(Some(*one)).total_cmp(&self.mean(Some(*other))));
         let agreed = self.outcome.filter(|_| self.broken_down.is_empty());
         let agreed: Vec<usize> = agreed.into_iter().collect();
         let picked = |solution: Solution| solution.pick(&self.domain).into_iter().collect();

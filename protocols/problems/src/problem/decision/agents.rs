@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::id::{Cluster, NodeId};
+use sim_core::order::Order as _;
 use sim_core::rng::{Draw, Key, Random as _, Ratio};
 
 use super::behavior::AgentBehavior;
@@ -305,7 +306,7 @@ fn standing(heard: impl Iterator<Item = Choice>, listener: Opinion) -> Vec<Choic
         }
     }
     counts.retain(|(count, _)| *count > 0);
-    counts.sort_by_key(|(count, _)| std::cmp::Reverse(*count));
+    counts.order_by_key(|(count, _)| std::cmp::Reverse(*count));
     counts.into_iter().map(|(_, choice)| choice).collect()
 }
 

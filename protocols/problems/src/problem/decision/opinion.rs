@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use sim_core::order::Order as _;
+
 use super::Choice;
 use crate::algorithms::election::OPTIONS_MAX;
 
@@ -68,7 +70,7 @@ impl Opinion {
     pub fn valuing(worth: &[u8]) -> Self {
         let of = u8::try_from(worth.len()).expect("at most OPTIONS_MAX options");
         let mut order: Vec<u8> = (0..of).collect();
-        order.sort_by_key(|option| std::cmp::Reverse(worth[usize::from(*option)]));
+        order.order_by_key(|option| std::cmp::Reverse(worth[usize::from(*option)]));
         let mut opinion = Self { is_ranked: true, ..Self::plain(Choice::new(order[0], of)) };
         opinion.ranking[..order.len()].copy_from_slice(&order);
         opinion.worth[..worth.len()].copy_from_slice(worth);

@@ -3,6 +3,7 @@
 use sim_core::history::Event;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::map::{SortedMap, SortedSet};
+use sim_core::order::Order as _;
 use sim_core::problem::ReportInput;
 use sim_core::report::Section;
 
@@ -161,7 +162,7 @@ impl Story<'_> {
             vec![node.to_string(), format!("went down {times}")]
         });
         let mut rows: Vec<Vec<String>> = conduct.chain(corrupt).chain(crashed).collect();
-        rows.sort_by_key(|row| row[0].trim_start_matches('n').parse::<u32>().unwrap_or(u32::MAX));
+        rows.order_by_key(|row| row[0].trim_start_matches('n').parse::<u32>().unwrap_or(u32::MAX));
         let section = Section::new("Faulty agents");
         if rows.is_empty() {
             return section.text("None: all agents were honest and stayed up.");

@@ -6,6 +6,7 @@ use sim_core::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use sim_core::linearizability::{CasOp, CasResult};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::obligations::Obligations;
+use sim_core::order::Order as _;
 use sim_core::time::Time;
 
 use super::super::kv::{Accesses, Call};
@@ -414,7 +415,7 @@ impl NoLostUpdate {
         let exists = |home: &NodeId| owing.contains(*home) || self.copies.up.contains(*home);
         let mut kept: Vec<Value> =
             homes.filter(exists).flat_map(|home| self.copies.keeps(key, home).to_vec()).collect();
-        kept.sort_unstable();
+        kept.order();
         kept.dedup();
         kept
     }

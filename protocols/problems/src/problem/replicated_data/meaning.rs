@@ -6,6 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::map::SortedMap;
+use sim_core::order::Order as _;
+
 use super::text::word;
 use super::{Action, CharacterId, Dot, Item, Text, Updated, Value, VersionVector};
 
@@ -20,9 +23,9 @@ struct Addition {
 #[derive(Default)]
 pub(super) struct Meaning {
     /// Of each node, its updates in order.
-    made: BTreeMap<u32, Vec<Updated>>,
+    made: SortedMap<u32, Vec<Updated>>,
     /// Of each node, the sums of its first so many updates.
-    sums: BTreeMap<u32, Vec<i64>>,
+    sums: SortedMap<u32, Vec<i64>>,
     additions: BTreeMap<Item, Vec<Addition>>,
 }
 
@@ -147,7 +150,7 @@ impl Meaning {
                 _ => None,
             })
             .collect();
-        values.sort_unstable();
+        values.order();
         values
     }
 

@@ -11,6 +11,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::meaning::Better::{Less, More, Neither};
 use sim_core::meaning::{Better, Described, Meaning, meanings, metrics};
+use sim_core::order::Order as _;
 use sim_core::time::{Duration, Time};
 
 use super::super::measures::{LOAD, amount, measure, point, time};
@@ -560,7 +561,7 @@ impl Gauge<Request, Indication> for Trust {
         for op in self.ignored.keys().copied().collect::<Vec<_>>() {
             self.waited(op, end.at);
         }
-        self.successes.sort();
+        self.successes.order();
         let first_alarm = self.alarms.iter().filter(|(node, _)| self.is_corrupt(**node));
         let first_alarm = first_alarm.map(|(_, at)| *at).min();
         let alarmed =
