@@ -152,6 +152,12 @@ pub trait Monitor<S>: Send {
     /// Checks the state of the node that has just handled an event.
     fn observe(&mut self, node: NodeId, incarnation: Incarnation, state: &S) -> Option<Violation>;
 
+    /// Whether [`observe`](Self::observe) would neither find nor learn anything, so that it need not be called.
+    /// It is worth writing where few events change what the invariants speak of.
+    fn has_seen(&self, _node: NodeId, _incarnation: Incarnation, _state: &S) -> bool {
+        false
+    }
+
     /// Returns a digest of what it remembers. An exploration takes two states for one if their digests
     /// are equal, so a monitor without one may miss what only its memory tells apart.
     fn digest(&self) -> u64 {

@@ -71,6 +71,14 @@ pub struct LogNormal {
     sigma: f64,
 }
 
+impl LogNormal {
+    #[inline(never)]
+    fn sample(&self, bits: u64) -> Duration {
+        let factor = libm::exp(self.sigma * normal_quantile(unit(bits)));
+        Duration::from_nanos_f64(self.p50.as_nanos() as f64 * factor)
+    }
+}
+
 impl Latency {
     /// No delay.
     pub const ZERO: Self = Self::Constant(Duration::ZERO);
@@ -103,6 +111,7 @@ impl Latency {
                 let tail = exponential_quantile(bits);
                 *min + Duration::from_nanos_f64((*mean - *min).as_nanos() as f64 * tail)
             }
+            Self::LogNormal(distribution) => distribution.sample(bits),
             _ => self.sample_slowly(bits),
         }
     }
@@ -111,14 +120,14 @@ impl Latency {
     #[inline(never)]
     fn sample_slowly(&self, bits: u64) -> Duration {
         match self {
-            Self::Constant(_) | Self::Uniform(_) | Self::Exponential { .. } => self.sample(bits),
+            Self::Constant(_)
+            | Self::Uniform(_)
+            | Self::Exponential { .. }
+            | Self::LogNormal(_) => self.sample(bits),
             Self::Normal { mean, deviation } => Duration::from_nanos_f64(
                 mean.as_nanos() as f64 + deviation.as_nanos() as f64 * normal_quantile(unit(bits)),
             ),
-            Self::LogNormal(LogNormal { p50, sigma, .. }) => {
-                let median = p50.as_nanos() as f64;
-                Duration::from_nanos_f64(median * libm::exp(sigma * normal_quantile(unit(bits))))
-            }
+
             Self::Pareto { min, shape } => Duration::from_nanos_f64(
                 min.as_nanos() as f64 * libm::pow(1.0 - unit(bits), -1.0 / shape),
             ),

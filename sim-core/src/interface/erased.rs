@@ -167,6 +167,16 @@ pub(crate) struct Heard {
     pub(crate) corrupt: bool,
 }
 
+/// What is new about the state of a node, for the invariants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Glance {
+    Usual,
+    /// The monitor has not seen it.
+    NewState,
+    /// It has other rising numbers than before, or one fell.
+    NewNumbers,
+}
+
 /// A broken property, as a checker found it.
 pub(crate) type Finding = (Class, Violation);
 
@@ -318,12 +328,15 @@ pub(crate) trait ErasedProtocol {
     fn forget(&mut self, instance: InstanceId, before: u32);
     /// Gives a new instance the records of another.
     fn copy_records(&mut self, from: InstanceId, to: InstanceId);
+    /// Finds out quickly whether the monitor has to see the state of an instance.
+    fn glance(&mut self, instance: InstanceId, node: NodeId, life: Incarnation) -> Glance;
     /// Shows the state of an instance to the monitor.
     fn monitor(
         &mut self,
         instance: InstanceId,
         node: NodeId,
         life: Incarnation,
+        glance: Glance,
     ) -> Option<Violation>;
     /// Reads states and messages that are needed soon, so that they come into the caches together.
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32;

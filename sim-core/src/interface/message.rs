@@ -26,6 +26,7 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
 
     /// Returns the number of signatures that the receiver has to verify; `[cost]` sets the time for
     /// each.
+    #[inline]
     fn signatures(&self) -> u32 {
         0
     }
@@ -38,6 +39,7 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
 
     /// Returns the number of signatures and of vectors of MACs, by which papers compare Byzantine protocols
     /// (Yin et al., "HotStuff", PODC 2019, section 2).
+    #[inline]
     fn authenticators(&self) -> u32 {
         self.signatures()
     }

@@ -15,8 +15,8 @@ use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
 use crate::interface::erased::{
-    Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input, MessageId,
-    RecordId, Subject,
+    Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Glance, Input,
+    MessageId, RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Problem, Promise};
@@ -268,18 +268,35 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         self.stores.records.copy(from, to);
     }
 
+    fn glance(&mut self, instance: InstanceId, node: NodeId, life: Incarnation) -> Glance {
+        let (Some(Some(state)), Some(monitor)) = (self.states.get(instance.index()), &self.monitor)
+        else {
+            return Glance::Usual;
+        };
+        if !P::RISING.is_empty()
+            && !self.rising.glance(instance, life, |readings| state.rising(readings))
+        {
+            return Glance::NewNumbers;
+        }
+        if monitor.has_seen(node, life, state) { Glance::Usual } else { Glance::NewState }
+    }
+
     fn monitor(
         &mut self,
         instance: InstanceId,
         node: NodeId,
         life: Incarnation,
+        glance: Glance,
     ) -> Option<Violation> {
         let state = self.states[instance.index()].as_ref()?;
-        let found = self.monitor.as_mut()?.observe(node, life, state);
-        if found.is_some() || P::RISING.is_empty() {
-            return found;
+        let monitor = self.monitor.as_mut()?;
+        if P::RISING.is_empty() || glance != Glance::NewNumbers {
+            return monitor.observe(node, life, state);
         }
-        self.rising.observe(P::RISING, (instance, node, life), |readings| state.rising(readings))
+        monitor.observe(node, life, state).or_else(|| {
+            self.rising
+                .observe(P::RISING, (instance, node, life), |readings| state.rising(readings))
+        })
     }
 
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32 {

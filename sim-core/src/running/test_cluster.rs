@@ -13,7 +13,7 @@ use crate::checking::checker::{End, Violation};
 use crate::checking::history::Event;
 use crate::interface::application::ProblemApplication;
 use crate::interface::erased::{
-    Action, Call, Common, ErasedApplication as _, ErasedProtocol as _, Moment, RecordId,
+    Action, Call, Common, ErasedApplication as _, ErasedProtocol as _, Glance, Moment, RecordId,
 };
 use crate::interface::message::Forger;
 use crate::interface::problem::Problem;
@@ -440,8 +440,10 @@ impl<P: Protocol> TestCluster<P> {
         let node_state = &self.nodes[node.index()];
         if self.common.cluster.contains(node)
             && !node_state.corrupt
+            && let glance = self.host.glance(InstanceId(node.0), node, node_state.incarnation)
+            && glance != Glance::Usual
             && let Some(violation) =
-                self.host.monitor(InstanceId(node.0), node, node_state.incarnation)
+                self.host.monitor(InstanceId(node.0), node, node_state.incarnation, glance)
         {
             self.violate(violation);
         }

@@ -114,7 +114,8 @@ impl Cluster {
     /// Returns all nodes except `me`, in order.
     #[inline]
     pub fn others(self, me: NodeId) -> impl DoubleEndedIterator<Item = NodeId> + Clone {
-        self.nodes().filter(move |node| *node != me)
+        let count = self.n - u32::from(self.contains(me));
+        (0..count).map(move |other| NodeId(other + u32::from(other >= me.0)))
     }
 
     /// Whether `node` is in the cluster.
@@ -171,14 +172,20 @@ impl NodeSet {
         self.insert_high(node.0)
     }
 
+    #[inline]
     fn insert_high(&mut self, node: u32) -> bool {
         let (place, bit) = Self::place(node);
         let Some(word) = self.high.get_mut(place) else {
-            self.high.resize(place, 0);
-            self.high.push(1 << bit);
+            self.add_word(place, 1 << bit);
             return true;
         };
         std::mem::replace(word, *word | 1 << bit) >> bit & 1 == 0
+    }
+
+    #[cold]
+    fn add_word(&mut self, place: usize, word: u64) {
+        self.high.resize(place, 0);
+        self.high.push(word);
     }
 
     /// Removes `node`. Returns whether it was in the set.

@@ -9,10 +9,10 @@ use std::hash::{Hash, Hasher};
 use std::ops::{Bound, Index, RangeBounds};
 use std::{cmp, slice, vec};
 
-pub use nodes::NodeMap;
+pub use dense::{DenseMap, NodeMap, Numbered};
 pub use set::SortedSet;
 
-mod nodes;
+mod dense;
 mod set;
 
 /// How many entries one vector holds at most. Moving so many costs about as much as finding the place.

@@ -373,6 +373,11 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_time_in_milliseconds_keeps_its_fraction() {
+        assert_eq!(Time::from_nanos(2_500_000).as_millis_f64(), 2.5);
+    }
+
+    #[test]
     fn durations_are_read_exactly_and_written_back() {
         for (text, nanos, written) in [
             ("150ms", 150_000_000, "150ms"),

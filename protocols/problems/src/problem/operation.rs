@@ -34,9 +34,7 @@ impl<T: Clone> PerOp<T> {
 
     #[inline(always)]
     pub(super) fn slot(&mut self, op: OpId) -> &mut Option<T> {
-        let (own, at) = (place(&mut self.0, op.client.0 as usize), op.sequence as usize);
-        // An empty slot means nothing, so many are made at once.
-        if at < own.len() { &mut own[at] } else { grow(own, at, at + at / 8) }
+        slot(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
     }
 
     /// All that is remembered, by client and sequence number.
@@ -55,17 +53,29 @@ impl<T: Clone> PerOp<T> {
 /// The place `at` of a vector that grows to have it.
 #[inline(always)]
 pub fn place<T: Clone + Default>(places: &mut Vec<T>, at: usize) -> &mut T {
-    if at < places.len() { &mut places[at] } else { grow(places, at, at) }
+    if at < places.len() { &mut places[at] } else { grow(places, at) }
 }
 
-/// Makes all places up to the last, and returns one of them.
+/// The same where an empty place means nothing, so that many are made at once.
+#[inline(always)]
+pub(super) fn slot<T>(slots: &mut Vec<Option<T>>, at: usize) -> &mut Option<T> {
+    if at < slots.len() { &mut slots[at] } else { add_slots(slots, at) }
+}
+
 #[cold]
 #[inline(never)]
-fn grow<T: Default>(places: &mut Vec<T>, at: usize, last: usize) -> &mut T {
-    while places.len() <= last {
+fn grow<T: Default>(places: &mut Vec<T>, at: usize) -> &mut T {
+    while places.len() < at {
         places.push(T::default());
     }
-    &mut places[at]
+    places.push_mut(T::default())
+}
+
+#[cold]
+#[inline(never)]
+fn add_slots<T>(slots: &mut Vec<Option<T>>, at: usize) -> &mut Option<T> {
+    slots.resize_with((at + 1).next_power_of_two().max(4), || None);
+    &mut slots[at]
 }
 
 /// A finding, made out of line: its words would slow down every check that finds nothing.

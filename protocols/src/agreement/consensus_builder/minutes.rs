@@ -4,7 +4,7 @@
 //! They only grow, by one closed round at a time, and what they say follows from the proposals and
 //! the ballots in them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_core::id::{Cluster, NodeId};
 use sim_core::order::Order as _;
@@ -149,7 +149,9 @@ impl Minutes {
         let mut options: Vec<Choice> = counts.keys().copied().collect();
         options.order_by_key(|option| std::cmp::Reverse(counts[option]));
         options.truncate(crate::algorithms::election::OPTIONS_MAX);
-        options.into_iter().collect::<BTreeSet<_>>().into_iter().collect()
+        options.order();
+        options.dedup();
+        options
     }
 
     /// The ballot of an agent that thinks so in the next round.

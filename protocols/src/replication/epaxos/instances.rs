@@ -105,6 +105,8 @@ impl Entry {
 pub struct Instances {
     /// By replica, then by number.
     rows: Vec<Vec<Entry>>,
+    /// How many all rows have.
+    count: u64,
     /// By replica: the outcomes of all its instances up to this number are known.
     known: Vec<u64>,
     /// Those without an outcome.
@@ -120,6 +122,7 @@ impl Instances {
     pub fn new(replicas: u32) -> Self {
         Self {
             rows: vec![Vec::new(); replicas as usize],
+            count: 0,
             known: vec![0; replicas as usize],
             open: SortedSet::new(),
             committed: SortedSet::new(),
@@ -152,6 +155,7 @@ impl Instances {
         for number in self.last(replica) + 1..number + 1 {
             self.open.insert(Instance { replica, number });
             self.rows[replica.index()].push(Entry::default());
+            self.count += 1;
         }
     }
 
@@ -166,7 +170,7 @@ impl Instances {
 
     /// How many have an outcome.
     pub fn decided(&self) -> u64 {
-        self.rows.iter().map(|row| row.len() as u64).sum::<u64>() - self.open.len() as u64
+        self.count - self.open.len() as u64
     }
 
     /// Those without an outcome.
@@ -186,8 +190,8 @@ impl Instances {
 
     /// The first row in which not all outcomes are known that a command may depend on: the last of them.
     pub fn first_unknown(&self, attributes: &Attributes) -> Option<Instance> {
-        let mut rows = self.known.iter().zip(attributes.dependencies.iter()).enumerate();
-        let (replica, (_, last)) = rows.find(|(_, (known, last))| last > known)?;
+        let mut rows = attributes.dependencies.iter().enumerate();
+        let (replica, last) = rows.find(|(replica, last)| **last > self.known[*replica])?;
         Some(Instance { replica: NodeId(replica as u32), number: *last })
     }
 

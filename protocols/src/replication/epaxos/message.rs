@@ -43,11 +43,11 @@ impl Attributes {
 
     /// The dependencies of both, and the higher sequence number.
     pub fn join(&self, other: &Self) -> Self {
-        if self.dependencies.iter().zip(other.dependencies.iter()).all(|(one, other)| one >= other)
-        {
+        let pairs =
+            self.dependencies.iter().enumerate().map(|(row, one)| (one, &other.dependencies[row]));
+        if pairs.clone().all(|(one, other)| one >= other) {
             return Self { sequence: self.sequence.max(other.sequence), ..self.clone() };
         }
-        let pairs = self.dependencies.iter().zip(other.dependencies.iter());
         Self {
             sequence: self.sequence.max(other.sequence),
             dependencies: pairs.map(|(one, other)| *one.max(other)).collect(),

@@ -26,7 +26,7 @@
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::map::SortedMap;
+use sim_core::map::{DenseMap, SortedMap};
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Mutant, Protocol, Request, Stored,
 };
@@ -91,7 +91,7 @@ pub struct Epaxos {
     /// How many operations were done.
     applied: u64,
     /// How many writes were executed, by key.
-    writes: SortedMap<u32, u64>,
+    writes: DenseMap<u32, u64>,
     milestones: Vec<Milestone>,
 }
 
@@ -196,7 +196,7 @@ impl Epaxos {
     fn apply(&mut self, instance: Instance, operation: Operation, ctx: &mut Context<'_>) {
         let (key, is_write) = (operation.key(), operation.is_write());
         let Operation { op, command } = operation;
-        let writes = self.writes.entry(key).or_default();
+        let writes = self.writes.get_or_insert_with(key, || 0);
         self.milestones.push(Milestone::Executed { instance, op, key, rank: *writes, is_write });
         *writes += u64::from(is_write);
         let status = self.sessions.status(op);
@@ -333,7 +333,7 @@ impl Protocol for Epaxos {
             batch: Batching::default(),
             store: Store::default(),
             applied: 0,
-            writes: SortedMap::new(),
+            writes: DenseMap::new(),
             milestones: Vec::new(),
         };
         let mut committed = Vec::new();

@@ -81,7 +81,7 @@ impl Rules {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn covers(&self, signature: Signature, phase: Phase, proposal: &Proposal) -> bool {
         // With a constant domain, its letters are read when this is compiled.
         match (self.bound, phase) {
@@ -94,7 +94,7 @@ impl Rules {
 
     /// Whose vote this is, if it is anybody's. A signed vote counts for its signer, whoever passes
     /// it on; another one for the sender, whom the channel names.
-    #[inline]
+    #[inline(always)]
     pub fn voter(
         &self,
         from: NodeId,

@@ -103,7 +103,7 @@ struct Place {
 }
 
 /// What a replica looked like when it was last seen.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Debug, Default)]
 struct Seen {
     incarnation: Incarnation,
     low: Sequence,
@@ -126,6 +126,14 @@ impl<M: Machine> Monitor<Pbft<M>> for Invariants {
     ];
 
     #[inline]
+    fn has_seen(&self, node: NodeId, incarnation: Incarnation, state: &Pbft<M>) -> bool {
+        let Pbft::Replica(replica) = state else { return true };
+        let log = replica.log();
+        replica.milestones().is_empty()
+            && self.seen.get(node.index()) == Some(&Seen { incarnation, low: log.low() })
+            && (log.low()..=log.high()).contains(&replica.executed())
+    }
+
     fn observe(
         &mut self,
         node: NodeId,
@@ -134,10 +142,7 @@ impl<M: Machine> Monitor<Pbft<M>> for Invariants {
     ) -> Option<Violation> {
         let Pbft::Replica(replica) = state else { return None };
         let found = self.watermarks(node, incarnation, replica);
-        match replica.milestones() {
-            [] => found,
-            milestones => self.pass(node, milestones, found),
-        }
+        self.pass(node, replica.milestones(), found)
     }
 }
 
@@ -151,7 +156,6 @@ impl Invariants {
     }
 
     /// Keeps all milestones. Returns the first violation, which may have been found before.
-    #[inline(never)]
     fn pass(
         &mut self,
         node: NodeId,
@@ -167,7 +171,6 @@ impl Invariants {
         })
     }
 
-    #[inline(always)]
     fn watermarks<M: Machine>(
         &mut self,
         node: NodeId,

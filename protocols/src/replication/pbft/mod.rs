@@ -159,7 +159,7 @@ impl<M: Machine> Protocol for Pbft<M> {
         Some(Digest::of(self))
     }
 
-    #[inline]
+    #[inline(always)]
     fn rising(&self, readings: &mut Readings<'_>) {
         if let Self::Replica(replica) = self {
             readings.read(&VIEW, 0, replica.view());

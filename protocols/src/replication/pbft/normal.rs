@@ -146,6 +146,7 @@ impl<M: Machine> Replica<M> {
         self.unsaved.push_back((mark, Own::Vote { phase, proposal, seal }));
     }
 
+    #[inline(never)]
     pub(super) fn on_vote(
         &mut self,
         from: NodeId,
@@ -169,7 +170,7 @@ impl<M: Machine> Replica<M> {
     }
 
     /// Counts a genuine vote.
-    #[inline]
+    #[inline(always)]
     pub(super) fn count(
         &mut self,
         voter: NodeId,

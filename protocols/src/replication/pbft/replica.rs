@@ -243,6 +243,7 @@ impl<M: Machine> Replica<M> {
     /// What it waits for now; a primary waits like everybody. Say that f replicas have moved on, f
     /// have executed the request, and the liars keep silent. Then the client lacks one answer, the
     /// primary lacks votes, and only its own view change makes the f+1 that take all along.
+    #[inline(always)]
     fn awaited(&self) -> Awaited {
         if !self.active {
             // Who has moved on has been here: a quorum that falls apart must not end the wait.
@@ -267,18 +268,24 @@ impl<M: Machine> Replica<M> {
     }
 
     /// Begins to wait, if there is something new to wait for.
+    #[inline(always)]
     fn look_after_timers(&mut self, ctx: &mut Context<'_, M>) {
         let awaited = self.awaited();
         if awaited != self.patience.awaited {
-            (self.patience.awaited, self.patience.since) = (awaited, ctx.elapsed());
-            let due = self.patience.since + self.limit(ctx);
-            // A timer that fires too early is armed again; one that fires too late is not left.
-            if awaited != Awaited::Nothing && self.patience.fires.is_none_or(|at| at > due) {
-                self.arm_patience(due, ctx);
-            }
+            self.wait_for(awaited, ctx);
         }
         if self.repeating.is_none() && self.is_unfinished() {
             self.watch_progress(ctx);
+        }
+    }
+
+    #[inline(never)]
+    fn wait_for(&mut self, awaited: Awaited, ctx: &mut Context<'_, M>) {
+        (self.patience.awaited, self.patience.since) = (awaited, ctx.elapsed());
+        let due = self.patience.since + self.limit(ctx);
+        // A timer that fires too early is armed again; one that fires too late is not left.
+        if awaited != Awaited::Nothing && self.patience.fires.is_none_or(|at| at > due) {
+            self.arm_patience(due, ctx);
         }
     }
 

@@ -106,6 +106,7 @@ pub enum Entries {
 
 impl Entries {
     /// These entries.
+    #[inline]
     pub fn of(entries: &[Entry]) -> Self {
         match entries {
             [] => Self::None { round: 0 },

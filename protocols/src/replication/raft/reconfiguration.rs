@@ -62,12 +62,16 @@ impl<M: Machine> Raft<M> {
 
     /// As leader, takes the next step towards the members that are wanted, if the last step is
     /// committed.
+    #[inline]
     pub(super) fn reconfigure(&mut self, ctx: &mut Context<'_, M>) {
-        let latest = self.members.latest();
-        if self.wanted.is_empty() && latest.is_none_or(|(index, _)| index == 0) {
-            return;
+        if !self.wanted.is_empty() || self.members.latest().is_some_and(|(index, _)| index > 0) {
+            self.change_members(ctx);
         }
-        let (index, now) = latest.unwrap_or((0, Members::first(ctx.cluster().n)));
+    }
+
+    #[inline(never)]
+    fn change_members(&mut self, ctx: &mut Context<'_, M>) {
+        let (index, now) = self.members.latest().unwrap_or((0, Members::first(ctx.cluster().n)));
         // Without an entry of its own term, a leader may not know of another change that was committed
         // (Ongaro, raft-dev, 10 July 2015).
         let leads_for_sure = self.log.get(self.commit).is_some_and(|it| it.term == self.term);

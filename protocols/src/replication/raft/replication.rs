@@ -57,8 +57,12 @@ impl Leader {
     }
 
     /// How far each follower's log is known to agree with its own.
+    #[inline]
     pub(super) fn matched(&self) -> impl Iterator<Item = (NodeId, Index)> + '_ {
-        (0..).map(NodeId).zip(self.progress.iter().map(|progress| progress.matched))
+        self.progress
+            .iter()
+            .enumerate()
+            .map(|(node, progress)| (NodeId(node as u32), progress.matched))
     }
 }
 
@@ -126,6 +130,7 @@ impl Leader {
     }
 
     /// The last index that a majority has.
+    #[inline]
     fn agreed(&self, voters: Voters) -> Index {
         match voters {
             // A minority ranks below it, or just as high.
@@ -147,6 +152,7 @@ impl Progress {
     }
 
     /// The next entries to send, after their predecessor's place.
+    #[inline]
     fn next_batch(&mut self, log: &Log, max: u32) -> (Place, Entries) {
         let previous = log.place(self.next - 1);
         let entries = log.batch(self.next, max);
@@ -510,7 +516,7 @@ impl<M: Machine> Raft<M> {
             return;
         }
         ctx.announce(ProtocolEvent::Committed { index });
-        let committed = self.commit + 1..=index;
+        let committed = self.commit + 1..index + 1;
         self.commit = index;
         for index in committed {
             let entry = self.log.get(index).expect("only what the log has is committed");

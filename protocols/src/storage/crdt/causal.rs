@@ -125,7 +125,9 @@ impl<V> Default for DotFun<V> {
 impl<V> DotFun<V> {
     /// One dot with its value.
     pub fn of(dot: Dot, value: V) -> Self {
-        Self(BTreeMap::from([(dot, value)]))
+        let mut one = BTreeMap::new();
+        one.insert(dot, value);
+        Self(one)
     }
 
     /// The values, in the order of their dots.
@@ -171,7 +173,9 @@ impl<K, S> Default for DotMap<K, S> {
 impl<K: Copy + Ord, S: DotStore> DotMap<K, S> {
     /// One key with its store.
     pub fn of(key: K, store: S) -> Self {
-        Self(BTreeMap::from([(key, store)]))
+        let mut one = BTreeMap::new();
+        one.insert(key, store);
+        Self(one)
     }
 
     /// All dots of a key.

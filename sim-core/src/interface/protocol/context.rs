@@ -160,20 +160,25 @@ impl<P: Protocol> Context<'_, P> {
     }
 
     /// Sends `message` to `to`. Panics if the node does not exist.
-    #[inline]
+    #[inline(always)]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
-        let bytes = message.bytes();
         self.stores.messages.count(&message, (to != self.call.me).into());
-        let message = self.stores.messages.put(message);
+        self.post(to, message.bytes(), message.kind(), message);
+    }
+
+    /// Apart from `send`, so that size and kind are known where the message is made.
+    #[inline]
+    fn post(&mut self, to: NodeId, bytes: u32, kind: usize, message: P::Message) {
+        let message = self.stores.messages.put_as(message, kind);
         self.push(Action::Send { to, bytes, message });
     }
 
     /// Sends `message` to every other node.
     #[inline]
     pub fn broadcast(&mut self, message: P::Message) {
-        let (bytes, mut others) = (message.bytes(), 0);
+        let (bytes, kind, mut others) = (message.bytes(), message.kind(), 0);
         for to in self.call.common.cluster.others(self.call.me) {
-            let message = self.stores.messages.put(message.clone());
+            let message = self.stores.messages.put_as(message.clone(), kind);
             self.push(Action::Send { to, bytes, message });
             others += 1;
         }

@@ -141,6 +141,7 @@ impl World<'_> {
     }
 
     /// Does what the fault says.
+    #[cold]
     fn apply(&mut self, active: usize, strike: FaultOccurrence, fault: &Fault) {
         match fault {
             Fault::Partition { groups } => {
@@ -351,6 +352,7 @@ impl World<'_> {
 
     /// Ends what a strike did: mends its cut, restarts whom it took down.
     #[inline(never)]
+    #[cold]
     pub(super) fn undo(&mut self, active: usize) {
         let broken = self.connections().filter(|link| self.is_broken(*link)).collect();
         let mended = self.network.mend(active);

@@ -9,7 +9,7 @@ use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::obligations::Obligations;
 use sim_core::time::{Duration, Time};
 
-use super::super::operation::{PerOp, place, rarely};
+use super::super::operation::{PerOp, place, rarely, slot};
 use super::{Command, Indication};
 
 /// That a node said something about an operation and a position, and when.
@@ -62,7 +62,7 @@ pub(super) struct Agreement {
 impl Checker<Command, Indication> for Agreement {
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         let (saying, command) = delivery(entry)?;
-        let first = place(&mut self.first, saying.position as usize);
+        let first = slot(&mut self.first, saying.position as usize);
         let (earlier, agreed) = first.get_or_insert((saying, command));
         if (earlier.op, *agreed) == (saying.op, command) {
             return None;
@@ -155,7 +155,7 @@ impl Checker<Command, Indication> for Durability {
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         let contradiction = if let Some((saying, _)) = delivery(entry) {
             let at = saying.position as usize;
-            place(&mut self.delivered, at).get_or_insert(saying);
+            slot(&mut self.delivered, at).get_or_insert(saying);
             self.placed.slot(saying.op).get_or_insert(saying);
             let here = self.acknowledged.get(at).and_then(Option::as_ref);
             let there = self.answered.get(saying.op);
@@ -163,7 +163,7 @@ impl Checker<Command, Indication> for Durability {
         } else {
             let saying = acknowledgement(entry)?;
             let at = saying.position as usize;
-            let here = &*place(&mut self.acknowledged, at).get_or_insert(saying);
+            let here = &*slot(&mut self.acknowledged, at).get_or_insert(saying);
             let answered = &*self.answered.slot(saying.op).get_or_insert(saying);
             let placed = self.placed.get(saying.op);
             let elsewhere = placed.filter(|placed| placed.position != saying.position);

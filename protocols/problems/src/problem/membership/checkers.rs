@@ -7,6 +7,7 @@ use sim_core::map::NodeMap;
 use sim_core::obligations::Obligations;
 use sim_core::time::Time;
 
+use super::super::operation::rarely;
 use super::standing::{NodeRecord, SharedStandings, Standings};
 use super::{Belief, Indication, Request, Status};
 
@@ -27,13 +28,11 @@ impl Checker<Request, Indication> for NoResurrection {
                 None
             }
             Event::Indicated { indication: Indication::Changed { member, belief }, .. } => {
-                let (before, when) =
-                    self.believed.entry(node).or_default().insert(member, (belief, at))?;
-                (belief < before).then(|| {
-                    format!(
-                        "{node} saw {member} as {before:?} at {when} s, but as {belief:?} at {at} s"
-                    )
-                })
+                let (before, when) = self
+                    .believed
+                    .get_or_insert_with(node, NodeMap::new)
+                    .insert(member, (belief, at))?;
+                (belief < before).then(move || rarely(move || format!("{node} saw {member} as {before:?} at {when} s, but as {belief:?} at {at} s")))
             }
             _ => None,
         }

@@ -76,7 +76,7 @@ impl NodeRecord {
         let is_present = belief.is_present();
         // Who was not known was not present.
         let unknown = HeldBelief { belief: belief.turned(Status::Left), since: at };
-        let held = self.beliefs.entry(member).or_insert(unknown);
+        let held = self.beliefs.get_or_insert_with(member, || unknown);
         let has_turned = held.belief.is_present() != is_present;
         match (has_turned, is_present) {
             (true, true) => self.present += 1,
@@ -99,7 +99,7 @@ pub(super) struct Standings {
 impl Standings {
     /// Takes in an entry. Returns whether its node came to see another as present, or as gone.
     pub(super) fn observe(&mut self, entry: &Entry<Request, Indication>) -> bool {
-        let (at, node) = (entry.at, self.nodes.entry(entry.node).or_default());
+        let (at, node) = (entry.at, self.nodes.get_or_insert_with(entry.node, Default::default));
         let was_member = node.is_member();
         let mut has_turned = false;
         match entry.event {
