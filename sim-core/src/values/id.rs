@@ -172,7 +172,7 @@ impl NodeSet {
         self.insert_high(node.0)
     }
 
-    #[inline]
+    #[inline(always)]
     fn insert_high(&mut self, node: u32) -> bool {
         let (place, bit) = Self::place(node);
         let Some(word) = self.high.get_mut(place) else {

@@ -430,7 +430,10 @@ impl<K, V> Default for SortedMap<K, V> {
 
 impl<K: PartialEq, V: PartialEq> PartialEq for SortedMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        self.len == other.len && self.iter().eq(other)
+        match self.rest.is_empty() && other.rest.is_empty() {
+            true => self.first == other.first,
+            false => self.len == other.len && self.iter().eq(other),
+        }
     }
 }
 

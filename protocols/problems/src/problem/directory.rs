@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::{Checker, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
-use sim_core::map::SortedMap;
+use sim_core::map::{NodeMap, SortedMap};
 use sim_core::meaning::About;
 use sim_core::obligations::Obligations;
 use sim_core::problem::{self, Answer, Problem, Promise, Span};
@@ -261,7 +261,7 @@ struct Shown {
 struct Versions {
     /// Each version that was newer than all before it, and when it was shown first.
     first: Vec<(u32, Time)>,
-    nodes: SortedMap<NodeId, Shown>,
+    nodes: NodeMap<Shown>,
 }
 
 impl Versions {
@@ -289,7 +289,7 @@ impl Versions {
 struct Convergence {
     shown: SortedMap<Key, Versions>,
     /// When each node started last.
-    booted: SortedMap<NodeId, Time>,
+    booted: NodeMap<Time>,
 }
 
 impl Checker<Write, EntryState> for Convergence {

@@ -150,7 +150,6 @@ impl Minutes {
         options.order_by_key(|option| std::cmp::Reverse(counts[option]));
         options.truncate(crate::algorithms::election::OPTIONS_MAX);
         options.order();
-        options.dedup();
         options
     }
 

@@ -85,12 +85,19 @@ impl State {
 
     /// What somebody lacks who has these versions of each key, with who has seen it, folded.
     pub(super) fn newer_than(&self, has: &[(Key, u32, u32)]) -> Vec<(Key, Version)> {
-        let has: SortedMap<Key, (u32, u32)> =
-            has.iter().map(|(key, version, seen)| (*key, (*version, *seen))).collect();
-        let lacks = |(key, version): &(&Key, &Version)| match has.get(key) {
-            None => true,
-            Some((known, _)) if *known != version.version => *known < version.version,
-            Some((_, seen)) => *seen != version.fold(),
+        // Both are in the order of keys.
+        let mut rest = has;
+        let lacks = |(key, version): &(&Key, &Version)| {
+            while let [(other, ..), later @ ..] = rest
+                && other < *key
+            {
+                rest = later;
+            }
+            match rest.first().filter(|(other, ..)| other == *key) {
+                None => true,
+                Some((_, known, _)) if *known != version.version => *known < version.version,
+                Some((.., seen)) => *seen != version.fold(),
+            }
         };
         let entries = self.entries.iter().filter(lacks);
         entries.map(|(key, version)| (*key, version.clone())).collect()

@@ -151,21 +151,21 @@ impl<M: Machine> Replica<M> {
         &mut self,
         from: NodeId,
         phase: Phase,
-        proposal: Proposal,
-        seal: Seal,
+        proposal: &Proposal,
+        seal: &Seal,
         ctx: &mut Context<'_, M>,
     ) {
-        let Some(voter) = self.rules.voter(from, seal, phase, &proposal) else { return };
+        let Some(voter) = self.rules.voter(from, *seal, phase, proposal) else { return };
         // A primary's vote on its own proposal is its pre-prepare.
         if phase == Phase::Prepare && voter == self.rules.primary(proposal.view) {
             return;
         }
         if proposal.view > self.view || (proposal.view == self.view && !self.active) {
-            return self.keep_for_later(from, Message::vote(phase, proposal, seal));
+            return self.keep_for_later(from, Message::vote(phase, *proposal, *seal));
         }
         // One's own word counts from one's own mouth: it may be an echo from before a crash.
         if voter != ctx.me() {
-            self.count(voter, phase, proposal, seal, ctx);
+            self.count(voter, phase, *proposal, *seal, ctx);
         }
     }
 

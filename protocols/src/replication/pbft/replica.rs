@@ -178,6 +178,7 @@ impl<M: Machine> Replica<M> {
         Progress { view: self.view, active: self.active, executed: self.executed }
     }
 
+    #[inline(always)]
     pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, M>) {
         self.milestones.clear();
         self.take(from, message, ctx);
@@ -195,10 +196,10 @@ impl<M: Machine> Replica<M> {
         }
         match message {
             Message::PrePrepare(offer) => self.on_pre_prepare(from, offer, ctx),
-            Message::Prepare { proposal, seal } => {
+            Message::Prepare { ref proposal, ref seal } => {
                 self.on_vote(from, Phase::Prepare, proposal, seal, ctx);
             }
-            Message::Commit { proposal, seal } => {
+            Message::Commit { ref proposal, ref seal } => {
                 self.on_vote(from, Phase::Commit, proposal, seal, ctx);
             }
             Message::Checkpoint(checkpoint) => self.on_checkpoint(checkpoint, ctx),

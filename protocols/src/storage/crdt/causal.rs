@@ -5,9 +5,11 @@
 //! that is a version vector when nothing is missing. Bieniusa et al., "An Optimized Conflict-free
 //! Replicated Set" (2012); Almeida, Shoker and Baquero (2018), section 7, whose terms these are.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
+
+use sim_core::map::{SortedMap, SortedSet};
 
 use super::data_type::WORD;
 use crate::problem::replicated_data::{Dot, VersionVector};
@@ -17,7 +19,7 @@ use crate::problem::replicated_data::{Dot, VersionVector};
 pub struct Context {
     prefix: VersionVector,
     /// None of them is next to the prefix.
-    cloud: BTreeSet<Dot>,
+    cloud: SortedSet<Dot>,
 }
 
 impl Context {
@@ -114,20 +116,18 @@ impl DotStore for DotSet {
 
 /// A value for each dot.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct DotFun<V>(BTreeMap<Dot, V>);
+pub struct DotFun<V>(SortedMap<Dot, V>);
 
 impl<V> Default for DotFun<V> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self(SortedMap::new())
     }
 }
 
 impl<V> DotFun<V> {
     /// One dot with its value.
     pub fn of(dot: Dot, value: V) -> Self {
-        let mut one = BTreeMap::new();
-        one.insert(dot, value);
-        Self(one)
+        Self(SortedMap::from([(dot, value)]))
     }
 
     /// The values, in the order of their dots.
@@ -162,20 +162,18 @@ impl<V: Clone + Eq + Debug + Hash> DotStore for DotFun<V> {
 
 /// A store for each key; a key whose store is empty is not there.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct DotMap<K, S>(pub(super) BTreeMap<K, S>);
+pub struct DotMap<K, S>(pub(super) SortedMap<K, S>);
 
 impl<K, S> Default for DotMap<K, S> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self(SortedMap::new())
     }
 }
 
 impl<K: Copy + Ord, S: DotStore> DotMap<K, S> {
     /// One key with its store.
     pub fn of(key: K, store: S) -> Self {
-        let mut one = BTreeMap::new();
-        one.insert(key, store);
-        Self(one)
+        Self(SortedMap::from([(key, store)]))
     }
 
     /// All dots of a key.

@@ -50,7 +50,25 @@ impl Day {
     /// Moves the earlier entries or the later ones, whichever are fewer.
     #[inline(never)]
     fn insert(&mut self, due: Due) -> bool {
-        let reach = ((self.entries.len() - self.taken) / 2).min(SHORT);
+        let reach = (self.entries.len() - self.taken) / 2;
+        if reach <= SHORT {
+            return self.insert_within(reach, due);
+        }
+        // A flood that comes in order often stands before one late entry, such as the next request.
+        if self.entries.len() != self.entries.capacity()
+            && let [.., before, last] = &mut self.entries[..]
+            && (before.0..last.0).contains(&due.0)
+        {
+            let last = std::mem::replace(last, due);
+            self.entries.push(last);
+            return true;
+        }
+        self.insert_within(SHORT, due)
+    }
+
+    /// Moves earlier entries if they are at most so many.
+    #[inline(always)]
+    fn insert_within(&mut self, reach: usize, due: Due) -> bool {
         let front = self.entries.get_mut(self.taken.wrapping_sub(1)..self.taken + reach + 1);
         let Some([hole, earlier @ .., later]) = front else { return self.insert_from_end(due) };
         if later.0 <= due.0 {

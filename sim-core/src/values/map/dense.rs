@@ -178,6 +178,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn keys_stand_in_order_in_whichever_they_come() {
+        for step in [1, 7, 299] {
+            let (mut map, mut model) = (DenseMap::new(), std::collections::BTreeMap::new());
+            for turn in 0..700_u32 {
+                let key = turn * step % 300;
+                match turn % 7 {
+                    0 => assert_eq!(map.remove(&(key / 2)), model.remove(&(key / 2))),
+                    1..4 => assert_eq!(map.insert(key, turn), model.insert(key, turn)),
+                    _ => assert_eq!(
+                        map.get_or_insert_with(key, || turn),
+                        model.entry(key).or_insert(turn)
+                    ),
+                }
+            }
+            assert!(map.len() == model.len() && map.iter().eq(&model), "{step}");
+        }
+    }
+
+    #[test]
     fn a_node_is_found_however_many_are_missing() {
         for gap in [2, 128, 200, 999] {
             let map: NodeMap<u32> =
