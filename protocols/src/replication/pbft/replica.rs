@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sim_core::id::{NodeId, OpId};
+use sim_core::map::SortedMap;
 use sim_core::protocol::DiskMark;
 use sim_core::time::{Duration, Time};
 
@@ -101,7 +102,7 @@ pub struct Replica<M> {
     /// What began the current view; nothing begins view 0.
     pub(super) new_view: Option<Arc<NewView>>,
     /// What each replica said of views that have not begun here.
-    pub(super) early: Vec<Vec<Message>>,
+    pub(super) early: SortedMap<NodeId, Vec<Message>>,
     /// View changes in a row without an operation between them.
     pub(super) attempts: u32,
     pub(super) patience: Patience,
@@ -159,7 +160,7 @@ impl<M: Machine> Replica<M> {
             checkpoints: (0..n).map(|_| Vec::new()).collect(),
             view_changes: vec![None; n],
             new_view: None,
-            early: (0..n).map(|_| Vec::new()).collect(),
+            early: SortedMap::new(),
             attempts: 0,
             patience: Patience::default(),
             repeating: None,

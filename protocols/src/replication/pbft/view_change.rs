@@ -204,7 +204,7 @@ impl<M: Machine> Replica<M> {
 
     /// Keeps what is said of a view that has not begun here, as much as an honest replica may say.
     pub(super) fn keep_for_later(&mut self, from: NodeId, message: Message) {
-        let early = &mut self.early[from.index()];
+        let early = self.early.entry(from).or_default();
         if (early.len() as u64) < 2 * self.rules.window {
             early.push(message);
         }
@@ -212,7 +212,7 @@ impl<M: Machine> Replica<M> {
 
     fn hear_early(&mut self, ctx: &mut Context<'_, M>) {
         for from in self.rules.cluster.nodes() {
-            for message in std::mem::take(&mut self.early[from.index()]) {
+            for message in self.early.remove(&from).unwrap_or_default() {
                 self.take(from, message, ctx);
             }
         }
