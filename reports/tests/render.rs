@@ -6,8 +6,10 @@ use reports::plot::{CHARTS, Chart};
 use reports::row::{SeriesRow, Tables};
 use reports::{Error, render};
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use synthetic::Sweep;
 
 const SMALL: Sweep<'_> = Sweep {
@@ -16,6 +18,19 @@ const SMALL: Sweep<'_> = Sweep {
     losses: &[0.0, 5.0],
     seeds: 40,
 };
+
+/// The tables are made once, which takes longer than most tests of them.
+fn write_small(dir: &Path) {
+    static MADE: OnceLock<Vec<(OsString, Vec<u8>)>> = OnceLock::new();
+    let files = MADE.get_or_init(|| {
+        synthetic::write(dir, &SMALL);
+        let files = fs::read_dir(dir).expect("a folder").flatten();
+        files.map(|file| (file.file_name(), fs::read(file.path()).expect("a table"))).collect()
+    });
+    for (name, bytes) in files {
+        fs::write(dir.join(name), bytes).expect("a writable folder");
+    }
+}
 
 /// An empty folder of the test's own.
 fn folder(name: &str) -> PathBuf {
@@ -44,7 +59,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 #[test]
 fn a_folder_is_rendered_whole_and_the_same_twice() {
     let dir = folder("whole");
-    synthetic::write(&dir, &SMALL);
+    write_small(&dir);
     let rendered = render(&dir).expect("a rendering");
     let charts: Vec<&str> = rendered.figures.iter().map(|figure| figure.chart).collect();
     for chart in ["verdicts", "availability", "latency-cdf", "latency-vs-loss", "election-downtime"]
@@ -94,7 +109,7 @@ fn charts_of_many_points_are_those_of_all_their_rows() {
 #[test]
 fn the_points_table_has_the_columns_of_the_contract_and_refuses_what_it_cannot_know() {
     let dir = folder("points");
-    synthetic::write(&dir, &SMALL);
+    write_small(&dir);
     let rendered = render(&dir).expect("a rendering");
     let points = fs::read_to_string(dir.join("points.csv")).expect("points.csv");
     let (header, rows) = points.split_once('\n').expect("a header");
@@ -152,7 +167,7 @@ fn a_mean_over_censored_values_is_left_empty() {
 #[test]
 fn formulas_in_names_are_disarmed_in_every_table() {
     let dir = folder("formulas");
-    synthetic::write(&dir, &SMALL);
+    write_small(&dir);
     render(&dir).expect("a rendering");
     let tables = contents(&dir.join("figures"))
         .into_iter()
@@ -184,7 +199,7 @@ fn a_series_without_names_is_read_as_one_that_has_none() {
 #[test]
 fn a_folder_with_runs_alone_is_rendered_as_far_as_it_goes() {
     let dir = folder("alone");
-    synthetic::write(&dir, &SMALL);
+    write_small(&dir);
     for name in ["hist.csv", "timeline.csv", "faults.csv"] {
         fs::remove_file(dir.join(name)).expect("it was written");
     }
@@ -226,7 +241,7 @@ fn a_folder_with_runs_alone_is_rendered_as_far_as_it_goes() {
 /// (without the folder).
 fn complaint(test: &str, table: &str, line: usize, column: usize, cell: &str) -> String {
     let dir = folder(test);
-    synthetic::write(&dir, &SMALL);
+    write_small(&dir);
     let path = dir.join(table);
     let text = fs::read_to_string(&path).expect("it was written");
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

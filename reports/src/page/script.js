@@ -366,8 +366,11 @@
 
   // What the event changed in the node, and what the rest of its state was.
   function state(number, node) {
+    if (node < 0 || !run.states.length) return;
+    const [first, last] = [run.states[0][0], run.states[run.states.length - 1][0]];
+    if (number < first || number > last) return void add(detail, "p", `States are kept for events ${first} to ${last}.`);
     const own = run.states.filter(([event, lane]) => lane === node && event <= number);
-    if (node < 0 || !own.length) return;
+    if (!own.length) return;
     const [event, , changed] = own[own.length - 1];
     const now = new Map();
     for (const [, , fields] of own) for (const [name, , value] of fields) now.set(name, value);

@@ -97,13 +97,14 @@ struct Sends<'a> {
     all: Vec<(Sent<'a>, bool)>,
     /// By event and ends: one event can send thousands of messages to a node.
     by_ends: BTreeMap<Key, Latest>,
-    /// By their words too.
+    /// By their words too, where one event sends several to a node.
     by_words: BTreeMap<(Key, &'a str), Latest>,
 }
 
 /// The latest of some sends, and the latest that has not ended.
 #[derive(Default)]
 struct Latest {
+    first: Option<usize>,
     any: usize,
     /// Those that ended are taken out once they are on top.
     open: Vec<usize>,
@@ -124,8 +125,15 @@ impl Latest {
 impl<'a> Sends<'a> {
     fn add(&mut self, sent: Sent<'a>) {
         let (key, index) = (key(sent.ends), self.all.len());
-        self.by_ends.entry(key).or_default().add(index);
-        self.by_words.entry((key, sent.what)).or_default().add(index);
+        let of_ends = self.by_ends.entry(key).or_default();
+        let first = *of_ends.first.get_or_insert(index);
+        if first != index {
+            let alone = (of_ends.any == first).then(|| (first, self.all[first].0.what));
+            for (index, what) in alone.into_iter().chain([(index, sent.what)]) {
+                self.by_words.entry((key, what)).or_default().add(index);
+            }
+        }
+        of_ends.add(index);
         self.all.push((sent, false));
     }
 

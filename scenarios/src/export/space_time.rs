@@ -20,6 +20,10 @@ pub const MOST_STEPS: usize = 650_000;
 /// Events whose states are kept: enough to see what led to a violation.
 const MOST_STATES: u64 = 1_500;
 
+/// Fewer are kept where their words would take more bytes than this, but never fewer than the least.
+const STATE_BYTES: u64 = 32 << 20;
+const LEAST_STATES: u64 = 20;
+
 /// A run to be shown.
 pub struct Run<'a> {
     /// Its point.
@@ -198,9 +202,13 @@ impl Run<'_> {
         let seen = seen.map(|seen| steps.partition_point(|step| step.at <= seen).max(1) - 1);
         let last = event(used.last().copied().or(seen));
         let first = event(Some(shown.start)).unwrap_or(0);
-        let from = last.map_or(first, |last| last.saturating_sub(MOST_STATES * 4 / 5));
-        let events = from..from + MOST_STATES;
-        let states = self.point.simulation.states(self.outcome.seed, events);
+        let of = |events| self.point.simulation.states(self.outcome.seed, events);
+        // States grow with a run, so late ones are tried first.
+        let count = last.map_or(MOST_STATES, |last| {
+            affordable(&of(last.saturating_sub(LEAST_STATES)..last + 1))
+        });
+        let from = last.map_or(first, |last| last.saturating_sub(count * 4 / 5));
+        let states = of(from..from + count);
         let mut known: BTreeMap<NodeId, BTreeMap<String, String>> = BTreeMap::new();
         let mut changes = Vec::new();
         for NodeState { event, node, state } in states {
@@ -218,6 +226,12 @@ impl Run<'_> {
         }
         changes
     }
+}
+
+/// Of how many events the states are kept, if they are like these.
+fn affordable(states: &[NodeState]) -> u64 {
+    let longest = states.iter().map(|it| it.state.len() as u64).max().unwrap_or(0);
+    (STATE_BYTES / longest.max(1)).clamp(LEAST_STATES, MOST_STATES)
 }
 
 /// The places of so many of some steps, around one if there is a choice.
@@ -278,6 +292,14 @@ fn roles(steps: &[Step], lanes: &[NodeId]) -> Vec<(usize, u64, &'static str, u64
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn fewer_states_are_kept_the_longer_they_are() {
+        let of = |bytes| {
+            affordable(&[NodeState { event: 1, node: NodeId(0), state: "x".repeat(bytes) }])
+        };
+        assert_eq!([0, 1 << 10, 1 << 18, 1 << 22].map(of), [1_500, 1_500, 128, 20]);
+    }
 
     #[test]
     fn a_run_that_is_too_long_is_cut_around_what_matters() {

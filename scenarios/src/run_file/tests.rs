@@ -280,7 +280,10 @@ fn a_trace_reads_no_file_beside_it() {
 #[test]
 fn scenarios_of_every_protocol_replay_as_they_went() {
     let mut protocols = Vec::new();
-    for (name, text) in catalog::built_in() {
+    // Drawn settings take long to read, and each protocol has scenarios without them.
+    for (name, text) in
+        catalog::built_in().into_iter().filter(|(_, text)| !text.contains("\ndraw = "))
+    {
         let Ok(scenario) = scenario::of_text(&name, text) else { continue };
         for point in &scenario.points {
             if protocols.contains(&point.entry.name) {
@@ -296,5 +299,5 @@ fn scenarios_of_every_protocol_replay_as_they_went() {
             assert_eq!(point.simulation.run(1).fingerprint, outcome.fingerprint, "{name}");
         }
     }
-    assert!(protocols.len() >= 7, "{protocols:?}");
+    assert_eq!(protocols.len(), ::protocols::REGISTRY.len(), "{protocols:?}");
 }

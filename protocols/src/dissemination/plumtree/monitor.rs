@@ -6,6 +6,7 @@ use sim_core::map::SortedMap;
 
 use super::message::LinkNumber;
 use super::{Config, Plumtree};
+use crate::problem::place;
 
 /// No view is larger than configured, and no node is in its own views or in both.
 pub const VIEWS_BOUNDED: &str = "views_bounded";
@@ -22,6 +23,8 @@ pub struct Invariants {
     missed: u32,
     /// The nodes that asked for or accepted each link.
     ends: SortedMap<LinkNumber, Vec<NodeId>>,
+    /// By node: its active links when they were last found to be mutual.
+    mutual: Vec<Vec<(LinkNumber, NodeId)>>,
 }
 
 impl Invariants {
@@ -31,6 +34,7 @@ impl Invariants {
             passive: config.passive_view as usize,
             missed: config.missed_heartbeats,
             ends: SortedMap::new(),
+            mutual: Vec::new(),
         }
     }
 
@@ -59,7 +63,11 @@ impl Monitor<Plumtree> for Invariants {
             return violation(VIEWS_BOUNDED, witness);
         }
         let asked = state.views.requests.iter().map(|request| request.number);
-        for number in state.views.active.iter().map(|link| link.number).chain(asked) {
+        let mutual = place(&mut self.mutual, node.index());
+        let links = state.views.active.iter().map(|link| (link.number, link.node));
+        let is_known = links.clone().eq(mutual.iter().copied());
+        let new = if is_known { &[] } else { &state.views.active[..] };
+        for number in new.iter().map(|link| link.number).chain(asked) {
             let ends = self.ends.entry(number).or_default();
             if !ends.contains(&node) {
                 ends.push(node);
@@ -67,7 +75,7 @@ impl Monitor<Plumtree> for Invariants {
         }
         for link in &state.views.active {
             let other = link.node;
-            if !self.ends[&link.number].contains(&other) {
+            if !is_known && !self.ends[&link.number].contains(&other) {
                 let witness =
                     format!("{node} has {other} in its active view, but {other} never agreed");
                 return violation(LINKS_MUTUAL, witness);
@@ -79,6 +87,9 @@ impl Monitor<Plumtree> for Invariants {
                 );
                 return violation(SILENT_DROPPED, witness);
             }
+        }
+        if !is_known {
+            *mutual = links.collect();
         }
         None
     }

@@ -29,6 +29,13 @@ pub(super) struct Recording {
     pub(super) armed_by: SortedMap<(InstanceId, TimerId), u64>,
 }
 
+impl Recording {
+    /// Whether steps are kept in words, and not their digest or the states alone.
+    fn has_steps(&self) -> bool {
+        self.contents.is_none() && self.pictured.is_empty()
+    }
+}
+
 impl World<'_> {
     /// Adds a step to the trace, if one is kept.
     #[inline]
@@ -71,7 +78,7 @@ impl World<'_> {
     #[inline]
     pub(super) fn show(&mut self, kind: StepKind, instance: InstanceId, subject: Subject) {
         if self.traced {
-            let described = self.protocol.describe(subject, self.recording.contents.is_none());
+            let described = self.protocol.describe(subject, self.recording.has_steps());
             self.keep(kind, Some(instance), None, described);
         }
     }
@@ -86,7 +93,7 @@ impl World<'_> {
         ends: Ends,
         message: MessageId,
     ) {
-        let in_words = self.recording.contents.is_none();
+        let in_words = self.recording.has_steps();
         let described = self.protocol.describe(Subject::Message(message), in_words);
         self.keep(kind, Some(instance), Some(ends), described);
     }
@@ -121,8 +128,10 @@ impl World<'_> {
                 self.recording.touched.push(touched);
             }
         }
-        let step = Step { at, event, cause, node, kind, ends, value, what };
-        self.recording.trace.steps.push(step);
+        if self.recording.has_steps() {
+            let step = Step { at, event, cause, node, kind, ends, value, what };
+            self.recording.trace.steps.push(step);
+        }
     }
 
     /// Begins a link, if a trace is kept; that ends the one before it.
