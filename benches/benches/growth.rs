@@ -12,6 +12,7 @@ use std::path::Path;
 
 use benches::clock::Clock;
 use scenarios::scenario::of_text;
+use sim_core::outcome::{Measure, Verdict};
 
 /// The best of so many times is taken.
 const TIMES: u32 = 3;
@@ -65,43 +66,54 @@ fn tables(folder: &Path, points: u32) {
     write("timeline.csv", timeline);
 }
 
-/// The events, the seconds and the most bytes of a run; `None` if the protocol refuses it.
-fn cost(protocol: &str, [nodes, rate, seconds]: [u32; 3]) -> Option<[f64; 3]> {
+/// The events, the seconds, the most bytes in memory and the bytes sent of a run. Without a rate, clients ask as the
+/// problem has it. `None` if the protocol refuses the run, or is unsafe in it, which ends it early.
+fn cost(protocol: &str, [nodes, rate, seconds]: [u32; 3]) -> Option<[f64; 4]> {
+    let workload = format!("workload = {{ rate = '{rate}/s', until = '{seconds}s' }}");
     let text = format!(
         "horizon = '{}s'\nprotocol = {{ kind = '{protocol}', nodes = {nodes} }}\nnetwork.latency = '1ms..5ms'\n\
-         workload = {{ rate = '{rate}/s', until = '{seconds}s' }}\nlimits.events = 500000\n",
-        seconds + 2
+         {}\nlimits.events = 500000\n",
+        seconds + 2,
+        if rate > 0 { &workload } else { "" }
     );
     let simulation = of_text("growth.toml", &text).ok()?.points.remove(0).simulation;
-    let (mut events, mut runs, clock) = (0, 0.0, Clock::start());
+    let outcome = Some(simulation.run(1)).filter(|it| it.verdict != Verdict::Unsafe)?;
+    let Measure::Value(sent) = outcome.metrics.bytes_sent else { return None };
+    let (mut runs, clock) = (0.0, Clock::start());
     let memory = allocation_counter::measure(|| {
         // The processor's clock advances in steps of some milliseconds.
         while runs == 0.0 || clock.seconds() < 0.2 {
-            events = simulation.run(1).events;
+            simulation.run(1);
             runs += 1.0;
         }
     });
-    Some([events as f64, clock.seconds() / runs, memory.bytes_max as f64])
+    Some([outcome.events as f64, clock.seconds() / runs, memory.bytes_max as f64, sent.max(1.0)])
 }
 
 fn tenfold() {
     println!(
-        "Ten times the size: how many times the events, and the time and the memory of one event"
+        "Ten times the size: how many times the events, and the time, the memory and the bytes sent of one event"
     );
-    println!("{:28}{:>20}{:>20}{:>20}", "", "nodes", "rate", "length");
+    println!("{:28}{:>26}{:>26}{:>26}", "", "nodes", "rate", "length");
     for entry in protocols::REGISTRY {
         // Some protocols refuse four nodes.
         let mut sizes = [4, 6, 2].into_iter().map(|nodes| [nodes, 50, 5]);
         let usual = sizes.find_map(|size| Some((size, cost(entry.name, size)?)));
-        let cell = |which: usize| {
-            let (mut size, usual) = usual?;
+        let cell = |which: usize, (mut size, usual): ([u32; 3], [f64; 4])| {
             size[which] *= 10;
             let large = cost(entry.name, size)?;
-            let [events, time, memory] = [0, 1, 2].map(|at| large[at] / usual[at]);
-            Some(format!("{events:>8.1}{:>6.1}{:>6.1}", time / events, memory / events))
+            let [events, time, memory, sent] = [0, 1, 2, 3].map(|at| large[at] / usual[at]);
+            let [time, memory, sent] = [time, memory, sent].map(|ratio| ratio / events);
+            Some(format!("{events:>8.1}{time:>6.1}{memory:>6.1}{sent:>6.1}"))
         };
-        let cells =
-            [0, 1, 2].map(|which| cell(which).unwrap_or_else(|| format!("{:>20}", "refused")));
+        // Synchronous rounds are unsafe among many nodes that are asked one after the other.
+        let at_once = || {
+            let size = [usual?.0[0], 0, 5];
+            cell(0, (size, cost(entry.name, size)?))
+        };
+        let [nodes, rate, length] = [0, 1, 2].map(|which| cell(which, usual?));
+        let cells = [nodes.or_else(at_once), rate, length]
+            .map(|cell| cell.unwrap_or_else(|| format!("{:>26}", "refused or unsafe")));
         println!("{:28}{}", entry.name, cells.concat());
     }
     println!();

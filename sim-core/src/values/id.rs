@@ -241,8 +241,16 @@ impl NodeSet {
     /// Returns the nodes of the set, in order.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let end = 128 + self.high.len() as u32 * 64;
+        let end = 128 - self.low.leading_zeros();
+        let end = if self.high.is_empty() { end } else { 128 + self.high.len() as u32 * 64 };
         (0..end).map(NodeId).filter(|node| self.contains(*node))
+    }
+
+    /// Whether `other` has every node of this set.
+    pub fn is_subset(&self, other: &Self) -> bool {
+        let word = |place: usize| other.high.get(place).copied().unwrap_or(0);
+        self.low & !other.low == 0
+            && self.high.iter().enumerate().all(|(place, own)| own & !word(place) == 0)
     }
 
     #[inline]
@@ -294,6 +302,18 @@ mod tests {
         }
         assert!(set.iter().eq(model.iter().copied()));
         assert!(model.iter().any(|node| node.0 >= 128), "the test never left the first word");
+    }
+
+    #[test]
+    fn a_subset_has_no_node_that_the_other_set_lacks() {
+        let nodes = [0, 127, 128, 300].map(NodeId);
+        let set =
+            |bits: usize| (0..4).filter(|at| bits >> at & 1 == 1).map(|at| nodes[at]).collect();
+        for (one, other) in (0..16).flat_map(|one| (0..16).map(move |other| (one, other))) {
+            let sets: [NodeSet; 2] = [set(one), set(other)];
+            assert_eq!(sets[0].is_subset(&sets[1]), one & !other == 0, "{sets:?}");
+            assert_eq!(sets[0].iter().count(), one.count_ones() as usize);
+        }
     }
 
     #[test]

@@ -262,6 +262,8 @@ struct Versions {
     /// Each version that was newer than all before it, and when it was shown first.
     first: Vec<(u32, Time)>,
     nodes: NodeMap<Shown>,
+    /// The nodes that show the last of these versions in their present life.
+    holders: NodeSet,
 }
 
 impl Versions {
@@ -296,8 +298,11 @@ impl Checker<Write, EntryState> for Convergence {
     fn observe(&mut self, entry: &Entry<Write, EntryState>) -> Option<Witness> {
         if matches!(entry.event, Event::Booted) {
             self.booted.insert(entry.node, entry.at);
-            for shown in self.shown.values_mut().filter_map(|it| it.nodes.get_mut(&entry.node)) {
-                shown.is_past = true;
+            for versions in self.shown.values_mut() {
+                versions.holders.remove(entry.node);
+                if let Some(shown) = versions.nodes.get_mut(&entry.node) {
+                    shown.is_past = true;
+                }
             }
         }
         let Sight { node, at, key, version, deleted } = Sight::of(entry)?;
@@ -305,13 +310,22 @@ impl Checker<Write, EntryState> for Convergence {
         versions.nodes.insert(node, Shown { version, deleted, is_past: false });
         if versions.first.last().is_none_or(|(last, _)| *last < version) {
             versions.first.push((version, at));
+            versions.holders.clear();
         }
+        match versions.first.last().is_some_and(|(last, _)| *last == version) {
+            true => versions.holders.insert(node),
+            false => versions.holders.remove(node),
+        };
         None
     }
 
     fn report(&self, obligations: &mut Obligations<'_>) -> bool {
         let (at, owing) = (obligations.now(), obligations.owing().clone());
         for (key, versions) in &self.shown {
+            if owing.is_subset(&versions.holders) {
+                obligations.fulfilled(owing.len().into());
+                continue;
+            }
             let Some(newest) = versions.newest(&owing) else { continue };
             for node in owing.iter() {
                 let Some((version, since)) = versions.lacks(node, newest) else {
@@ -406,5 +420,22 @@ mod tests {
     #[test]
     fn who_does_not_show_the_newest_has_not_converged() {
         assert_eq!(broken(&[asked(0, false), shows(0, 1, false)]), [CONVERGENCE]);
+    }
+
+    #[test]
+    fn what_all_showed_is_owed_again_after_a_restart_a_newer_version_or_a_relapse() {
+        let all = [
+            asked(0, false),
+            asked(1, false),
+            asked(2, false),
+            shows(0, 2, false),
+            shows(1, 2, false),
+        ];
+        assert_eq!(broken(&all), [""; 0]);
+        for last in [(1, Event::Booted), shows(0, 3, false), shows(1, 1, false)] {
+            let history = all.iter().cloned().chain([last]).map(|(node, event)| (node, 0, event));
+            let found = Bench::<Directory>::after(history).conclude(&end(60, Some(0), &[0, 1]));
+            assert!(matches!(found[..], [(CONVERGENCE, _)]), "{found:?}");
+        }
     }
 }
