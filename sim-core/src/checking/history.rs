@@ -25,6 +25,8 @@ pub struct Entry<Q, I> {
 
 /// An event that the application sees.
 #[derive(Clone, Debug)]
+// A tag of its own, which each checker reads in one step.
+#[repr(u8)]
 pub enum Event<Q, I> {
     /// A client made a request at this node; a retry is a request with the same `op`.
     Requested {

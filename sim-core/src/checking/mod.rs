@@ -3,6 +3,7 @@
 pub mod history;
 pub mod obligations;
 pub mod checker;
+pub mod checker_set;
 pub mod linearizability;
 pub mod minimal;
 pub mod transactions;

@@ -18,6 +18,8 @@ pub use tabled::{Empirical, Mixture, Part};
 
 /// A distribution of delays.
 #[derive(Clone, PartialEq, Debug)]
+// A tag of its own, which each sample reads in one step.
+#[repr(u8)]
 pub enum Latency {
     /// A constant delay.
     Constant(Duration),
@@ -69,13 +71,15 @@ pub struct LogNormal {
     /// The standard deviation of the logarithm; kept, because a logarithm costs as much as all the
     /// rest of a sample.
     sigma: f64,
+    /// `p50` in nanoseconds.
+    median: f64,
 }
 
 impl LogNormal {
     #[inline(never)]
     fn sample(&self, bits: u64) -> Duration {
         let factor = libm::exp(self.sigma * normal_quantile(unit(bits)));
-        Duration::from_nanos_f64(self.p50.as_nanos() as f64 * factor)
+        Duration::from_nanos_f64(self.median * factor)
     }
 }
 
@@ -87,8 +91,9 @@ impl Latency {
     /// least the median). Settings are checked when they are read; other values give meaningless
     /// delays.
     pub fn log_normal(p50: Duration, p99: Duration) -> Self {
-        let sigma = libm::log(p99.as_nanos() as f64 / p50.as_nanos() as f64) / NORMAL_P99;
-        Self::LogNormal(LogNormal { p50, p99, sigma })
+        let median = p50.as_nanos() as f64;
+        let sigma = libm::log(p99.as_nanos() as f64 / median) / NORMAL_P99;
+        Self::LogNormal(LogNormal { p50, p99, sigma, median })
     }
 
     /// Returns the distribution clamped to a minimum and a maximum.

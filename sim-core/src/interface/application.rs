@@ -5,7 +5,8 @@
 use std::collections::VecDeque;
 use std::hash::Hash;
 
-use crate::checking::checker::{Class, End, Proof, Property, Violation};
+use crate::checking::checker::{Checker, Class, End, Proof, Property, Violation};
+use crate::checking::checker_set::Found;
 use crate::checking::gauge::{Reading, Traffic};
 use crate::checking::history::{Entry, Event};
 use crate::checking::obligations::{Answers, Counts, Obligations};
@@ -13,7 +14,9 @@ use crate::checking::report::Section;
 use crate::interface::erased::{
     Closing, Described, ErasedApplication, Finding, Heard, Moment, Seen, Shown,
 };
-use crate::interface::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput};
+use crate::interface::problem::{
+    Answer, Client, Problem, ProblemCheckers, ProblemGauge, Promise, ReportInput,
+};
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
@@ -41,9 +44,13 @@ impl<Pr: Problem> Clients<Pr> {
 pub(crate) type ProblemHistory<Pr> =
     Vec<Entry<<Pr as Problem>::Request, <Pr as Problem>::Indication>>;
 
-/// A property with its checker, and what it saw.
-struct Checked<Pr: Problem> {
-    property: Property<Pr::Request, Pr::Indication>,
+/// A property, and what its checker saw.
+struct Checked {
+    name: &'static str,
+    class: Class,
+    /// The number of its checker.
+    number: usize,
+    proof: Proof,
     /// Whether the protocol promises it.
     promised: bool,
     is_broken: bool,
@@ -55,29 +62,47 @@ struct Checked<Pr: Problem> {
     at_rest: Option<Counts>,
 }
 
-impl<Pr: Problem> Checked<Pr> {
-    fn of(property: Property<Pr::Request, Pr::Indication>, promise: &Promise) -> Self {
-        let promised = promise.includes(property.name);
-        let (is_broken, is_tested, counts, at_rest) = (false, [false; 2], None, None);
-        Self { property, promised, is_broken, is_tested, counts, at_rest }
+/// What a checker reports; `None` if it reports nothing.
+fn report<'a, Q, I>(
+    checker: &dyn Checker<Q, I>,
+    end: &'a End,
+    answers: &'a Answers,
+) -> Option<Obligations<'a>> {
+    let mut obligations = Obligations::with_answers(end, answers);
+    checker.report(&mut obligations).then_some(obligations)
+}
+
+impl Checked {
+    /// The properties with these names and classes.
+    fn all(
+        names: Vec<(&'static str, Class)>,
+        promise: &Promise,
+        proof: &dyn Fn(usize) -> Proof,
+    ) -> Vec<Self> {
+        let checked = |(number, (name, class))| Self {
+            name,
+            class,
+            number,
+            proof: proof(number),
+            promised: promise.includes(name),
+            is_broken: false,
+            is_tested: [false; 2],
+            counts: None,
+            at_rest: None,
+        };
+        names.into_iter().enumerate().map(checked).collect()
     }
 
     #[cold]
     fn broken(&mut self, witness: String) -> Finding {
         self.is_broken = true;
-        (self.property.class, Violation { property: self.property.name, witness })
+        (self.class, Violation { property: self.name, witness })
     }
 
-    /// What it reports; `None` if its checker reports nothing.
-    fn report<'a>(&self, end: &'a End, answers: &'a Answers) -> Option<Obligations<'a>> {
-        let mut obligations = Obligations::with_answers(end, answers);
-        self.property.checker.report(&mut obligations).then_some(obligations)
-    }
-
-    fn shown(&self, closing: &Closing<'_>) -> Shown {
-        let Property { name, class, checker } = &self.property;
+    fn shown<Q, I>(&self, checker: &dyn Checker<Q, I>, closing: &Closing<'_>) -> Shown {
+        let Self { name, class, .. } = self;
         let counts = self.at_rest.or(self.counts);
-        let has_proof = match checker.proof() {
+        let has_proof = match self.proof {
             Proof::Course => true,
             Proof::LastAnswer => self.is_tested[1],
             Proof::Rest => self.at_rest.is_some_and(|counts| counts.open == 0),
@@ -102,12 +127,21 @@ impl<Pr: Problem> Checked<Pr> {
     }
 }
 
+#[cold]
+#[inline(never)]
+fn tell_found(found: &mut Found, properties: &mut [Checked], findings: &mut Vec<Finding>) {
+    findings.extend(found.drain(..).map(|(number, witness)| properties[number].broken(witness)));
+}
+
 /// The application of one run, and its checkers.
 pub(crate) struct ProblemApplication<Pr: Problem> {
     pub(crate) clients: Clients<Pr>,
     /// What nodes indicated, until it leaves them.
     pub(crate) indications: Store<Pr::Indication>,
-    properties: Vec<Checked<Pr>>,
+    checkers: ProblemCheckers<Pr>,
+    properties: Vec<Checked>,
+    /// What the checkers found in the entry at hand; kept for its memory.
+    found: Found,
     /// Whether all were tested in this part of the run: before the last requests, or since.
     are_tested: bool,
     /// What clients ask at the end, once that is known.
@@ -174,36 +208,41 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             given: given.next().into_iter().flatten().collect(),
             made: Vec::new(),
         });
-        Self {
-            clients: Clients(clients.collect()),
-            indications: Store::new(),
-            properties: promise.map_or_else(Vec::new, |promise| {
-                let all = promise.with(added, Pr::PROPERTIES);
-                let properties = Pr::properties(cluster, &all).into_iter();
-                properties.map(|property| Checked::of(property, promise)).collect()
-            }),
-            are_tested: false,
-            last: None,
-            gauge: Pr::gauge(load, cluster),
-            history: keeps_history.then(Vec::new),
-            digests: None,
-        }
+        let mut application = match promise {
+            Some(promise) => {
+                Self::with(Pr::checkers(cluster, &promise.with(added, Pr::PROPERTIES)), promise)
+            }
+            None => Self::of_checkers(Vec::new()),
+        };
+        application.clients = Clients(clients.collect());
+        application.gauge = Pr::gauge(load, cluster);
+        application.history = keeps_history.then(Vec::new);
+        application
     }
 
     /// An application without clients and measurements.
     pub(crate) fn of_checkers(properties: Vec<Property<Pr::Request, Pr::Indication>>) -> Self {
         let names = Promise(properties.iter().map(|property| property.name).collect());
-        let properties = properties.into_iter().map(|it| Checked::of(it, &names)).collect();
+        Self::with(Box::new(properties), &names)
+    }
+
+    fn with(checkers: ProblemCheckers<Pr>, promise: &Promise) -> Self {
         Self {
             clients: Clients(Vec::new()),
             indications: Store::new(),
-            properties,
+            properties: Checked::all(checkers.names(), promise, &|it| checkers.checker(it).proof()),
+            checkers,
+            found: Vec::new(),
             are_tested: false,
             last: None,
             gauge: None,
             history: None,
             digests: None,
         }
+    }
+
+    fn checker(&self, of: &Checked) -> &dyn Checker<Pr::Request, Pr::Indication> {
+        self.checkers.checker(of.number)
     }
 
     /// The report of the run, with the sections of the protocol.
@@ -254,11 +293,9 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         findings: &mut Vec<Finding>,
     ) -> Option<Time> {
         let mut next: Option<Time> = None;
-        for checked in self.properties.iter_mut().filter(|it| !it.is_broken) {
-            if !is_asked(checked.property.checker.proof()) {
-                continue;
-            }
-            let Some(obligations) = checked.report(end, answers) else { continue };
+        for checked in self.properties.iter_mut().filter(|it| !it.is_broken && is_asked(it.proof)) {
+            let checker = self.checkers.checker(checked.number);
+            let Some(obligations) = report(checker, end, answers) else { continue };
             next = next.into_iter().chain(obligations.next()).min();
             if let Some(witness) = obligations.broken() {
                 findings.push(checked.broken(witness));
@@ -277,35 +314,53 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             return;
         }
         self.are_tested = true;
-        for Checked { property, is_tested, .. } in &mut self.properties {
+        for Checked { number, is_tested, .. } in &mut self.properties {
             let is_tested = &mut is_tested[usize::from(self.last.is_some())];
-            *is_tested = *is_tested || property.checker.is_tested_by(entry);
+            *is_tested = *is_tested || self.checkers.checker(*number).is_tested_by(entry);
             self.are_tested &= *is_tested;
         }
     }
 
     /// Shows an event to all that read the history.
+    #[inline(never)]
     pub(crate) fn enter(
         &mut self,
         moment: Moment,
         event: Event<Pr::Request, Pr::Indication>,
         findings: &mut Vec<Finding>,
     ) {
+        self.enter_in_place(moment, event, findings);
+    }
+
+    /// The same without a call, for the most frequent kind of event.
+    #[inline(always)]
+    fn enter_in_place(
+        &mut self,
+        moment: Moment,
+        event: Event<Pr::Request, Pr::Indication>,
+        findings: &mut Vec<Finding>,
+    ) {
         let Moment { at, node, incarnation } = moment;
-        if let Some(digests) = &mut self.digests {
-            digests.add(node, &event);
-        }
         let entry = Entry { at, node, incarnation, event };
         if let Some(gauge) = &mut self.gauge {
             gauge.observe(&entry);
         }
-        for checked in &mut self.properties {
-            if let Some(witness) = checked.property.checker.observe(&entry) {
-                findings.push(checked.broken(witness));
-            }
+        self.checkers.observe(&entry, &mut self.found);
+        if !self.found.is_empty() {
+            tell_found(&mut self.found, &mut self.properties, findings);
         }
         if !self.are_tested {
             self.note_tested(&entry);
+        }
+        if self.digests.is_some() || self.history.is_some() {
+            self.keep(entry);
+        }
+    }
+
+    #[inline(never)]
+    fn keep(&mut self, entry: Entry<Pr::Request, Pr::Indication>) {
+        if let Some(digests) = &mut self.digests {
+            digests.add(entry.node, &entry.event);
         }
         if let Some(history) = &mut self.history {
             history.push(entry);
@@ -324,10 +379,17 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         made.push(given.pop_front().flatten().unwrap_or_else(|| client.next(contents)));
     }
 
-    fn indicate(
+    fn indicate(&mut self, moment: Moment, slot: u32, corrupt: bool, findings: &mut Vec<Finding>) {
+        let indication = self.indications.take(slot);
+        if !corrupt || Pr::is_adversary_ground_truth(&indication) {
+            self.enter_in_place(moment, Event::Indicated { answers: None, indication }, findings);
+        }
+    }
+
+    fn answer(
         &mut self,
         moment: Moment,
-        answers: Option<OpId>,
+        op: OpId,
         slot: u32,
         heard: Heard,
         findings: &mut Vec<Finding>,
@@ -335,10 +397,10 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         let indication = self.indications.take(slot);
         let answer = Pr::answer(&indication);
         if !heard.corrupt || Pr::is_adversary_ground_truth(&indication) {
-            if let Some(op) = answers.filter(|_| heard.waits) {
+            if heard.waits {
                 self.clients.0[op.client.0 as usize].client.hear(op.sequence, &indication);
             }
-            self.enter(moment, Event::Indicated { answers, indication }, findings);
+            self.enter(moment, Event::Indicated { answers: Some(op), indication }, findings);
         }
         answer
     }
@@ -373,12 +435,12 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     }
 
     fn must_wait(&self) -> bool {
-        self.properties.iter().any(|it| it.property.checker.must_wait())
+        self.properties.iter().any(|it| self.checker(it).must_wait())
     }
 
     fn is_settled(&self, core: &NodeSet, promised: bool) -> bool {
         let mut asked = self.properties.iter().filter(|it| it.promised || !promised);
-        asked.all(|it| it.property.checker.is_settled(core))
+        asked.all(|it| self.checker(it).is_settled(core))
     }
 
     fn look(&mut self, end: &End, answers: &Answers, findings: &mut Vec<Finding>) -> Option<Time> {
@@ -388,9 +450,11 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn look_at_rest(&mut self, end: &End, findings: &mut Vec<Finding>) {
         let none = Answers::default();
         for checked in &mut self.properties {
-            let is_judged = checked.property.class == Class::Safety || end.gst.is_some();
-            if checked.property.checker.proof() == Proof::Rest && is_judged {
-                checked.at_rest = checked.report(&at_rest(end), &none).map(|it| it.counts());
+            let is_judged = checked.class == Class::Safety || end.gst.is_some();
+            if checked.proof == Proof::Rest && is_judged {
+                checked.at_rest =
+                    report(self.checkers.checker(checked.number), &at_rest(end), &none)
+                        .map(|it| it.counts());
             }
         }
         self.look_at((&at_rest(end), &none), |proof| proof == Proof::Rest, findings);
@@ -398,29 +462,32 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
 
     fn count(&mut self, end: &End, answers: &Answers) {
         for checked in &mut self.properties {
-            checked.counts = checked.report(end, answers).map(|it| it.counts());
+            checked.counts =
+                report(self.checkers.checker(checked.number), end, answers).map(|it| it.counts());
         }
     }
 
     fn is_open(&self, end: &End) -> bool {
         let none = Answers::default();
-        let is_open =
-            |it: &Checked<Pr>| it.report(end, &none).is_some_and(|it| it.counts().open > 0);
-        let in_course = |it: &&Checked<Pr>| it.property.checker.proof() != Proof::Rest;
+        let is_open = |it: &Checked| {
+            report(self.checker(it), end, &none).is_some_and(|it| it.counts().open > 0)
+        };
+        let in_course = |it: &&Checked| it.proof != Proof::Rest;
         self.properties.iter().filter(in_course).any(is_open)
     }
 
     fn is_restless(&self, end: &End) -> bool {
         let none = Answers::default();
-        let is_open = |it: &Checked<Pr>| {
-            let open = it.report(&at_rest(end), &none).is_some_and(|it| it.counts().open > 0);
-            it.property.checker.proof() == Proof::Rest && !it.is_broken && open
+        let is_open = |it: &Checked| {
+            let open = report(self.checker(it), &at_rest(end), &none)
+                .is_some_and(|it| it.counts().open > 0);
+            it.proof == Proof::Rest && !it.is_broken && open
         };
         self.properties.iter().any(is_open)
     }
 
     fn needs_rest(&self) -> bool {
-        self.properties.iter().any(|it| it.property.checker.proof() == Proof::Rest)
+        self.properties.iter().any(|it| it.proof == Proof::Rest)
     }
 
     fn prepare_last(&mut self) -> u32 {
@@ -438,17 +505,17 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     }
 
     fn shown(&self, closing: &Closing<'_>) -> Vec<Shown> {
-        self.properties.iter().map(|it| it.shown(closing)).collect()
+        self.properties.iter().map(|it| it.shown(self.checker(it), closing)).collect()
     }
 
     fn is_undecided(&self) -> bool {
-        self.properties.iter().any(|it| it.promised && it.property.checker.is_undecided())
+        self.properties.iter().any(|it| it.promised && self.checker(it).is_undecided())
     }
 
     fn conclude(&mut self, end: &End, findings: &mut Vec<Finding>) {
         let open = self.properties.iter_mut().filter(|it| !it.is_broken && it.counts.is_none());
         for checked in open {
-            if let Some(witness) = checked.property.checker.conclude(end) {
+            if let Some(witness) = self.checkers.checker_mut(checked.number).conclude(end) {
                 findings.push(checked.broken(witness));
             }
         }

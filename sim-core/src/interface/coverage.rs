@@ -111,6 +111,12 @@ impl Tally {
         }
     }
 
+    /// Whether a mark is reached by each event of this kind.
+    #[inline]
+    pub(crate) const fn counts(&self, kind: ProtocolEventKind) -> bool {
+        self.kinds >> kind as u32 & 1 == 1
+    }
+
     /// Reads a protocol event.
     ///
     /// # Panics
@@ -136,7 +142,7 @@ impl Tally {
             _ => {}
         }
         let kind = event.kind();
-        if self.kinds >> kind as u32 & 1 == 1 {
+        if self.counts(kind) {
             self.count(|mark| mark.sign == MarkCondition::Kind(kind));
         }
     }

@@ -81,6 +81,8 @@ pub(crate) enum Action {
         to: NodeId,
         bytes: u32,
         message: MessageId,
+        /// It waits for no later write than this.
+        needed: DiskMark,
     },
     SetTimer {
         timer: TimerId,
@@ -103,10 +105,9 @@ pub(crate) enum Action {
     Indicate {
         answers: Option<OpId>,
         slot: u32,
+        needed: DiskMark,
     },
     Announce(ProtocolEvent),
-    /// What is said from here on waits for no later write than this.
-    WaitFor(DiskMark),
     /// A line for the trace, by its place in the store.
     Log(u32),
 }
@@ -121,8 +122,6 @@ pub(crate) struct Common<'a> {
     pub(crate) regions: &'a BTreeMap<String, Vec<NodeId>>,
     /// What this run has repaired.
     pub(crate) corrections: Corrections,
-    /// Whether a message may have to wait for a write.
-    pub(crate) has_slow_disks: bool,
 }
 
 /// One call of a handler, as the kernel sees it: what the node can read, and where its actions go.
@@ -136,6 +135,8 @@ pub(crate) struct Call<'a> {
     pub(crate) sway: Option<&'a Sway>,
     pub(crate) random: &'a mut Draw,
     pub(crate) written: DiskMark,
+    /// What is said from here on waits for no later write than this.
+    pub(crate) needed: DiskMark,
     pub(crate) actions: &'a mut Vec<Action>,
 }
 
@@ -165,16 +166,6 @@ pub(crate) struct Heard {
     pub(crate) waits: bool,
     /// Whether the node is corrupt, so that only its confessions enter the history.
     pub(crate) corrupt: bool,
-}
-
-/// What is new about the state of a node, for the invariants.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Glance {
-    Usual,
-    /// The monitor has not seen it.
-    NewState,
-    /// It has other rising numbers than before, or one fell.
-    NewNumbers,
 }
 
 /// A broken property, as a checker found it.
@@ -255,11 +246,13 @@ pub(crate) trait ErasedMessages {
 pub(crate) trait ErasedApplication {
     /// Makes the next request of a client.
     fn ask(&mut self, client: ClientId);
-    /// A node indicated what lies in this slot.
-    fn indicate(
+    /// A node indicated what lies in this slot, and answers no request by it.
+    fn indicate(&mut self, moment: Moment, slot: u32, corrupt: bool, findings: &mut Vec<Finding>);
+    /// A node answered a request with what lies in this slot.
+    fn answer(
         &mut self,
         moment: Moment,
-        answers: Option<OpId>,
+        op: OpId,
         slot: u32,
         heard: Heard,
         findings: &mut Vec<Finding>,
@@ -328,16 +321,13 @@ pub(crate) trait ErasedProtocol {
     fn forget(&mut self, instance: InstanceId, before: u32);
     /// Gives a new instance the records of another.
     fn copy_records(&mut self, from: InstanceId, to: InstanceId);
-    /// Finds out quickly whether the monitor has to see the state of an instance.
-    fn glance(&mut self, instance: InstanceId, node: NodeId, life: Incarnation) -> Glance;
     /// Shows the state of an instance to the monitor.
     fn monitor(
         &mut self,
         instance: InstanceId,
         node: NodeId,
         life: Incarnation,
-        glance: Glance,
-    ) -> Option<Violation>;
+    ) -> Option<Box<Violation>>;
     /// Reads states and messages that are needed soon, so that they come into the caches together.
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32;
 

@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::checking::checker::{Checker, Class, Property};
+use crate::checking::checker_set::CheckerSet;
 use crate::checking::gauge::{Curve, Gauge, Metric};
 use crate::checking::history::Entry;
 use crate::checking::meaning::{About, Meaning};
@@ -97,6 +98,11 @@ pub trait Problem: Sized + Send + 'static {
         cluster: Cluster,
         promise: &Promise,
     ) -> Vec<Property<Self::Request, Self::Indication>>;
+    /// Returns the same checkers as one value. A [`Chain`](crate::checker_set::Chain) of them is faster than
+    /// the list, where they are many and each does little.
+    fn checkers(cluster: Cluster, promise: &Promise) -> ProblemCheckers<Self> {
+        Box::new(Self::properties(cluster, promise))
+    }
     /// Metrics of the problem.
     const METRICS: &'static [Metric] = &[];
     /// What the metrics mean; one that is not listed goes by its name.
@@ -158,6 +164,10 @@ pub struct ReportInput<'a, Pr: Problem> {
     /// The protocol's sections of the report.
     pub minutes: Vec<Section>,
 }
+
+/// Checkers of a problem.
+pub type ProblemCheckers<Pr> =
+    Box<dyn CheckerSet<<Pr as Problem>::Request, <Pr as Problem>::Indication>>;
 
 /// Metrics collector of a problem.
 pub type ProblemGauge<Pr> = Box<dyn Gauge<<Pr as Problem>::Request, <Pr as Problem>::Indication>>;

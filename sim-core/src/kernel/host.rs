@@ -15,8 +15,8 @@ use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
 use crate::interface::erased::{
-    Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Glance, Input,
-    MessageId, RecordId, Subject,
+    Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input, MessageId,
+    RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Problem, Promise};
@@ -183,6 +183,22 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         act(state, clients, &mut Context { call, config, stores, indications });
     }
 
+    /// Monitors a node that has other rising numbers than before, or one that fell.
+    #[cold]
+    #[inline(never)]
+    fn monitor_numbers(
+        &mut self,
+        instance: InstanceId,
+        node: NodeId,
+        life: Incarnation,
+    ) -> Option<Box<Violation>> {
+        let state = self.states[instance.index()].as_ref()?;
+        observe(self.monitor.as_mut()?, node, life, state).or_else(|| {
+            let whom = (instance, node, life);
+            self.rising.observe(P::RISING, whom, |readings| state.rising(readings)).map(Box::new)
+        })
+    }
+
     pub(crate) fn state(&self, instance: InstanceId) -> Option<&P> {
         self.states.get(instance.index())?.as_ref()
     }
@@ -268,35 +284,20 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         self.stores.records.copy(from, to);
     }
 
-    fn glance(&mut self, instance: InstanceId, node: NodeId, life: Incarnation) -> Glance {
-        let (Some(Some(state)), Some(monitor)) = (self.states.get(instance.index()), &self.monitor)
-        else {
-            return Glance::Usual;
-        };
-        if !P::RISING.is_empty()
-            && !self.rising.glance(instance, life, |readings| state.rising(readings))
-        {
-            return Glance::NewNumbers;
-        }
-        if monitor.has_seen(node, life, state) { Glance::Usual } else { Glance::NewState }
-    }
-
     fn monitor(
         &mut self,
         instance: InstanceId,
         node: NodeId,
         life: Incarnation,
-        glance: Glance,
-    ) -> Option<Violation> {
-        let state = self.states[instance.index()].as_ref()?;
-        let monitor = self.monitor.as_mut()?;
-        if P::RISING.is_empty() || glance != Glance::NewNumbers {
-            return monitor.observe(node, life, state);
+    ) -> Option<Box<Violation>> {
+        let (state, monitor) =
+            (self.states.get(instance.index())?.as_ref()?, self.monitor.as_mut()?);
+        if !P::RISING.is_empty()
+            && !self.rising.glance(instance, life, |readings| state.rising(readings))
+        {
+            return self.monitor_numbers(instance, node, life);
         }
-        monitor.observe(node, life, state).or_else(|| {
-            self.rising
-                .observe(P::RISING, (instance, node, life), |readings| state.rising(readings))
-        })
+        if monitor.has_seen(node, life, state) { None } else { observe(monitor, node, life, state) }
     }
 
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32 {
@@ -356,6 +357,17 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             }
         }
     }
+}
+
+/// Apart from its caller, which mostly has nothing to show.
+#[inline(never)]
+fn observe<P: Protocol>(
+    monitor: &mut P::Monitor,
+    node: NodeId,
+    life: Incarnation,
+    state: &P,
+) -> Option<Box<Violation>> {
+    monitor.observe(node, life, state).map(Box::new)
 }
 
 /// A value in words, if they are asked for.

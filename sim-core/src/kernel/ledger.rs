@@ -150,6 +150,12 @@ impl Ledger {
         self.leadership.regain();
     }
 
+    /// Whether it may take note of an event. Commits are the most frequent by far, and count only as a coverage mark.
+    #[inline]
+    pub(crate) fn reads(&self, event: &ProtocolEvent) -> bool {
+        !matches!(event, ProtocolEvent::Committed { .. }) || self.marks.counts(event.kind())
+    }
+
     pub(crate) fn announced(&mut self, now: Time, node: NodeId, event: ProtocolEvent) {
         self.marks.announced(event);
         match event {

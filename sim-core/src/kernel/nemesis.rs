@@ -182,6 +182,11 @@ impl<'a> Nemesis<'a> {
         }
     }
 
+    /// Whether any fault waits for a protocol event.
+    pub(crate) const fn waits_for_events(&self) -> bool {
+        self.waiting_for_events
+    }
+
     /// A protocol event was announced; says what it sets off, and when.
     pub(crate) fn hear(&mut self, event: ProtocolEvent, now: Time) -> Vec<Planned> {
         let mut set_off = Vec::new();

@@ -80,39 +80,63 @@ impl Deref for Lazy<ColdState> {
 impl DerefMut for Lazy<ColdState> {
     #[inline]
     fn deref_mut(&mut self) -> &mut ColdState {
-        self.0.get_or_insert_with(|| Box::new(ColdState::NEW))
+        #[cold]
+        #[inline(never)]
+        fn new() -> Box<ColdState> {
+            Box::new(ColdState::NEW)
+        }
+        self.0.get_or_insert_with(new)
     }
 }
 
-/// All in which a node can differ from one that has just come up for the first time, wrote nothing
-/// and keeps good time.
+/// All in which a node can differ from one that wrote nothing, has no faults and keeps good time.
 pub(crate) struct ColdState {
-    pub(crate) incarnation: Incarnation,
     pub(crate) disk: Disk,
-    /// What waits for the disk, each with the mark that it waits for.
-    pub(crate) output: VecDeque<(DiskMark, Output)>,
+    /// What waits for the disk, in the order of the marks that it waits for.
+    pub(crate) output: Vec<(DiskMark, Output)>,
     /// The repeating timers but the first in a ring, with their periods by the node's clock.
     repeating: Vec<(TimerId, Duration)>,
     pub(crate) clock: Clock,
     /// How the wall clock goes wrong and right.
     pub(crate) sway: Option<Box<Sway>>,
-    pub(crate) corrupt: bool,
     /// `None` for a node that never had any.
     pub(crate) faults: Option<Box<NodeFaults>>,
 }
 
 impl ColdState {
     const NEW: Self = Self {
-        incarnation: 0,
         disk: Disk::EMPTY,
-        output: VecDeque::new(),
+        output: Vec::new(),
         repeating: Vec::new(),
         clock: Clock::TRUE,
         sway: None,
-        corrupt: false,
         faults: None,
     };
     const NONE: &'static Self = &Self::NEW;
+
+    /// What [`Node::lets_out`] says of output that needs only some of the writes.
+    #[inline(never)]
+    fn lets_out_before(&mut self, output: Output, mut needed: DiskMark) -> bool {
+        // The application hears in order what answers no request.
+        let is_told = |output: &Output| matches!(output, Output::Indicate { answers: None, .. });
+        if is_told(&output)
+            && let Some((mark, _)) = self.output.iter().rfind(|(_, other)| is_told(other))
+        {
+            needed = needed.max(*mark);
+        }
+        // A process that hangs in a write says nothing new.
+        if self.disk.waits() {
+            needed = DiskMark::ALL;
+        }
+        if needed <= self.disk.safe() {
+            return true;
+        }
+        // Behind all that waits for the same write or an earlier one.
+        let mark = needed.min(self.disk.written());
+        let place = self.output.partition_point(|(other, _)| *other <= mark);
+        self.output.insert(place, (mark, output));
+        false
+    }
 }
 
 /// One instance: it speaks as `identity`.
@@ -128,7 +152,11 @@ pub(crate) struct Node {
     /// A repeating timer, if `ring` says that it has one: most nodes have one at most.
     ringed: TimerId,
     ring: Option<RingId>,
+    pub(crate) incarnation: Incarnation,
     pub(crate) up: bool,
+    pub(crate) corrupt: bool,
+    /// Whether it has [`NodeFaults`].
+    has_faults: bool,
 }
 
 impl Deref for Node {
@@ -164,7 +192,10 @@ impl Node {
             identity,
             ringed: TimerId(0),
             ring: None,
+            incarnation: 0,
             up: false,
+            corrupt: false,
+            has_faults: false,
         };
         if clock != Clock::TRUE {
             node.clock = clock;
@@ -172,7 +203,7 @@ impl Node {
         node
     }
 
-    /// Whether it is like a node that has just come up for the first time.
+    /// Whether it has no [`ColdState`] of its own.
     #[inline]
     pub(crate) const fn is_plain(&self) -> bool {
         self.cold.0.is_none()
@@ -180,30 +211,39 @@ impl Node {
 
     /// Whether anything slows it down or trips it up.
     #[inline]
-    pub(crate) fn has_faults(&self) -> bool {
-        self.cold.0.as_ref().is_some_and(|own| own.faults.is_some())
+    pub(crate) const fn has_faults(&self) -> bool {
+        self.has_faults
     }
 
     /// Whether neither its disk nor a fault needs anything.
     #[inline]
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.cold.0.as_ref().is_none_or(|own| own.faults.is_none() && own.disk.is_at_rest())
+        self.cold.0.as_ref().is_none_or(|own| !self.has_faults && own.disk.is_at_rest())
     }
 
     /// Whether it is corrupt or in trouble.
     #[inline]
-    pub(crate) fn is_odd(&self) -> bool {
-        self.cold.0.as_ref().is_some_and(|own| own.corrupt || own.faults.is_some())
+    pub(crate) const fn is_odd(&self) -> bool {
+        self.corrupt | self.has_faults
     }
 
-    /// Whether everything that it wrote is durable.
-    #[inline]
-    pub(crate) fn is_clean(&self) -> bool {
-        self.cold.0.as_ref().is_none_or(|own| own.disk.is_clean())
+    /// Whether output may leave now. If it needs a write that is not durable, it is lined up behind the disk.
+    #[inline(always)]
+    pub(crate) fn lets_out(&mut self, output: Output, needed: DiskMark) -> bool {
+        let Some(own) = self.cold.0.as_deref_mut().filter(|own| !own.disk.is_clean()) else {
+            return true;
+        };
+        if needed == DiskMark::ALL {
+            own.output.push((own.disk.written(), output));
+            return false;
+        }
+        needed <= own.disk.safe() && own.output.is_empty() && own.disk.is_well()
+            || own.lets_out_before(output, needed)
     }
 
     /// What slows it down or trips it up.
     pub(crate) fn node_faults(&mut self) -> &mut NodeFaults {
+        self.has_faults = true;
         self.faults.get_or_insert_default()
     }
 
@@ -241,10 +281,10 @@ impl Node {
     }
 
     /// Ends the repeating of all timers, and gives what waited for the disk.
-    pub(crate) fn stop_short(&mut self) -> VecDeque<(DiskMark, Output)> {
+    pub(crate) fn stop_short(&mut self) -> Vec<(DiskMark, Output)> {
         self.ring = None;
         if self.is_plain() {
-            return VecDeque::new();
+            return Vec::new();
         }
         self.repeating.clear();
         std::mem::take(&mut self.output)

@@ -13,7 +13,7 @@ use crate::checking::checker::{End, Violation};
 use crate::checking::history::Event;
 use crate::interface::application::ProblemApplication;
 use crate::interface::erased::{
-    Action, Call, Common, ErasedApplication as _, ErasedProtocol as _, Glance, Moment, RecordId,
+    Action, Call, Common, ErasedApplication as _, ErasedProtocol as _, Moment, RecordId,
 };
 use crate::interface::message::Forger;
 use crate::interface::problem::Problem;
@@ -119,7 +119,6 @@ impl<P: Protocol> TestCluster<P> {
                 mutant,
                 regions: &NO_REGIONS,
                 corrections: Corrections::of(&Correction::ALL),
-                has_slow_disks: false,
             },
             now: Time::ZERO,
             nodes: nodes.collect(),
@@ -347,6 +346,7 @@ impl<P: Protocol> TestCluster<P> {
             sway: None,
             random: &mut node_state.random,
             written: node_state.written,
+            needed: DiskMark::ALL,
             actions: &mut actions,
         };
         act(&mut self.host, &mut call);
@@ -388,13 +388,12 @@ impl<P: Protocol> TestCluster<P> {
             Action::Compact { record } => {
                 Effect::Compact { record: stores.records.get(instance, record).clone() }
             }
-            Action::Indicate { answers, slot } => {
+            Action::Indicate { answers, slot, .. } => {
                 let indication = self.host.application.indications.take(slot);
                 Effect::Indicate { answers, indication }
             }
             Action::Announce(announced) => Effect::Announce(announced),
             Action::Log(_) => unreachable!("it is no effect"),
-            Action::WaitFor(_) => unreachable!("disks are durable at once"),
         }
     }
 
@@ -440,12 +439,10 @@ impl<P: Protocol> TestCluster<P> {
         let node_state = &self.nodes[node.index()];
         if self.common.cluster.contains(node)
             && !node_state.corrupt
-            && let glance = self.host.glance(InstanceId(node.0), node, node_state.incarnation)
-            && glance != Glance::Usual
             && let Some(violation) =
-                self.host.monitor(InstanceId(node.0), node, node_state.incarnation, glance)
+                self.host.monitor(InstanceId(node.0), node, node_state.incarnation)
         {
-            self.violate(violation);
+            self.violate(*violation);
         }
         let node_state = &mut self.nodes[node.index()];
         if node_state.durable != node_state.written {

@@ -10,16 +10,18 @@ mod checkers;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::checker::Class::{Liveness, Safety};
 use sim_core::checker::Property;
+use sim_core::checker_set::Chain;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::About;
-use sim_core::problem::{self, Answer, Problem, Promise};
+use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
 use sim_core::workload::{Rate, Retry, Workload};
 
+use self::checkers::{Agreement, Durability, ExactlyOnce, PrefixAgreement, Totality, Validity};
 use super::operation::Termination;
-use super::properties::{liveness, safety};
 
 /// No two nodes deliver different operations at one position, in whatever life.
 pub const AGREEMENT: &str = "agreement";
@@ -113,16 +115,18 @@ impl Problem for Log {
     const PROPERTIES: &'static [&'static str] =
         &[AGREEMENT, PREFIX_AGREEMENT, VALIDITY, EXACTLY_ONCE, DURABILITY, TERMINATION, TOTALITY];
 
-    fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Command, Indication>> {
-        promise.checked_by([
-            safety(AGREEMENT, checkers::Agreement::default()),
-            safety(PREFIX_AGREEMENT, checkers::PrefixAgreement::default()),
-            safety(VALIDITY, checkers::Validity::default()),
-            safety(EXACTLY_ONCE, checkers::ExactlyOnce::default()),
-            safety(DURABILITY, checkers::Durability::default()),
-            liveness(TERMINATION, Termination::<Self>::default()),
-            liveness(TOTALITY, checkers::Totality::default()),
-        ])
+    fn properties(cluster: Cluster, promise: &Promise) -> Vec<Property<Command, Indication>> {
+        Self::checkers(cluster, promise).into_properties()
+    }
+
+    fn checkers(_: Cluster, Promise(names): &Promise) -> ProblemCheckers<Self> {
+        let set = Chain::new(Vec::new(), names, AGREEMENT, Safety, Agreement::default());
+        let set = Chain::new(set, names, PREFIX_AGREEMENT, Safety, PrefixAgreement::default());
+        let set = Chain::new(set, names, VALIDITY, Safety, Validity::default());
+        let set = Chain::new(set, names, EXACTLY_ONCE, Safety, ExactlyOnce::default());
+        let set = Chain::new(set, names, DURABILITY, Safety, Durability::default());
+        let set = Chain::new(set, names, TERMINATION, Liveness, Termination::<Self>::default());
+        Box::new(Chain::new(set, names, TOTALITY, Liveness, Totality::default()))
     }
 }
 

@@ -132,6 +132,7 @@ struct Asked {
 }
 
 impl<Pr: Problem> Checker<Pr::Request, Pr::Indication> for Termination<Pr> {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Pr::Request, Pr::Indication>) -> Option<Witness> {
         if let Event::Requested { op, .. } = entry.event {
             let asked = self.asked.slot(op);

@@ -12,7 +12,7 @@ use crate::replication::machine::Machine;
 
 impl<M: Machine> Raft<M> {
     /// Waits for a sign of a leader, for a time drawn anew: that is what keeps candidates apart.
-    #[inline]
+    #[inline(always)]
     pub(super) fn arm_election_timer(&self, ctx: &mut Context<'_, M>) {
         let range = ctx.config().election_timeout;
         let after = ctx.random().between(range);

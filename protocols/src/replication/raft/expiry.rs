@@ -108,10 +108,15 @@ impl<M: Machine> Raft<M> {
     }
 
     /// The disk has done a write; see [`Expiry::Forwarded`].
+    #[inline]
     pub(super) fn forward_expired(&mut self, mark: DiskMark, ctx: &mut Context<'_, M>) {
-        let Some((stopped, _)) = self.renewals.stopped.take_if(|(_, write)| mark >= *write) else {
-            return;
-        };
+        if let Some((stopped, _)) = self.renewals.stopped.take_if(|(_, write)| mark >= *write) {
+            self.forward_expired_since(stopped, ctx);
+        }
+    }
+
+    #[cold]
+    fn forward_expired_since(&self, stopped: Time, ctx: &mut Context<'_, M>) {
         let (Some(patience), Role::Follower { leader: Some(leader) }) = (
             ctx.config().patience().filter(|_| ctx.config().expiry == Expiry::Forwarded),
             &self.role,

@@ -97,7 +97,15 @@ impl<M: Machine> Raft<M> {
     }
 
     /// As leader, tells the followers of the last round that a majority has answered.
+    #[inline]
     pub(super) fn tell_confirmed(&mut self, ctx: &mut Context<'_, M>) {
+        if !self.freshness.sent.is_empty() {
+            self.confirm_sent_rounds(ctx);
+        }
+    }
+
+    #[inline(never)]
+    fn confirm_sent_rounds(&mut self, ctx: &mut Context<'_, M>) {
         let (term, me) = (self.term, ctx.me());
         let Role::Leader(leader) = &self.role else { return };
         let confirmed = leader.rounds.confirmed();

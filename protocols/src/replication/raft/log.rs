@@ -17,7 +17,13 @@ impl Log {
     /// The place of the last entry.
     #[inline]
     pub fn last(&self) -> Place {
-        self.place(self.entries.len() as Index)
+        self.place(self.last_index())
+    }
+
+    /// The index of the last entry.
+    #[inline]
+    pub const fn last_index(&self) -> Index {
+        self.entries.len() as Index
     }
 
     /// The place of the entry at `index`, which the log must have, or be 0.

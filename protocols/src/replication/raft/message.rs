@@ -124,6 +124,7 @@ impl Entries {
     }
 
     /// The entries, in order.
+    #[inline]
     pub fn as_slice(&self) -> &[Entry] {
         match self {
             Self::None { .. } => &[],

@@ -100,11 +100,16 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Answers the reads whose round a majority has answered, and begins a round for the others.
+    #[inline]
     pub(super) fn serve_reads(&mut self, ctx: &mut Context<'_, M>) {
-        let Role::Leader(leader) = &self.role else {
-            return;
-        };
-        if leader.reads.is_empty() || !self.knows_what_is_committed(ctx) {
+        if matches!(&self.role, Role::Leader(leader) if !leader.reads.is_empty()) {
+            self.serve_waiting_reads(ctx);
+        }
+    }
+
+    #[inline(never)]
+    fn serve_waiting_reads(&mut self, ctx: &mut Context<'_, M>) {
+        if !self.knows_what_is_committed(ctx) {
             return;
         }
         while let Role::Leader(leader) = &mut self.role

@@ -16,13 +16,15 @@ use sim_core::corrections::Correction;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
+use sim_core::rising::Readings;
 use sim_core::time::Time;
 
+use super::invariants::MATCH_INDEX;
 use super::log::Log;
 use super::marks;
 use super::membership::Voters;
 use super::message::{
-    Append, AppendResult, Entries, Entry, Index, Message, Payload, Place, Record, Round,
+    Append, AppendResult, Entries, Entry, Index, Message, Payload, Place, Record, Round, Term,
 };
 use super::reads::Waiting;
 use super::rounds::Rounds;
@@ -34,6 +36,9 @@ use crate::replication::machine::Machine;
 
 /// The most appends that go to one follower without an answer between them.
 const APPENDS_AT_ONCE: usize = 16;
+
+/// Among up to this many servers a scan is faster than a binary search.
+const FEW: usize = 9;
 
 /// What a leader knows of its followers.
 #[derive(Clone, Debug, Hash)]
@@ -57,12 +62,14 @@ impl Leader {
     }
 
     /// How far each follower's log is known to agree with its own.
-    #[inline]
     pub(super) fn matched(&self) -> impl Iterator<Item = (NodeId, Index)> + '_ {
-        self.progress
-            .iter()
-            .enumerate()
-            .map(|(node, progress)| (NodeId(node as u32), progress.matched))
+        (0..).map(NodeId).zip(self.progress.iter().map(|progress| progress.matched))
+    }
+
+    /// Reports the same as rising numbers.
+    #[inline(always)]
+    pub(super) fn read_matched(&self, term: Term, readings: &mut Readings<'_>) {
+        readings.read_each(&MATCH_INDEX, term << 20, &self.progress, |progress| progress.matched);
     }
 }
 
@@ -109,6 +116,7 @@ impl Leader {
     }
 
     /// Takes note that a node has everything up to `matched`.
+    #[inline]
     fn raise(&mut self, node: NodeId, matched: Index) {
         let progress = &mut self.progress[node.index()];
         if matched <= progress.matched {
@@ -116,7 +124,10 @@ impl Leader {
         }
         let before = std::mem::replace(&mut progress.matched, matched);
         // The last of those with the old rank moves up past all that are now lower.
-        let mut at = self.ranked.partition_point(|rank| *rank <= before) - 1;
+        let mut at = match self.ranked.len() {
+            ..=FEW => self.ranked.iter().rposition(|rank| *rank <= before).unwrap_or(0),
+            _ => self.ranked.partition_point(|rank| *rank <= before) - 1,
+        };
         while let Some(above) = self.ranked.get(at + 1).filter(|above| **above < matched) {
             self.ranked[at] = *above;
             at += 1;
@@ -185,6 +196,7 @@ impl Progress {
         is_gone
     }
 
+    #[inline]
     fn on_accepted(&mut self, through: Index, heartbeat: bool) {
         match self.mode {
             Mode::Streaming { .. } => self.next = self.next.max(through + 1),
@@ -263,8 +275,8 @@ impl<M: Machine> Raft<M> {
     /// They are sent before they are written, so that the leader's disk works at the same time as the
     /// followers' (dissertation, 10.2.1).
     fn append_entries(&mut self, entries: Entries, ctx: &mut Context<'_, M>) {
-        let first = self.log.last().index + 1;
-        self.rewrite(first, &entries);
+        let first = self.log.last_index() + 1;
+        self.rewrite(first, entries.as_slice());
         for follower in ctx.cluster().others(ctx.me()) {
             let Role::Leader(leader) = &self.role else {
                 return;
@@ -274,7 +286,7 @@ impl<M: Machine> Raft<M> {
             }
         }
         let mark = ctx.persist(Record::Append { first, entries });
-        let last = self.log.last().index;
+        let last = self.log.last_index();
         if let Role::Leader(leader) = &mut self.role {
             leader.unsynced.push_back((mark, last));
         }
@@ -288,7 +300,7 @@ impl<M: Machine> Raft<M> {
             let Role::Leader(leader) = &self.role else { return };
             let progress = &leader.progress[follower.index()];
             let is_streaming = matches!(progress.mode, Mode::Streaming { .. });
-            if !is_streaming || progress.next > self.log.last().index {
+            if !is_streaming || progress.next > self.log.last_index() {
                 return;
             }
             self.send_entries(follower, ctx);
@@ -382,7 +394,7 @@ impl<M: Machine> Raft<M> {
         {
             leader.rounds.answer(follower, round, voters);
         }
-        let last = self.log.last().index;
+        let last = self.log.last_index();
         match outcome {
             AppendResult::Accepted { through } => {
                 // Nobody can have more than was sent; a liar may say so.
@@ -410,6 +422,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Counts the leader's own copies of its entries, now that its disk has them.
+    #[inline(never)]
     pub(super) fn on_own_entries_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_, M>) {
         let Role::Leader(leader) = &mut self.role else {
             return;
@@ -427,6 +440,7 @@ impl<M: Machine> Raft<M> {
     /// Commits what a majority has, if its last entry is of the current term: an older one could
     /// still be overwritten by a later leader, as Figure 8 shows. The terms of a log do not fall,
     /// so if the last is older then so are all before it.
+    #[inline(always)]
     fn advance_commit(&mut self, ctx: &mut Context<'_, M>) {
         let Role::Leader(leader) = &self.role else {
             return;
@@ -475,8 +489,11 @@ impl<M: Machine> Raft<M> {
             return;
         };
         // Beyond what this append covered the logs may differ, whatever the leader committed.
-        let covered = if ctx.mutant("R08") { self.log.last().index } else { through };
-        self.commit_to(append.commit.min(covered).min(self.log.last().index), ctx);
+        let covered = if ctx.mutant("R08") { self.log.last_index() } else { through };
+        let commit = append.commit.min(covered).min(self.log.last_index());
+        if commit > self.commit {
+            self.commit_to(commit, ctx);
+        }
     }
 
     fn reject(&self, previous: Place) -> AppendResult {
@@ -492,7 +509,7 @@ impl<M: Machine> Raft<M> {
         let own = self.log.range(before + 1, entries.len());
         let known = (0..own.len()).take_while(|at| own[*at].term == entries[*at].term).count();
         let first = before + 1 + known as Index;
-        let surplus = self.log.last().index >= first;
+        let surplus = self.log.last_index() >= first;
         if known < entries.len() || (surplus && ctx.mutant("R07")) {
             let new = match known {
                 0 => append.entries.clone(),
@@ -501,20 +518,17 @@ impl<M: Machine> Raft<M> {
             if surplus {
                 ctx.announce(ProtocolEvent::Truncated { index: first });
             }
-            self.rewrite(first, &new);
+            self.rewrite(first, &entries[known..]);
             ctx.persist(Record::Append { first, entries: new });
         }
         if ctx.mutant("R10") {
-            return AppendResult::Accepted { through: self.log.last().index };
+            return AppendResult::Accepted { through: self.log.last_index() };
         }
         AppendResult::Accepted { through }
     }
 
-    /// Knows that everything up to `index` is committed, and delivers it.
+    /// Knows that everything up to a later `index` is committed, and delivers it.
     fn commit_to(&mut self, index: Index, ctx: &mut Context<'_, M>) {
-        if index <= self.commit {
-            return;
-        }
         ctx.announce(ProtocolEvent::Committed { index });
         let committed = self.commit + 1..index + 1;
         self.commit = index;

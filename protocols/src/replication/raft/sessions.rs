@@ -47,10 +47,15 @@ impl Sessions {
     }
 
     /// The operation entered the log.
+    #[inline]
     pub fn enter(&mut self, op: OpId) {
-        let status = self.place(op);
-        if *status == Status::Unknown {
-            *status = Status::Logged { awaited: false };
+        let (ops, logged) =
+            (place(&mut self.0, op.client.0 as usize), Status::Logged { awaited: false });
+        // Mostly it is the next one of its client.
+        if ops.len() == op.sequence as usize {
+            ops.push(logged);
+        } else if let status @ Status::Unknown = place(ops, op.sequence as usize) {
+            *status = logged;
         }
     }
 
@@ -70,10 +75,12 @@ impl Sessions {
     }
 
     /// The operation is delivered at this position.
+    #[inline]
     pub fn apply(&mut self, op: OpId, position: u64) {
         *self.place(op) = Status::Applied { position };
     }
 
+    #[inline]
     fn place(&mut self, op: OpId) -> &mut Status {
         place(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
     }

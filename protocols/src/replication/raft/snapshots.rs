@@ -12,6 +12,7 @@ use crate::replication::machine::Machine;
 
 /// How far a server has dropped its log that knows so much to be committed, and the last entry for which
 /// its snapshot stands.
+#[inline]
 pub(super) fn dropped(commit: Index, config: &Config) -> (Index, Index) {
     let last = config.snapshot_after.map_or(0, |every| commit - commit % Index::from(every.max(1)));
     (last.saturating_sub(config.trailing_entries.into()), last)
@@ -43,7 +44,7 @@ impl<M: Machine> Raft<M> {
         self.on_append(leader, &Append { term, previous, commit: last, entries }, ctx);
         if ctx.mutant("R22") && self.log.last().index > last {
             let entries = Entries::None { round: 0 };
-            self.rewrite(last + 1, &entries);
+            self.rewrite(last + 1, entries.as_slice());
             ctx.persist(Record::Append { first: last + 1, entries });
         }
     }

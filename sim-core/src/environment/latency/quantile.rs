@@ -36,6 +36,7 @@ pub(super) fn exponential_quantile(bits: u64) -> f64 {
 /// The quantile function of the standard normal distribution, for 0 < p < 1.
 ///
 /// Acklam's rational approximation (2003); the relative error stays below 1.15e-9.
+#[inline(always)]
 pub(super) fn normal_quantile(p: f64) -> f64 {
     const A: [f64; 6] = [
         -3.969_683_028_665_376e1,
@@ -70,7 +71,7 @@ pub(super) fn normal_quantile(p: f64) -> f64 {
     ];
     const LOW: f64 = 0.024_25;
     let polynomial = |coefficients: &[f64], x: f64| {
-        coefficients.iter().fold(0.0, |sum, coefficient| sum * x + coefficient)
+        coefficients[1..].iter().fold(coefficients[0], |sum, coefficient| sum * x + coefficient)
     };
     let tail = |p: f64| {
         let q = (-2.0 * libm::log(p)).sqrt();

@@ -74,6 +74,7 @@ impl<P: Protocol> Context<'_, P> {
     }
 
     /// Returns whether this run has a repair that changes what the protocol does.
+    #[inline]
     pub fn has(&self, correction: Correction) -> bool {
         self.call.common.corrections.has(correction)
     }
@@ -170,7 +171,7 @@ impl<P: Protocol> Context<'_, P> {
     #[inline]
     fn post(&mut self, to: NodeId, bytes: u32, kind: usize, message: P::Message) {
         let message = self.stores.messages.put_as(message, kind);
-        self.push(Action::Send { to, bytes, message });
+        self.push(Action::Send { to, bytes, message, needed: self.call.needed });
     }
 
     /// Sends `message` to every other node.
@@ -179,7 +180,7 @@ impl<P: Protocol> Context<'_, P> {
         let (bytes, kind, mut others) = (message.bytes(), message.kind(), 0);
         for to in self.call.common.cluster.others(self.call.me) {
             let message = self.stores.messages.put_as(message.clone(), kind);
-            self.push(Action::Send { to, bytes, message });
+            self.push(Action::Send { to, bytes, message, needed: self.call.needed });
             others += 1;
         }
         self.stores.messages.count(&message, others);
@@ -218,7 +219,7 @@ impl<P: Protocol> Context<'_, P> {
 
     /// Appends a record to the disk and returns its mark; [`Protocol::on_durable`] reports when it
     /// is durable.
-    #[inline]
+    #[inline(always)]
     pub fn persist(&mut self, record: P::Record) -> DiskMark {
         let record = self.stores.records.put(self.call.instance, record);
         self.push(Action::Persist { record });
@@ -239,8 +240,8 @@ impl<P: Protocol> Context<'_, P> {
     /// a command that a majority has on its disks, or a proposal that counts only with the votes of others.
     #[inline]
     pub fn wait_for(&mut self, mark: DiskMark) {
-        if self.call.common.has_slow_disks && self.has(Correction::AsPublished) {
-            self.push(Action::WaitFor(mark));
+        if self.has(Correction::AsPublished) {
+            self.call.needed = mark;
         }
     }
 
@@ -257,14 +258,14 @@ impl<P: Protocol> Context<'_, P> {
     #[inline]
     pub fn indicate(&mut self, indication: Indication<P>) {
         let slot = self.indications.put(indication);
-        self.push(Action::Indicate { answers: None, slot });
+        self.push(Action::Indicate { answers: None, slot, needed: self.call.needed });
     }
 
     /// Answers a client request.
     #[inline]
     pub fn answer(&mut self, op: OpId, indication: Indication<P>) {
         let slot = self.indications.put(indication);
-        self.push(Action::Indicate { answers: Some(op), slot });
+        self.push(Action::Indicate { answers: Some(op), slot, needed: self.call.needed });
     }
 
     /// Adds a line to the trace of the run. Its words may differ between two runs of one seed.

@@ -20,8 +20,8 @@ pub(crate) struct Cut {
 /// Whom a cut parts.
 #[derive(Clone, Debug)]
 pub(crate) enum Parts {
-    /// The group of each node; messages cross no border.
-    Groups(Vec<u32>),
+    /// The group of each node, and the largest one; messages cross no border.
+    Groups(Vec<u32>, u32),
     /// Nothing passes from the first to the second.
     OneWay(NodeSet, NodeSet),
     /// Whom each node talks to, in both directions.
@@ -29,10 +29,17 @@ pub(crate) enum Parts {
 }
 
 impl Parts {
+    /// A partition, from the group of each node.
+    pub(crate) fn groups(group: Vec<u32>) -> Self {
+        let largest = largest(&group);
+        Self::Groups(group, largest)
+    }
+
     /// Whether a message from `from` to `to` is stopped.
+    #[inline]
     pub(crate) fn stop(&self, from: NodeId, to: NodeId) -> bool {
         match self {
-            Self::Groups(group) => group[from.index()] != group[to.index()],
+            Self::Groups(group, _) => group[from.index()] != group[to.index()],
             Self::OneWay(senders, receivers) => senders.contains(from) && receivers.contains(to),
             Self::Reach(reach) => !reach[from.index()].contains(to),
         }
@@ -41,7 +48,7 @@ impl Parts {
     /// Where a node stands: nodes on the same side are stopped alike.
     fn side(&self, node: NodeId) -> u32 {
         match self {
-            Self::Groups(group) => group[node.index()],
+            Self::Groups(group, _) => group[node.index()],
             // Each node stands alone.
             Self::Reach(_) => node.0,
             Self::OneWay(senders, receivers) => {
@@ -53,11 +60,6 @@ impl Parts {
 
 /// The largest group; the first of equals.
 fn largest(group: &[u32]) -> u32 {
-    // Of two sides, which most partitions have, one has a majority.
-    let has_majority = |side: &u32| 2 * group.iter().filter(|it| *it == side).count() > group.len();
-    if let Some(side) = (0..2).find(has_majority) {
-        return side;
-    }
     let mut sizes: SortedMap<u32, usize> = SortedMap::new();
     group.iter().for_each(|group| *sizes.entry(*group).or_default() += 1);
     sizes.into_iter().max_by_key(|(group, size)| (*size, Reverse(*group))).map_or(0, |(it, _)| it)
@@ -107,12 +109,12 @@ impl Network {
         let region = self.regions.get(client.0 as usize % self.regions.len().max(1));
         let region = region.filter(|nodes| !nodes.is_empty());
         match parts {
-            Parts::Groups(group) => {
+            Parts::Groups(group, largest) => {
                 let mut sides =
                     region.into_iter().flat_map(NodeSet::iter).map(|it| group[it.index()]);
                 let first = sides.next();
                 let side = first.filter(|first| sides.all(|other| other == *first));
-                side.unwrap_or_else(|| largest(group)) != group[node.index()]
+                side.unwrap_or(*largest) != group[node.index()]
             }
             Parts::OneWay(senders, receivers) => {
                 let all = |side: &NodeSet| {
@@ -198,7 +200,7 @@ mod tests {
     fn the_core_is_the_largest_group_that_hears_itself() {
         let mut network = network(&NetworkSpec::default(), 5);
         let all: NodeSet = (0..5).map(NodeId).collect();
-        network.cut(Cut { strike: 0, parts: Parts::Groups(vec![0, 0, 1, 1, 1]) });
+        network.cut(Cut { strike: 0, parts: Parts::groups(vec![0, 0, 1, 1, 1]) });
         assert_eq!(
             network.connected_core(&all),
             [NodeId(2), NodeId(3), NodeId(4)].into_iter().collect()

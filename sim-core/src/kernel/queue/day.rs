@@ -3,6 +3,9 @@
 /// To move up to this many entries costs less than a heap.
 const SHORT: usize = 32;
 
+/// So many places at the front are few enough for code without a loop.
+const FRONT: usize = 8;
+
 /// How many entries are shown at once before their turn.
 const AHEAD: usize = 16;
 
@@ -47,9 +50,23 @@ impl Day {
         self.insert(due)
     }
 
-    /// Moves the earlier entries or the later ones, whichever are fewer.
+    /// Most entries belong among the first few, which move up by one.
     #[inline(never)]
     fn insert(&mut self, due: Due) -> bool {
+        let hole = self.taken.wrapping_sub(1);
+        match self.entries.get_mut(hole..).and_then(<[Due]>::first_chunk_mut::<FRONT>) {
+            Some([hole, earlier @ .., later]) if later.0 > due.0 => {
+                shift(hole, earlier.iter_mut().take_while(|other| other.0 <= due.0), due);
+                self.taken -= 1;
+                true
+            }
+            _ => self.insert_anywhere(due),
+        }
+    }
+
+    /// Moves the earlier entries or the later ones, whichever are fewer.
+    #[inline(never)]
+    fn insert_anywhere(&mut self, due: Due) -> bool {
         let reach = (self.entries.len() - self.taken) / 2;
         if reach <= SHORT {
             return self.insert_within(reach, due);

@@ -104,7 +104,8 @@ impl World<'_> {
             if let Some(copy) = fate.copy {
                 self.copy_client_message(message, copy, None);
             }
-            return self.dispatch_client_message(message, delay, None);
+            let letter = self.letters.put(message);
+            return self.dispatch_letter(self.now.checked_add(delay), self.event, letter);
         }
         let packet = PacketInfo { from, to, kind: KIND, bytes: BYTES, now: self.now };
         let delivery = self.network.pass(&packet);

@@ -90,7 +90,9 @@ impl World<'_> {
                 twin.disk = one.disk.copy();
                 twin.incarnation = one.incarnation;
                 twin.corrupt = true;
-                twin.faults = self.cost.as_ref().map(|_| Box::default());
+                if self.cost.is_some() {
+                    twin.node_faults();
+                }
                 self.nodes.push(twin);
                 self.protocol.copy_records(instance, body);
                 let audience = audience.clone();

@@ -25,7 +25,7 @@ impl World<'_> {
         {
             self.ledger.lose_leader(self.now, leader);
         }
-        self.cut(Cut { strike: active, parts: Parts::Groups(groups) });
+        self.cut(Cut { strike: active, parts: Parts::groups(groups) });
     }
 
     pub(super) fn reshape(&mut self, active: usize, shape: Shape, places: &[NodeId]) {

@@ -152,6 +152,7 @@ impl World<'_> {
     }
 
     /// A client's message is on its way; `sent` is the event in which it was sent.
+    #[inline(always)]
     pub(super) fn dispatch_letter(&mut self, at: Option<Time>, sent: u64, letter: u32) {
         self.dispatch_at(at, Caused { cause: sent, occurrence: Occurrence::Carried { letter } });
     }
@@ -449,7 +450,7 @@ mod tests {
             quiet.0.setup.network.latency = Latency::Constant(Duration::from_millis(50));
             let mut world = struck(&quiet, 1);
             send_some(&mut world);
-            world.network.cut(Cut { strike: 0, parts: Parts::Groups(vec![0, 1, 1]) });
+            world.network.cut(Cut { strike: 0, parts: Parts::groups(vec![0, 1, 1]) });
             world.send(InstanceId(0), NodeId(1), 16, MessageId::new(MESSAGES, 0));
             world.now = Time::ZERO;
             world.play();

@@ -17,7 +17,7 @@ impl World<'_> {
     #[inline(always)]
     pub(super) fn submit(&mut self, instance: InstanceId, input: Input) {
         match self.nodes[instance.index()].has_faults() {
-            false => self.handle(instance, input),
+            false => self.handle(instance, &input),
             true => self.line_up(instance, input),
         }
     }
@@ -26,7 +26,7 @@ impl World<'_> {
     fn line_up(&mut self, instance: InstanceId, input: Input) {
         let node = &mut self.nodes[instance.index()];
         if !node.is_up() {
-            return self.handle(instance, input);
+            return self.handle(instance, &input);
         }
         let faults = node.node_faults();
         let waits = faults.pauses > 0;
@@ -64,7 +64,7 @@ impl World<'_> {
         faults.processor_free = free;
         if free == now && !behind {
             if let Some(input) = faults.backlog.pop_front() {
-                self.handle(instance, input);
+                self.handle(instance, &input);
             }
             return;
         }
@@ -87,7 +87,7 @@ impl World<'_> {
         let input = faults.backlog.pop_front();
         self.note(instance, 9, 0);
         if let Some(input) = input {
-            self.handle(instance, input);
+            self.handle(instance, &input);
         }
         if self.nodes[instance.index()].is_up() {
             self.work(instance, true);

@@ -41,6 +41,17 @@ fn delivery(entry: &Entry<Command, Indication>) -> Option<(Saying, Command)> {
     Some((Saying { node, at, op, position, is_delivery: true }, command))
 }
 
+/// The witness against the delivery that an entry reports. It is read again, so that a check that finds nothing
+/// need not hold its parts.
+#[cold]
+#[inline(never)]
+fn against(
+    entry: &Entry<Command, Indication>,
+    words: impl FnOnce(Saying, Command) -> Witness,
+) -> Option<Witness> {
+    delivery(entry).map(|(saying, command)| words(saying, command))
+}
+
 /// The acknowledgement that an entry reports, if it reports one.
 fn acknowledgement(entry: &Entry<Command, Indication>) -> Option<Saying> {
     let Event::Indicated { answers, indication: Indication::Acknowledged { position } } =
@@ -60,6 +71,7 @@ pub(super) struct Agreement {
 }
 
 impl Checker<Command, Indication> for Agreement {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         let (saying, command) = delivery(entry)?;
         let first = slot(&mut self.first, saying.position as usize);
@@ -67,7 +79,9 @@ impl Checker<Command, Indication> for Agreement {
         if (earlier.op, *agreed) == (saying.op, command) {
             return None;
         }
-        rarely(move || Some(format!("{saying} ({command:?}), but {earlier} ({agreed:?})")))
+        against(entry, move |saying, command| {
+            format!("{saying} ({command:?}), but {earlier} ({agreed:?})")
+        })
     }
 }
 
@@ -79,14 +93,18 @@ pub(super) struct PrefixAgreement {
 }
 
 impl Checker<Command, Indication> for PrefixAgreement {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         if matches!(entry.event, Event::Booted) {
             *place(&mut self.last, entry.node.index()) = 0;
         }
         let (saying, _) = delivery(entry)?;
         let before = std::mem::replace(place(&mut self.last, entry.node.index()), saying.position);
-        (saying.position != before + 1).then(move || {
-            rarely(move || format!("{saying}, but its position before that was {before}"))
+        if saying.position == before + 1 {
+            return None;
+        }
+        against(entry, move |saying, _| {
+            format!("{saying}, but its position before that was {before}")
         })
     }
 }
@@ -98,6 +116,7 @@ pub(super) struct Validity {
 }
 
 impl Checker<Command, Indication> for Validity {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         // What no node heard, no node can deliver.
         if let Event::Requested { op, request, reached: true } = entry.event {
@@ -107,12 +126,10 @@ impl Checker<Command, Indication> for Validity {
         let (saying, command) = delivery(entry)?;
         match self.requested.get(saying.op) {
             Some(requested) if *requested == command => None,
-            Some(requested) => rarely(move || {
-                Some(format!(
-                    "{saying} with {command:?}, but its client had requested {requested:?}"
-                ))
+            Some(requested) => against(entry, move |saying, command| {
+                format!("{saying} with {command:?}, but its client had requested {requested:?}")
             }),
-            None => rarely(move || Some(format!("{saying}, but no client had requested it"))),
+            None => against(entry, |saying, _| format!("{saying}, but no client had requested it")),
         }
     }
 }
@@ -125,6 +142,7 @@ pub(super) struct ExactlyOnce {
 }
 
 impl Checker<Command, Indication> for ExactlyOnce {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         if matches!(entry.event, Event::Booted) {
             place(&mut self.nodes, entry.node.index()).forget_all();
@@ -132,8 +150,9 @@ impl Checker<Command, Indication> for ExactlyOnce {
         let (saying, _) = delivery(entry)?;
         let delivered = place(&mut self.nodes, entry.node.index());
         let (position, at) = delivered.slot(saying.op).replace((saying.position, saying.at))?;
-        let earlier = Saying { position, at, ..saying };
-        rarely(move || Some(format!("{saying}, and {earlier}")))
+        against(entry, move |saying, _| {
+            format!("{saying}, and {}", Saying { position, at, ..saying })
+        })
     }
 }
 
@@ -149,32 +168,61 @@ pub(super) struct Durability {
     acknowledged: Vec<Option<Saying>>,
     /// The first acknowledgement of each operation.
     answered: PerOp<Saying>,
+    /// Whether an operation was delivered at two positions, or anything else contradicted.
+    is_muddled: bool,
+}
+
+impl Durability {
+    #[inline(never)]
+    fn deliver(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
+        let (saying, _) = delivery(entry)?;
+        let at = saying.position as usize;
+        slot(&mut self.delivered, at).get_or_insert(saying);
+        let placed = self.placed.slot(saying.op).get_or_insert(saying);
+        self.is_muddled |= placed.position != saying.position;
+        let here = self.acknowledged.get(at).and_then(Option::as_ref);
+        contradiction(&saying, here, self.answered.get(saying.op), &mut self.is_muddled)
+    }
+
+    #[inline(never)]
+    fn acknowledge(&mut self, saying: Saying) -> Option<Witness> {
+        let at = saying.position as usize;
+        let here = &*slot(&mut self.acknowledged, at).get_or_insert(saying);
+        let answered = &*self.answered.slot(saying.op).get_or_insert(saying);
+        let placed = self.placed.get(saying.op);
+        let elsewhere = placed.filter(|placed| placed.position != saying.position);
+        let delivered = self.delivered.get(at).and_then(Option::as_ref);
+        let (here, there) = (delivered.or(Some(here)), elsewhere.or(Some(answered)));
+        contradiction(&saying, here, there, &mut self.is_muddled)
+    }
+}
+
+/// Holds a saying against an earlier one about its position, and one about its operation.
+#[inline(always)]
+fn contradiction(
+    saying: &Saying,
+    here: Option<&Saying>,
+    there: Option<&Saying>,
+    is_muddled: &mut bool,
+) -> Option<Witness> {
+    let other = here
+        .filter(|other| other.op != saying.op)
+        .or_else(|| there.filter(|other| other.position != saying.position))?;
+    *is_muddled = true;
+    rarely(move || Some(format!("{saying}, but {other}")))
 }
 
 impl Checker<Command, Indication> for Durability {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
-        let contradiction = if let Some((saying, _)) = delivery(entry) {
-            let at = saying.position as usize;
-            slot(&mut self.delivered, at).get_or_insert(saying);
-            self.placed.slot(saying.op).get_or_insert(saying);
-            let here = self.acknowledged.get(at).and_then(Option::as_ref);
-            let there = self.answered.get(saying.op);
-            (saying, here, there)
-        } else {
-            let saying = acknowledgement(entry)?;
-            let at = saying.position as usize;
-            let here = &*slot(&mut self.acknowledged, at).get_or_insert(saying);
-            let answered = &*self.answered.slot(saying.op).get_or_insert(saying);
-            let placed = self.placed.get(saying.op);
-            let elsewhere = placed.filter(|placed| placed.position != saying.position);
-            let delivered = self.delivered.get(at).and_then(Option::as_ref);
-            (saying, delivered.or(Some(here)), elsewhere.or(Some(answered)))
+        let Some((saying, _)) = delivery(entry) else {
+            return self.acknowledge(acknowledgement(entry)?);
         };
-        let (saying, here, there) = contradiction;
-        let other = here
-            .filter(|other| other.op != saying.op)
-            .or_else(|| there.filter(|other| other.position != saying.position))?;
-        rarely(move || Some(format!("{saying}, but {other}")))
+        match self.delivered.get(saying.position as usize) {
+            // Each acknowledgement was held against the first delivery, so one like it shows nothing new.
+            Some(Some(first)) if first.op == saying.op && !self.is_muddled => None,
+            _ => self.deliver(entry),
+        }
     }
 
     fn is_tested_by(&self, entry: &Entry<Command, Indication>) -> bool {
@@ -218,6 +266,7 @@ impl Totality {
 }
 
 impl Checker<Command, Indication> for Totality {
+    #[inline(always)]
     fn observe(&mut self, entry: &Entry<Command, Indication>) -> Option<Witness> {
         self.now = entry.at;
         if matches!(entry.event, Event::Booted) {
@@ -258,9 +307,11 @@ impl Checker<Command, Indication> for Totality {
 #[cfg(test)]
 mod tests {
     use sim_core::checker::End;
+    use sim_core::checker_set::CheckerSet as _;
     use sim_core::id::{ClientId, NodeSet};
+    use sim_core::rng::{Random as _, Stream, Streams};
 
-    use super::super::super::bench::{Bench, Found, end};
+    use super::super::super::bench::{Bench, Found, end, second};
     use super::super::*;
     use super::*;
 
@@ -304,6 +355,66 @@ mod tests {
 
     const A: OpId = op(0, 0);
     const B: OpId = op(1, 5);
+
+    /// Short histories in which few operations meet at few positions.
+    fn muddles() -> impl Iterator<Item = Vec<Entry<Command, Indication>>> {
+        let mut draw = Streams::new(7).key(Stream::Nodes).member(0);
+        let entry = move |at| {
+            let position = 1 + draw.below(3);
+            let op = op(0, (position + draw.below(8) / 7) as u32);
+            let event = match draw.below(8) {
+                0 => Event::Booted,
+                1 => requested(op),
+                2 | 3 => acknowledged(position, op),
+                _ => delivered(position, op),
+            };
+            Entry { at: second(at), node: NodeId(draw.below(3) as u32), incarnation: 0, event }
+        };
+        let mut entries = (0..).map(entry);
+        (0..2_000).map(move |_| entries.by_ref().take(12).collect())
+    }
+
+    #[test]
+    fn the_chain_of_checkers_finds_what_their_list_finds_whichever_are_promised() {
+        for (history, chosen) in muddles().zip((0..128).cycle()) {
+            let names = Log::PROPERTIES.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
+            let promise = Promise(names.map(|(_, name)| *name).collect());
+            let cluster = Cluster { n: 3 };
+            let (mut chain, mut list) =
+                (Log::checkers(cluster, &promise), Log::properties(cluster, &promise));
+            assert!(chain.names().iter().map(|(name, _)| name).eq(&promise.0));
+            assert_eq!(chain.names(), list.names());
+            let mut found = [Vec::new(), Vec::new()];
+            for entry in &history {
+                chain.observe(entry, &mut found[0]);
+                list.observe(entry, &mut found[1]);
+            }
+            assert_eq!(found[0], found[1]);
+            let end = end(100_000, Some(0), &[0, 1, 2]);
+            for number in 0..list.len() {
+                assert_eq!(chain.checker(number).proof(), list.checker(number).proof());
+                assert_eq!(
+                    chain.checker_mut(number).conclude(&end),
+                    list.checker_mut(number).conclude(&end)
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn durability_skips_only_deliveries_that_show_nothing() {
+        let mut violations = 0;
+        for history in muddles() {
+            let (mut quick, mut thorough) = (Durability::default(), Durability::default());
+            thorough.is_muddled = true;
+            for entry in &history {
+                let found = thorough.observe(entry);
+                assert_eq!(quick.observe(entry), found, "{history:?}");
+                violations += u32::from(found.is_some());
+            }
+        }
+        assert!(violations > 500, "{violations}");
+    }
 
     #[test]
     fn a_history_of_three_nodes_with_a_retry_and_a_reboot_is_accepted() {
