@@ -228,6 +228,15 @@ mod tests {
     }
 
     #[test]
+    fn draws_go_on_from_their_count() {
+        let mut draw = Streams::new(7).key(Stream::Nodes).member(3);
+        let fresh = draw;
+        for _ in 0..5 {
+            assert_eq!(fresh.from(draw.count()).next_u64(), draw.next_u64());
+        }
+    }
+
+    #[test]
     fn a_skipped_stream_goes_on_as_if_its_words_had_been_drawn() {
         let stream = || Streams::new(7).chacha(Stream::Nemesis, 3);
         let words: Vec<u64> = (0..100).scan(stream(), |draw, _| Some(draw.next_u64())).collect();

@@ -378,6 +378,15 @@ mod tests {
     }
 
     #[test]
+    fn a_reversed_shift_undoes_it() {
+        let time = Time::from_nanos(100);
+        for back in [false, true] {
+            let shift = Shift { back, by: Duration::from_nanos(30) };
+            assert_eq!(shift.reversed().from(shift.from(time)), time);
+        }
+    }
+
+    #[test]
     fn durations_are_read_exactly_and_written_back() {
         for (text, nanos, written) in [
             ("150ms", 150_000_000, "150ms"),

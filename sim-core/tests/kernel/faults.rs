@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::setting::{at, busy, for_a_while, ms, node, struck, traced, value};
 use sim_core::fault::{
-    ClockTrouble, CrashKeeps, DiskTrouble, Fault, FaultKind, FaultSpec, Loss, Profile, Shape, When,
+    ClockTrouble, CrashKeeps, DiskTrouble, Fault, FaultKind, FaultSpec, Loss, Profile, ProfileSpec,
+    Shape, When,
 };
 use sim_core::id::NodeId;
 use sim_core::latency::Latency;
@@ -95,6 +96,30 @@ fn a_paused_node_handles_nothing_and_then_everything_in_order() {
     assert!(within(6_000, 6_050) > 100, "it caught up with {}", within(6_000, 6_050));
     assert!(run.strikes[0].changed > 100, "{:?}", run.strikes);
     assert_eq!(run.verdict, Verdict::Pass, "{}", run.reason);
+}
+
+#[test]
+fn a_node_that_has_caught_up_handles_a_message_in_the_event_that_brings_it() {
+    let (_, trace) = traced(vec![for_a_while(5_000, Fault::Pause { target: node(1).into() }, 100)]);
+    let late = |kind| {
+        let own = trace
+            .steps
+            .iter()
+            .filter(move |step| step.node == Some(NodeId(1)) && step.kind == kind);
+        own.filter(|step| step.at.as_nanos() > 6_000_000_000)
+    };
+
+    let answered = |step: &Step| late(StepKind::Deliver).any(|reply| reply.event == step.event);
+    assert!(late(StepKind::Indicate).take(20).any(answered));
+}
+
+#[test]
+fn a_profile_strikes_until_half_of_the_run_unless_it_is_told_otherwise() {
+    for (until, expected) in [(None, ms(500)), (Some(ms(900)), ms(900))] {
+        let faults = ProfileSpec { profile: Profile::Chaos, until }.faults(ms(1_000));
+        assert_eq!(faults.len(), Profile::Chaos.faults().len());
+        assert!(faults.iter().all(|fault| fault.until == Some(expected)));
+    }
 }
 
 #[test]

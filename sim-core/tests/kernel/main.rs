@@ -1,9 +1,11 @@
 //! The kernel from outside: a toy protocol under every fault, checkers against known histories.
 
 mod adversary;
+mod clients;
 mod connections;
 mod cost;
 mod determinism;
+mod exploration;
 mod faults;
 mod keys;
 mod linearizability;

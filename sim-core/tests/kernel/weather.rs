@@ -15,6 +15,7 @@ use sim_core::simulation::Simulation as _;
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::trace::StepKind;
+use sim_core::workload::ClientsAt;
 
 fn percent(percent: u64) -> Ratio {
     Ratio::new(percent, 100)
@@ -89,6 +90,7 @@ fn no_message_vanishes_in_any_weather() {
         toy.setup.network.checksums = seed % 2 == 0;
         toy.setup.network.in_flight =
             if seed % 3 == 0 { InFlight::Arrives } else { InFlight::Lost };
+        toy.workload.clients_at = if seed % 5 == 0 { ClientsAt::Network } else { ClientsAt::Node };
         let run = toy.run(seed);
         assert_ne!(run.verdict, Verdict::Panicked, "{}", run.reason);
         nothing_vanished(&run);

@@ -9,10 +9,11 @@ use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
 use crate::environment::target::Target;
 use crate::interface::erased::Input;
-use crate::interface::protocol::Contract;
+use crate::interface::protocol::{Assumptions, Contract};
+use crate::interface::workload::Followers;
 use crate::kernel::host::ProtocolHost;
 use crate::kernel::node::Output;
-use crate::values::id::NodeId;
+use crate::values::id::{ClientId, NodeId};
 use crate::values::rng::Ratio;
 use crate::values::time::Duration;
 
@@ -97,5 +98,30 @@ impl World<'_> {
             owed[0] += backlog.filter(|input| matches!(input, Input::Message(..))).count();
         }
         owed
+    }
+}
+
+#[test]
+fn a_node_that_lies_and_lost_its_data_counts_once() {
+    let toy = toy();
+    let contract = toy.contract();
+    let assumed = Assumptions { byzantine: 1, forgetful: 1, ..contract.safety };
+    for (forgetful, is_enough) in [(0, true), (1, false)] {
+        let mut world = world(&toy, &contract, [], false);
+        world.corrupt.insert(NodeId(0));
+        world.forgetful.insert(NodeId(forgetful));
+        assert_eq!(world.is_trusted_enough(&assumed), is_enough);
+    }
+}
+
+#[test]
+fn an_attempt_is_forwarded_as_often_as_there_are_nodes() {
+    for (followers, expected) in [(Followers::Forward, 3), (Followers::Redirect, 0)] {
+        let mut toy = toy();
+        toy.workload.followers = followers;
+        let contract = toy.contract();
+        let mut world = world(&toy, &contract, [], false);
+        let (op, _) = world.clients.ask(ClientId(0), world.now).expect("a first request");
+        assert_eq!((0..10).take_while(|_| world.clients.forwards(op)).count(), expected);
     }
 }
