@@ -169,7 +169,7 @@ pub(super) struct Durability {
     /// The first acknowledgement of each operation.
     answered: PerOp<Saying>,
     /// Whether an operation was delivered at two positions, or anything else contradicted.
-    is_muddled: bool,
+    has_conflict: bool,
 }
 
 impl Durability {
@@ -179,9 +179,9 @@ impl Durability {
         let at = saying.position as usize;
         slot(&mut self.delivered, at).get_or_insert(saying);
         let placed = self.placed.slot(saying.op).get_or_insert(saying);
-        self.is_muddled |= placed.position != saying.position;
+        self.has_conflict |= placed.position != saying.position;
         let here = self.acknowledged.get(at).and_then(Option::as_ref);
-        contradiction(&saying, here, self.answered.get(saying.op), &mut self.is_muddled)
+        contradiction(&saying, here, self.answered.get(saying.op), &mut self.has_conflict)
     }
 
     #[inline(never)]
@@ -193,7 +193,7 @@ impl Durability {
         let elsewhere = placed.filter(|placed| placed.position != saying.position);
         let delivered = self.delivered.get(at).and_then(Option::as_ref);
         let (here, there) = (delivered.or(Some(here)), elsewhere.or(Some(answered)));
-        contradiction(&saying, here, there, &mut self.is_muddled)
+        contradiction(&saying, here, there, &mut self.has_conflict)
     }
 }
 
@@ -203,12 +203,12 @@ fn contradiction(
     saying: &Saying,
     here: Option<&Saying>,
     there: Option<&Saying>,
-    is_muddled: &mut bool,
+    has_conflict: &mut bool,
 ) -> Option<Witness> {
     let other = here
         .filter(|other| other.op != saying.op)
         .or_else(|| there.filter(|other| other.position != saying.position))?;
-    *is_muddled = true;
+    *has_conflict = true;
     rarely(move || Some(format!("{saying}, but {other}")))
 }
 
@@ -220,7 +220,7 @@ impl Checker<Command, Indication> for Durability {
         };
         match self.delivered.get(saying.position as usize) {
             // Each acknowledgement was held against the first delivery, so one like it shows nothing new.
-            Some(Some(first)) if first.op == saying.op && !self.is_muddled => None,
+            Some(Some(first)) if first.op == saying.op && !self.has_conflict => None,
             _ => self.deliver(entry),
         }
     }
@@ -357,7 +357,7 @@ mod tests {
     const B: OpId = op(1, 5);
 
     /// Short histories in which few operations meet at few positions.
-    fn muddles() -> impl Iterator<Item = Vec<Entry<Command, Indication>>> {
+    fn histories() -> impl Iterator<Item = Vec<Entry<Command, Indication>>> {
         let mut draw = Streams::new(7).key(Stream::Nodes).member(0);
         let entry = move |at| {
             let position = 1 + draw.below(3);
@@ -376,7 +376,7 @@ mod tests {
 
     #[test]
     fn the_chain_of_checkers_finds_what_their_list_finds_whichever_are_promised() {
-        for (history, chosen) in muddles().zip((0..128).cycle()) {
+        for (history, chosen) in histories().zip((0..128).cycle()) {
             let names = Log::PROPERTIES.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
             let promise = Promise(names.map(|(_, name)| *name).collect());
             let cluster = Cluster { n: 3 };
@@ -404,9 +404,9 @@ mod tests {
     #[test]
     fn durability_skips_only_deliveries_that_show_nothing() {
         let mut violations = 0;
-        for history in muddles() {
+        for history in histories() {
             let (mut quick, mut thorough) = (Durability::default(), Durability::default());
-            thorough.is_muddled = true;
+            thorough.has_conflict = true;
             for entry in &history {
                 let found = thorough.observe(entry);
                 assert_eq!(quick.observe(entry), found, "{history:?}");
