@@ -45,6 +45,8 @@ struct Caller {
     operations: Vec<Operation>,
     /// How many of the first of them were answered, or given up before the last answer.
     over: usize,
+    /// How many of them wait for an answer.
+    waiting: usize,
     gone: bool,
     /// How many of its operations it made at the end of the run, outside of what is judged.
     last: usize,
@@ -157,6 +159,7 @@ impl Clients {
                 .collect(),
             operations: Vec::new(),
             over: 0,
+            waiting: 0,
             gone: false,
             last: 0,
             leader: None,
@@ -254,7 +257,9 @@ impl Clients {
             forwards: 0,
             ended: None,
         };
-        self.callers[client.0 as usize].operations.push(operation);
+        let caller = &mut self.callers[client.0 as usize];
+        caller.operations.push(operation);
+        caller.waiting += 1;
         self.made += 1;
         self.waiting += 1;
         Some(op)
@@ -387,6 +392,7 @@ impl Clients {
                 open.push(OpId { client, sequence });
             }
         }
+        caller.waiting = 0;
         self.waiting -= open.len() as u32;
         open
     }
@@ -492,6 +498,20 @@ impl Clients {
         !self.on_network && !self.are_remote() && self.workload.retry != Retry::Next
     }
 
+    /// Whether the requests of a client are cut off all together, and not by the nodes that each was asked at.
+    pub(crate) fn are_cut_off_whole(&self) -> bool {
+        !self.are_tied() || (self.workload.retry == Retry::Same && !self.are_given)
+    }
+
+    /// How many requests a client repeats until they are answered; `None` if not all of them count alike.
+    pub(crate) fn staying(&self, client: ClientId) -> Option<usize> {
+        let caller = &self.callers[client.0 as usize];
+        match self.workload.retry {
+            Retry::Never => Some(0),
+            _ => (self.are_cut_off_whole() && caller.last == 0).then_some(caller.waiting),
+        }
+    }
+
     /// When the answers to the last requests may have come, as far as the scenario sets that; `None` for the
     /// end of the run.
     pub(crate) fn load_ends(&self) -> Option<Time> {
@@ -526,6 +546,7 @@ impl Clients {
             forwards: 0,
             ended: None,
         });
+        caller.waiting += 1;
         self.waiting += 1;
         // Where a workload has its own way, that is kept: a client may belong to its node.
         self.workload.retry = match self.workload.retry {
@@ -545,6 +566,7 @@ impl Clients {
         operation.ended = Some(now);
         operation.stage = if done { Stage::Done } else { Stage::Refused };
         let started = operation.started;
+        self.callers[op.client.0 as usize].waiting -= 1;
         self.waiting -= 1;
         Some(Settled { started, done })
     }

@@ -97,13 +97,13 @@ impl Service {
         silent
     }
 
-    /// Looks at all requests at a moment after the last fault ended, at `calm`.
+    /// Looks at all requests at a moment after the last fault ended, at `calm`. `staying` counts the waiting requests
+    /// that their clients repeat until they are answered.
     pub(crate) fn look(
         &mut self,
-        now: Time,
-        calm: Time,
-        patience: Duration,
+        (now, calm, patience): (Time, Time, Duration),
         claims: &[Claim],
+        staying: &dyn Fn() -> usize,
     ) -> Answers {
         let mut answers = Answers { next: now.checked_add(patience), ..Answers::default() };
         let wait_until = |answers: &mut Answers, at: Option<Time>| {
@@ -150,9 +150,13 @@ impl Service {
             ));
             return answers;
         }
-        let requests = waiting().filter(|it| it.request.left.is_none()).count();
-        let backlog = self.backlog.get_or_insert(Backlog { since: now, requests, grew: 0 });
+        let backlog = self.backlog.get_or_insert_with(|| Backlog {
+            since: now,
+            requests: staying(),
+            grew: 0,
+        });
         if now.since(backlog.since) >= patience {
+            let requests = staying();
             let grew = if requests > backlog.requests { backlog.grew + 1 } else { 0 };
             *backlog = Backlog { since: now, requests, grew };
         }
@@ -160,7 +164,8 @@ impl Service {
         if grew >= GROWS && self.kept_up == Some(true) {
             answers.broken = Some(format!(
                 "the service kept up with its clients until the first fault, and falls further behind \
-                 since the last one ended at {calm} s: {requests} requests wait at {now} s"
+                 since the last one ended at {calm} s: {} requests wait at {now} s",
+                staying()
             ));
             return answers;
         }
@@ -172,12 +177,13 @@ impl Service {
     /// The same for a service that is behind, where one request falls due after the other. It reads only the first
     /// `waiting` requests of each client, and the first that were made after a time; `None` if these do not tell.
     pub(crate) fn glance<I: Iterator<Item = Claim>>(
-        &self,
+        &mut self,
         (now, calm, patience): (Time, Time, Duration),
         clients: impl Iterator<Item = ClientId>,
         waiting: impl Fn(ClientId, Option<Time>) -> I,
+        staying: &dyn Fn() -> usize,
     ) -> Option<Answers> {
-        if now.since(self.backlog?.since) >= patience || self.is_silent {
+        if self.backlog.is_none() || self.is_silent {
             return None;
         }
         let made = Time::from_nanos(now.as_nanos().checked_sub(patience.as_nanos())?);
@@ -186,17 +192,21 @@ impl Service {
             claims.extend(waiting(client, None).next());
             claims.extend(waiting(client, Some(made)).next());
         }
-        // Requests fall due in their order unless a fault may have lost them, or their clients leave.
+        // Requests fall due in their order unless a fault may have lost them, or their clients left.
         let is_in_order = |Claim { request, .. }: &Claim| {
-            request.left.is_none() && (request.asked >= calm || made.since(calm) >= request.repeats)
+            request.left.is_none_or(|left| left > now)
+                && (request.asked >= calm || made.since(calm) >= request.repeats)
         };
         let mut judge = self.clone();
-        let answers = judge.look(now, calm, patience, &claims);
+        let answers = judge.look((now, calm, patience), &claims, staying);
         // The oldest request is overdue, so it has waited through all silence. Only a witness counts the others.
         let is_same = judge.backlog.is_some()
             && !judge.is_silent
             && (answers.broken.is_none() || self.is_told);
-        (is_same && claims.iter().all(is_in_order)).then_some(answers)
+        (is_same && claims.iter().all(is_in_order)).then(|| {
+            *self = judge;
+            answers
+        })
     }
 
     /// Counts what became of the requests until the end of the run, and why some were not judged.
@@ -268,24 +278,33 @@ mod tests {
         all.iter().zip(0..).map(claim).collect()
     }
 
+    fn staying(all: &[Claim]) -> usize {
+        all.iter().filter(|it| it.request.left.is_none() && !it.request.is_answered).count()
+    }
+
     fn broken(service: &mut Service, now: u64, all: &[(u64, Option<u64>, bool)]) -> bool {
-        service.look(at(now), Time::ZERO, PATIENCE, &claims(all)).broken.is_some()
+        let all = claims(all);
+        service.look((at(now), Time::ZERO, PATIENCE), &all, &|| staying(&all)).broken.is_some()
     }
 
     #[test]
     fn a_glance_says_what_a_look_says_or_nothing() {
-        let (mut random, mut told) = (Streams::new(1).chacha(Stream::Load, 0), 0);
-        for _ in 0..3_000 {
+        let (mut random, mut told) = (Streams::new(1).chacha(Stream::Load, 0), [0; 2]);
+        for round in 0..6_000 {
+            // Clients that do not retry leave at their timeout.
+            let timeout = (round % 2 == 1).then(|| random.below(50));
             let mut asked = 0;
-            let all = [(); 12].map(|()| {
+            let mut all = [(); 12].map(|()| {
                 asked += random.below(6);
-                (
-                    asked,
-                    (random.below(9) == 0).then(|| asked + random.below(15)),
-                    random.below(3) == 0,
-                )
+                let goes_away = (random.below(9) == 0).then(|| asked + random.below(15));
+                (asked, goes_away, random.below(3) == 0)
             });
-            let (all, now, calm) = (claims(&all), asked + 1, at(random.below(asked + 1)));
+            let (now, calm) = (asked + 1, at(random.below(asked + 1)));
+            for (asked, left, _) in &mut all {
+                let gone = left.filter(|left| *left <= now);
+                *left = gone.into_iter().chain(timeout.map(|timeout| *asked + timeout)).min();
+            }
+            let all = claims(&all);
             let [since, last_answer, newest] =
                 [14, 14, 40].map(|most| at(now.saturating_sub(random.below(most))));
             let backlog = Some(Backlog { since, requests: 3, grew: random.below(5) as u32 });
@@ -302,18 +321,18 @@ mod tests {
                     .copied()
                     .filter(move |it| !it.request.is_answered && Some(it.request.asked) > after)
             };
-            let glance =
-                service.glance((at(now), calm, PATIENCE), [ClientId(0)].into_iter(), waiting);
+            let (moment, staying) = ((at(now), calm, PATIENCE), || staying(&all));
+            let mut glanced = service.clone();
+            let glance = glanced.glance(moment, [ClientId(0)].into_iter(), waiting, &staying);
             let Some(glance) = glance else { continue };
-            let before = format!("{service:?}");
-            let look = service.look(at(now), calm, PATIENCE, &all);
+            let look = service.look(moment, &all, &staying);
             assert_eq!(
-                (glance.next, glance.broken.is_some(), before),
+                (glance.next, glance.broken.is_some(), format!("{glanced:?}")),
                 (look.next, look.broken.is_some(), format!("{service:?}"))
             );
-            told += 1;
+            told[round % 2] += 1;
         }
-        assert!(told > 100, "{told}");
+        assert!(told.iter().all(|told| *told > 100), "{told:?}");
     }
 
     #[test]

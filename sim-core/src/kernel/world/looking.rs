@@ -72,14 +72,13 @@ impl World<'_> {
     fn look(&mut self) {
         let end = self.moment_of_look();
         self.clients.pass_over(self.service.last_answer);
-        let gst = self.gst.unwrap_or(self.now);
+        let moment = (self.now, self.gst.unwrap_or(self.now), end.patience);
         let waiting = |client, after| self.waiting(client, after, &end.core);
-        let glance =
-            self.service.glance((self.now, gst, end.patience), self.clients.ids(), waiting);
-        let mut answers = glance.unwrap_or_else(|| {
-            let claims = self.claims(&end.core, false);
-            self.service.look(self.now, gst, end.patience, &claims)
-        });
+        let staying = || self.staying(&end.core);
+        let mut service = self.service.clone();
+        let mut answers = (service.glance(moment, self.clients.ids(), waiting, &staying))
+            .unwrap_or_else(|| service.look(moment, &self.claims(&end.core, false), &staying));
+        self.service = service;
         answers.has_lasting_loss = self.has_lasting_loss();
         let next = self.protocol.application().look(&end, &answers, &mut self.findings);
         self.service.is_told |=

@@ -157,11 +157,24 @@ impl World<'_> {
         after: Option<Time>,
         sound: &NodeSet,
     ) -> impl Iterator<Item = Claim> {
-        let waits = move |it: &Request| !it.is_answered && !self.is_cut_off(client, it.node, sound);
-        self.clients
-            .requests_after(client, after)
-            .filter(waits)
+        let is_cut_off = move |it: &Request| self.is_cut_off(client, it.node, sound);
+        let requests = self.clients.requests_after(client, after).filter(|it| !it.is_answered);
+        requests
+            .take_while(move |it| !(self.clients.are_cut_off_whole() && is_cut_off(it)))
+            .filter(move |it| !is_cut_off(it))
             .map(|request| Claim { request, is_cut_off: false })
+    }
+
+    /// How many requests wait for an answer of the sound nodes, and are repeated until they get one.
+    pub(super) fn staying(&self, sound: &NodeSet) -> usize {
+        let of_client = |client| {
+            let mut waiting = self.waiting(client, None, sound);
+            match self.clients.staying(client) {
+                Some(count) => waiting.next().map_or(0, |_| count),
+                None => waiting.filter(|it| it.request.left.is_none()).count(),
+            }
+        };
+        self.clients.ids().map(of_client).sum()
     }
 
     /// The requests of clients, without those that were answered if these do not matter.
