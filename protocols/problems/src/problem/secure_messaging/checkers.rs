@@ -52,6 +52,12 @@ const fn story(breach: Breach) -> &'static str {
 
 impl Checker<Request, Indication> for Truthful {
     fn observe(&mut self, entry: &Entry<Request, Indication>) -> Option<Witness> {
+        // An audit changes no truth, and its whole log need be read only once.
+        if let Event::Indicated { indication: Indication::Audited { .. }, .. } = entry.event
+            && !self.breaks.contains(&Breach::Blind)
+        {
+            return None;
+        }
         let found = self.truth.observe(entry);
         let breach = found.into_iter().find(|breach| self.breaks.contains(breach))?;
         let Event::Indicated { indication, .. } = &entry.event else { return None };
