@@ -39,12 +39,20 @@ pub(crate) fn breaks<P: Protocol>(
     property: &str,
     script: impl Fn(Planted) -> TestCluster<P>,
 ) {
-    assert!(entry::<P>(id).breaks.contains(&property), "{id} is not said to break {property}");
-    let broken = |planted| {
-        let mut test = script(planted);
-        test.conclude();
-        (broken(&test), test.transcript().to_owned())
-    };
+    compare(entry::<P>(id), property, &|planted| played(&mut script(planted)));
+}
+
+#[inline(never)]
+fn played<P: Protocol>(test: &mut TestCluster<P>) -> (Vec<&'static str>, String) {
+    test.conclude();
+    (broken(test), test.transcript().to_owned())
+}
+
+/// The part of [`breaks`] that is compiled once, and not for each script.
+#[track_caller]
+fn compare(bug: &Mutant, property: &str, broken: &dyn Fn(Planted) -> (Vec<&'static str>, String)) {
+    let id = bug.id;
+    assert!(bug.breaks.contains(&property), "{id} is not said to break {property}");
     let (tame, transcript) = broken(None);
     assert!(tame.is_empty(), "without {id} the script breaks {tame:?}:\n{transcript}");
     let (wild, transcript) = broken(Some(id));

@@ -1,11 +1,10 @@
 //! The problem of `g-counter` and `pn-counter`: in the end all nodes show the sum of what was added.
 
-use std::collections::BTreeMap;
-
 use problems::problem::service::Load;
 use sim_core::checker::{Checker, Class, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
+use sim_core::map::SortedMap;
 use sim_core::obligations::Obligations;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _};
@@ -64,8 +63,8 @@ impl<const FALLS: bool> Client<Self> for Counter<FALLS> {
 #[derive(Default)]
 struct Sums {
     /// Each number, and the node that acknowledged it.
-    added: BTreeMap<OpId, (i64, Option<NodeId>)>,
-    shown: BTreeMap<NodeId, i64>,
+    added: SortedMap<OpId, (i64, Option<NodeId>)>,
+    shown: SortedMap<NodeId, i64>,
     last: Time,
 }
 

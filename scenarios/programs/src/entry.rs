@@ -96,12 +96,13 @@ impl Program {
         RUN.take();
         let (mut outcome, more) = run();
         let run = RUN.take();
-        let count =
-            |mark: &CoverageMark| (mark.name, run.marks.get(mark.name).copied().unwrap_or(0));
+        let count = |mark: &CoverageMark| {
+            (mark.name, run.marks.get(&mark.name.to_owned()).copied().unwrap_or(0))
+        };
         outcome.marks = self.entry.marks.iter().map(count).collect();
         let usual = self.entry.metrics.len() - self.config.metrics.len();
         let value = |metric: &Metric| {
-            run.metrics.get(metric.name).map_or(Measure::None, |it| Measure::Value(*it))
+            run.metrics.get(&metric.name.to_owned()).map_or(Measure::None, |it| Measure::Value(*it))
         };
         if outcome.gauges.len() >= usual {
             outcome

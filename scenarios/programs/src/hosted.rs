@@ -2,7 +2,6 @@
 //!
 //! To the checkers of the problem such a write stays open, so it may have taken effect or not.
 
-use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
@@ -11,6 +10,7 @@ use sim_core::digest::Digest;
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeSet, OpId};
+use sim_core::map::SortedSet;
 use sim_core::meaning::{About, Meaning};
 use sim_core::obligations::Obligations;
 use sim_core::problem::{Answer, Client, Given, Problem, ProblemGauge, Promise, Span};
@@ -108,7 +108,7 @@ impl<W: Workload> Problem for Hosted<W> {
             checker: Box::new(Inner(checker)),
         });
         let writes =
-            Writes::<W> { open: BTreeSet::new(), done: 0, given_up: Vec::new(), of: PhantomData };
+            Writes::<W> { open: SortedSet::new(), done: 0, given_up: Vec::new(), of: PhantomData };
         own.chain(promise.checked_by([(
             PROGRESS,
             Class::Liveness,
@@ -203,7 +203,7 @@ impl<Q: Clone, I: Clone> Checker<Q, Told<I>> for Inner<Box<dyn Checker<Q, I>>> {
 /// Checks [`PROGRESS`], without which a program that ignores all writes would pass.
 struct Writes<W> {
     /// Writes without an outcome.
-    open: BTreeSet<OpId>,
+    open: SortedSet<OpId>,
     done: u64,
     /// When writes were given up, since the last one succeeded.
     given_up: Vec<Time>,

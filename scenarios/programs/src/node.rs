@@ -1,12 +1,13 @@
 //! A program as a [`Protocol`]: each input is a line to it, and each of its lines an effect.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
 use serde_json::{Value, json};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::id::{ClientId, Cluster, Incarnation, NodeId, OpId};
+use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, DiskMark, Premises, Protocol, Stored,
@@ -59,7 +60,7 @@ pub(crate) struct Node<W> {
     disk: Option<Disk>,
     /// Syncs that are under way, with their `msg_id`.
     syncs: VecDeque<(DiskMark, Value)>,
-    errands: BTreeMap<(Time, u64), Errand>,
+    errands: SortedMap<(Time, u64), Errand>,
     /// What it showed at the last read, and whether another one is open.
     held: BTreeSet<i64>,
     is_reading: bool,
@@ -382,7 +383,7 @@ impl<W: Workload> Protocol for Node<W> {
             process: None,
             disk: None,
             syncs: VecDeque::new(),
-            errands: BTreeMap::new(),
+            errands: SortedMap::new(),
             held: BTreeSet::new(),
             is_reading: false,
             has_begun: false,

@@ -1,11 +1,10 @@
 //! The problem of `echo` and `unique-ids`: each request gets one value.
 
-use std::collections::BTreeMap;
-
 use problems::problem::service::Load;
 use sim_core::checker::{Checker, Class, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, OpId};
+use sim_core::map::SortedMap;
 use sim_core::meaning::About;
 use sim_core::obligations::Obligations;
 use sim_core::problem::{Answer, Client, Problem, Promise};
@@ -52,7 +51,7 @@ impl Problem for Replies {
     fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Ask, String>> {
         promise.checked_by([
             (ECHO, Class::Safety, Box::new(Values::Echoed) as Box<dyn Checker<_, _>>),
-            (UNIQUENESS, Class::Safety, Box::new(Values::Unique(BTreeMap::new()))),
+            (UNIQUENESS, Class::Safety, Box::new(Values::Unique(SortedMap::new()))),
             (TERMINATION, Class::Liveness, Box::new(Answered)),
         ])
     }
@@ -66,7 +65,7 @@ impl Client<Self> for Replies {
 
 enum Values {
     Echoed,
-    Unique(BTreeMap<String, OpId>),
+    Unique(SortedMap<String, OpId>),
 }
 
 impl Checker<Ask, String> for Values {

@@ -4,11 +4,11 @@
 #![expect(clippy::disallowed_types, reason = "a run in real time follows the machine's clock")]
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use sim_core::id::OpId;
+use sim_core::map::SortedMap;
 use sim_core::time::Time;
 
 use crate::services::Services;
@@ -29,11 +29,11 @@ pub(crate) struct Sent {
 #[derive(Default)]
 pub(crate) struct Run {
     pub(crate) services: Services,
-    pub(crate) sent: BTreeMap<OpId, Sent>,
+    pub(crate) sent: SortedMap<OpId, Sent>,
     /// How often each mark was claimed.
-    pub(crate) marks: BTreeMap<String, u64>,
+    pub(crate) marks: SortedMap<String, u64>,
     /// The highest value that was claimed of each metric.
-    pub(crate) metrics: BTreeMap<String, f64>,
+    pub(crate) metrics: SortedMap<String, f64>,
     bytes: usize,
     begun: Option<Instant>,
     paced_from: Option<Instant>,

@@ -1,9 +1,8 @@
 //! Maelstrom's services (`doc/services.md` there): three key–value stores, and a source of time stamps.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 use sim_core::id::NodeId;
+use sim_core::map::SortedMap;
 use sim_core::rng::{Draw, Random as _};
 
 pub(crate) const NAMES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
@@ -15,15 +14,15 @@ const REPLICAS: u64 = 5;
 #[derive(Default)]
 struct Store {
     /// The values of each key, with the number of the write.
-    values: BTreeMap<String, Vec<(u64, Value)>>,
+    values: SortedMap<String, Vec<(u64, Value)>>,
     writes: u64,
     /// How many writes each client of `seq-kv`, or each replica of `lww-kv`, has seen.
-    seen: BTreeMap<u64, u64>,
+    seen: SortedMap<u64, u64>,
 }
 
 #[derive(Default)]
 pub(crate) struct Services {
-    stores: BTreeMap<&'static str, Store>,
+    stores: SortedMap<&'static str, Store>,
     stamps: u64,
 }
 

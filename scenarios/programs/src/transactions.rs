@@ -1,6 +1,6 @@
 //! The problem of `txn-list-append` and `txn-rw-register`: transactions at a level of isolation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use problems::problem::service::Load;
 use serde_json::{Value, json};
@@ -8,6 +8,7 @@ use sim_core::checker::{Checker, Class, End, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::linearizability::CallOutcome;
+use sim_core::map::{SortedMap, SortedSet};
 use sim_core::meaning::About;
 use sim_core::order::Order as _;
 use sim_core::problem::{Answer, Client, Problem, Promise};
@@ -69,7 +70,7 @@ impl<const LISTS: bool> Problem for Transactions<LISTS> {
 
     /// A read of each key that was used, so that a lost write shows.
     fn last_requests(made: &mut dyn Iterator<Item = &Vec<Step>>) -> Vec<Option<Vec<Step>>> {
-        let keys: BTreeSet<u32> = made.flatten().map(Step::key).collect();
+        let keys: SortedSet<u32> = made.flatten().map(Step::key).collect();
         keys.into_iter().map(|key| Some(vec![Step::Read(key, Vec::new())])).collect()
     }
 
@@ -79,7 +80,7 @@ impl<const LISTS: bool> Problem for Transactions<LISTS> {
 
     fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Vec<Step>, Ending>> {
         let [a, b, c, d] = LEVELS.map(|level| {
-            let checker = Isolated { level, history: BTreeMap::new(), is_undecided: false };
+            let checker = Isolated { level, history: SortedMap::new(), is_undecided: false };
             (level.property(), Class::Safety, Box::new(checker) as Box<dyn Checker<_, _>>)
         });
         promise.checked_by([a, b, c, d, (TERMINATION, Class::Liveness, Box::new(Answered))])
@@ -148,7 +149,7 @@ impl<const LISTS: bool> Workload for Transactions<LISTS> {
 
 struct Isolated {
     level: Isolation,
-    history: BTreeMap<OpId, Transaction>,
+    history: SortedMap<OpId, Transaction>,
     is_undecided: bool,
 }
 

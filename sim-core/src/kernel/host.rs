@@ -93,6 +93,8 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
         (&self.setup, &self.workload, self.contract())
     }
 
+    // Crates that name a built-in protocol then share its copy, with all that it calls, and compile no other.
+    #[inline(never)]
     fn host(
         &self,
         promise: &Promise,

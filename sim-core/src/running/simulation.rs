@@ -283,6 +283,7 @@ impl<P: Protocol> Simulation for Experiment<P> {
         liveness::<P::Problem>(&self.setup)
     }
 
+    #[inline(never)]
     fn config_errors(&self) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
         if cluster.n > P::MOST_NODES && cluster.n <= crate::environment::setup::MAX_NODES {
