@@ -1,9 +1,10 @@
 //! What can be done to a good file.
 
-use bolero::TypeGenerator;
+use proptest::collection::vec;
+use proptest::prelude::{Strategy, any};
 
 /// One edit. Places and lengths are taken modulo what there is.
-#[derive(Clone, Debug, TypeGenerator)]
+#[derive(Clone, Debug)]
 pub(crate) enum Edit {
     /// Puts other bytes in the place of so many.
     Replace(u16, u8, Vec<u8>),
@@ -24,6 +25,21 @@ pub(crate) enum Edit {
 }
 
 impl Edit {
+    /// Draws one of any kind.
+    pub(crate) fn drawn() -> impl Strategy<Value = Self> {
+        let numbers = (0..8, any::<[u16; 2]>(), any::<[u8; 2]>(), vec(any::<u8>(), 0..64));
+        numbers.prop_map(|(kind, [at, other], [small, times], bytes)| match kind {
+            0 => Self::Replace(at, small, bytes),
+            1 => Self::Cut(at, other),
+            2 => Self::End(at),
+            3 => Self::Repeat(at, small, times),
+            4 => Self::Move(at, small, other),
+            5 => Self::Word(at, small),
+            6 => Self::Insert(at, small),
+            _ => Self::Flip(at, small),
+        })
+    }
+
     /// Does it to `text`.
     pub(crate) fn apply(&self, text: &mut Vec<u8>, words: &[&str]) {
         let place = |at: &u16| usize::from(*at) % (text.len() + 1);

@@ -4,21 +4,20 @@
 //! Random bytes do not get past the first parser. So a target takes a good file and lets the
 //! generator edit it: cut, repeat, move and replace pieces, and put in words that have hurt readers
 //! before. `cargo test` makes a few hundred inputs of each kind; for a long look, set
-//! `BOLERO_RANDOM_TEST_TIME_MS=1200000` and run one target by name.
+//! `PROPTEST_CASES=1000000` and run one target by name.
 
 mod edits;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use proptest::collection::vec;
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 use scenarios::run_file::RunFile;
 use scenarios::run_log::{Kept, Series};
 use scenarios::stopwatch::Stopwatch;
 
 use edits::Edit;
-
-/// What a generator draws: which good file, and what is done to it.
-type Draw = (u8, Vec<Edit>);
 
 /// No reader may need longer for a file of some kilobytes.
 const LONGEST_SECONDS: f64 = 20.0;
@@ -31,16 +30,21 @@ fn folder(target: &str) -> PathBuf {
 }
 
 /// Lets the generator edit the good files and hands each result to `read`.
-fn attack(good: &[Vec<u8>], words: &[&str], read: impl Fn(&[u8]) + std::panic::RefUnwindSafe) {
+fn attack(good: &[Vec<u8>], words: &[&str], read: impl Fn(&[u8])) {
     assert!(!good.is_empty(), "there is something to damage");
-    bolero::check!().with_type::<Draw>().for_each(|(which, edits)| {
-        let mut text = good[usize::from(*which) % good.len()].clone();
-        edits.iter().take(6).for_each(|edit| edit.apply(&mut text, words));
+    let rng_seed = RngSeed::Fixed(1);
+    let config = Config { rng_seed, failure_persistence: None, ..Config::default() };
+    let drawn = (0..good.len(), vec(Edit::drawn(), 0..=6));
+    let tried = TestRunner::new(config).run(&drawn, |(which, edits)| {
+        let mut text = good[which].clone();
+        edits.iter().for_each(|edit| edit.apply(&mut text, words));
         let watch = Stopwatch::start();
         read(&text);
         let seconds = watch.seconds();
         assert!(seconds < LONGEST_SECONDS, "reading took {seconds} s");
+        Ok(())
     });
+    tried.unwrap_or_else(|failure| panic!("{failure}"));
 }
 
 #[test]
