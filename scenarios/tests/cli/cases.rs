@@ -372,7 +372,7 @@ fn requests_and_faults_of_tables_happen_when_they_say() {
 fn a_long_halt_ends_when_the_replicas_are_back() {
     for kind in ["pbft", "tendermint", "hotstuff"] {
         let set = format!("protocol.kind={kind}");
-        let more = ["--set", &set, "--seeds", "0..40"];
+        let more = ["--set", &set, "--set", "workload.rate=4/s", "--seeds", "0..40"];
         let Some(said) = tried("test", "a8-tendermint-long-halt.toml", &more) else { return };
         said.exits(0);
     }

@@ -12,8 +12,9 @@ use serde_json::Value as Json;
 
 use crate::driver::Desk;
 
-/// Those with charts of their own, and the first of each folder and protocol, are also drawn and checked for
-/// determinism, which takes longer than their runs. Where the seeds of the profile `ci` decide nothing, all seeds do.
+/// Two things take longer than the runs, so some scenarios stand for the others. The first with a protocol in each
+/// folder is checked for determinism. The first of a folder, the first of a protocol and those with charts of their own
+/// are drawn. Where the seeds of the profile `ci` decide nothing, all seeds do.
 #[test]
 fn every_built_in_scenario_comes_out_as_it_expects() {
     let desk = Desk::new("catalogue");
@@ -21,25 +22,22 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
     let list: serde_json::Value = serde_json::from_str(&list).expect("JSON");
     let scenarios = list["scenarios"].as_array().expect("a list");
     let texts: BTreeMap<String, &str> = catalog::built_in().into_iter().collect();
-    let mut kinds = BTreeSet::new();
-    let pictured: BTreeSet<&str> = (scenarios.iter())
-        .filter_map(|scenario| {
-            let name = scenario["name"].as_str()?;
-            let protocol = protocols::REGISTRY
-                .iter()
-                .position(|it| texts[name].contains(&format!("= \"{}\"", it.name)));
-            let is_first = kinds.insert((name.split('/').next(), protocol));
-            (is_first || texts[name].contains("[[chart]]")).then_some(name)
-        })
-        .collect();
-    // A sweep of so few seeds has too little to do for two threads, so two sweeps share them.
-    let failures = scenarios.par_iter().with_max_len(1).map(|scenario| {
+    let (mut folders, mut kinds, mut pairs) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let bare = ["--no-figures", "--verify=0%"];
+    let sweeps = Vec::from_iter(scenarios.iter().map(|scenario| {
         let name = scenario["name"].as_str().expect("a name");
         assert_ne!(scenario["title"], "", "{name} has a title");
+        let (folder, text) = (name.split('/').next(), texts[name]);
+        let kind =
+            protocols::REGISTRY.iter().position(|it| text.contains(&format!("= \"{}\"", it.name)));
+        let is_pictured = folders.insert(folder) | kinds.insert(kind) | text.contains("[[chart]]");
+        let left_out = bare.into_iter().zip([is_pictured, pairs.insert((folder, kind))]);
+        (name, Vec::from_iter(left_out.filter_map(|(flag, is_done)| (!is_done).then_some(flag))))
+    }));
+    // A sweep of so few seeds has too little to do for two threads, so two sweeps share them.
+    let failures = sweeps.into_par_iter().with_max_len(1).map(|(name, flags)| {
         let words = ["sweep", name, "-q", "-j", "1"];
-        let bare = ["--no-figures", "--verify", "0%"];
-        let figures = if pictured.contains(name) { &[][..] } else { &bare };
-        let few = desk.synod(&[&words[..], &["--profile", "ci"], figures].concat());
+        let few = desk.synod(&[&words[..], &["--profile", "ci"], &flags].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
         let said = if few.code != 20 || is_drawn {
@@ -53,7 +51,9 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
         }
         failure
     });
-    let failures: String = failures.collect();
+    // In the common pool they would hold up the other tests, which fill the time that sweeps wait for the disk.
+    let pool = rayon::ThreadPoolBuilder::new().build().expect("threads");
+    let failures: String = pool.install(|| failures.collect());
     assert!(failures.is_empty(), "{failures}");
 }
 
@@ -65,7 +65,7 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         let (scenarios, _) = scenario::load(&[name], &Overrides::default(), false)
             .unwrap_or_else(|error| panic!("{error}"));
         for point in scenarios.iter().flat_map(|scenario| &scenario.points) {
-            let protocol = &point.resolved()["protocol"];
+            let protocol = serde_json::to_value(point.simulation.config()).expect("plain data");
             for (key, value) in protocol.as_object().into_iter().flatten() {
                 seen.entry((point.entry.name, key.clone())).or_default().insert(value.to_string());
             }

@@ -60,12 +60,12 @@ fn no_run_passes_in_which_clients_ask_and_nobody_is_answered() {
         let all = "target = \"all\"\npermanent = true";
         let mut faults = vec![fault("crash", "0s", all), fault("pause", "0s", all)];
         if nodes > 1 {
-            let leave = fault("client-crash", "40s", "clients = 1000");
+            let leave = fault("client-crash", "20s", "clients = 1000");
             faults.push(fault("partition", "0s", &alone));
             faults.push(fault("partition", "0s", &alone) + &leave);
         }
         faults.into_iter().flat_map(move |faults| {
-            let text = scenario(kind, nodes, "60s", &faults);
+            let text = scenario(kind, nodes, "35s", &faults);
             let passed = run(&text).into_iter().filter(|run| {
                 let answers =
                     count(run.metrics.ops_ok_count) + count(run.metrics.ops_refused_count);

@@ -84,7 +84,10 @@ fn table(metric: &str, which: Which, distributions: &[Distribution]) -> String {
         assert!(held.iter().all(|share| *share >= 92.5), "{}: {held:?}", distribution.0);
         format!("{:20}{}\n", distribution.0, held.map(|share| format!("{share:6.1}")).concat())
     };
-    distributions.iter().map(row).collect()
+    std::thread::scope(|scope| {
+        let rows = Vec::from_iter(distributions.iter().map(|it| scope.spawn(move || row(it))));
+        rows.into_iter().map(|row| row.join().expect("a row")).collect()
+    })
 }
 
 /// Rare extremes and equal values are among them.
