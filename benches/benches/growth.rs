@@ -1,5 +1,5 @@
-//! How the time grows with the size of a scenario and of a sweep: twice as many members, edits, turns
-//! and points, and how many times as long each takes.
+//! How the time grows with the size of a scenario and of a sweep: twice as many members, edits, turns,
+//! seconds and points, and how many times as long each takes.
 //!
 //! Before that, each protocol runs with ten times the nodes, the rate and the length; `-- tenfold` ends there.
 //!
@@ -139,6 +139,15 @@ fn main() {
              kind = \"churn\"\ntarget = \"n1\"\nup = \"10us\"\ndown = \"10us\"\nfor = \"{lasts}ms\"\n"
         ));
     });
+    for retry in ["same", "never"] {
+        report(&format!("seconds of overload, with retry = \"{retry}\""), 50, |seconds| {
+            run(&format!(
+                "nodes = 1\nduration = '{seconds}s'\nliveness_timeout = '1s'\ndefaults = 7\n\
+                 protocol = {{ kind = 'server', service = '3333us' }}\n[workload]\nrate = '400/s'\n\
+                 clients = 2\nclients_at = 'network'\ntimeout = '500s'\nretry = '{retry}'\n"
+            ));
+        });
+    }
     let folder = std::env::temp_dir().join(format!("synod-growth-{}", std::process::id()));
     report("points of a sweep, drawn", 2_500, |points| {
         fs::create_dir_all(&folder).expect("a writable folder");

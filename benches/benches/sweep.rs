@@ -1,36 +1,50 @@
-//! What a sweep costs on one thread and on two: runs share nothing, so it should halve.
+//! What a second thread gains: whole commands `synod sweep`, from their start to their tables.
+//!
+//! Two separate sweeps of one thread each share nothing, so their gain is the most that the machine has to give.
 
-use std::sync::atomic::AtomicBool;
+use std::path::Path;
+use std::process::{Command, ExitCode, Stdio};
+use std::{env, fs};
 
-use divan::counter::ItemsCount;
-use scenarios::plan::Plan;
-use scenarios::run_log::Kept;
-use scenarios::scenario::{Overrides, load};
-use scenarios::seeds::Seeds;
-use scenarios::shard::Shard;
-use scenarios::sweep::{RunResult, Work, sweep};
+use scenarios::stopwatch::Stopwatch;
 
-fn main() {
-    divan::main();
+/// The three measurements take turns, since the speed of a shared machine changes within a minute.
+const ROUNDS: usize = 15;
+
+/// How long sweeps with these numbers of threads take side by side. This program is `synod` for them.
+fn seconds(folder: &Path, threads: &[u32]) -> f64 {
+    let start = |(place, threads): (usize, &u32)| {
+        let mut sweep = Command::new(env::current_exe().expect("this program"));
+        sweep.args(["sweep", "raft5-crash-partition", "--no-figures", "-q"]).stdout(Stdio::null());
+        sweep.args(["-j", &threads.to_string(), "-o"]).arg(folder.join(place.to_string()));
+        sweep.spawn().expect("a process")
+    };
+    let watch = Stopwatch::start();
+    for mut sweep in Vec::from_iter(threads.iter().enumerate().map(start)) {
+        assert!(sweep.wait().expect("its end").success(), "a sweep failed");
+    }
+    let seconds = watch.seconds();
+    // The next sweep would take over these runs.
+    fs::remove_dir_all(folder).expect("a writable folder");
+    seconds
 }
 
-const RUNS: u64 = 200;
-
-#[divan::bench(sample_count = 5, args = [1, 2])]
-fn raft5_crash_partition(bencher: divan::Bencher<'_, '_>, threads: usize) {
-    let names = ["raft5-crash-partition".to_owned()];
-    let (scenarios, _) = load(&names, &Overrides::default(), false).expect("a built-in scenario");
-    let plan = Plan::new(scenarios, Some(Seeds::Range(0, RUNS))).expect("a plan");
-    bencher.counter(ItemsCount::new(RUNS)).bench_local(|| {
-        let mut events = 0;
-        let mut take = |block: Vec<RunResult>, _: &Kept| {
-            events += block.iter().map(|made| made.outcome.events).sum::<u64>();
-            Ok(())
-        };
-        let (stopped, made) = (&AtomicBool::new(false), &|| {});
-        let work = Work { plan: &plan, shard: Shard::WHOLE, jobs: threads, stopped, made };
-        let done = sweep(&work, 0..RUNS, &mut Kept::default(), &mut take).expect("no error");
-        assert_eq!(done, RUNS);
-        events
+fn main() -> ExitCode {
+    if env::args().nth(2).is_some_and(|word| word == "raft5-crash-partition") {
+        return scenarios::main_with(&[protocols::REGISTRY]);
+    }
+    let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
+    let rounds = [(); ROUNDS].map(|()| {
+        let [two, one, apart] = [&[2][..], &[1], &[1, 1]].map(|it| seconds(&folder, it));
+        [one / two, 2.0 * one / apart]
     });
+    println!("Runs a second, as a multiple of one thread's, in {ROUNDS} rounds");
+    println!("{:16}{:>8}{:>8}{:>8}", "", "median", "least", "most");
+    for (which, name) in ["two threads", "two processes"].into_iter().enumerate() {
+        let mut gains = rounds.map(|round| round[which]);
+        gains.sort_by(f64::total_cmp);
+        let [median, least, most] = [ROUNDS / 2, 0, ROUNDS - 1].map(|at| gains[at]);
+        println!("{name:16}{median:>8.2}{least:>8.2}{most:>8.2}");
+    }
+    ExitCode::SUCCESS
 }

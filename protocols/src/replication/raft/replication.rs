@@ -37,9 +37,6 @@ use crate::replication::machine::Machine;
 /// The most appends that go to one follower without an answer between them.
 const APPENDS_AT_ONCE: usize = 16;
 
-/// Among up to this many servers a scan is faster than a binary search.
-const FEW: usize = 9;
-
 /// What a leader knows of its followers.
 #[derive(Clone, Debug, Hash)]
 pub struct Leader {
@@ -124,10 +121,7 @@ impl Leader {
         }
         let before = std::mem::replace(&mut progress.matched, matched);
         // The last of those with the old rank moves up past all that are now lower.
-        let mut at = match self.ranked.len() {
-            ..=FEW => self.ranked.iter().rposition(|rank| *rank <= before).unwrap_or(0),
-            _ => self.ranked.partition_point(|rank| *rank <= before) - 1,
-        };
+        let mut at = self.ranked.partition_point(|rank| *rank <= before) - 1;
         while let Some(above) = self.ranked.get(at + 1).filter(|above| **above < matched) {
             self.ranked[at] = *above;
             at += 1;
