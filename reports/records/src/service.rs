@@ -10,6 +10,7 @@ use sim_core::outcome::{Outcome, RegionRequests};
 
 use crate::codec::slice_at;
 use crate::stats::Histogram;
+use crate::stats::tally::{Tally, sum_by_key};
 
 /// The fewest requests of a bucket.
 pub const LEAST: u64 = 10;
@@ -34,7 +35,7 @@ type Kind = (Fate, u16);
 #[derive(Clone, Debug, Default)]
 pub struct Service {
     /// How many there were in each region, by slice and kind.
-    regions: BTreeMap<String, BTreeMap<(u16, Kind), u64>>,
+    regions: BTreeMap<String, Tally<(u16, Kind)>>,
     /// Whether a run was stored without its requests.
     is_partial: bool,
 }
@@ -67,8 +68,7 @@ impl Service {
             for (fate, requests) in all {
                 for (start, waited) in requests {
                     let bin = (Histogram::index(waited.as_nanos()) >> COARSE) as u16;
-                    *counts.entry((slice_at(*start, slice_ns) as u16, (fate, bin))).or_default() +=
-                        1;
+                    counts.add((slice_at(*start, slice_ns) as u16, (fate, bin)));
                 }
             }
         }
@@ -77,10 +77,10 @@ impl Service {
     /// The buckets of each region; none if a run is missing from them.
     pub fn buckets(&self) -> impl Iterator<Item = (&str, Bucket)> {
         self.regions.iter().filter(|_| !self.is_partial).flat_map(|(region, counts)| {
-            let counts: Vec<_> = counts.iter().collect();
+            let counts = counts.counts();
             let slices = counts.chunk_by(|one, next| one.0.0 == next.0.0).map(|slice| {
                 let kinds: Vec<_> =
-                    slice.iter().map(|((_, kind), count)| (*kind, **count)).collect();
+                    slice.iter().map(|((_, kind), count)| (*kind, *count)).collect();
                 let from = slice[0].0.0;
                 Bucket { from, to: from + 1, due: kinds.iter().map(|it| it.1).sum(), kinds }
             });
@@ -109,11 +109,7 @@ impl Bucket {
     fn absorb(&mut self, next: Self) {
         (self.to, self.due) = (next.to, self.due + next.due);
         self.kinds.extend(next.kinds);
-        self.kinds.sort();
-        self.kinds.dedup_by(|next, kept| {
-            kept.1 += if next.0 == kept.0 { next.1 } else { 0 };
-            next.0 == kept.0
-        });
+        sum_by_key(&mut self.kinds);
     }
 
     /// How much the next one differs; infinite if the two stay apart.

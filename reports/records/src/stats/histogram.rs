@@ -6,6 +6,7 @@
 
 use super::is_supported;
 use super::quantile::rank;
+use super::tally::Tally;
 
 /// A sparse histogram of values that are not negative, kept in millionths.
 ///
@@ -19,8 +20,8 @@ use super::quantile::rank;
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Histogram {
-    /// The indexes of the buckets that hold something, ascending, and how much. No index is above 2¹⁶.
-    buckets: Vec<(u16, u64)>,
+    /// By the index of the bucket, none of which is above 2¹⁶.
+    buckets: Tally<u16>,
     total: u64,
 }
 
@@ -41,17 +42,7 @@ pub struct Bucket {
 impl Histogram {
     /// Counts a value in millionths: nanoseconds, if the unit is the millisecond.
     pub fn record(&mut self, millionths: u64) {
-        let index = index(millionths) as u16;
-        match self.buckets.binary_search_by_key(&index, |(index, _)| *index) {
-            Ok(place) => self.buckets[place].1 += 1,
-            Err(place) => {
-                if self.buckets.is_empty() {
-                    // A sweep has millions of histograms, and most hold one value.
-                    self.buckets.reserve_exact(1);
-                }
-                self.buckets.insert(place, (index, 1));
-            }
-        }
+        self.buckets.add(index(millionths) as u16);
         self.total += 1;
     }
 
@@ -80,7 +71,7 @@ impl Histogram {
     /// The value of this rank, counted from 1; `None` if there are not so many.
     fn at(&self, rank: u64) -> Option<f64> {
         let mut seen = 0;
-        self.buckets.iter().find_map(|&(index, count)| {
+        self.buckets.counts().iter().find_map(|&(index, count)| {
             let index = u64::from(index);
             seen += count;
             (seen >= rank).then(|| three_digits(lower(index), lower(index + 1)) as f64 / 1e6)
@@ -99,7 +90,7 @@ impl Histogram {
 
     /// The buckets that hold something, ascending.
     pub fn buckets(&self) -> impl Iterator<Item = Bucket> + '_ {
-        self.buckets.iter().map(|&(index, count)| Bucket {
+        self.buckets.counts().into_owned().into_iter().map(|(index, count)| Bucket {
             from: lower(index.into()) as f64 / 1e6,
             to: lower(u64::from(index) + 1) as f64 / 1e6,
             count,

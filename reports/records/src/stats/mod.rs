@@ -18,6 +18,7 @@ mod mean;
 mod coverage;
 mod quantile;
 mod censored;
+pub(crate) mod tally;
 mod histogram;
 mod paired;
 mod regression;
