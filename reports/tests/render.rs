@@ -82,35 +82,28 @@ fn a_folder_is_rendered_whole_and_the_same_twice() {
 }
 
 /// Of a sweep with many points only those rows of the timeline are kept that charts look at.
-fn many_points_are_drawn_from_all_rows(name: &str, without_rows: &str) {
-    let dir = folder(name);
-    let losses: Vec<f64> = (0..12).map(f64::from).collect();
-    synthetic::write(&dir, &Sweep { losses: &losses, seeds: 3, ..SMALL });
-    let path = dir.join("timeline.csv");
-    let timeline = fs::read_to_string(&path).expect("a timeline");
-    let is_kept = |line: &&str| without_rows.is_empty() || !line.starts_with(without_rows);
-    let kept: Vec<&str> = timeline.lines().filter(is_kept).collect();
-    fs::write(&path, kept.join("\n") + "\n").expect("a writable folder");
-    let tables = Tables::read(&dir).expect("tables");
-    let rendered = render(&dir).expect("a rendering");
-    let draw = |chart: &Chart| (chart.draw)(&tables).expect("a drawing").pictures;
-    let pictures: Vec<_> = CHARTS.iter().flat_map(draw).collect();
-    assert!(pictures.iter().filter(|it| it.name.starts_with("availability")).count() == 6);
-    assert_eq!(pictures.len(), rendered.figures.len());
-    for (picture, figure) in pictures.iter().zip(&rendered.figures) {
-        let svg = fs::read_to_string(&figure.svg).expect("an SVG");
-        assert!(picture.svg == svg, "{} {without_rows}", figure.name);
-    }
-}
-
 #[test]
 fn charts_of_many_points_are_those_of_all_their_rows() {
-    many_points_are_drawn_from_all_rows("many", "");
-}
-
-#[test]
-fn charts_of_many_points_are_the_same_where_a_point_has_no_timeline() {
-    many_points_are_drawn_from_all_rows("many-but-one", "p5,");
+    let dir = folder("many");
+    let losses: Vec<f64> = (0..12).map(f64::from).collect();
+    synthetic::write(&dir, &Sweep { losses: &losses, seeds: 3, ..SMALL });
+    for without_rows in ["", "p5,"] {
+        let path = dir.join("timeline.csv");
+        let timeline = fs::read_to_string(&path).expect("a timeline");
+        let is_kept = |line: &&str| without_rows.is_empty() || !line.starts_with(without_rows);
+        let kept: Vec<&str> = timeline.lines().filter(is_kept).collect();
+        fs::write(&path, kept.join("\n") + "\n").expect("a writable folder");
+        let tables = Tables::read(&dir).expect("tables");
+        let rendered = render(&dir).expect("a rendering");
+        let draw = |chart: &Chart| (chart.draw)(&tables).expect("a drawing").pictures;
+        let pictures: Vec<_> = CHARTS.iter().flat_map(draw).collect();
+        assert!(pictures.iter().filter(|it| it.name.starts_with("availability")).count() == 6);
+        assert_eq!(pictures.len(), rendered.figures.len());
+        for (picture, figure) in pictures.iter().zip(&rendered.figures) {
+            let svg = fs::read_to_string(&figure.svg).expect("an SVG");
+            assert!(picture.svg == svg, "{} {without_rows}", figure.name);
+        }
+    }
 }
 
 #[test]

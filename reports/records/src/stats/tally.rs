@@ -4,9 +4,9 @@
 //! appended, and sorted in many at a time.
 
 use std::borrow::Cow;
+use std::fmt::{self, Debug};
 
 /// How often each key was counted.
-#[derive(Debug)]
 pub(crate) struct Tally<K> {
     entries: Vec<(K, u64)>,
     /// How many of the first entries ascend, each with a key of its own.
@@ -16,6 +16,13 @@ pub(crate) struct Tally<K> {
 impl<K> Default for Tally<K> {
     fn default() -> Self {
         Self { entries: Vec::new(), sorted: 0 }
+    }
+}
+
+/// The order in which the keys came does not show.
+impl<K: Ord + Copy + Debug> Debug for Tally<K> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.counts().fmt(f)
     }
 }
 
