@@ -86,7 +86,7 @@ fn a_folder_is_rendered_whole_and_the_same_twice() {
 fn charts_of_many_points_are_those_of_all_their_rows() {
     let dir = folder("many");
     let losses: Vec<f64> = (0..12).map(f64::from).collect();
-    synthetic::write(&dir, &Sweep { losses: &losses, seeds: 1, ..SMALL });
+    synthetic::write(&dir, &Sweep { losses: &losses, seeds: 3, ..SMALL });
     for without_rows in ["", "p5,"] {
         let path = dir.join("timeline.csv");
         let timeline = fs::read_to_string(&path).expect("a timeline");

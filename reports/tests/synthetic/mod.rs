@@ -117,8 +117,10 @@ pub(crate) fn write(dir: &Path, sweep: &Sweep<'_>) {
             let ok = (f64::from(started) * share) as u32;
             let median = 8.0 * (1.0 + p as f64 * 0.9) * if slow { 4.0 } else { 1.0 };
             let spread = 0.35 + loss / 30.0;
-            for _ in 0..ok {
-                pooled.record((draw.latency(median, spread) * 1e6) as u64);
+            // Twenty requests share a draw, since tests are not optimised here.
+            for first in (0..ok).step_by(20) {
+                let latency = (draw.latency(median, spread) * 1e6) as u64;
+                (first..ok.min(first + 20)).for_each(|_| pooled.record(latency));
             }
             let p50 = if down { String::new() } else { draw.latency(median, 0.03).to_string() };
             let p99 = if down {
