@@ -283,6 +283,7 @@ impl<P: Protocol> Simulation for Experiment<P> {
         liveness::<P::Problem>(&self.setup)
     }
 
+    // Crates that name a built-in protocol then share one copy.
     #[inline(never)]
     fn config_errors(&self) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
