@@ -4,29 +4,89 @@
 
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
-use std::{env, fs};
+use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
+use std::{env, fs, thread};
 
 use scenarios::stopwatch::Stopwatch;
 
-/// The three measurements take turns, since the speed of a shared machine changes within a minute.
 const ROUNDS: usize = 15;
 
-/// How long sweeps with these numbers of threads take side by side. This program is `synod` for them.
-fn seconds(folder: &Path, threads: &[u32]) -> f64 {
-    let start = |(place, threads): (usize, &u32)| {
-        let mut sweep = Command::new(env::current_exe().expect("this program"));
-        sweep.args(["sweep", "raft5-crash-partition", "--no-figures", "-q"]).stdout(Stdio::null());
-        sweep.args(["-j", &threads.to_string(), "-o"]).arg(folder.join(place.to_string()));
-        sweep.spawn().expect("a process")
-    };
-    let watch = Stopwatch::start();
-    for mut sweep in Vec::from_iter(threads.iter().enumerate().map(start)) {
-        assert!(sweep.wait().expect("its end").success(), "a sweep failed");
+/// The speed of a shared machine changes within seconds, so the measurements take turns of so many seconds.
+const TURN: f64 = 0.3;
+
+/// Sweeps that run side by side.
+struct Group {
+    /// The processes that have not ended.
+    running: Vec<u32>,
+    /// Each process when it ends, and whether it succeeded.
+    ended: Receiver<(u32, bool)>,
+    /// How long they have run.
+    seconds: f64,
+}
+
+impl Group {
+    /// Starts sweeps with these numbers of threads. This program is `synod` for them.
+    fn start(folder: &Path, threads: &[u32]) -> Self {
+        let (watch, (sender, ended)) = (Stopwatch::start(), mpsc::channel());
+        let start = |(place, threads): (usize, &u32)| {
+            let mut sweep = Command::new(env::current_exe().expect("this program"));
+            sweep.args(["sweep", "raft5-crash-partition", "--no-figures", "-q"]);
+            sweep.args(["-j", &threads.to_string(), "-o"]).arg(folder.join(place.to_string()));
+            let mut sweep = sweep.stdout(Stdio::null()).spawn().expect("a process");
+            let (id, sender) = (sweep.id(), sender.clone());
+            thread::spawn(move || sender.send((id, sweep.wait().is_ok_and(|it| it.success()))));
+            id
+        };
+        let running = threads.iter().enumerate().map(start).collect();
+        Self { running, ended, seconds: watch.seconds() }
     }
-    let seconds = watch.seconds();
-    // The next sweep would take over these runs.
+
+    /// Lets them run for so many seconds, or until they have ended.
+    fn run(&mut self, seconds: f64) {
+        let watch = Stopwatch::start();
+        let left = || Duration::from_secs_f64((seconds - watch.seconds()).max(0.0));
+        self.running.iter().for_each(|id| hold(*id, false));
+        while !self.running.is_empty()
+            && let Ok((id, has_succeeded)) = self.ended.recv_timeout(left())
+        {
+            assert!(has_succeeded, "a sweep failed");
+            self.running.retain(|other| *other != id);
+        }
+        self.running.iter().for_each(|id| hold(*id, true));
+        self.seconds += watch.seconds();
+    }
+}
+
+/// Stops a process, or lets it go on.
+#[cfg(unix)]
+fn hold(id: u32, stops: bool) {
+    use rustix::process::{Pid, Signal, kill_process};
+    let process = Pid::from_raw(id.cast_signed()).expect("a process");
+    // It may have ended just now.
+    let _ = kill_process(process, if stops { Signal::STOP } else { Signal::CONT });
+}
+
+#[cfg(not(unix))]
+fn hold(_: u32, _: bool) {
+    panic!("this benchmark needs the signals of Unix");
+}
+
+/// The seconds of two threads, of one, and of two processes.
+fn round(folder: &Path) -> [f64; 3] {
+    // The work of two threads is done in half the time, so all three end at about the same turn.
+    let kinds = [("two", &[2][..], TURN / 2.0), ("one", &[1], TURN), ("apart", &[1, 1], TURN)];
+    let mut groups = kinds.map(|(name, threads, turn)| {
+        let mut group = Group::start(&folder.join(name), threads);
+        group.run(turn);
+        (group, turn)
+    });
+    while groups.iter().any(|(group, _)| !group.running.is_empty()) {
+        groups.iter_mut().for_each(|(group, turn)| group.run(*turn));
+    }
+    // The next sweeps would take over these runs.
     fs::remove_dir_all(folder).expect("a writable folder");
-    seconds
+    groups.map(|(group, _)| group.seconds)
 }
 
 fn main() -> ExitCode {
@@ -35,16 +95,18 @@ fn main() -> ExitCode {
     }
     let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
     let rounds = [(); ROUNDS].map(|()| {
-        let [two, one, apart] = [&[2][..], &[1], &[1, 1]].map(|it| seconds(&folder, it));
-        [one / two, 2.0 * one / apart]
+        let [two, one, apart] = round(&folder);
+        [one / two, 2.0 * one / apart, apart / two / 2.0]
     });
-    println!("Runs a second, as a multiple of one thread's, in {ROUNDS} rounds");
-    println!("{:16}{:>8}{:>8}{:>8}", "", "median", "least", "most");
-    for (which, name) in ["two threads", "two processes"].into_iter().enumerate() {
+    println!("Ratios of runs a second, in {ROUNDS} rounds");
+    println!("{:32}{:>8}{:>8}{:>8}", "", "median", "least", "most");
+    let names =
+        ["two threads : one thread", "two processes : one thread", "two threads : two processes"];
+    for (which, name) in names.into_iter().enumerate() {
         let mut gains = rounds.map(|round| round[which]);
         gains.sort_by(f64::total_cmp);
         let [median, least, most] = [ROUNDS / 2, 0, ROUNDS - 1].map(|at| gains[at]);
-        println!("{name:16}{median:>8.2}{least:>8.2}{most:>8.2}");
+        println!("{name:32}{median:>8.3}{least:>8.3}{most:>8.3}");
     }
     ExitCode::SUCCESS
 }

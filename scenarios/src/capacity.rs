@@ -136,8 +136,7 @@ fn search(
     (mut from, mut to): (f64, f64),
     (jobs, stopped): (usize, &AtomicBool),
 ) -> Result<Option<Capacity>, Error> {
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-    let pool = pool.map_err(|error| Error::Internal(format!("cannot start threads: {error}")))?;
+    let pool = crate::pool::pool(jobs)?;
     while to / from > CLOSE {
         let rate = rounded((from * to).sqrt());
         if rate <= from || rate >= to {

@@ -167,9 +167,7 @@ impl<'a> Sample<'a> {
             }
         }
         let runs: Vec<_> = runs.into_values().collect();
-        let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-        let pool =
-            pool.map_err(|error| Error::Internal(format!("cannot start threads: {error}")))?;
+        let pool = crate::pool::pool(jobs)?;
         let differs = |stored: &&Stored| {
             (!stopped.load(Ordering::Relaxed)).then(|| self.differs(stored)).flatten()
         };

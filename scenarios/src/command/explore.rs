@@ -50,8 +50,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
         total: args.events.unwrap_or(u32::MAX),
     };
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-    let threads = threads.map_err(|error| Error::Internal(format!("no threads: {error}")))?;
+    let threads = crate::pool::pool(jobs)?;
     let task = Task { seed, bounds, most_states: args.states };
     let quiet = terminal.is_quiet();
     let told = |found: &Found| {

@@ -56,8 +56,7 @@ pub fn frontier(args: &FrontierArgs, format: Format, terminal: &mut Terminal) ->
     let search = Search::new(args)?;
     let stopped = super::threads::interruption();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-    let threads = threads.map_err(|error| Error::Internal(format!("no threads: {error}")))?;
+    let threads = crate::pool::pool(jobs)?;
     let mut cells: Vec<(FrontierCell, f64)> = Vec::new();
     for x in 0..search.axes[0].values.len() {
         for y in 0..search.axes[1].values.len() {

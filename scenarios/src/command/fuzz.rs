@@ -57,8 +57,7 @@ struct Effort {
 /// When the scenario is wrong, or the file cannot be written.
 pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-    let threads = threads.map_err(|error| Error::Internal(format!("no threads: {error}")))?;
+    let threads = crate::pool::pool(jobs)?;
     let mut effort = Effort::default();
     let found = threads.install(|| search(args, &mut effort, terminal))?;
     let Effort { runs, events } = effort;

@@ -18,6 +18,7 @@ use crate::expect::Claim;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::Point;
+use crate::pool::pool;
 pub use crate::precision::Adaptive;
 use crate::precision::Precision;
 use crate::progress::Progress;
@@ -158,8 +159,8 @@ pub fn gather(
     timing.finish()?;
     compact(&series, &parts, &stem, kept.is_sound())?;
     if let Some(tables) = tables {
-        tables.finish(&folds)?;
-        write_timing(job)?;
+        let (tables, timing) = pool(job.jobs)?.join(|| tables.finish(&folds), || write_timing(job));
+        tables.and(timing)?;
     }
     let (damaged, kept) = (kept.damaged(), before);
     Ok(SweepResult { seeds, made, kept, verified, missing, damaged, folds, failures, adaptive })

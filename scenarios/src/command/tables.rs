@@ -56,17 +56,15 @@ impl<'a> Tables<'a> {
         failure_rows(made.run, &made.outcome).into_iter().try_for_each(|row| self.failures.row(row))
     }
 
-    /// Gives the tables their names and writes those that were folded.
+    /// Gives the tables their names and writes those that were folded, on the threads of the caller's pool.
     ///
     /// # Errors
     /// When the disk does not take them.
     pub fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
-        self.plan.finish()?;
-        self.runs.finish()?;
-        self.series.map_or(Ok(()), Table::finish)?;
-        self.failures.finish()?;
+        let Self { folder, plan, runs, series, failures } = self;
+        let grown = [Some(plan), Some(runs), series, Some(failures)];
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
-            let mut table = self.folder.table(file, &owned(header))?;
+            let mut table = folder.table(file, &owned(header))?;
             for (index, aggregate) in folds.iter().enumerate() {
                 rows(&format!("p{index}"), aggregate)
                     .into_iter()
@@ -74,10 +72,18 @@ impl<'a> Tables<'a> {
             }
             table.finish()
         };
-        write("hist.csv", &HistRow::HEADER, hist_rows)?;
-        write("timeline.csv", &TimelineRow::HEADER, timeline_rows)?;
-        write("service.csv", &ServiceRow::HEADER, service_rows)?;
-        write("faults.csv", &FaultRow::HEADER, fault_rows)
+        let (first, second) = rayon::join(
+            || {
+                write("hist.csv", &HistRow::HEADER, hist_rows)?;
+                write("timeline.csv", &TimelineRow::HEADER, timeline_rows)
+            },
+            || {
+                grown.into_iter().flatten().try_for_each(Table::finish)?;
+                write("service.csv", &ServiceRow::HEADER, service_rows)?;
+                write("faults.csv", &FaultRow::HEADER, fault_rows)
+            },
+        );
+        first.and(second)
     }
 }
 

@@ -204,8 +204,7 @@ pub(crate) fn on_threads_until(
     progress: &(dyn Fn(&Case, u64) + Sync),
     stopped: &AtomicBool,
 ) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs).build();
-    let pool = pool.map_err(|error| Error::Internal(format!("cannot start threads: {error}")))?;
+    let pool = crate::pool::pool(jobs)?;
     Ok(pool.install(|| shrink_until(task, progress, stopped)))
 }
 

@@ -672,3 +672,45 @@ impl Clients {
         &mut self.callers[op.client.0 as usize].operations[op.sequence as usize]
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whatever clients do, the count that they keep is that of their requests.
+    #[test]
+    fn the_count_of_staying_requests_is_right_or_not_given() {
+        let streams = Streams::new(1);
+        let (mut random, mut counts) = (streams.chacha(Stream::Load, 0), [0; 3]);
+        for round in 0..60 {
+            let retry = [Retry::Same, Retry::Next, Retry::Never][round % 3];
+            let workload = Workload { retry, requests: None, ..Workload::once(2) };
+            let (on_network, cluster) = (round % 2 == 0, Cluster { n: 3 });
+            let mut clients =
+                Clients::new(&workload, on_network, cluster, Vec::new(), Time::NEVER, &streams);
+            let mut asked = Vec::new();
+            for step in 0..80 {
+                let (client, now) = (ClientId(random.below(2) as u32), Time::from_nanos(step));
+                match random.below(40) {
+                    _ if step == 70 => drop(clients.ask_last(client, now)),
+                    0 => drop(clients.send_away(client, now)),
+                    1..4 => clients.pass_over(now),
+                    4..16 if !asked.is_empty() => {
+                        let op = asked[random.below(asked.len() as u64) as usize];
+                        clients.settle(op, random.below(2) == 0, now);
+                    }
+                    _ if step < 70 => asked.extend(clients.ask_more(client, now)),
+                    _ => {}
+                }
+                let own = clients.requests(true).filter(|it| it.op.client == client);
+                let counted = own.filter(|it| !it.is_answered && it.left.is_none()).count();
+                let kept = clients.staying(client);
+                assert_eq!(kept.unwrap_or(counted), counted, "round {round}, step {step}");
+                // Without the count, the cost of an overload would grow with its square.
+                assert!(kept.is_some() || step >= 70, "round {round}, step {step}");
+                counts[kept.map_or(0, |kept| 1 + usize::from(kept > 0))] += 1;
+            }
+        }
+        assert!(counts.iter().all(|count| *count > 100), "{counts:?}");
+    }
+}
