@@ -503,13 +503,24 @@ const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz
 
 /// Three bytes as four digits, without padding.
 pub fn base64(bytes: &[u8]) -> String {
+    digits(bytes, DIGITS)
+}
+
+/// The same with padding and the digits that browsers read (RFC 4648, section 4).
+pub fn padded_base64(bytes: &[u8]) -> String {
+    let mut all = *DIGITS;
+    (all[62], all[63]) = (b'+', b'/');
+    digits(bytes, &all) + ["", "==", "="][bytes.len() % 3]
+}
+
+fn digits(bytes: &[u8], all: &[u8; 64]) -> String {
     let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
     for chunk in bytes.chunks(3) {
         let mut word = [0; 4];
         word[1..=chunk.len()].copy_from_slice(chunk);
         let word = u32::from_be_bytes(word);
         for digit in 0..=chunk.len() {
-            text.push(char::from(DIGITS[(word >> (18 - 6 * digit)) as usize & 63]));
+            text.push(char::from(all[(word >> (18 - 6 * digit)) as usize & 63]));
         }
     }
     text

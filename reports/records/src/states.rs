@@ -13,8 +13,8 @@ pub fn fields(state: &str) -> Vec<(&str, &str)> {
     let Some(inner) = inner else { return vec![("", state)] };
     let (mut depth, mut quoted, mut escaped, mut start) = (0_u32, false, false, 0);
     let mut fields = Vec::new();
-    for (at, c) in inner.char_indices() {
-        match c {
+    for (at, byte) in inner.bytes().enumerate() {
+        match char::from(byte) {
             _ if escaped => escaped = false,
             '\\' if quoted => escaped = true,
             '"' => quoted = !quoted,

@@ -12,6 +12,7 @@ use crate::plot::{label, page_colours, sentence, themed};
 use crate::render::{Figure, NARROW};
 use crate::row::Runs;
 use miniz_oxide::deflate::compress_to_vec;
+use records::codec::padded_base64 as base64;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
 use std::fs;
@@ -80,21 +81,6 @@ fn escaped(text: &str) -> String {
         }
     }
     escaped
-}
-
-/// Bytes in the letters of base 64 (RFC 4648).
-fn base64(bytes: &[u8]) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for three in bytes.chunks(3) {
-        let word = three.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte));
-        let word = word << (8 * (3 - three.len()));
-        for place in 0..4 {
-            let letter = LETTERS[(word >> (18 - 6 * place)) as usize & 63];
-            text.push(if place <= three.len() { char::from(letter) } else { '=' });
-        }
-    }
-    text
 }
 
 impl Page<'_> {

@@ -1,6 +1,5 @@
 //! Traces in the formats of other tools; one file per format.
 
-pub mod message;
 pub mod past;
 pub mod witness;
 pub mod space_time;
@@ -21,6 +20,7 @@ use sim_core::trace::Step;
 use crate::export::message::{Message, messages};
 #[cfg(feature = "command-line")]
 pub use crate::renamed::export::*;
+pub use records::messages as message;
 
 /// A trace, and what of it is shown.
 ///

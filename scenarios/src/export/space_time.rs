@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use records::states::{differing, fields};
+use records::texts::Texts;
 use serde::Serialize;
 use sim_core::id::NodeId;
 use sim_core::outcome::Outcome;
@@ -87,22 +88,6 @@ struct Violation<'a> {
 }
 
 type Change = (String, Option<String>, String);
-
-/// Texts, each with its place.
-#[derive(Default)]
-struct Texts<'a> {
-    all: Vec<&'a str>,
-    places: BTreeMap<&'a str, usize>,
-}
-
-impl<'a> Texts<'a> {
-    fn place(&mut self, text: &'a str) -> usize {
-        *self.places.entry(text).or_insert_with(|| {
-            self.all.push(text);
-            self.all.len() - 1
-        })
-    }
-}
 
 impl Run<'_> {
     /// The run as JSON, or so many of its steps around what matters.

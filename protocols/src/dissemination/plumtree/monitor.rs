@@ -25,6 +25,8 @@ pub struct Invariants {
     ends: SortedMap<LinkNumber, Vec<NodeId>>,
     /// By node: its active links when they were last found to be mutual.
     mutual: Vec<Vec<(LinkNumber, NodeId)>>,
+    /// By node: its passive view at that time, or later. Most events change neither view.
+    bounded: Vec<Vec<NodeId>>,
 }
 
 impl Invariants {
@@ -35,6 +37,7 @@ impl Invariants {
             missed: config.missed_heartbeats,
             ends: SortedMap::new(),
             mutual: Vec::new(),
+            bounded: Vec::new(),
         }
     }
 
@@ -59,13 +62,15 @@ impl Monitor<Plumtree> for Invariants {
 
     fn observe(&mut self, node: NodeId, _: Incarnation, state: &Plumtree) -> Option<Violation> {
         let violation = |property, witness| Some(Violation { property, witness });
-        if let Some(witness) = self.unbounded(node, state) {
-            return violation(VIEWS_BOUNDED, witness);
+        let links = state.views.active.iter().map(|link| (link.number, link.node));
+        let is_known = links.clone().eq(place(&mut self.mutual, node.index()).iter().copied());
+        if !is_known || *place(&mut self.bounded, node.index()) != state.views.passive {
+            if let Some(witness) = self.unbounded(node, state) {
+                return violation(VIEWS_BOUNDED, witness);
+            }
+            place(&mut self.bounded, node.index()).clone_from(&state.views.passive);
         }
         let asked = state.views.requests.iter().map(|request| request.number);
-        let mutual = place(&mut self.mutual, node.index());
-        let links = state.views.active.iter().map(|link| (link.number, link.node));
-        let is_known = links.clone().eq(mutual.iter().copied());
         let new = if is_known { &[] } else { &state.views.active[..] };
         for number in new.iter().map(|link| link.number).chain(asked) {
             let ends = self.ends.entry(number).or_default();
@@ -89,7 +94,7 @@ impl Monitor<Plumtree> for Invariants {
             }
         }
         if !is_known {
-            *mutual = links.collect();
+            self.mutual[node.index()] = links.collect();
         }
         None
     }
