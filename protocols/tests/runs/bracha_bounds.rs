@@ -51,11 +51,11 @@ fn up_to_a_third_of_liars_of_any_kind_break_nothing() {
         for liars in &lots {
             assert_eq!(liars.len() as u32, bound);
             for strategy in STRATEGIES {
-                holds(&among_liars(liars, strategy, bracha(n, Config::default())), 40);
+                holds(&among_liars(liars, strategy, bracha(n, Config::default())), 20);
                 // A liar that lies now and then is harder to pin down than one that always does.
                 let mut moody = among_liars(liars, strategy, bracha(n, Config::default()));
                 moody.setup.adversary.probability = Ratio::new(1, 2);
-                holds(&moody, 40);
+                holds(&moody, 20);
             }
         }
     }

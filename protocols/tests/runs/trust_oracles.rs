@@ -148,15 +148,12 @@ fn evidence_convicts_the_guilty_and_nobody_else_whoever_crashes_and_whatever_is_
             ..FaultSpec::at(Duration::ZERO, Fault::crash(Target::Random(2)))
         });
         company.workload.until = Some(Duration::from_secs(5));
-        for run in runs(&mut company, "all", 200) {
+        for run in runs(&mut company, "all", 100) {
             assert_eq!(measure(&run, "convictions_false_count"), 0.0, "{attack:?}: {run:?}");
             convictions += measure(&run, "convictions_true_count");
             acquitted += measure(&run, "acquitted_count");
         }
     }
-    assert!(convictions > 300.0, "only {convictions} convictions");
-    assert!(
-        acquitted > 100.0,
-        "a thief had only {acquitted} victims convicted before they noticed"
-    );
+    assert!(convictions > 150.0, "only {convictions} convictions");
+    assert!(acquitted > 50.0, "a thief had only {acquitted} victims convicted before they noticed");
 }

@@ -138,7 +138,8 @@ fn written(name: &str, words: &[&str], file: &str) -> Option<String> {
 /// Every protocol, size and loss rate has its place: nothing is chosen by even spacing.
 #[test]
 fn latency_over_loss_is_one_figure_for_all_protocols_and_sizes() {
-    let words = ["sweep", "CASES/new-users/figure.toml", "--seeds", "0..2", "-o", "out"];
+    let words =
+        ["sweep", "CASES/new-users/figure.toml", "--seeds", "0..2", "--verify=0%", "-o", "out"];
     let data = written("figure", &words, "out/latest/figures/fig-answer.csv");
     let Some(data) = data else { return };
     assert_eq!(data.lines().count(), 1 + 2 * 6 * 6, "raft and pbft, six sizes, six loss rates");

@@ -61,9 +61,12 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
 #[test]
 fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
     let mut seen: BTreeMap<(&str, String), BTreeSet<String>> = BTreeMap::new();
-    for (name, _) in catalog::built_in() {
-        let (scenarios, _) = scenario::load(&[name], &Overrides::default(), false)
-            .unwrap_or_else(|error| panic!("{error}"));
+    for (name, text) in catalog::built_in() {
+        // Of drawn settings, only those count that the tests run.
+        let profile = text.contains("\ndraw = ").then(|| "ci".to_owned());
+        let (scenarios, _) =
+            scenario::load(&[name], &Overrides { profile, ..Overrides::default() }, false)
+                .unwrap_or_else(|error| panic!("{error}"));
         for point in scenarios.iter().flat_map(|scenario| &scenario.points) {
             let protocol = serde_json::to_value(point.simulation.config()).expect("plain data");
             for (key, value) in protocol.as_object().into_iter().flatten() {

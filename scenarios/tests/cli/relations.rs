@@ -342,12 +342,26 @@ fn a_protocol_promises_what_its_settings_keep() {
     }
 }
 
+/// A steady load ends soon after the faults. That of a store is light too: with many open requests, the search for an
+/// order gives up and judges nothing.
+fn load(kind: &str, nodes: u32) -> &'static str {
+    let read = of_text("a load", &scenario(kind, nodes, "60s", "")).expect("a valid scenario");
+    let point = &read.points[0];
+    match point.simulation.workload().rate {
+        Some(_) if point.entry.problem == "kv" => {
+            "workload = { until = \"15s\", rate = \"15/s\" }\n"
+        }
+        Some(_) => "workload.until = \"15s\"\n",
+        None => "",
+    }
+}
+
 /// Violations within the assumptions, over points with drawn settings.
 fn broken_by_drawn_settings(kind: &str, nodes: u32, faults: &str) -> Vec<String> {
     const POINTS: u32 = 6;
     // Drawn timeouts are up to ten times as long, so the end of the faults is early.
-    let text =
-        format!("defaults = 8\n{}[sweep]\ndraw = {POINTS}\n", scenario(kind, nodes, "60s", faults));
+    let text = scenario(kind, nodes, "60s", &(load(kind, nodes).to_owned() + faults));
+    let text = format!("defaults = 8\n{text}[sweep]\ndraw = {POINTS}\n");
     let text = text.replace("liveness_timeout = \"10s\"", "liveness_timeout = \"40s\"");
     let read = of_text("drawn settings", &text).unwrap_or_else(|_| panic!("invalid:\n{text}"));
     let broken = read.points.iter().filter_map(|point| {

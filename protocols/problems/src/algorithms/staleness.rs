@@ -164,7 +164,14 @@ mod tests {
 
     /// A row of the table: read and write at 99.9 %, t at 99.9 %, P(consistent) at once.
     #[track_caller]
-    fn row(write: Latency, quorums: (u32, u32), read: f64, written: f64, t: f64, at_once: f64) {
+    fn row(
+        write: Latency,
+        quorums: (u32, u32),
+        read: f64,
+        written: f64,
+        t: f64,
+        at_once: f64,
+    ) -> Prediction {
         let prediction = predict(write, quorums.0, quorums.1);
         let tail = if quorums.1 == 3 { 0.04 } else { 0.015 };
         near(prediction.read_ms(0.999), read, read * 0.015, "read");
@@ -172,6 +179,7 @@ mod tests {
         let t_tolerance = if t > 20.0 { 0.04 } else { 0.02 };
         near(prediction.visible_after_ms(0.999), t, t * t_tolerance, "t");
         near(prediction.fresh_share(0.0), at_once, 0.002, "P(consistent)");
+        prediction
     }
 
     #[test]
@@ -183,9 +191,9 @@ mod tests {
 
     #[test]
     fn the_table_of_spinning_disks_is_hit() {
-        row(disk(), (1, 1), 0.655, 10.95, 52.4, 0.4367);
+        let first = row(disk(), (1, 1), 0.655, 10.95, 52.4, 0.4367);
         row(disk(), (2, 1), 1.633, 10.95, 14.14, 0.7628);
-        near(predict(disk(), 1, 1).fresh_share(10.0), 0.9262, 0.002, "P(consistent) after 10 ms");
+        near(first.fresh_share(10.0), 0.9262, 0.002, "P(consistent) after 10 ms");
     }
 
     #[test]
