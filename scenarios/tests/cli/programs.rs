@@ -68,7 +68,7 @@ fn desk(test: &str, interpreter: &str) -> Option<Desk> {
 fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
     let Some(desk) = desk("program-store", "python3") else { return };
     // The tables of two sweeps are compared, so no run is repeated within one.
-    let sweep = "sweep own/store.toml --seeds 0..4 --no-figures --verify 0%";
+    let sweep = "sweep own/store.toml --seeds 0..6 --no-figures --verify 0%";
     let said = desk.says(&format!("{sweep} -j 1 -o one"), 0, "Yes");
     assert!(said.err.starts_with("starts   python3 store.py"), "{}", said.err);
     desk.says(&format!("{sweep} -j 2 -o two"), 0, "Yes");
