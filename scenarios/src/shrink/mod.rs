@@ -413,7 +413,11 @@ impl Shrinker<'_> {
         }
         let Some(point) = self.build(&self.best.document) else { return };
         let seeds: Vec<u64> = self.seeds(u64::MAX).collect();
-        let case = |seed: &u64| self.case(&self.best.document, &point, *seed);
+        let case = |seed: &u64| {
+            // The seeds can be millions, and an interruption must not wait for them.
+            let seed = Some(*seed).filter(|_| !self.stopped.load(Ordering::Relaxed))?;
+            self.case(&self.best.document, &point, seed)
+        };
         let mut cases: Vec<Case> = seeds.par_iter().with_max_len(1).filter_map(case).collect();
         self.tries += 1;
         cases.sort_by_key(|case| case.events);

@@ -228,7 +228,7 @@ fn an_interrupted_shrink_writes_what_it_has() {
     let desk = Desk::with_log_that_stalls("interrupted-shrink");
     // With so many seeds it would not end by itself.
     let mut command =
-        desk.command(&["shrink", "log.toml", "--seeds", "0..1000000", "-j1", "-o", "small.toml"]);
+        desk.command(&["shrink", "log.toml", "--seeds", "0..1000000", "-o", "small.toml"]);
     let mut child =
         command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program");
     let mut lines =
