@@ -27,6 +27,10 @@ struct Group {
 
 impl Group {
     /// Starts sweeps with these numbers of threads. This program is `synod` for them.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a thread waits for each process, outside of any run"
+    )]
     fn start(folder: &Path, threads: &[u32]) -> Self {
         let (watch, (sender, ended)) = (Stopwatch::start(), mpsc::channel());
         let start = |(place, threads): (usize, &u32)| {
