@@ -212,4 +212,13 @@ mod tests {
         assert!(network.stopped_by(NodeId(2), NodeId(4)).is_none());
         assert!(network.mend(0) && !network.mend(0));
     }
+
+    #[test]
+    fn the_core_joins_nodes_that_reach_different_others() {
+        let set = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect::<NodeSet>();
+        let reach = [&[0, 1][..], &[0, 1, 2, 3], &[1, 2, 3], &[1, 2, 3, 4], &[3, 4]];
+        let mut network = network(&NetworkSpec::default(), 5);
+        network.cut(Cut { strike: 0, parts: Parts::Reach(reach.map(set).into()) });
+        assert_eq!(network.connected_core(&set(&[0, 1, 2, 3, 4])), set(&[1, 2, 3]));
+    }
 }
