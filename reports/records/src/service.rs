@@ -28,14 +28,17 @@ enum Fate {
     Refused,
 }
 
+const FATES: [Fate; 4] = [Fate::InTime, Fate::Late, Fate::Open, Fate::Refused];
+const SLICES: u32 = Outcome::BUCKETS as u32;
+
 /// A fate, and the bin of the time that the client waited.
 type Kind = (Fate, u16);
 
 /// The requests of the runs of a point.
 #[derive(Clone, Debug, Default)]
 pub struct Service {
-    /// How many there were in each region, by slice and kind.
-    regions: BTreeMap<String, Tally<(u16, Kind)>>,
+    /// How many there were in each region and of each fate, by `bin * SLICES + slice`: such keys lie close together.
+    regions: BTreeMap<String, [Tally; FATES.len()]>,
     /// Whether a run was stored without its requests.
     is_partial: bool,
 }
@@ -58,17 +61,11 @@ impl Service {
     pub fn add(&mut self, outcome: &Outcome, slice_ns: u64) {
         self.is_partial |= outcome.requests.is_empty() && outcome.events > 0;
         for RegionRequests { region, in_time, late, open, refused } in &outcome.requests {
-            let counts = self.regions.entry(region.clone()).or_default();
-            let all = [
-                (Fate::InTime, in_time),
-                (Fate::Late, late),
-                (Fate::Open, open),
-                (Fate::Refused, refused),
-            ];
-            for (fate, requests) in all {
+            let tallies = self.regions.entry(region.clone()).or_default();
+            for (tally, requests) in tallies.iter_mut().zip([in_time, late, open, refused]) {
                 for (start, waited) in requests {
-                    let bin = (Histogram::index(waited.as_nanos()) >> COARSE) as u16;
-                    counts.add((slice_at(*start, slice_ns) as u16, (fate, bin)));
+                    let bin = (Histogram::index(waited.as_nanos()) >> COARSE) as u32;
+                    tally.add(bin * SLICES + slice_at(*start, slice_ns) as u32);
                 }
             }
         }
@@ -76,13 +73,19 @@ impl Service {
 
     /// The buckets of each region; none if a run is missing from them.
     pub fn buckets(&self) -> impl Iterator<Item = (&str, Bucket)> {
-        self.regions.iter().filter(|_| !self.is_partial).flat_map(|(region, counts)| {
-            let counts = counts.counts();
-            let slices = counts.chunk_by(|one, next| one.0.0 == next.0.0).map(|slice| {
-                let kinds: Vec<_> =
-                    slice.iter().map(|((_, kind), count)| (*kind, *count)).collect();
-                let from = slice[0].0.0;
-                Bucket { from, to: from + 1, due: kinds.iter().map(|it| it.1).sum(), kinds }
+        self.regions.iter().filter(|_| !self.is_partial).flat_map(|(region, tallies)| {
+            let mut slices = vec![Vec::new(); Outcome::BUCKETS];
+            for (fate, tally) in FATES.into_iter().zip(tallies) {
+                for (key, count) in tally.counts().iter() {
+                    slices[(key % SLICES) as usize].push(((fate, (key / SLICES) as u16), *count));
+                }
+            }
+            let slices = (0..).zip(slices).filter(|(_, kinds)| !kinds.is_empty());
+            let slices = slices.map(|(from, kinds)| Bucket {
+                from,
+                to: from + 1,
+                due: kinds.iter().map(|it| it.1).sum(),
+                kinds,
             });
             joined(slices.collect()).into_iter().map(move |bucket| (region.as_str(), bucket))
         })

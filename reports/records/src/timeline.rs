@@ -113,10 +113,16 @@ impl Timeline {
         let starts = (0..outcome.timeline.len() as u64).map(|index| index * slice_ns);
         let covered = starts.map(|start| ended.saturating_sub(start).min(slice_ns));
         self.covered.add(covered, slice_ns);
-        for (start, latency) in &outcome.latencies {
-            all.record(latency.as_nanos());
+        let mut latencies = outcome.latencies.iter().peekable();
+        while let Some((start, _)) = latencies.peek() {
+            // Neighbours mostly share their slice, which is then looked up once.
             let index = slice_at(*start, slice_ns);
-            self.slice(index).latencies.record(latency.as_nanos());
+            let slice = &mut self.slice(index).latencies;
+            while let Some((_, latency)) = latencies.next_if(|it| slice_at(it.0, slice_ns) == index)
+            {
+                all.record(latency.as_nanos());
+                slice.record(latency.as_nanos());
+            }
         }
     }
 

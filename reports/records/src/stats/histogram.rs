@@ -20,8 +20,8 @@ use super::tally::Tally;
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Histogram {
-    /// By the index of the bucket, none of which is above 2¹⁶.
-    buckets: Tally<u16>,
+    /// By the index of the bucket.
+    buckets: Tally,
     total: u64,
 }
 
@@ -42,7 +42,7 @@ pub struct Bucket {
 impl Histogram {
     /// Counts a value in millionths: nanoseconds, if the unit is the millisecond.
     pub fn record(&mut self, millionths: u64) {
-        self.buckets.add(index(millionths) as u16);
+        self.buckets.add(index(millionths) as u32);
         self.total += 1;
     }
 
