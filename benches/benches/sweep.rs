@@ -1,4 +1,4 @@
-//! What a second thread gains: whole commands `synod sweep`, from their start to their tables.
+//! What a second thread gains: whole commands `synod sweep`, from their start to their last file.
 //!
 //! Two separate sweeps of one thread each share nothing, so their gain is the most that the machine has to give.
 
@@ -10,19 +10,37 @@ use std::{env, fs, thread};
 
 use scenarios::stopwatch::Stopwatch;
 
-const ROUNDS: usize = 15;
+/// The sweeps: a name, the arguments, and the number of rounds.
+const SWEEPS: [(&str, &str, usize); 4] = [
+    ("Raft, tables", "raft5-crash-partition --no-figures", 21),
+    ("Raft, charts too", "raft5-crash-partition", 7),
+    ("50,000 short runs", "voting/seed-case --seeds 0..50000 --no-figures", 7),
+    (
+        "one slow point of 8",
+        "raft5-crash-partition --seeds 0..12 --no-figures --no-fail \
+         --over workload.rate=1/s,2/s,3/s,4/s,5/s,6/s,7/s,5000/s",
+        7,
+    ),
+];
 
 /// The speed of a shared machine changes within seconds, so the measurements take turns of so many seconds.
-const TURN: f64 = 0.3;
+const TURN: f64 = 0.5;
+
+/// What became of a process.
+enum Change {
+    Stopped,
+    Ended { id: u32, has_succeeded: bool },
+}
 
 /// Sweeps that run side by side.
 struct Group {
     /// The processes that have not ended.
     running: Vec<u32>,
-    /// Each process when it ends, and whether it succeeded.
-    ended: Receiver<(u32, bool)>,
+    changes: Receiver<Change>,
     /// How long they have run.
     seconds: f64,
+    /// Sweeps a second, summed over those that have ended.
+    rate: f64,
 }
 
 impl Group {
@@ -31,57 +49,95 @@ impl Group {
         clippy::disallowed_methods,
         reason = "a thread waits for each process, outside of any run"
     )]
-    fn start(folder: &Path, threads: &[u32]) -> Self {
-        let (watch, (sender, ended)) = (Stopwatch::start(), mpsc::channel());
+    fn start(arguments: &str, folder: &Path, threads: &[u32]) -> Self {
+        let (watch, (sender, changes)) = (Stopwatch::start(), mpsc::channel());
         let start = |(place, threads): (usize, &u32)| {
             let mut sweep = Command::new(env::current_exe().expect("this program"));
-            sweep.args(["sweep", "raft5-crash-partition", "--no-figures", "-q"]);
-            sweep.args(["-j", &threads.to_string(), "-o"]).arg(folder.join(place.to_string()));
-            let mut sweep = sweep.stdout(Stdio::null()).spawn().expect("a process");
-            let (id, sender) = (sweep.id(), sender.clone());
-            thread::spawn(move || sender.send((id, sweep.wait().is_ok_and(|it| it.success()))));
+            sweep.arg("sweep").args(arguments.split(' ')).args(["-q", "-j", &threads.to_string()]);
+            sweep.arg("-o").arg(folder.join(place.to_string()));
+            let sweep = sweep.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+            let (id, sender) = (sweep.map(|sweep| sweep.id()).expect("a process"), sender.clone());
+            thread::spawn(move || {
+                loop {
+                    let change = system::change(id);
+                    let has_ended = matches!(change, Change::Ended { .. });
+                    if sender.send(change).is_err() || has_ended {
+                        return;
+                    }
+                }
+            });
             id
         };
         let running = threads.iter().enumerate().map(start).collect();
-        Self { running, ended, seconds: watch.seconds() }
+        Self { running, changes, seconds: watch.seconds(), rate: 0.0 }
     }
 
     /// Lets them run for so many seconds, or until they have ended.
     fn run(&mut self, seconds: f64) {
         let watch = Stopwatch::start();
         let left = || Duration::from_secs_f64((seconds - watch.seconds()).max(0.0));
-        self.running.iter().for_each(|id| hold(*id, false));
+        self.running.iter().for_each(|id| system::hold(*id, false));
         while !self.running.is_empty()
-            && let Ok((id, has_succeeded)) = self.ended.recv_timeout(left())
+            && let Ok(change) = self.changes.recv_timeout(left())
         {
-            assert!(has_succeeded, "a sweep failed");
-            self.running.retain(|other| *other != id);
+            self.note(&change, watch);
         }
-        self.running.iter().for_each(|id| hold(*id, true));
+        self.running.iter().for_each(|id| system::hold(*id, true));
+        // A process goes on for a moment after the signal, and that time is its own.
+        for _ in 0..self.running.len() {
+            self.note(&self.changes.recv().expect("a thread that waits"), watch);
+        }
         self.seconds += watch.seconds();
+    }
+
+    fn note(&mut self, change: &Change, turn: Stopwatch) {
+        if let Change::Ended { id, has_succeeded } = change {
+            assert!(has_succeeded, "a sweep failed");
+            self.running.retain(|other| other != id);
+            self.rate += 1.0 / (self.seconds + turn.seconds());
+        }
     }
 }
 
-/// Stops a process, or lets it go on.
 #[cfg(unix)]
-fn hold(id: u32, stops: bool) {
-    use rustix::process::{Pid, Signal, kill_process};
-    let process = Pid::from_raw(id.cast_signed()).expect("a process");
-    // It may have ended just now.
-    let _ = kill_process(process, if stops { Signal::STOP } else { Signal::CONT });
+mod system {
+    use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+
+    use super::Change;
+
+    /// Stops a process, or lets it go on.
+    pub(super) fn hold(id: u32, stops: bool) {
+        let process = Pid::from_raw(id.cast_signed()).expect("a process");
+        // It may have ended just now.
+        let _ = kill_process(process, if stops { Signal::STOP } else { Signal::CONT });
+    }
+
+    /// Waits until a process stops or ends.
+    pub(super) fn change(id: u32) -> Change {
+        let found = waitpid(Pid::from_raw(id.cast_signed()), WaitOptions::UNTRACED);
+        let (_, status) = found.ok().flatten().expect("a process");
+        let has_succeeded = status.exit_status() == Some(0);
+        if status.stopped() { Change::Stopped } else { Change::Ended { id, has_succeeded } }
+    }
 }
 
 #[cfg(not(unix))]
-fn hold(_: u32, _: bool) {
-    panic!("this benchmark needs the signals of Unix");
+mod system {
+    pub(super) fn hold(_: u32, _: bool) {
+        panic!("this benchmark needs the signals of Unix");
+    }
+
+    pub(super) fn change(id: u32) -> super::Change {
+        super::Change::Ended { id, has_succeeded: false }
+    }
 }
 
-/// The seconds of two threads, of one, and of two processes.
-fn round(folder: &Path) -> [f64; 3] {
+/// What two threads gain over one, and what two processes do.
+fn round(arguments: &str, folder: &Path) -> [f64; 2] {
     // The work of two threads is done in half the time, so all three end at about the same turn.
     let kinds = [("two", &[2][..], TURN / 2.0), ("one", &[1], TURN), ("apart", &[1, 1], TURN)];
     let mut groups = kinds.map(|(name, threads, turn)| {
-        let mut group = Group::start(&folder.join(name), threads);
+        let mut group = Group::start(arguments, &folder.join(name), threads);
         group.run(turn);
         (group, turn)
     });
@@ -90,27 +146,25 @@ fn round(folder: &Path) -> [f64; 3] {
     }
     // The next sweeps would take over these runs.
     fs::remove_dir_all(folder).expect("a writable folder");
-    groups.map(|(group, _)| group.seconds)
+    let [two, one, apart] = groups.map(|(group, _)| group.rate);
+    [two / one, apart / one]
 }
 
 fn main() -> ExitCode {
-    if env::args().nth(2).is_some_and(|word| word == "raft5-crash-partition") {
+    if env::args().nth(1).is_some_and(|word| word == "sweep") && env::args().any(|it| it == "-j") {
         return scenarios::main_with(&[protocols::REGISTRY]);
     }
     let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
-    let rounds = [(); ROUNDS].map(|()| {
-        let [two, one, apart] = round(&folder);
-        [one / two, 2.0 * one / apart, apart / two / 2.0]
-    });
-    println!("Ratios of runs a second, in {ROUNDS} rounds");
-    println!("{:32}{:>8}{:>8}{:>8}", "", "median", "least", "most");
-    let names =
-        ["two threads : one thread", "two processes : one thread", "two threads : two processes"];
-    for (which, name) in names.into_iter().enumerate() {
-        let mut gains = rounds.map(|round| round[which]);
-        gains.sort_by(f64::total_cmp);
-        let [median, least, most] = [ROUNDS / 2, 0, ROUNDS - 1].map(|at| gains[at]);
-        println!("{name:32}{median:>8.3}{least:>8.3}{most:>8.3}");
+    println!("Runs a second, as a ratio to one thread: median (least to most)");
+    println!("{:22}{:>7}{:>24}{:>24}", "", "rounds", "two threads", "two processes");
+    for (name, arguments, rounds) in SWEEPS {
+        let all: Vec<_> = (0..rounds).map(|_| round(arguments, &folder)).collect();
+        let [threads, processes] = [0, 1].map(|which| {
+            let mut gains: Vec<f64> = all.iter().map(|round| round[which]).collect();
+            gains.sort_by(f64::total_cmp);
+            format!("{:.3} ({:.2} to {:.2})", gains[rounds / 2], gains[0], gains[rounds - 1])
+        });
+        println!("{name:22}{rounds:>7}{threads:>24}{processes:>24}");
     }
     ExitCode::SUCCESS
 }
