@@ -278,6 +278,14 @@ impl Folder {
         Ok(table)
     }
 
+    /// Begins a table whose rows come as bytes; it appears under its name when it is finished.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn lines(&self, file: &str, header: &[String]) -> Result<Lines, Error> {
+        let mut lines = Lines(BufWriter::new(Whole::begin(&self.dir, file)?));
+        lines.add(&bytes(&Vec::from_iter(header.iter().map(String::as_str)), []))?;
+        Ok(lines)
+    }
+
     /// Whether its files are sure to be there after a power failure. Not every file system can tell when a
     /// new name is on the disk.
     pub fn is_durable(&self) -> bool {
@@ -454,6 +462,22 @@ impl Table {
         let fresh = self.fresh;
         let whole = self.writer.into_inner().map_err(|error| error.into_error());
         whole.map_err(Error::io("write", fresh))?.finish()
+    }
+}
+
+/// A table whose rows were turned into bytes elsewhere.
+#[cfg(feature = "command-line")]
+pub(crate) struct Lines(BufWriter<Whole>);
+
+#[cfg(feature = "command-line")]
+impl Lines {
+    pub(crate) fn add(&mut self, rows: &[u8]) -> Result<(), Error> {
+        self.0.write_all(rows).map_err(|error| Error::io("write", &self.0.get_ref().fresh)(error))
+    }
+
+    pub(crate) fn finish(self) -> Result<(), Error> {
+        let failed = Error::io("write", self.0.get_ref().fresh.clone());
+        self.0.into_inner().map_err(|error| failed(error.into_error()))?.finish()
     }
 }
 

@@ -34,7 +34,7 @@ use crate::terminal::{Terminal, plural};
 use super::SHOWN;
 use super::failures::{Failure, Failures};
 use super::manifest::{Ending, Manifest};
-use super::tables::Tables;
+use super::tables::{Rows, Tables};
 pub use crate::renamed::gather::*;
 
 /// What is to be gathered, and where.
@@ -247,8 +247,12 @@ fn all(
     taking: &mut Sink<'_>,
 ) -> Result<(u64, Seeds, Option<Adaptive>), Error> {
     let (seeds, points) = (&work.plan.seeds, work.plan.points.len() as u64);
+    let has_tables = taking.tables.is_some();
+    let prepare = |made| (has_tables.then(|| Rows::of(work.plan, &made)), made);
     let mut take_all = |places, taking: &mut Sink<'_>| {
-        sweep::sweep(work, places, kept, &mut |block, kept| taking.block(block, kept))
+        sweep::sweep_with(work, places, kept, &prepare, &mut |block, kept| {
+            taking.block(block, kept)
+        })
     };
     // Whoever names the runs wants just those.
     let Some(until) = until.filter(|_| !work.shard.is_range()) else {
@@ -307,8 +311,13 @@ impl Sink<'_> {
     }
 
     /// Takes runs, and hands them to the system.
-    fn block(&mut self, block: Vec<RunResult>, kept: &Kept) -> Result<(), Error> {
-        block.iter().try_for_each(|made| self.run(made, kept))?;
+    fn block(&mut self, block: Vec<(Option<Rows>, RunResult)>, kept: &Kept) -> Result<(), Error> {
+        for (rows, made) in &block {
+            if let (Some(tables), Some(rows)) = (&mut self.tables, rows) {
+                tables.append(rows)?;
+            }
+            self.run(made, kept)?;
+        }
         self.timing.flush()?;
         self.appender.flush()
     }
@@ -319,9 +328,6 @@ impl Sink<'_> {
         if let Some(place) = self.shard.place(made.run) {
             self.skip_to(place);
             self.next_place = place + 1;
-        }
-        if let Some(tables) = &mut self.tables {
-            tables.add(plan, made)?;
         }
         match made.origin {
             Origin::Fresh { wall_ms, worker } => {

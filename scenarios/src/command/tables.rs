@@ -8,17 +8,45 @@ use crate::aggregate::Aggregate;
 use crate::error::Error;
 use crate::plan::Plan;
 use crate::quorums;
-use crate::results::{Folder, Table, bytes};
+use crate::results::{Folder, Lines, bytes};
 use crate::sweep::RunResult;
 use crate::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
 
 /// The tables that grow with the runs, and the folder for the others.
 pub struct Tables<'a> {
     folder: &'a Folder,
-    plan: Table,
-    runs: Table,
-    series: Option<Table>,
-    failures: Table,
+    /// `plan.csv`, `runs.csv`, `failures.csv`, and `series.csv` if there are curves.
+    grown: Vec<Lines>,
+}
+
+/// The rows of one run, in the order of [`Tables::grown`]. Any thread can make them.
+pub(super) struct Rows {
+    bytes: Vec<u8>,
+    /// Where those of each table end.
+    ends: [usize; 4],
+}
+
+impl Rows {
+    pub(super) fn of(plan: &Plan, made: &RunResult) -> Self {
+        Self::write(plan, made).expect("memory takes every byte")
+    }
+
+    fn write(plan: &Plan, RunResult { run, point, outcome, .. }: &RunResult) -> csv::Result<Self> {
+        let mut builder = csv::WriterBuilder::new();
+        let mut csv = builder.flexible(true).buffer_capacity(1 << 10).from_writer(Vec::new());
+        let end = |csv: &mut csv::Writer<Vec<u8>>| csv.flush().map(|()| csv.get_ref().len());
+        let row = run_row(*run, *point, plan, outcome);
+        // Both tables begin with the run, its point and its seed.
+        csv.write_record(row[..3].iter().chain(plan.parameter_cells(*point)))?;
+        let of_plan = end(&mut csv)?;
+        csv.write_record(row)?;
+        let of_runs = end(&mut csv)?;
+        failure_rows(*run, outcome).into_iter().try_for_each(|row| csv.write_record(row))?;
+        let of_failures = end(&mut csv)?;
+        series_rows(*run, *point, plan, outcome).try_for_each(|row| csv.write_record(row))?;
+        let ends = [of_plan, of_runs, of_failures, end(&mut csv)?];
+        Ok(Self { bytes: csv.into_inner().map_err(csv::IntoInnerError::into_error)?, ends })
+    }
 }
 
 impl<'a> Tables<'a> {
@@ -27,18 +55,21 @@ impl<'a> Tables<'a> {
     /// # Errors
     /// When the folder does not take them.
     pub fn begin(plan: &Plan, folder: &'a Folder) -> Result<Self, Error> {
-        let runs = folder.table("runs.csv", &runs_header(plan))?;
-        let has_curves = plan.points.iter().any(|point| !point.entry.curves.is_empty());
-        let series = has_curves.then(|| folder.table("series.csv", &owned(&SeriesRow::HEADER)));
-        let series = series.transpose()?;
-        let failures = folder.table("failures.csv", &owned(&FAILURES_HEADER))?;
         let mut header = owned(&["run_id", "point_id", "seed"]);
         header.extend(plan.parameters.iter().map(|parameter| parameter.column.clone()));
+        let mut grown = vec![
+            folder.lines("plan.csv", &header)?,
+            folder.lines("runs.csv", &runs_header(plan))?,
+            folder.lines("failures.csv", &owned(&FAILURES_HEADER))?,
+        ];
+        if plan.points.iter().any(|point| !point.entry.curves.is_empty()) {
+            grown.push(folder.lines("series.csv", &owned(&SeriesRow::HEADER))?);
+        }
         let exact = quorums::rows(&plan.points);
         if !exact.is_empty() {
             folder.write("quorums.csv", &bytes(&QuorumRow::HEADER, exact))?;
         }
-        Ok(Self { folder, plan: folder.table("plan.csv", &header)?, runs, series, failures })
+        Ok(Self { folder, grown })
     }
 
     /// Adds the next run.
@@ -46,14 +77,16 @@ impl<'a> Tables<'a> {
     /// # Errors
     /// When the disk does not take it.
     pub fn add(&mut self, plan: &Plan, made: &RunResult) -> Result<(), Error> {
-        let ids = [made.run.to_string(), format!("p{}", made.point), made.outcome.seed.to_string()];
-        self.plan.row(ids.iter().chain(plan.parameter_cells(made.point)))?;
-        self.runs.row(run_row(made.run, made.point, plan, &made.outcome))?;
-        if let Some(series) = &mut self.series {
-            let mut rows = series_rows(made.run, made.point, plan, &made.outcome);
-            rows.try_for_each(|row| series.row(row))?;
+        self.append(&Rows::of(plan, made))
+    }
+
+    pub(super) fn append(&mut self, Rows { bytes, ends }: &Rows) -> Result<(), Error> {
+        let mut start = 0;
+        for (table, end) in self.grown.iter_mut().zip(*ends) {
+            table.add(&bytes[start..end])?;
+            start = end;
         }
-        failure_rows(made.run, &made.outcome).into_iter().try_for_each(|row| self.failures.row(row))
+        Ok(())
     }
 
     /// Gives the tables their names and writes those that were folded, on the threads of the caller's pool.
@@ -61,8 +94,7 @@ impl<'a> Tables<'a> {
     /// # Errors
     /// When the disk does not take them.
     pub fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
-        let Self { folder, plan, runs, series, failures } = self;
-        let grown = [Some(plan), Some(runs), series, Some(failures)];
+        let Self { folder, grown } = self;
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
             let mut table = folder.table(file, &owned(header))?;
             for (index, aggregate) in folds.iter().enumerate() {
@@ -78,7 +110,7 @@ impl<'a> Tables<'a> {
                 write("timeline.csv", &TimelineRow::HEADER, timeline_rows)
             },
             || {
-                grown.into_iter().flatten().try_for_each(Table::finish)?;
+                grown.into_iter().try_for_each(Lines::finish)?;
                 write("service.csv", &ServiceRow::HEADER, service_rows)?;
                 write("faults.csv", &FaultRow::HEADER, fault_rows)
             },
