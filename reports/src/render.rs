@@ -1,14 +1,15 @@
 //! Rendering of all tables and charts of a sweep's folder.
 //!
-//! The order is fixed (tables first, then the charts in the order of their list) and so are the
-//! bytes. Each file appears whole or not at all, so that a report opened while a sweep is being
+//! The work is spread over the threads of the caller's rayon pool. The order is fixed (tables first, then the
+//! charts in the order of their list) and so are the bytes. Each file appears whole or not at all, so that a report opened while a sweep is being
 //! rendered again is merely old.
 
 use crate::error::Error;
 use crate::plot::Picture;
 use crate::plot::{self, Asked, CHARTS, Chart, ChartSpec, Drawing, Frame, Size};
-use crate::row::Tables;
+use crate::row::{Runs, Tables};
 use crate::table::write_points;
+use rayon::prelude::*;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
@@ -103,12 +104,37 @@ impl<'a> Wanted<'a> {
         asked.iter().map(Self::Asked).chain(usual.map(Self::Usual))
     }
 
-    fn draw(self, tables: &mut Tables, frame: Frame) -> Result<Drawing, Error> {
-        (tables.size, tables.fit) = (frame.size, frame.fit);
+    /// The name of its kind, and its question.
+    const fn kind(self) -> (&'static str, &'static str) {
         match self {
-            Self::Asked(asked) => asked.framed(frame).draw(tables),
-            Self::Usual(chart) => (chart.draw)(tables),
+            Self::Asked(_) => ("asked", ""),
+            Self::Usual(chart) => (chart.name, chart.question),
         }
+    }
+
+    const fn asked(self) -> Option<&'a Asked> {
+        match self {
+            Self::Asked(asked) => Some(asked),
+            Self::Usual(_) => None,
+        }
+    }
+
+    /// Draws them all in one frame, or else each in its own.
+    fn draw(
+        all: &[Self],
+        tables: &mut Tables,
+        frame: Option<Frame>,
+    ) -> Result<Vec<Drawing>, Error> {
+        Frame { size: tables.size, fit: tables.fit } = frame.unwrap_or_default();
+        let draw = |wanted: &Self| match wanted {
+            Self::Asked(asked) => asked.framed(frame.unwrap_or(asked.frame())).draw(tables),
+            Self::Usual(chart) => (chart.draw)(tables),
+        };
+        // A chart of a kind that was asked for copies the tables, so those are drawn one after the other.
+        let is_copy = |it: &Self| it.asked().is_some_and(|asked| asked.spec.kind.is_some());
+        let tasks = all.par_chunk_by(|one, next| is_copy(one) && is_copy(next));
+        let drawn: Vec<_> = tasks.flat_map_iter(|task| task.iter().map(draw)).collect();
+        drawn.into_iter().collect()
     }
 }
 
@@ -130,43 +156,79 @@ fn folder(path: PathBuf) -> Result<PathBuf, Error> {
 ///
 /// As [`render`].
 pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Rendered, Error> {
-    let mut tables = read(dir, asked)?;
-    let mut warnings = Vec::new();
-    write_atomically(&dir.join("points.csv"), |file| {
-        warnings = write_points(&tables.runs, file)?;
-        Ok(())
-    })?;
-    let figures = folder(dir.join("figures"))?;
-    let narrow = folder(figures.join(NARROW))?;
-    let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
-    let mut rendered = Rendered { warnings, ..Rendered::default() };
-    for wanted in Wanted::all(asked, with_usual) {
-        let (chart, question, asked) = match wanted {
-            Wanted::Asked(asked) => ("asked", "", Some(asked)),
-            Wanted::Usual(chart) => (chart.name, chart.question, None),
-        };
-        let frame = asked.map(Asked::frame).unwrap_or_default();
-        let Drawing { pictures, left_out } = wanted.draw(&mut tables, frame)?;
-        let small = if pictures.is_empty() {
-            Vec::new()
-        } else {
-            wanted.draw(&mut tables, phone)?.pictures
-        };
-        for (mut picture, small) in pictures.into_iter().zip(small) {
-            // A chart for print takes the name of its kind, and the one for the screen stays beside it.
-            if rendered.figures.iter().any(|known| known.name == picture.name) {
-                picture.name.push_str("-screen");
+    Charts::draw(dir, asked, with_usual)?.write()
+}
+
+/// The charts of a folder, drawn but not yet written. A caller can use their runs while they are.
+pub struct Charts<'a> {
+    dir: &'a Path,
+    runs: Runs,
+    /// Each picture, with its SVG for a phone.
+    pictures: Vec<(Wanted<'a>, Picture, String)>,
+    skipped: Vec<Skipped>,
+}
+
+impl<'a> Charts<'a> {
+    /// Reads the tables of a folder and draws these charts, with the usual ones or without them.
+    ///
+    /// # Errors
+    ///
+    /// As [`render`].
+    pub fn draw(dir: &'a Path, asked: &'a [Asked], with_usual: bool) -> Result<Self, Error> {
+        let mut tables = read(dir, asked)?;
+        let all: Vec<Wanted<'_>> = Wanted::all(asked, with_usual).collect();
+        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
+        let drawings = Wanted::draw(&all, &mut tables, None)?;
+        let narrow = Wanted::draw(&all, &mut tables, Some(phone))?;
+        let mut charts = Self { dir, runs: tables.runs, pictures: Vec::new(), skipped: Vec::new() };
+        for (wanted, (drawing, narrow)) in all.into_iter().zip(drawings.into_iter().zip(narrow)) {
+            let fit = wanted.asked().map(Asked::frame).unwrap_or_default().fit;
+            for (mut picture, narrow) in drawing.pictures.into_iter().zip(narrow.pictures) {
+                // A chart for print takes the name of its kind, and the one for the screen stays beside it.
+                if charts.pictures.iter().any(|(_, known, _)| known.name == picture.name) {
+                    picture.name.push_str("-screen");
+                }
+                let too_high = picture.too_high(fit);
+                charts.skipped.extend(too_high.map(|reason| Skipped { chart: "height", reason }));
+                charts.pictures.push((wanted, picture, narrow.svg));
             }
-            rendered.skipped.extend(
-                picture.too_high(frame.fit).map(|reason| Skipped { chart: "height", reason }),
-            );
-            let path = narrow.join(format!("fig-{}.svg", picture.name));
-            write_atomically(&path, |file| file.write_all(small.svg.as_bytes()))?;
-            rendered.figures.push(written(&figures, (chart, question), picture, asked)?);
+            let chart = wanted.kind().0;
+            charts.skipped.extend(drawing.left_out.map(|reason| Skipped { chart, reason }));
         }
-        rendered.skipped.extend(left_out.map(|reason| Skipped { chart, reason }));
+        Ok(charts)
     }
-    Ok(rendered)
+
+    /// The rows of `runs.csv`.
+    pub const fn runs(&self) -> &Runs {
+        &self.runs
+    }
+
+    /// Writes `points.csv` and `figures/`.
+    ///
+    /// # Errors
+    ///
+    /// As [`render`].
+    pub fn write(&self) -> Result<Rendered, Error> {
+        let mut rendered = Rendered { skipped: self.skipped.clone(), ..Rendered::default() };
+        let points = || {
+            write_atomically(&self.dir.join("points.csv"), |file| {
+                rendered.warnings = write_points(&self.runs, file)?;
+                Ok(())
+            })
+        };
+        let each = self.pictures.par_iter().with_max_len(1);
+        let all = || each.map(|(wanted, picture, _)| formats(picture, wanted.asked())).collect();
+        let (points, all): (_, Vec<_>) = rayon::join(points, all);
+        points?;
+        let figures = folder(self.dir.join("figures"))?;
+        let phone = folder(figures.join(NARROW))?;
+        for ((wanted, picture, narrow), formats) in self.pictures.iter().zip(all) {
+            let path = phone.join(format!("fig-{}.svg", picture.name));
+            write_atomically(&path, |file| file.write_all(narrow.as_bytes()))?;
+            rendered.figures.push(written(&figures, wanted.kind(), picture, &formats?)?);
+        }
+        Ok(rendered)
+    }
 }
 
 /// Writes the first picture of each chart onto one sheet for each preset, light and dark. Returns the
@@ -178,10 +240,11 @@ pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Ren
 pub fn contact_sheets(dir: &Path, asked: &[Asked]) -> Result<(Vec<PathBuf>, Vec<Skipped>), Error> {
     let (mut tables, figures) = (read(dir, asked)?, folder(dir.join("figures"))?);
     let (mut files, mut high) = (Vec::new(), Vec::new());
+    let all: Vec<Wanted<'_>> = Wanted::all(asked, true).collect();
     for (preset, frame) in Frame::PRESETS {
         let mut charts = Vec::new();
-        for wanted in Wanted::all(asked, true) {
-            let first = wanted.draw(&mut tables, frame)?.pictures.into_iter().next();
+        for drawing in Wanted::draw(&all, &mut tables, Some(frame))? {
+            let first = drawing.pictures.into_iter().next();
             let Some(picture) = first.filter(|it| !charts.contains(&it.svg)) else { continue };
             high.extend(
                 picture.too_high(frame.fit).map(|reason| Skipped { chart: "height", reason }),
@@ -206,38 +269,47 @@ pub fn contact_sheets(dir: &Path, asked: &[Asked]) -> Result<(Vec<PathBuf>, Vec<
 ///
 /// [`Error::Write`] when the folder cannot be written to, [`Error::Draw`] when there are no pixels.
 pub fn save(dir: &Path, chart: &'static str, picture: Picture) -> Result<Figure, Error> {
-    written(&folder(dir.join("figures"))?, (chart, ""), picture, None)
+    written(&folder(dir.join("figures"))?, (chart, ""), &picture, &formats(&picture, None)?)
+}
+
+/// The files of a picture, by their extension.
+type Formats = Vec<(&'static str, Vec<u8>)>;
+
+fn formats(picture: &Picture, asked: Option<&Asked>) -> Result<Formats, Error> {
+    let failed = |message| Error::Draw { figure: picture.name.clone(), message };
+    let mut svg = picture.svg.clone();
+    let mut formats = vec![("png", plot::png(&svg).map_err(failed)?)];
+    if asked.is_some_and(|asked| asked.outlines) {
+        let pdf;
+        (svg, pdf) = plot::outlined(&svg).map_err(failed)?;
+        formats.push(("pdf", pdf));
+    } else if asked.is_some_and(|asked| asked.is_printed) {
+        formats.push(("pdf", plot::pdf(&svg).map_err(failed)?));
+    }
+    formats.extend([("svg", svg.into_bytes()), ("csv", picture.slice.clone().into_bytes())]);
+    Ok(formats)
 }
 
 fn written(
     figures: &Path,
     (chart, question): (&'static str, &'static str),
-    picture: Picture,
-    asked: Option<&Asked>,
+    picture: &Picture,
+    formats: &Formats,
 ) -> Result<Figure, Error> {
-    let Picture { name, title, description, caption, mut svg, slice } = picture;
-    let failed = |message| Error::Draw { figure: name.clone(), message };
+    let [name, title, description, caption] =
+        [&picture.name, &picture.title, &picture.description, &picture.caption].map(String::clone);
     // Earlier releases wrote `chart2` for `chart-2`.
     let alias = name
         .strip_prefix("chart-")
         .and_then(|it| it.parse::<u32>().ok())
         .map(|it| format!("chart{it}"));
-    let write = |extension: &str, bytes: &[u8]| {
-        let path = |name: &str| figures.join(format!("fig-{name}.{extension}"));
+    let path = |name: &str, extension: &str| figures.join(format!("fig-{name}.{extension}"));
+    for (extension, bytes) in formats {
         for name in alias.iter().chain([&name]) {
-            write_atomically(&path(name), |file| file.write_all(bytes))?;
+            write_atomically(&path(name, extension), |file| file.write_all(bytes))?;
         }
-        Ok::<_, Error>(path(&name))
-    };
-    let png = write("png", &plot::png(&svg).map_err(failed)?)?;
-    if asked.is_some_and(|asked| asked.outlines) {
-        let pdf;
-        (svg, pdf) = plot::outlined(&svg).map_err(failed)?;
-        write("pdf", &pdf)?;
-    } else if asked.is_some_and(|asked| asked.is_printed) {
-        write("pdf", &plot::pdf(&svg).map_err(failed)?)?;
     }
-    let (svg, csv) = (write("svg", svg.as_bytes())?, write("csv", slice.as_bytes())?);
+    let [svg, png, csv] = ["svg", "png", "csv"].map(|extension| path(&name, extension));
     Ok(Figure { chart, question, name, title, description, caption, svg, png, csv })
 }
 

@@ -10,6 +10,7 @@ use crate::stats::{
     CensoredSample, Interval, LEVEL, Observation, Proportion, TooFew, metric_mean,
     percentile_with_interval,
 };
+use rayon::prelude::*;
 use std::io::{self, Write};
 
 /// The percentiles that `points.csv` reports, with the names of their statistics.
@@ -17,6 +18,9 @@ const PERCENTILES: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)
 
 /// So many warnings are kept; one more says how many others there were.
 const WARNINGS_MAX: usize = 10_000;
+
+/// So many points are in memory at a time, each on a thread.
+const AT_A_TIME: usize = 256;
 
 /// A table as text, and what it could not say.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +46,7 @@ pub fn points_table(runs: &Runs) -> PointsTable {
 }
 
 /// Writes the table of [`points_table`] row by row, and returns its warnings.
-pub(crate) fn write_points(runs: &Runs, out: impl Write) -> io::Result<Vec<String>> {
+pub(crate) fn write_points(runs: &Runs, mut out: impl Write) -> io::Result<Vec<String>> {
     let mut header: Vec<&str> = vec!["point_id", "protocol", "fault_script"];
     header.extend(runs.params.iter().map(String::as_str));
     header.extend([
@@ -55,46 +59,54 @@ pub(crate) fn write_points(runs: &Runs, out: impl Write) -> io::Result<Vec<Strin
         "ci_level",
         "ci_method",
     ]);
-    let mut csv = csv::Writer::from_writer(out);
+    let mut csv = csv::Writer::from_writer(&mut out);
     csv.write_record(header.iter().map(|name| Cell::text(name)))?;
-    let mut table = Writer { csv, point: Vec::new(), warnings: Vec::new(), others: 0 };
-    for point in &runs.points {
-        table.begin(point);
+    csv.flush()?;
+    drop(csv);
+    let (mut warnings, mut others) = (Vec::new(), 0);
+    for points in runs.points.chunks(AT_A_TIME) {
+        let all: Vec<_> = points.par_iter().map(|point| Writer::rows(runs, point)).collect();
+        for rows in all {
+            let (bytes, mut own) = rows?;
+            out.write_all(&bytes)?;
+            others += own.split_off(own.len().min(WARNINGS_MAX - warnings.len())).len();
+            warnings.extend(own);
+        }
+    }
+    let total: u64 = runs.points.iter().map(|point| runs.total(point)).sum();
+    if total > MOST_READ {
+        let kept = "statistics of metrics, and charts of them, take the first";
+        warnings.push(format!("W32 {kept} {MOST_READ} of {total} runs"));
+    }
+    if others > 0 {
+        warnings.push(format!("W31 … and {others} more statistics: too few samples"));
+    }
+    Ok(warnings)
+}
+
+/// Writes the rows of one point.
+struct Writer {
+    csv: csv::Writer<Vec<u8>>,
+    /// The cells that all its rows begin with.
+    point: Vec<Cell>,
+    warnings: Vec<String>,
+}
+
+impl Writer {
+    /// The rows of a point, and their warnings.
+    fn rows(runs: &Runs, point: &Point) -> io::Result<(Vec<u8>, Vec<String>)> {
+        let names = [&point.id, &point.protocol, &point.fault_script];
+        let names = names.into_iter().map(|name| Cell::text(name));
+        let params = point.params.iter().map(|param| Cell::parameter(param));
+        let csv = csv::Writer::from_writer(Vec::new());
+        let mut table = Self { csv, point: names.chain(params).collect(), warnings: Vec::new() };
         table.verdicts(runs, point)?;
         for (metric, column) in runs.columns() {
             let sample: Vec<Observation> =
                 point.runs.iter().filter_map(|run| run.observation(column)).collect();
             table.metric(point, metric, &sample, column.may_be_censored())?;
         }
-    }
-    table.csv.flush()?;
-    let total: u64 = runs.points.iter().map(|point| runs.total(point)).sum();
-    if total > MOST_READ {
-        let kept = "statistics of metrics, and charts of them, take the first";
-        table.warnings.push(format!("W32 {kept} {MOST_READ} of {total} runs"));
-    }
-    if table.others > 0 {
-        let others = table.others;
-        table.warnings.push(format!("W31 … and {others} more statistics: too few samples"));
-    }
-    Ok(table.warnings)
-}
-
-struct Writer<W: Write> {
-    csv: csv::Writer<W>,
-    /// The cells that all rows of the point at hand begin with.
-    point: Vec<Cell>,
-    warnings: Vec<String>,
-    /// How many warnings were not kept.
-    others: u64,
-}
-
-impl<W: Write> Writer<W> {
-    fn begin(&mut self, point: &Point) {
-        let names = [&point.id, &point.protocol, &point.fault_script];
-        let names = names.into_iter().map(|name| Cell::text(name));
-        let params = point.params.iter().map(|param| Cell::parameter(param));
-        self.point = names.chain(params).collect();
+        Ok((table.csv.into_inner().map_err(csv::IntoInnerError::into_error)?, table.warnings))
     }
 
     fn verdicts(&mut self, runs: &Runs, point: &Point) -> io::Result<()> {
@@ -141,9 +153,7 @@ impl<W: Write> Writer<W> {
 
     /// A metric that applies to no run of the point is empty by nature: no warning for it.
     fn refuse(&mut self, point: &Point, metric: &str, stat: &str, too_few: TooFew) {
-        if too_few.have > 0 && self.warnings.len() == WARNINGS_MAX {
-            self.others += 1;
-        } else if too_few.have > 0 {
+        if too_few.have > 0 {
             self.warnings.push(format!("W31 {} {metric} {stat}: {too_few}", point.id));
         }
     }

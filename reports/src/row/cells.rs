@@ -117,7 +117,7 @@ impl Cells {
             return Ok(None);
         }
         // A spreadsheet that saved semicolons wrote decimal commas, too.
-        match cell.replacen(',', ".", 1).parse::<f64>() {
+        match cell.parse::<f64>().or_else(|_| cell.replacen(',', ".", 1).parse()) {
             Ok(number) if number.is_finite() => Ok(Some(number)),
             _ => Err(self.cell_error(column, "a finite number or an empty cell")),
         }

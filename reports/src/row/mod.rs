@@ -77,37 +77,47 @@ impl Tables {
     /// [`Error::Read`] when `runs.csv` is not there or a file cannot be read, and
     /// [`Error::Syntax`], [`Error::Header`] or [`Error::Cell`] when one breaks the contract.
     pub fn read(dir: &Path) -> Result<Self, Error> {
-        let runs = Runs::read(&dir.join("runs.csv"))?;
-        let timeline = TimelineRow::read(&dir.join("timeline.csv"))?;
-        Self::with(runs, timeline, dir)
+        Self::with(dir, &|_| TimelineRow::read(&dir.join("timeline.csv")))
     }
 
     /// Reads them as [`Self::read`] does, but of `timeline.csv`, by far the longest, only what charts
     /// look at: all rows of the `pictured` points, and one of each other.
     pub(crate) fn read_pictured(
         dir: &Path,
-        pictured: impl Fn(&Runs) -> BTreeSet<&str>,
+        pictured: impl Fn(&Runs) -> BTreeSet<&str> + Sync,
     ) -> Result<Self, Error> {
-        let runs = Runs::read(&dir.join("runs.csv"))?;
         let path = dir.join("timeline.csv");
-        let mut timeline = TimelineRow::read_of(&path, &pictured(&runs))?;
-        let there: BTreeSet<&str> = timeline.iter().map(|row| row.point_id.as_str()).collect();
-        // Where points have no rows, others have the pictures.
-        let is_whole = runs.points.iter().all(|point| there.contains(point.id.as_str()));
-        if !is_whole && !timeline.is_empty() {
-            timeline = TimelineRow::read(&path)?;
-        }
-        Self::with(runs, timeline, dir)
+        Self::with(dir, &|runs| {
+            let timeline = TimelineRow::read_of(&path, &pictured(runs))?;
+            let there: BTreeSet<&str> = timeline.iter().map(|row| row.point_id.as_str()).collect();
+            // Where points have no rows, others have the pictures.
+            let is_whole = runs.points.iter().all(|point| there.contains(point.id.as_str()));
+            if is_whole || timeline.is_empty() { Ok(timeline) } else { TimelineRow::read(&path) }
+        })
     }
 
-    fn with(runs: Runs, timeline: Vec<TimelineRow>, dir: &Path) -> Result<Self, Error> {
+    /// Reads the long tables side by side.
+    fn with(
+        dir: &Path,
+        timeline: &(dyn Fn(&Runs) -> Result<Vec<TimelineRow>, Error> + Sync),
+    ) -> Result<Self, Error> {
+        let first = || {
+            let runs = Runs::read(&dir.join("runs.csv"))?;
+            timeline(&runs).map(|timeline| (runs, timeline))
+        };
+        let others = || {
+            let hist = || HistRow::read(&dir.join("hist.csv"));
+            rayon::join(hist, || SeriesRow::read(&dir.join("series.csv")))
+        };
+        let (first, (hist, series)) = rayon::join(first, others);
+        let (runs, timeline) = first?;
         Ok(Self {
             runs,
-            hist: HistRow::read(&dir.join("hist.csv"))?,
+            hist: hist?,
             timeline,
             faults: FaultRow::read(&dir.join("faults.csv"))?,
             quorums: QuorumRow::read(&dir.join("quorums.csv"))?,
-            series: SeriesRow::read(&dir.join("series.csv"))?,
+            series: series?,
             size: Size::SCREEN,
             fit: Fit::default(),
             service: ServiceRow::read(&dir.join("service.csv"))?,

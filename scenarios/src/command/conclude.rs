@@ -43,6 +43,9 @@ pub struct Judged {
     document: Option<Json>,
     /// What people may type next.
     next: Option<String>,
+    /// On how many threads.
+    #[cfg_attr(not(feature = "charts"), expect(dead_code, reason = "nothing is drawn"))]
+    jobs: usize,
 }
 
 /// Judges what was gathered, and says what it shows.
@@ -86,7 +89,7 @@ pub fn conclude(
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
         document["answer"] = json!(super::answer::of_sweep(plan, folds, &evaluated));
-        return Ok(Judged { code, document: Some(document), next: None });
+        return Ok(Judged { code, document: Some(document), next: None, jobs });
     }
     let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
     swept.screen().print(terminal)?;
@@ -109,7 +112,7 @@ pub fn conclude(
     if terminal.is_verbose() || args.no_figures || !cfg!(feature = "charts") {
         terminal.exact(&format!("results  {}", folder.dir().display()))?;
     }
-    Ok(Judged { code, document: None, next })
+    Ok(Judged { code, document: None, next, jobs })
 }
 
 impl Judged {
@@ -144,7 +147,8 @@ impl Judged {
         folder: &Folder,
         terminal: &mut Terminal,
     ) -> Result<u8, Error> {
-        let drawn = (!args.no_figures).then(|| super::report::write(folder.dir(), &[]));
+        let write = || super::report::write(folder.dir(), &[]);
+        let drawn = (!args.no_figures).then(|| crate::pool::pool(self.jobs)?.install(write));
         let (rendered, page) = match &drawn {
             Some(Ok((rendered, page))) => (Some(rendered), page.as_ref()),
             _ => (None, None),

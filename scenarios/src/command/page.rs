@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use rayon::prelude::*;
 use reports::page::{Expected, Page, View};
 use reports::row::{Point as Row, Runs};
 use serde::Deserialize;
-use sim_core::outcome::Outcome;
 
 use crate::error::Error;
 use crate::evidence::FailingSeeds;
 use crate::expect::Claim;
 use crate::export::space_time::{MOST_STEPS, Run};
+use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::Point;
@@ -80,35 +81,20 @@ pub fn write(
     (recipe, plan): (&PlanFile, &Plan),
     rendered: &reports::Rendered,
 ) -> Result<PathBuf, Error> {
-    let path = dir.join(MANIFEST);
-    let text = fs::read_to_string(&path).map_err(Error::io("read", &path))?;
-    let manifest: Manifest = serde_json::from_str(&text)
-        .map_err(|error| Error::Internal(format!("{} is invalid: {error}", path.display())))?;
-    let runs = Runs::read(&dir.join("runs.csv"))?;
-    let report = Report { dir, plan, recipe, runs: &runs };
-    let titles: Vec<&str> =
-        manifest.scenarios.iter().map(|it| it.title.as_deref().unwrap_or(&it.name)).collect();
-    let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
-    let answer = manifest.answer.clone().unwrap_or_else(|| {
-        format!("{made} runs, stored by an earlier release; their results are below.")
-    });
-    let skipped: Vec<String> =
-        rendered.skipped.iter().map(|it| format!("{}: {}", it.chart, it.reason)).collect();
-    let page = Page {
-        title: &titles.join(" · "),
-        answer: &answer,
-        warnings: &warnings(&manifest),
-        expectations: &report.expectations(&manifest)?,
-        figures: &rendered.figures,
-        skipped: &skipped,
-        runs: &runs,
-        views: &report.views()?,
-        method: &report.method(&manifest, made),
-        command: &report.command(),
-    };
-    let path = dir.join(REPORT);
-    crate::text_file::write(&path, page.html()?)?;
-    Ok(path)
+    let report = Report { dir, plan, recipe, runs: &Runs::read(&dir.join("runs.csv"))? };
+    report.write(rendered, &report.views()?)
+}
+
+/// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
+pub(super) fn write_with(
+    dir: &Path,
+    (recipe, plan): (&PlanFile, &Plan),
+    charts: &reports::Charts<'_>,
+) -> Result<(reports::Rendered, PathBuf), Error> {
+    let report = Report { dir, plan, recipe, runs: charts.runs() };
+    let (views, rendered) = rayon::join(|| report.views(), || charts.write());
+    let rendered = rendered?;
+    report.write(&rendered, &views?).map(|page| (rendered, page))
 }
 
 /// What is wrong with the settings; no result leaves without it.
@@ -139,6 +125,37 @@ struct Chosen {
 }
 
 impl Report<'_> {
+    fn write(&self, rendered: &reports::Rendered, views: &[View]) -> Result<PathBuf, Error> {
+        let Self { dir, runs, .. } = *self;
+        let path = dir.join(MANIFEST);
+        let text = fs::read_to_string(&path).map_err(Error::io("read", &path))?;
+        let manifest: Manifest = serde_json::from_str(&text)
+            .map_err(|error| Error::Internal(format!("{} is invalid: {error}", path.display())))?;
+        let titles: Vec<&str> =
+            manifest.scenarios.iter().map(|it| it.title.as_deref().unwrap_or(&it.name)).collect();
+        let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
+        let answer = manifest.answer.clone().unwrap_or_else(|| {
+            format!("{made} runs, stored by an earlier release; their results are below.")
+        });
+        let skipped: Vec<String> =
+            rendered.skipped.iter().map(|it| format!("{}: {}", it.chart, it.reason)).collect();
+        let page = Page {
+            title: &titles.join(" · "),
+            answer: &answer,
+            warnings: &warnings(&manifest),
+            expectations: &self.expectations(&manifest)?,
+            figures: &rendered.figures,
+            skipped: &skipped,
+            runs,
+            views,
+            method: &self.method(&manifest, made),
+            command: &self.command(),
+        };
+        let path = dir.join(REPORT);
+        crate::text_file::write(&path, page.html()?)?;
+        Ok(path)
+    }
+
     fn expectations(&self, manifest: &Manifest) -> Result<Vec<Expected>, Error> {
         let broken = self.broken()?;
         let several = self.plan.points.len() > 1;
@@ -231,6 +248,17 @@ impl Report<'_> {
     /// The runs to look at: the failures that were kept, and what they were made of; then the slowest run
     /// and a typical one.
     fn views(&self) -> Result<Vec<View>, Error> {
+        let ordinary = || self.ordinary().par_iter().map(|it| self.view(it, FEW_STEPS)).collect();
+        let (failures, ordinary): (_, Vec<_>) = rayon::join(|| self.failures(), ordinary);
+        let mut views = failures?;
+        for view in ordinary {
+            views.extend(view?);
+        }
+        Ok(views)
+    }
+
+    /// One after the other, since each holds a whole trace in memory.
+    fn failures(&self) -> Result<Vec<View>, Error> {
         let mut views = Vec::new();
         let mut kept: Vec<u64> = fs::read_dir(self.dir.join("failures"))
             .map(|entries| {
@@ -247,9 +275,6 @@ impl Report<'_> {
             let (point, seed) = self.plan.locate(run);
             let name = format!("failure, seed {seed}");
             views.extend(self.view(&Chosen { point, seed, name }, most(&views))?);
-        }
-        for chosen in self.ordinary() {
-            views.extend(self.view(&chosen, FEW_STEPS)?);
         }
         Ok(views)
     }
@@ -368,16 +393,14 @@ fn view(
     most: usize,
     (name, note): (String, String),
 ) -> Result<Option<View>, Error> {
-    if !point.simulation.is_repeatable() {
+    // A plain run takes a fraction of the time and the memory of a trace.
+    let simulation = point.simulation.as_ref();
+    if !simulation.is_repeatable() || guarded(simulation, seed).events > MOST_EVENTS {
         return Ok(None);
     }
     let (outcome, trace) = traced(point, seed)?;
-    let Outcome { events, verdict, .. } = outcome;
-    if events > MOST_EVENTS {
-        return Ok(None);
-    }
     let document = Run { point, outcome: &outcome, trace: &trace }.document(most);
-    Ok(Some(View { name: format!("{name}, {verdict}"), note, document }))
+    Ok(Some(View { name: format!("{name}, {}", outcome.verdict), note, document }))
 }
 
 /// How many steps of the next run the page takes.

@@ -132,8 +132,9 @@ pub(super) fn write(
     for text in wanted {
         names.extend(folder.add(text, &plan)?);
     }
-    let rendered = reports::render_asked(dir, &folder.charts, folder.with_usual)?;
-    let page = super::page::write(dir, (&recipe, &plan), &rendered)?;
+    let charts = reports::Charts::draw(dir, &folder.charts, folder.with_usual)?;
+    let (rendered, page) = super::page::write_with(dir, (&recipe, &plan), &charts)?;
+    drop(charts);
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
     }

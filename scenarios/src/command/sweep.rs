@@ -63,7 +63,8 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
             let judged = conclude(&finished, args.ending, format, terminal)?;
             #[cfg(feature = "charts")]
             if let Some(file) = &args.keep.chart {
-                super::figure::write(file, &plan, folder.dir())?;
+                crate::pool::pool(jobs)?
+                    .install(|| super::figure::write(file, &plan, folder.dir()))?;
             }
             drop((result, plan));
             judged.draw(args.ending, &folder, terminal)?

@@ -100,12 +100,7 @@ impl Run<'_> {
             .collect();
         let around = used.first().and_then(|used| used.last()).copied();
         let shown = window((steps.len(), most), around);
-        let mut texts = Texts::default();
         let lanes = self.lanes();
-        let place = |at: usize| match shown.contains(&at) {
-            true => (at - shown.start) as i64,
-            false => -1,
-        };
         let violations = outcome.breaches.iter().zip(&used).map(|(breach, used)| Violation {
             at: breach.at.as_nanos(),
             property: breach.property,
@@ -116,34 +111,22 @@ impl Run<'_> {
         let faults = outcome.strikes.iter().map(|strike| {
             (strike.at.as_nanos(), strike.ended.map(Time::as_nanos), strike.label.as_str())
         });
-        let mut told = Messages::default();
-        let mut all = messages(steps);
-        // In the order in which they begin, so that a window of time is a range of them.
-        all.sort_by_key(|message| message.send.or(message.end));
-        for message in all {
-            let [sent, ended] = [message.send, message.end].map(|at| at.map_or(-1, place));
-            if sent < 0 && ended < 0 {
-                continue;
-            }
-            told.from.push(lane(&lanes, message.from));
-            told.to.push(lane(&lanes, message.to));
-            told.sent.push(sent);
-            told.ended.push(ended);
-            told.fate.push(match message.fate {
-                Fate::Delivered => 0,
-                Fate::Lost => 1,
-                Fate::Pending => 2,
-            });
-            told.text.push(texts.place(message.what));
-        }
+        let tables = || {
+            let mut texts = Texts::default();
+            let told = told(steps, &shown, &lanes, &mut texts);
+            (told, columns(&steps[shown.clone()], &lanes, &mut texts), texts)
+        };
+        // The states come from runs of their own.
+        let states = || self.states(&shown, used.first().map_or(&[], Vec::as_slice), &lanes);
+        let (states, (messages, columns, texts)) = rayon::join(states, tables);
         let document = Document {
-            steps: columns(&steps[shown.clone()], &lanes, &mut texts),
-            messages: told,
+            steps: columns,
+            messages,
             end: outcome.ended.as_nanos().max(steps.last().map_or(0, |step| step.at.as_nanos())),
             faults: faults.collect(),
             roles: roles(steps, &lanes),
             violations: violations.collect(),
-            states: self.states(&shown, used.first().map_or(&[], Vec::as_slice), &lanes),
+            states,
             left_out: (shown.start, steps.len() - shown.end),
             lanes: lanes.iter().map(|node| self.name(*node)).collect(),
             texts: texts.all,
@@ -211,6 +194,37 @@ impl Run<'_> {
         }
         changes
     }
+}
+
+/// The messages that begin or end in the steps that are shown.
+fn told<'a>(
+    steps: &'a [Step],
+    shown: &Range<usize>,
+    lanes: &[NodeId],
+    texts: &mut Texts<'a>,
+) -> Messages {
+    let place = |at: usize| if shown.contains(&at) { (at - shown.start) as i64 } else { -1 };
+    let mut told = Messages::default();
+    let mut all = messages(steps);
+    // In the order in which they begin, so that a window of time is a range of them.
+    all.sort_by_key(|message| message.send.or(message.end));
+    for message in all {
+        let [sent, ended] = [message.send, message.end].map(|at| at.map_or(-1, place));
+        if sent < 0 && ended < 0 {
+            continue;
+        }
+        told.from.push(lane(lanes, message.from));
+        told.to.push(lane(lanes, message.to));
+        told.sent.push(sent);
+        told.ended.push(ended);
+        told.fate.push(match message.fate {
+            Fate::Delivered => 0,
+            Fate::Lost => 1,
+            Fate::Pending => 2,
+        });
+        told.text.push(texts.place(message.what));
+    }
+    told
 }
 
 /// Of how many events the states are kept, if they are like these.

@@ -90,8 +90,10 @@ fn make(
             take(&made);
             tables.add(plan, &made)
         })?;
-        tables.finish(&[])?;
-        return crate::command::figure::write(file, plan, folder.dir());
+        return crate::pool::pool(jobs)?.install(|| {
+            tables.finish(&[])?;
+            crate::command::figure::write(file, plan, folder.dir())
+        });
     }
     let mut take = |made: RunResult| {
         take(&made);
