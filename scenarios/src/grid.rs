@@ -142,33 +142,51 @@ fn parts(text: &str, from: usize) -> Vec<Range<usize>> {
     parts
 }
 
-/// The values of `lo..hi:step`, both ends included: whole numbers, or per cents.
+/// The most digits of a number in a range after its point.
+const DECIMALS: usize = 9;
+
+/// A decimal number in units of its last possible digit, so that steps add up exactly.
+fn scaled(number: &str) -> Option<i128> {
+    let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
+    whole.parse::<i64>().ok().filter(|_| (1..=DECIMALS).contains(&part.len()))?;
+    format!("{whole}{part:0<DECIMALS$}").parse().ok()
+}
+
+/// The values of `lo..hi:step`, both ends included: numbers, or per cents.
 fn range(text: &str, origin: Origin) -> Result<Vec<Settings>, String> {
+    const ONE: i128 = 10_i128.pow(DECIMALS as u32);
     let wrong =
-        || format!("`{text}` is not a range of values: write \"0..10:2\" or \"0%..10%:2%\"");
+        || format!("`{text}` is not a range of values: write \"0..10:2\" or \"0%..1%:0.5%\"");
     let (bounds, step) = text.split_once(':').ok_or_else(wrong)?;
     let (low, high) = bounds.split_once("..").ok_or_else(wrong)?;
     let percent = low.trim().ends_with('%');
     let number = |part: &str| {
         let part = part.trim();
         let (digits, has_sign) = part.strip_suffix('%').map_or((part, false), |rest| (rest, true));
-        digits.parse::<i64>().ok().filter(|_| has_sign == percent).ok_or_else(wrong)
+        scaled(digits).filter(|_| has_sign == percent).ok_or_else(wrong)
     };
     let (low, high, step) = (number(low)?, number(high)?, number(step)?);
     if step <= 0 || low > high {
         return Err(format!(
-            "`{text}` is empty: the step must be at least 1, and the start at most the end"
+            "`{text}` is empty: the step must be above 0, and the start at most the end"
         ));
     }
-    if high.abs_diff(low) / step.unsigned_abs() >= MOST_POINTS as u64 {
+    if (high - low) / step >= MOST_POINTS as i128 {
         return Err(format!("`{text}` has more than {MOST_POINTS} values"));
     }
-    let value = |number: i64| {
-        if percent { Value::Text(format!("{number}%")) } else { Value::Integer(number) }
+    let value = |number: i128| {
+        let (sign, size) = (if number < 0 { "-" } else { "" }, number.abs());
+        let digits = format!("{sign}{}.{:0DECIMALS$}", size / ONE, size % ONE);
+        match digits.trim_end_matches('0').trim_end_matches('.') {
+            digits if percent => Value::Text(format!("{digits}%")),
+            digits => digits.parse().map_or_else(
+                |_| Value::Float(digits.parse().expect("a decimal number")),
+                Value::Integer,
+            ),
+        }
     };
-    let numbers = std::iter::successors(Some(low), |at| at.checked_add(step));
-    let up_to_high = numbers.take_while(|at| *at <= high);
-    Ok(up_to_high.map(|number| Settings { value: value(number), origin }).collect())
+    let numbers = (0..=(high - low) / step).map(|steps| low + steps * step);
+    Ok(numbers.map(|number| Settings { value: value(number), origin }).collect())
 }
 
 /// How many points the axes span.
@@ -193,6 +211,8 @@ pub fn combination(axes: &[Axis], mut index: usize) -> Vec<&Settings> {
 
 #[cfg(test)]
 mod tests {
+    use sim_core::rng::{Random as _, Stream, Streams};
+
     use super::*;
 
     fn argument(text: &str) -> Vec<Value> {
@@ -206,6 +226,21 @@ mod tests {
         assert_eq!(argument("a=0%..2%:1%"), ["0%", "1%", "2%"].map(|v| Value::Text(v.into())));
         assert_eq!(argument("a=0..3:2"), [0, 2].map(Value::Integer));
         assert_eq!(argument("a=1,3..4:1"), [1, 3, 4].map(Value::Integer));
+    }
+
+    #[test]
+    fn a_decimal_range_is_the_list_of_its_values() {
+        assert_eq!(argument("a=0%..1%:0.5%"), argument("a=0%,0.5%,1%"));
+        assert_eq!(argument("a=0.1..0.3:0.1"), argument("a=0.1,0.2,0.3"));
+        let mut rng = Streams::new(1).chacha(Stream::Application, 0);
+        for _ in 0..200 {
+            let [low, step] = [rng.below(4_000) as i64 - 2_000, rng.below(300) as i64 + 1];
+            let unit = ["", "%"][rng.below(2) as usize];
+            let written = |steps: i64| format!("{}{unit}", (low + steps * step) as f64 / 100.0);
+            let range = format!("a={}..{}:{}{unit}", written(0), written(6), step as f64 / 100.0);
+            let list: Vec<String> = (0..=6).map(written).collect();
+            assert_eq!(argument(&range), argument(&format!("a={}", list.join(","))), "{range}");
+        }
     }
 
     #[test]
@@ -226,6 +261,9 @@ mod tests {
             "a=0%..5:1",
             "a=0..9999999999:1",
             "a=3..9",
+            "a=0...5:1",
+            "a=0..1:0.-5",
+            "a=0..1:0.0000000001",
             "a=0%..5%",
         ] {
             assert!(axis_argument(text, &mut Sources::default()).is_err(), "{text}");
