@@ -3,8 +3,9 @@
 mod synthetic;
 
 use reports::plot::{CHARTS, Chart};
-use reports::row::{SeriesRow, Tables};
+use reports::row::{Point, Run, Runs, SeriesRow, Tables};
 use reports::{Error, render};
+use sim_core::outcome::Verdict;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
@@ -56,11 +57,15 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
+fn on_threads<T: Send>(threads: usize, work: impl FnOnce() -> T + Send) -> T {
+    rayon::ThreadPoolBuilder::new().num_threads(threads).build().expect("threads").install(work)
+}
+
 #[test]
-fn a_folder_is_rendered_whole_and_the_same_twice() {
+fn a_folder_is_rendered_whole_and_the_same_on_one_thread_and_on_four() {
     let dir = folder("whole");
     write_small(&dir);
-    let rendered = render(&dir).expect("a rendering");
+    let rendered = on_threads(1, || render(&dir)).expect("a rendering");
     let charts: Vec<&str> = rendered.figures.iter().map(|figure| figure.chart).collect();
     for chart in ["verdicts", "availability", "latency-cdf", "latency-vs-loss", "election-downtime"]
     {
@@ -76,9 +81,35 @@ fn a_folder_is_rendered_whole_and_the_same_twice() {
     }
     let first = contents(&dir);
     assert!(!first.keys().any(|path| path.extension().is_some_and(|e| e == "tmp")));
-    render(&dir).expect("a second rendering");
+    let again = on_threads(4, || render(&dir)).expect("a second rendering");
+    assert_eq!(format!("{again:?}"), format!("{rendered:?}"));
     let second = contents(&dir);
     assert!(first == second, "the second rendering has other bytes");
+}
+
+#[test]
+fn many_points_keep_their_order_and_their_first_warnings() {
+    // One run is too few for each of three percentiles.
+    let run = Run { seed: 0, verdict: Verdict::Pass, exceeded: false, metrics: vec![Some(1.0); 6] };
+    let ids: Vec<String> = (0..600).map(|index| format!("p{index}")).collect();
+    let point = |id: &String| Point {
+        id: id.clone(),
+        protocol: "raft".into(),
+        fault_script: "calm".into(),
+        params: Vec::new(),
+        runs: vec![run.clone()],
+    };
+    let metrics = (0..6).map(|index| format!("m{index}_ms")).collect();
+    let runs = Runs { metrics, points: ids.iter().map(point).collect(), ..Runs::default() };
+    let table = on_threads(4, || reports::table::points_table(&runs));
+    let mut found: Vec<&str> =
+        table.csv.lines().skip(1).filter_map(|row| row.split(',').next()).collect();
+    found.dedup();
+    assert_eq!(found, ids);
+    // Of 18 warnings a point, the 10,000th is the tenth of point 555.
+    let [last, others] = &table.warnings[9_999..] else { panic!("{}", table.warnings.len()) };
+    assert!(last.starts_with("W31 p555 m3_ms p50: "), "{last}");
+    assert_eq!(others, "W31 … and 800 more statistics: too few samples");
 }
 
 /// Of a sweep with many points only those rows of the timeline are kept that charts look at.

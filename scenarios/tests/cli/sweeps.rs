@@ -21,7 +21,7 @@ pub(crate) const TABLES: [&str; 9] = [
 ];
 
 #[test]
-fn the_tables_are_the_same_bytes_on_one_thread_and_on_eight() {
+fn tables_and_page_are_the_same_bytes_on_one_thread_and_on_eight() {
     let desk = Desk::with_vote("threads");
     let over = "network.loss=0%,10%,30%";
     for jobs in ["1", "8"] {
@@ -41,7 +41,7 @@ fn the_tables_are_the_same_bytes_on_one_thread_and_on_eight() {
         ];
         desk.synod(&arguments).exits(0);
     }
-    for table in TABLES {
+    for table in TABLES.into_iter().chain(["report.html"]) {
         let [one, eight] = ["out1", "out8"].map(|out| desk.text(&format!("{out}/latest/{table}")));
         assert!(one == eight, "{table} differs");
     }
