@@ -281,9 +281,9 @@ impl Folder {
     /// Begins a table whose rows come as bytes; it appears under its name when it is finished.
     #[cfg(feature = "command-line")]
     pub(crate) fn lines(&self, file: &str, header: &[String]) -> Result<Lines, Error> {
-        let mut lines = Lines(BufWriter::new(Whole::begin(&self.dir, file)?));
-        lines.add(&bytes(&Vec::from_iter(header.iter().map(String::as_str)), []))?;
-        Ok(lines)
+        let mut table = Lines(BufWriter::new(Whole::begin(&self.dir, file)?));
+        table.add(&lines([header.to_vec()]))?;
+        Ok(table)
     }
 
     /// Whether its files are sure to be there after a power failure. Not every file system can tell when a
@@ -483,8 +483,12 @@ impl Lines {
 
 /// A small table as bytes.
 pub fn bytes(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Vec<u8> {
+    lines([header.iter().map(|name| (*name).to_owned()).collect()].into_iter().chain(rows))
+}
+
+/// Rows as bytes.
+pub(crate) fn lines(rows: impl IntoIterator<Item = Vec<String>>) -> Vec<u8> {
     let mut writer = csv::Writer::from_writer(Vec::new());
-    writer.write_record(header).expect("memory takes every byte");
     rows.into_iter().for_each(|row| writer.write_record(row).expect("rows are of equal length"));
     writer.into_inner().expect("memory takes every byte")
 }

@@ -147,8 +147,7 @@ impl Judged {
         folder: &Folder,
         terminal: &mut Terminal,
     ) -> Result<u8, Error> {
-        let write = || super::report::write(folder.dir(), &[]);
-        let drawn = (!args.no_figures).then(|| crate::pool::pool(self.jobs)?.install(write));
+        let drawn = (!args.no_figures).then(|| super::report::write(folder.dir(), &[], self.jobs));
         let (rendered, page) = match &drawn {
             Some(Ok((rendered, page))) => (Some(rendered), page.as_ref()),
             _ => (None, None),

@@ -19,7 +19,7 @@ use crate::terminal::Terminal;
 /// When a table is missing or broken, or the folder takes nothing.
 pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let dir = results::meant(&args.dir);
-    let (mut rendered, page) = write(&dir, &args.chart)?;
+    let (mut rendered, page) = write(&dir, &args.chart, super::threads::jobs(None, terminal))?;
     let mut sheets = Vec::new();
     if args.contact_sheet {
         let asked = match page {
@@ -121,6 +121,7 @@ impl Folder {
 pub(super) fn write(
     dir: &Path,
     wanted: &[String],
+    jobs: usize,
 ) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
     // Tables of other programs have no manifest, and no runs that could be made again.
     if !dir.join(results::MANIFEST).exists() {
@@ -132,9 +133,11 @@ pub(super) fn write(
     for text in wanted {
         names.extend(folder.add(text, &plan)?);
     }
-    let charts = reports::Charts::draw(dir, &folder.charts, folder.with_usual)?;
-    let (rendered, page) = super::page::write_with(dir, (&recipe, &plan), &charts)?;
-    drop(charts);
+    // The plan is built outside of the pool, where it takes the memory that the sweep has freed.
+    let (rendered, page) = crate::pool::pool(jobs)?.install(|| {
+        let charts = reports::Charts::draw(dir, &folder.charts, folder.with_usual)?;
+        super::page::write_with(dir, (&recipe, &plan), &charts)
+    })?;
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
     }
