@@ -1,8 +1,8 @@
 //! Rendering of all tables and charts of a sweep's folder.
 //!
-//! The work is spread over the threads of the caller's rayon pool. The order is fixed (tables first, then the
-//! charts in the order of their list) and so are the bytes. Each file appears whole or not at all, so that a report opened while a sweep is being
-//! rendered again is merely old.
+//! The work is spread over the threads of the caller's rayon pool. The order of the files is fixed
+//! (tables first, then the charts in the order of their list) and so are the bytes. Each file appears
+//! whole or not at all, so that a report opened while a sweep is being rendered again is merely old.
 
 use crate::error::Error;
 use crate::plot::Picture;
@@ -159,7 +159,8 @@ pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Ren
     Charts::draw(dir, asked, with_usual)?.write()
 }
 
-/// The charts of a folder, drawn but not yet written. A caller can use their runs while they are.
+/// The charts of a folder, drawn but not yet written. Writing is a step of its own, so that other
+/// work on their runs can go on beside it.
 pub struct Charts<'a> {
     dir: &'a Path,
     runs: Runs,

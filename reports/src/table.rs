@@ -19,7 +19,7 @@ const PERCENTILES: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)
 /// So many warnings are kept; one more says how many others there were.
 const WARNINGS_MAX: usize = 10_000;
 
-/// So many points are in memory at a time, each on a thread.
+/// The rows of so many points are in memory at a time.
 const AT_A_TIME: usize = 256;
 
 /// A table as text, and what it could not say.
@@ -45,7 +45,7 @@ pub fn points_table(runs: &Runs) -> PointsTable {
     PointsTable { csv: String::from_utf8(csv).expect("only text was written"), warnings }
 }
 
-/// Writes the table of [`points_table`] row by row, and returns its warnings.
+/// Writes the table of [`points_table`] a few points at a time, and returns its warnings.
 pub(crate) fn write_points(runs: &Runs, mut out: impl Write) -> io::Result<Vec<String>> {
     let mut header: Vec<&str> = vec!["point_id", "protocol", "fault_script"];
     header.extend(runs.params.iter().map(String::as_str));
