@@ -6,9 +6,6 @@
 
 use std::collections::BTreeMap;
 
-pub use records::codec::{slice_at, slice_ns};
-pub use records::timeline::{Slice, Timeline};
-use reports::stats::{CensoredHistogram, Histogram, MeanShare, Observation, Proportion};
 use sim_core::checker::Class;
 use sim_core::fault::{FaultKind, When};
 use sim_core::outcome::{
@@ -19,7 +16,11 @@ use sim_core::setup::{Gst, Setup};
 use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, Time};
 
+pub use crate::codec::{slice_at, slice_ns};
 use crate::guard::shielded;
+use crate::service::Service;
+use crate::stats::{CensoredHistogram, Histogram, MeanShare, Observation, Proportion};
+pub use crate::timeline::{Slice, Timeline};
 
 /// The metrics that the summary of a sweep shows, where runs have them.
 pub const HEADLINES: [&str; 5] = Metrics::HEADLINES;
@@ -127,7 +128,7 @@ pub struct Aggregate {
     /// The slices of the timeline; [`Aggregate::timeline`] does not keep them in memory.
     pub timeline: Timeline,
     /// What the clients of each region got over time.
-    pub service: records::service::Service,
+    pub service: Service,
     /// The length of a slice.
     pub slice_ns: u64,
     /// Whether any run knew a leader.
@@ -171,16 +172,16 @@ pub struct Aggregate {
     /// Timers that were set in some run, and whether they ever fired.
     pub timers: BTreeMap<String, bool>,
     /// The highest load that the service carries with these settings, once it was looked for.
-    pub(crate) capacity: Option<Capacity>,
+    pub capacity: Option<Capacity>,
 }
 
 /// The highest rate that is carried, and the lowest that is not, in requests per second.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct Capacity {
+pub struct Capacity {
     /// `None` if even the lowest rate was too high.
-    pub(crate) carried: Option<f64>,
+    pub carried: Option<f64>,
     /// `None` if even the highest rate was carried.
-    pub(crate) beyond: Option<f64>,
+    pub beyond: Option<f64>,
 }
 
 impl Aggregate {
@@ -201,7 +202,7 @@ impl Aggregate {
             broken_within: [0; 2],
             latencies: Histogram::default(),
             timeline: Timeline::new(slice_ns(setup)),
-            service: records::service::Service::default(),
+            service: Service::default(),
             slice_ns: slice_ns(setup),
             has_leader: false,
             scripted: Vec::new(),
