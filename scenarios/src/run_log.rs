@@ -169,6 +169,11 @@ impl Kept {
         &self.parts[line.part].path
     }
 
+    /// The files of the parts, by [`Line::part`].
+    pub(crate) fn paths(&self) -> Vec<PathBuf> {
+        self.parts.iter().map(|part| part.path.clone()).collect()
+    }
+
     /// How many parts are read.
     pub const fn count(&self) -> usize {
         self.parts.len()

@@ -6,7 +6,7 @@
 //! no difference.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
@@ -221,13 +221,18 @@ fn is_same(was: &str, is: &str) -> bool {
 /// # Errors
 /// When this build does not understand it, or parts tell different things of one run.
 pub fn outcome(plan: &Plan, line: &Line, kept: &Kept) -> Result<Outcome, Error> {
+    outcome_in(plan, line, &kept.paths())
+}
+
+/// The same, from parts with these paths.
+pub(crate) fn outcome_in(plan: &Plan, line: &Line, paths: &[PathBuf]) -> Result<Outcome, Error> {
     let (run, (point, seed)) = (line.run, plan.locate(line.run));
     let planned = &plan.points[point];
     let read = |line: &Line| {
         let setup = planned.simulation.setup();
         let outcome = codec::decode(&line.outcome, setup, planned.entry.metrics);
         outcome.filter(|outcome| outcome.seed == seed).ok_or_else(|| {
-            let file = kept.path(line).display();
+            let file = paths[line.part].display();
             let message = "is stored in a format that this build cannot read";
             foreign(format!("run {run} of {file} {message}"), "")
         })
@@ -238,7 +243,7 @@ pub fn outcome(plan: &Plan, line: &Line, kept: &Kept) -> Result<Outcome, Error> 
         let mut cells = rows[0].iter().zip(&rows[1]);
         // One build may know of more than the other.
         if cells.any(|(one, other)| one != other && !one.is_empty() && !other.is_empty()) {
-            let [one, other] = [line, other].map(|line| kept.path(line).display());
+            let [one, other] = [line, other].map(|line| paths[line.part].display());
             return Err(Error::Nondeterministic {
                 message: format!("run {run} differs between {one} and {other}"),
                 next: "repeat this run on both machines and compare the traces: synod trace".into(),

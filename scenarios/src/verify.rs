@@ -45,10 +45,11 @@ impl Verify {
     pub fn guarded(self, simulation: &dyn Simulation, seed: u64) -> Outcome {
         let mut outcome = guarded(simulation, seed);
         if self.wants(&outcome) && simulation.is_repeatable() {
-            let [(one, said), (other, said_again)] = [(); 2].map(|()| {
+            let again = || {
                 shielded(|| simulation.run_with_contents(seed))
                     .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
-            });
+            };
+            let ((one, said), (other, said_again)) = crate::pool::both(again, again);
             let other = if one == outcome { other } else { one };
             if other != outcome || said != said_again {
                 outcome.reason = difference(simulation, &outcome, &other);

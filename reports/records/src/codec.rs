@@ -6,6 +6,7 @@
 //! and strikes without their labels. So an outcome that was read back folds exactly as the one
 //! that was written.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
@@ -172,12 +173,17 @@ const JUDGEMENTS: [Judgement; 3] = [Judgement::Kept, Judgement::Broken, Judgemen
 /// The name as those are that are written in the sources; there are few, and they are kept.
 fn interned(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut names = NAMES.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    if let Some(known) = names.get(name) {
-        return known;
+    thread_local! {
+        /// Those that this thread has met, so that threads do not wait for each other.
+        static MET: RefCell<BTreeSet<&'static str>> = const { RefCell::new(BTreeSet::new()) };
     }
-    let kept: &'static str = Box::leak(name.to_owned().into_boxed_str());
+    if let Some(met) = MET.with_borrow(|met| met.get(name).copied()) {
+        return met;
+    }
+    let mut names = NAMES.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let kept = names.get(name).copied().unwrap_or_else(|| name.to_owned().leak());
     names.insert(kept);
+    MET.with_borrow_mut(|met| met.insert(kept));
     kept
 }
 

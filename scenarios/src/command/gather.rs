@@ -311,8 +311,12 @@ impl Sink<'_> {
     }
 
     /// Takes runs, and hands them to the system.
-    fn block(&mut self, block: Vec<(Option<Rows>, RunResult)>, kept: &Kept) -> Result<(), Error> {
-        for (rows, made) in &block {
+    fn block(
+        &mut self,
+        block: Vec<&mut (Option<Rows>, RunResult)>,
+        kept: &Kept,
+    ) -> Result<(), Error> {
+        for (rows, made) in block {
             if let (Some(tables), Some(rows)) = (&mut self.tables, rows) {
                 tables.append(rows)?;
             }
@@ -398,15 +402,15 @@ impl Timing {
 fn write_timing(job: &SweepJob<'_>) -> Result<(), Error> {
     let home = job.folder.parts();
     let header: Vec<String> = TIMING_HEADER.split(',').map(str::to_owned).collect();
-    let mut table = job.folder.table("timing.csv", &header)?;
+    let mut table = job.folder.lines("timing.csv", &header)?;
     for folder in std::iter::once(&home).chain(job.others.iter().map(|(dir, _)| dir)) {
         for path in timings(folder)? {
             let file = File::open(&path).map_err(Error::io("read", &path))?;
-            for line in BufReader::new(file).lines() {
+            for line in BufReader::new(file).split(b'\n') {
                 let line = line.map_err(Error::io("read", &path))?;
-                let cells: Vec<&str> = line.split(',').collect();
-                if cells.len() == header.len() {
-                    table.row(cells)?;
+                if memchr::memchr_iter(b',', &line).count() + 1 == header.len() {
+                    table.add(&line)?;
+                    table.add(b"\n")?;
                 }
             }
         }

@@ -43,8 +43,9 @@ pub(super) struct Figure {
 }
 
 /// A value that grows as it gets worse. A time that did not end is worse than any that did.
-fn badness(metric: &str, seen: Observation) -> (bool, f64) {
-    match meaning(metric).better {
+fn badness(metric: &str) -> impl Fn(Observation) -> (bool, f64) {
+    let better = meaning(metric).better;
+    move |seen| match better {
         Better::More => (!seen.censored, -seen.value),
         _ => (seen.censored, seen.value),
     }
@@ -175,14 +176,12 @@ impl Points<'_> {
             .samples
             .get(metric)
             .filter(|_| !(is_latency(metric) && self.is_overloaded(point)))?;
-        let is_worse = |one: &Observation, other: &Observation| {
-            badness(metric, *one) > badness(metric, *other)
-        };
+        let badness = badness(metric);
         let (place, worst) = sample
             .iter()
             .copied()
             .enumerate()
-            .reduce(|worst, it| if is_worse(&it.1, &worst.1) { it } else { worst })?;
+            .reduce(|worst, it| if badness(it.1) > badness(worst.1) { it } else { worst })?;
         let mut sorted = sample.clone();
         sorted.sort_by(|one, other| one.value.total_cmp(&other.value));
         let lower = &sorted[..sorted.len().div_ceil(2)];
@@ -216,7 +215,7 @@ impl Points<'_> {
             .into_iter()
             .filter(is_alike)
             .flat_map(|metric| (0..self.folds.len()).filter_map(move |at| self.figure(at, metric)));
-        let rank = |it: &Figure| [it.worst, it.middle].map(|seen| badness(first, seen));
+        let rank = |it: &Figure| [it.worst, it.middle].map(badness(first));
         all.reduce(|worst, it| if rank(&it) > rank(&worst) { it } else { worst })
     }
 
