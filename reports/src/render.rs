@@ -156,79 +156,88 @@ fn folder(path: PathBuf) -> Result<PathBuf, Error> {
 ///
 /// As [`render`].
 pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Rendered, Error> {
-    Charts::draw(dir, asked, with_usual)?.write()
+    Charts::read(dir, asked, with_usual)?.write()
 }
 
-/// The charts of a folder, drawn but not yet written. Writing is a step of its own, so that other
-/// work on their runs can go on beside it.
+/// The tables of a folder, and the charts that are to be made of them. Reading is a step of its own, so
+/// that other work on the runs can go on beside the drawing.
 pub struct Charts<'a> {
     dir: &'a Path,
-    runs: Runs,
-    /// Each picture, with its SVG for a phone.
-    pictures: Vec<(Wanted<'a>, Picture, String)>,
-    skipped: Vec<Skipped>,
+    tables: Tables,
+    wanted: Vec<Wanted<'a>>,
 }
 
+/// A picture of a chart, with its SVG for a phone.
+type Drawn<'a> = (Wanted<'a>, Picture, String);
+
 impl<'a> Charts<'a> {
-    /// Reads the tables of a folder and draws these charts, with the usual ones or without them.
+    /// Reads the tables of a folder for these charts, with the usual ones or without them.
     ///
     /// # Errors
     ///
     /// As [`render`].
-    pub fn draw(dir: &'a Path, asked: &'a [Asked], with_usual: bool) -> Result<Self, Error> {
-        let mut tables = read(dir, asked)?;
-        let all: Vec<Wanted<'_>> = Wanted::all(asked, with_usual).collect();
-        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
-        let drawings = Wanted::draw(&all, &mut tables, None)?;
-        let narrow = Wanted::draw(&all, &mut tables, Some(phone))?;
-        let mut charts = Self { dir, runs: tables.runs, pictures: Vec::new(), skipped: Vec::new() };
-        for (wanted, (drawing, narrow)) in all.into_iter().zip(drawings.into_iter().zip(narrow)) {
-            let fit = wanted.asked().map(Asked::frame).unwrap_or_default().fit;
-            for (mut picture, narrow) in drawing.pictures.into_iter().zip(narrow.pictures) {
-                // A chart for print takes the name of its kind, and the one for the screen stays beside it.
-                if charts.pictures.iter().any(|(_, known, _)| known.name == picture.name) {
-                    picture.name.push_str("-screen");
-                }
-                let too_high = picture.too_high(fit);
-                charts.skipped.extend(too_high.map(|reason| Skipped { chart: "height", reason }));
-                charts.pictures.push((wanted, picture, narrow.svg));
-            }
-            let chart = wanted.kind().0;
-            charts.skipped.extend(drawing.left_out.map(|reason| Skipped { chart, reason }));
-        }
-        Ok(charts)
+    pub fn read(dir: &'a Path, asked: &'a [Asked], with_usual: bool) -> Result<Self, Error> {
+        Ok(Self {
+            dir,
+            tables: read(dir, asked)?,
+            wanted: Wanted::all(asked, with_usual).collect(),
+        })
     }
 
     /// The rows of `runs.csv`.
     pub const fn runs(&self) -> &Runs {
-        &self.runs
+        &self.tables.runs
     }
 
-    /// Writes `points.csv` and `figures/`.
+    /// Draws the charts, and writes `points.csv` and `figures/`.
     ///
     /// # Errors
     ///
     /// As [`render`].
-    pub fn write(&self) -> Result<Rendered, Error> {
-        let mut rendered = Rendered { skipped: self.skipped.clone(), ..Rendered::default() };
+    pub fn write(&mut self) -> Result<Rendered, Error> {
+        let mut rendered = Rendered::default();
+        let pictures = self.draw(&mut rendered.skipped)?;
         let points = || {
             write_atomically(&self.dir.join("points.csv"), |file| {
-                rendered.warnings = write_points(&self.runs, file)?;
+                rendered.warnings = write_points(self.runs(), file)?;
                 Ok(())
             })
         };
-        let each = self.pictures.par_iter().with_max_len(1);
+        let each = pictures.par_iter().with_max_len(1);
         let all = || each.map(|(wanted, picture, _)| formats(picture, wanted.asked())).collect();
         let (points, all): (_, Vec<_>) = rayon::join(points, all);
         points?;
         let figures = folder(self.dir.join("figures"))?;
         let phone = folder(figures.join(NARROW))?;
-        for ((wanted, picture, narrow), formats) in self.pictures.iter().zip(all) {
+        for ((wanted, picture, narrow), formats) in pictures.iter().zip(all) {
             let path = phone.join(format!("fig-{}.svg", picture.name));
             write_atomically(&path, |file| file.write_all(narrow.as_bytes()))?;
             rendered.figures.push(written(&figures, wanted.kind(), picture, &formats?)?);
         }
         Ok(rendered)
+    }
+
+    fn draw(&mut self, skipped: &mut Vec<Skipped>) -> Result<Vec<Drawn<'a>>, Error> {
+        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
+        let drawings = Wanted::draw(&self.wanted, &mut self.tables, None)?;
+        let narrow = Wanted::draw(&self.wanted, &mut self.tables, Some(phone))?;
+        let mut pictures: Vec<Drawn<'a>> = Vec::new();
+        for (wanted, (drawing, narrow)) in self.wanted.iter().zip(drawings.into_iter().zip(narrow))
+        {
+            let fit = wanted.asked().map(Asked::frame).unwrap_or_default().fit;
+            for (mut picture, narrow) in drawing.pictures.into_iter().zip(narrow.pictures) {
+                // A chart for print takes the name of its kind, and the one for the screen stays beside it.
+                if pictures.iter().any(|(_, known, _)| known.name == picture.name) {
+                    picture.name.push_str("-screen");
+                }
+                let too_high = picture.too_high(fit);
+                skipped.extend(too_high.map(|reason| Skipped { chart: "height", reason }));
+                pictures.push((*wanted, picture, narrow.svg));
+            }
+            let chart = wanted.kind().0;
+            skipped.extend(drawing.left_out.map(|reason| Skipped { chart, reason }));
+        }
+        Ok(pictures)
     }
 }
 

@@ -12,6 +12,7 @@ use crate::plot::{label, page_colours, sentence, themed};
 use crate::render::{Figure, NARROW};
 use crate::row::Runs;
 use miniz_oxide::deflate::compress_to_vec;
+use rayon::prelude::*;
 use records::codec::padded_base64 as base64;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
@@ -209,8 +210,9 @@ impl Page<'_> {
             _ = writeln!(page, "<option value=\"{place}\">{}</option>", escaped(&view.name));
         }
         page.push_str(VIEWER[1]);
-        for View { note, document, .. } in self.views {
-            let packed = base64(&compress_to_vec(document.as_bytes(), 3));
+        let pack = |view: &View| base64(&compress_to_vec(view.document.as_bytes(), 3));
+        let packed: Vec<String> = self.views.par_iter().with_max_len(1).map(pack).collect();
+        for (View { note, .. }, packed) in self.views.iter().zip(packed) {
             _ = writeln!(
                 page,
                 "<script type=\"application/octet-stream\" class=\"run\" data-note=\"{}\">{packed}\

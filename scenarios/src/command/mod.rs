@@ -27,6 +27,8 @@ pub mod report;
 pub mod compare;
 #[cfg(feature = "charts")]
 pub mod page;
+#[cfg(feature = "charts")]
+mod views;
 mod assumptions;
 pub mod list;
 mod glossary;

@@ -4,35 +4,23 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use rayon::prelude::*;
 use reports::page::{Expected, Page, View};
-use reports::row::{Point as Row, Runs};
+use reports::row::Runs;
 use serde::Deserialize;
 
 use crate::error::Error;
 use crate::evidence::FailingSeeds;
 use crate::expect::Claim;
-use crate::export::space_time::{MOST_STEPS, Run};
-use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
-use crate::point::Point;
-use crate::question::{asked, short, unit, words};
 use crate::registry;
 use crate::results::MANIFEST;
-use crate::run_file::{RunFile, one_point};
 
 use super::quoted;
-use super::trace::traced;
+use super::views::{Viewer, ordinary, row};
 
 /// The file in the folder of a sweep.
 pub const REPORT: &str = "report.html";
-
-/// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
-const FEW_STEPS: usize = 100_000;
-
-/// Events of the longest run that the page shows.
-const MOST_EVENTS: u64 = 1_000_000;
 
 /// Points at which an expectation does not hold that are told of it.
 const MOST_CELLS: usize = 5;
@@ -81,19 +69,20 @@ pub fn write(
     (recipe, plan): (&PlanFile, &Plan),
     rendered: &reports::Rendered,
 ) -> Result<PathBuf, Error> {
-    let report = Report { dir, plan, recipe, runs: &Runs::read(&dir.join("runs.csv"))? };
-    report.write(rendered, &report.views()?)
+    let runs = &Runs::read(&dir.join("runs.csv"))?;
+    let (report, viewer) = (Report { dir, plan, recipe, runs }, Viewer { dir, plan, recipe });
+    report.write(rendered, &viewer.views(&ordinary(plan, runs))?)
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
 pub(super) fn write_with(
     dir: &Path,
     (recipe, plan): (&PlanFile, &Plan),
-    charts: &reports::Charts<'_>,
+    mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
-    let report = Report { dir, plan, recipe, runs: charts.runs() };
-    let (views, rendered) = rayon::join(|| report.views(), || charts.write());
-    let rendered = rendered?;
+    let (viewer, chosen) = (Viewer { dir, plan, recipe }, ordinary(plan, charts.runs()));
+    let (views, rendered) = rayon::join(|| viewer.views(&chosen), || charts.write());
+    let (report, rendered) = (Report { dir, plan, recipe, runs: charts.runs() }, rendered?);
     report.write(&rendered, &views?).map(|page| (rendered, page))
 }
 
@@ -115,13 +104,6 @@ struct Report<'a> {
     plan: &'a Plan,
     recipe: &'a PlanFile,
     runs: &'a Runs,
-}
-
-/// A run to look at.
-struct Chosen {
-    point: usize,
-    seed: u64,
-    name: String,
 }
 
 impl Report<'_> {
@@ -202,7 +184,7 @@ impl Report<'_> {
 
     /// The seeds of a point that speak against a claim.
     fn seeds(&self, point: usize, claim: &Claim, broken: &BTreeMap<u64, Vec<String>>) -> Vec<u64> {
-        let Some(row) = self.row(point) else { return Vec::new() };
+        let Some(row) = row(self.runs, point) else { return Vec::new() };
         let metric = match claim {
             Claim::Metric { metric, .. } => Some(metric.name),
             _ => None,
@@ -238,97 +220,6 @@ impl Report<'_> {
             }
         }
         Ok(broken)
-    }
-
-    fn row(&self, point: usize) -> Option<&Row> {
-        let id = format!("p{point}");
-        self.runs.points.iter().find(|row| row.id == id)
-    }
-
-    /// The runs to look at: the failures that were kept, and what they were made of; then the slowest run
-    /// and a typical one.
-    fn views(&self) -> Result<Vec<View>, Error> {
-        let ordinary = || self.ordinary().par_iter().map(|it| self.view(it, FEW_STEPS)).collect();
-        let (failures, ordinary): (_, Vec<_>) = rayon::join(|| self.failures(), ordinary);
-        let mut views = failures?;
-        for view in ordinary {
-            views.extend(view?);
-        }
-        Ok(views)
-    }
-
-    /// One after the other, since each holds a whole trace in memory.
-    fn failures(&self) -> Result<Vec<View>, Error> {
-        let mut views = Vec::new();
-        let mut kept: Vec<u64> = fs::read_dir(self.dir.join("failures"))
-            .map(|entries| {
-                let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-                names.filter_map(|name| name.parse().ok()).collect()
-            })
-            .unwrap_or_default();
-        kept.sort_unstable();
-        for run in kept {
-            let folder = self.dir.join("failures").join(run.to_string());
-            if let Some(view) = smaller(&folder, most(&views)) {
-                views.push(view);
-            }
-            let (point, seed) = self.plan.locate(run);
-            let name = format!("failure, seed {seed}");
-            views.extend(self.view(&Chosen { point, seed, name }, most(&views))?);
-        }
-        Ok(views)
-    }
-
-    /// The slowest run by the metric that the scenario is about, and the median one at its point.
-    fn ordinary(&self) -> Vec<Chosen> {
-        let plan = self.plan;
-        for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
-            for asked in asked(&scenario.expectations, &plan.points[range.clone()]) {
-                let Some(column) = self.runs.column(asked.metric.name) else { continue };
-                let of = |point: usize| {
-                    let runs = self.row(point).map_or(&[][..], |row| &row.runs).iter();
-                    runs.filter_map(move |run| Some((run.observation(column)?, run.seed)))
-                };
-                let rank = |it: &reports::stats::Observation| (it.censored, it.value);
-                let all =
-                    range.clone().flat_map(|at| of(at).map(move |(value, seed)| (value, seed, at)));
-                let slowest = all.max_by(|one, other| {
-                    let (one, other) = (rank(&one.0), rank(&other.0));
-                    one.0.cmp(&other.0).then(one.1.total_cmp(&other.1))
-                });
-                let Some((most, seed, point)) = slowest else { continue };
-                let mut row: Vec<_> = of(point).collect();
-                row.sort_by(|one, other| one.0.value.total_cmp(&other.0.value));
-                let (median, typical) = row[(row.len() - 1) / 2];
-                let name = |what: &str, seed: u64, value: f64| {
-                    let (name, unit) = (words(asked.metric.name), unit(asked.metric.name));
-                    format!("{what}, seed {seed}: {} {}{unit}", name, short(value))
-                };
-                let slowest = Chosen { point, seed, name: name("highest", seed, most.value) };
-                if typical == seed {
-                    return vec![slowest];
-                }
-                let name = name("typical", typical, median.value);
-                return vec![slowest, Chosen { point, seed: typical, name }];
-            }
-        }
-        Vec::new()
-    }
-
-    fn view(&self, chosen: &Chosen, most: usize) -> Result<Option<View>, Error> {
-        let point = &self.plan.points[chosen.point];
-        let command = super::trace_command(
-            self.plan.scenario_of(chosen.point),
-            point,
-            &crate::cli::OverArgs {
-                set: self.recipe.overrides.set.clone(),
-                profile: self.recipe.overrides.profile.clone(),
-            },
-            chosen.seed,
-        );
-        let label = format!("{} {}", point.entry.name, point.label());
-        let name = format!("{} ({})", chosen.name, label.trim_end());
-        view((point, chosen.seed), most, (name, format!("In a terminal: {command}")))
     }
 
     /// How the figures came about, for a paper's methods section.
@@ -375,37 +266,6 @@ impl Report<'_> {
         words.extend(over.iter().map(|over| format!("--over {}", quoted(over))));
         words.join(" ")
     }
-}
-
-/// The smaller scenario that was found for a failure, if one was.
-fn smaller(folder: &Path, most: usize) -> Option<View> {
-    let text = fs::read_to_string(folder.join("shrunk.toml")).ok()?;
-    let seed = RunFile::load(&folder.join("shrunk.trace")).ok()?.head.seed;
-    let (_, point) = one_point(&text).ok()?;
-    let name = format!("failure made small, seed {seed} ({})", point.entry.name);
-    let note = "This scenario is shrunk.toml in the folder of the failure.".to_owned();
-    view((&point, seed), most, (name, note)).ok().flatten()
-}
-
-/// A run as the page shows it; `None` if it is too long, or cannot be made again.
-fn view(
-    (point, seed): (&Point, u64),
-    most: usize,
-    (name, note): (String, String),
-) -> Result<Option<View>, Error> {
-    // A plain run takes a fraction of the time and the memory of a trace.
-    let simulation = point.simulation.as_ref();
-    if !simulation.is_repeatable() || guarded(simulation, seed).events > MOST_EVENTS {
-        return Ok(None);
-    }
-    let (outcome, trace) = traced(point, seed)?;
-    let document = Run { point, outcome: &outcome, trace: &trace }.document(most);
-    Ok(Some(View { name: format!("{name}, {}", outcome.verdict), note, document }))
-}
-
-/// How many steps of the next run the page takes.
-const fn most(views: &[View]) -> usize {
-    if views.is_empty() { MOST_STEPS } else { FEW_STEPS }
 }
 
 fn join(seeds: &[u64]) -> String {

@@ -135,8 +135,8 @@ pub(super) fn write(
     }
     // The plan is built outside of the pool, where it takes the memory that the sweep has freed.
     let (rendered, page) = crate::pool::pool(jobs)?.install(|| {
-        let charts = reports::Charts::draw(dir, &folder.charts, folder.with_usual)?;
-        super::page::write_with(dir, (&recipe, &plan), &charts)
+        let charts = reports::Charts::read(dir, &folder.charts, folder.with_usual)?;
+        super::page::write_with(dir, (&recipe, &plan), charts)
     })?;
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
