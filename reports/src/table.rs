@@ -19,8 +19,8 @@ const PERCENTILES: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)
 /// So many warnings are kept; one more says how many others there were.
 const WARNINGS_MAX: usize = 10_000;
 
-/// The rows of so many points are in memory at a time.
-const AT_A_TIME: usize = 256;
+/// The rows of so many points are made at a time, while those before are written.
+const AT_A_TIME: usize = 128;
 
 /// A table as text, and what it could not say.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ pub fn points_table(runs: &Runs) -> PointsTable {
 }
 
 /// Writes the table of [`points_table`] a few points at a time, and returns its warnings.
-pub(crate) fn write_points(runs: &Runs, mut out: impl Write) -> io::Result<Vec<String>> {
+pub(crate) fn write_points(runs: &Runs, mut out: impl Write + Send) -> io::Result<Vec<String>> {
     let mut header: Vec<&str> = vec!["point_id", "protocol", "fault_script"];
     header.extend(runs.params.iter().map(String::as_str));
     header.extend([
@@ -64,15 +64,23 @@ pub(crate) fn write_points(runs: &Runs, mut out: impl Write) -> io::Result<Vec<S
     csv.flush()?;
     drop(csv);
     let (mut warnings, mut others) = (Vec::new(), 0);
-    for points in runs.points.chunks(AT_A_TIME) {
-        let all: Vec<_> = points.par_iter().map(|point| Writer::rows(runs, point)).collect();
+    let mut write = |all: Vec<io::Result<(Vec<u8>, Vec<String>)>>| {
         for rows in all {
             let (bytes, mut own) = rows?;
             out.write_all(&bytes)?;
             others += own.split_off(own.len().min(WARNINGS_MAX - warnings.len())).len();
             warnings.extend(own);
         }
+        io::Result::Ok(())
+    };
+    let mut made = Vec::new();
+    for points in runs.points.chunks(AT_A_TIME) {
+        let next = || points.par_iter().map(|point| Writer::rows(runs, point)).collect();
+        let written;
+        (written, made) = rayon::join(|| write(made), next);
+        written?;
     }
+    write(made)?;
     let total: u64 = runs.points.iter().map(|point| runs.total(point)).sum();
     if total > MOST_READ {
         let kept = "statistics of metrics, and charts of them, take the first";

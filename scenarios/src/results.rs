@@ -16,6 +16,7 @@ use sim_core::digest::Digest;
 
 use crate::error::Error;
 use crate::plan::Plan;
+use crate::pool::in_order;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::results::*;
 
@@ -37,8 +38,9 @@ pub fn id(plan: &Plan) -> String {
     // As that of a list of all texts, which is not made: there may be many points.
     let mut digest = Digest::default();
     digest.write_usize(plan.points.len());
-    for point in &plan.points {
-        (point.scenario.as_str(), canonical(&point.resolved())).hash(&mut digest);
+    let texts = in_order(plan.points.len(), |at| canonical(&plan.points[at].resolved()));
+    for (point, text) in plan.points.iter().zip(texts) {
+        (point.scenario.as_str(), text).hash(&mut digest);
     }
     format!("{:08x}", digest.finish() >> 32)
 }

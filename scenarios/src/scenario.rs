@@ -25,6 +25,7 @@ use crate::expect::{self, Expectation};
 use crate::grid::{self, Axis};
 use crate::layers::{Chain, LayerError, apply_profile, apply_set, extended, key_of, unify_names};
 use crate::point::{self, Document, Point, Swept, plain};
+use crate::pool::in_order;
 use crate::seeds::Seeds;
 use crate::setting_names::SHORT;
 use crate::sources::Sources;
@@ -659,6 +660,15 @@ struct Points {
     counts: Vec<usize>,
 }
 
+/// What one combination of the axes gives.
+struct Combination {
+    /// Its point, and those that were drawn around it.
+    points: Vec<Point>,
+    /// Whether each entry of `exclude` leaves it out.
+    covered: Vec<bool>,
+    wrong: Vec<Diagnostic>,
+}
+
 impl Grid<'_> {
     /// Builds every point. All that is wrong is gathered; the same mistake at many points is one.
     fn points(&self, sources: &Sources, wrong: &mut Vec<Diagnostic>) -> Points {
@@ -674,35 +684,14 @@ impl Grid<'_> {
             return made;
         }
         let sweep = Arc::new(Swept { root: self.root.clone(), axes: self.axes.to_vec() });
-        // How many nodes survive so many faults follows from the whole document.
-        let shares = self.axes.iter().all(|axis| axis.path != grid::TOLERATES);
-        for index in 0..combinations {
-            let (document, params, misplaced) = self.document(index, sources, wrong);
-            let drawn_from = (self.draws > 0).then(|| (document.clone(), params.clone()));
-            let mut is_excluded = false;
-            for (exclusion, count) in self.exclusions.iter().zip(&mut made.counts) {
-                let is_covered = exclusion.covers(&document, &params);
-                *count += usize::from(is_covered);
-                is_excluded |= is_covered;
-            }
-            if is_excluded {
+        let all = in_order(combinations, |index| self.combination(index, &sweep, sources));
+        for (index, Combination { points, covered, wrong: own }) in all.enumerate() {
+            made.points.extend(points);
+            own.into_iter().for_each(|error| push_new(wrong, error));
+            made.counts.iter_mut().zip(&covered).for_each(|(count, is)| *count += usize::from(*is));
+            if covered.contains(&true) {
                 made.excluded.push(self.swept(index));
                 continue;
-            }
-            let written = (!shares).then(|| document.clone());
-            match point::build(self.name, document, params) {
-                Ok(point) if shares => {
-                    let document = Document::Swept(Arc::clone(&sweep), index);
-                    made.points.push(point.with_document(document));
-                    if let Some(from) = &drawn_from {
-                        self.draw(from, &mut made.points, wrong);
-                    }
-                }
-                Ok(point) => made.points.push(point.with_document(Document::Whole(Arc::new(
-                    written.unwrap_or_else(Settings::empty),
-                )))),
-                Err(_) if misplaced => {}
-                Err(errors) => errors.into_iter().for_each(|error| push_new(wrong, error)),
             }
             if wrong.len() > 20 {
                 break;
@@ -714,6 +703,33 @@ impl Grid<'_> {
             wrong.push(Diagnostic::new("E0305", title, origin).label("nothing is left to run"));
         }
         made
+    }
+
+    /// Builds the points of one combination of the axes.
+    fn combination(&self, index: usize, sweep: &Arc<Swept>, sources: &Sources) -> Combination {
+        let (mut points, mut wrong) = (Vec::new(), Vec::new());
+        let (document, params, misplaced) = self.document(index, sources, &mut wrong);
+        let covered: Vec<bool> =
+            self.exclusions.iter().map(|it| it.covers(&document, &params)).collect();
+        if covered.contains(&true) {
+            return Combination { points, covered, wrong };
+        }
+        let drawn_from = (self.draws > 0).then(|| (document.clone(), params.clone()));
+        // How many nodes survive so many faults follows from the whole document.
+        let shares = self.axes.iter().all(|axis| axis.path != grid::TOLERATES);
+        let written = (!shares).then(|| Document::Whole(Arc::new(document.clone())));
+        match (point::build(self.name, document, params), written) {
+            (Ok(point), Some(written)) => points.push(point.with_document(written)),
+            (Ok(point), None) => {
+                points.push(point.with_document(Document::Swept(Arc::clone(sweep), index)));
+                if let Some(from) = &drawn_from {
+                    self.draw(from, &mut points, &mut wrong);
+                }
+            }
+            (Err(_), _) if misplaced => {}
+            (Err(errors), _) => wrong.extend(errors),
+        }
+        Combination { points, covered, wrong }
     }
 
     /// The version of the defaults that the scenario was written for.

@@ -5,6 +5,7 @@
 
 use crate::error::Error;
 use csv::{Reader, StringRecord};
+use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
@@ -30,16 +31,29 @@ fn separator(file: &mut File) -> io::Result<u8> {
     Ok([b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b','))
 }
 
-/// A table that is read row by row, so that a long one takes no more memory than what is made of it.
-pub(super) struct Cells {
-    path: PathBuf,
-    header: Vec<String>,
+/// So many rows are read at a time, so that a long table takes little more memory than what is made of it.
+const AT_A_TIME: usize = 1024;
+
+/// A table that is being read.
+pub(super) struct Table {
+    pub(super) header: Header,
     reader: Reader<File>,
-    /// The row at hand.
-    record: StringRecord,
 }
 
-impl Cells {
+/// The file of a table, and the names of its columns.
+pub(super) struct Header {
+    path: PathBuf,
+    pub(super) names: Vec<String>,
+}
+
+/// One row.
+#[derive(Clone, Copy)]
+pub(super) struct Cells<'a> {
+    header: &'a Header,
+    record: &'a StringRecord,
+}
+
+impl Table {
     /// Opens a table before its first row; `Ok(None)` when there is no such file.
     pub(super) fn open(path: &Path) -> Result<Option<Self>, Error> {
         let mut reader = match open_table(path) {
@@ -57,56 +71,107 @@ impl Cells {
                 problem: "appears twice",
             });
         }
-        Ok(Some(Self { path: path.to_owned(), header, reader, record: StringRecord::new() }))
+        Ok(Some(Self { header: Header { path: path.to_owned(), names: header }, reader }))
     }
 
-    /// Goes on to the next row; `false` if there is none.
-    pub(super) fn advance(&mut self) -> Result<bool, Error> {
-        let read = self.reader.read_record(&mut self.record);
-        read.map_err(|error| Error::of_csv(&self.path, error))
+    /// Has the threads of the caller's pool `read` the rows, and hands the results to `take` in order.
+    pub(super) fn each<T: Send>(
+        self,
+        read: impl Fn(Cells<'_>) -> T + Sync,
+        mut take: impl FnMut(Cells<'_>, T) -> Result<(), Error> + Send,
+    ) -> Result<(), Error> {
+        let Self { header, mut reader } = self;
+        let (mut records, mut next) = (Vec::new(), Vec::new());
+        let mut goes_on = fill(&mut reader, &mut records);
+        loop {
+            let has_more = matches!(goes_on, Ok(true));
+            let cells = |record| Cells { header: &header, record };
+            let work = || {
+                let all: Vec<T> = records.par_iter().map(|record| read(cells(record))).collect();
+                records.iter().zip(all).try_for_each(|(record, it)| take(cells(record), it))
+            };
+            let (taken, after) =
+                rayon::join(work, || has_more.then(|| fill(&mut reader, &mut next)));
+            // A mistake in an earlier row is told first.
+            taken?;
+            goes_on.map_err(|error| Error::of_csv(&header.path, error))?;
+            let Some(after) = after else { return Ok(()) };
+            goes_on = after;
+            std::mem::swap(&mut records, &mut next);
+        }
     }
 
-    /// What `read` makes of each row of a table, given where these columns are; nothing when there
-    /// is no such file.
-    pub(super) fn rows<T, const N: usize>(
+    /// The same for a table that must have these columns; nothing is taken when there is no such file.
+    pub(super) fn each_of<T: Send, const N: usize>(
         path: &Path,
         header: [&str; N],
-        mut read: impl FnMut(&Self, [usize; N]) -> Result<T, Error>,
+        read: impl Fn(Cells<'_>, [usize; N]) -> Result<T, Error> + Sync,
+        mut take: impl FnMut(Cells<'_>, [usize; N], T) -> Result<(), Error> + Send,
+    ) -> Result<(), Error> {
+        let Some(table) = Self::open(path)? else { return Ok(()) };
+        let columns = table.header.columns(header)?;
+        table.each(|row| read(row, columns), |row, it| take(row, columns, it?))
+    }
+
+    /// What `read` makes of each row of a table, given where these columns are.
+    pub(super) fn rows<T: Send, const N: usize>(
+        path: &Path,
+        header: [&str; N],
+        read: impl Fn(Cells<'_>, [usize; N]) -> Result<T, Error> + Sync,
     ) -> Result<Vec<T>, Error> {
-        let Some(mut cells) = Self::open(path)? else { return Ok(Vec::new()) };
-        let columns = cells.columns(header)?;
         let mut rows = Vec::new();
-        while cells.advance()? {
-            rows.push(read(&cells, columns)?);
-        }
+        Self::each_of(path, header, read, |_, _, row| {
+            rows.push(row);
+            Ok(())
+        })?;
         Ok(rows)
     }
+}
 
-    pub(super) fn header(&self) -> &[String] {
-        &self.header
+/// Replaces these records with the next ones, up to the end or to an error; `true` if more may follow.
+fn fill(reader: &mut Reader<File>, records: &mut Vec<StringRecord>) -> csv::Result<bool> {
+    for place in 0..AT_A_TIME {
+        if place == records.len() {
+            records.push(StringRecord::new());
+        }
+        let read = reader.read_record(&mut records[place]);
+        if !matches!(read, Ok(true)) {
+            records.truncate(place);
+            return read;
+        }
     }
+    Ok(true)
+}
 
+impl Header {
     /// The indices of columns that must be there.
     pub(super) fn columns<const N: usize>(&self, names: [&str; N]) -> Result<[usize; N], Error> {
         let mut columns = [0; N];
         for (column, name) in columns.iter_mut().zip(names) {
             let found = self.column(name);
-            *column = found.ok_or_else(|| self.header_error(name, "is missing"))?;
+            *column = found.ok_or_else(|| self.error(name, "is missing"))?;
         }
         Ok(columns)
     }
 
     /// The index of a column that may be missing.
     pub(super) fn column(&self, name: &str) -> Option<usize> {
-        self.header.iter().position(|column| column == name)
+        self.names.iter().position(|column| column == name)
     }
 
-    pub(super) fn header_error(&self, column: &str, problem: &'static str) -> Error {
+    pub(super) fn error(&self, column: &str, problem: &'static str) -> Error {
         Error::Header { path: self.path.clone(), column: column.to_owned(), problem }
+    }
+}
+
+impl<'a> Cells<'a> {
+    /// The text under a column that may be missing.
+    pub(super) fn optional(&self, name: &str) -> Option<&'a str> {
+        self.header.column(name).map(|column| self.text(column))
     }
 
     /// The text of a cell, without the apostrophe that keeps spreadsheets from running it.
-    pub(super) fn text(&self, column: usize) -> &str {
+    pub(super) fn text(&self, column: usize) -> &'a str {
         crate::cell::plain_text(&self.record[column])
     }
 
@@ -136,17 +201,22 @@ impl Cells {
 
     pub(super) fn cell_error(&self, column: usize, expected: impl Into<String>) -> Error {
         Error::Cell {
-            path: self.path.clone(),
+            path: self.header.path.clone(),
             line: self.line(),
-            column: self.header[column].clone(),
+            column: self.header.names[column].clone(),
             position: column + 1,
             found: self.record[column].to_owned(),
             expected: expected.into(),
         }
     }
 
-    /// The line on which the row at hand starts, the header being line 1.
+    /// The line on which the row starts, the header being line 1.
     pub(super) fn line(&self) -> u64 {
         self.record.position().map_or(0, csv::Position::line)
+    }
+
+    /// Which row it is, the one after the header being 1.
+    pub(super) fn place(&self) -> u64 {
+        self.record.position().map_or(0, csv::Position::record)
     }
 }

@@ -3,7 +3,7 @@
 //! Each is optional. A sweep of a protocol without operations has no latencies, and a folder from
 //! another program may hold nothing but `runs.csv`.
 
-use super::cells::Cells;
+use super::cells::{Cells, Table};
 use crate::error::Error;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -70,9 +70,7 @@ impl HistRow {
     ///
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
-        // Where the bucket before this one ends, if it is of the same point and metric.
-        let mut last: Option<Self> = None;
-        Cells::rows(path, Self::HEADER, |row, [point_id, metric, ge_ms, lt_ms, count]| {
+        let read = |row: Cells<'_>, [point_id, metric, ge_ms, lt_ms, count]: [usize; 5]| {
             let bucket = Self {
                 point_id: row.text(point_id).to_owned(),
                 metric: row.text(metric).to_owned(),
@@ -86,14 +84,19 @@ impl HistRow {
             if bucket.lt_ms <= bucket.ge_ms {
                 return Err(row.cell_error(lt_ms, "more than `ge_ms`"));
             }
+            Ok(bucket)
+        };
+        let mut rows: Vec<Self> = Vec::new();
+        Table::each_of(path, Self::HEADER, read, |row, [_, _, ge_ms, ..], bucket| {
             let same =
                 |last: &&Self| last.point_id == bucket.point_id && last.metric == bucket.metric;
-            if last.as_ref().filter(same).is_some_and(|last| bucket.ge_ms < last.lt_ms) {
+            if rows.last().filter(same).is_some_and(|last| bucket.ge_ms < last.lt_ms) {
                 return Err(row.cell_error(ge_ms, "at least the row before's `lt_ms`"));
             }
-            last = Some(bucket.clone());
-            Ok(bucket)
-        })
+            rows.push(bucket);
+            Ok(())
+        })?;
+        Ok(rows)
     }
 }
 
@@ -116,57 +119,57 @@ impl TimelineRow {
     ///
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
-        let mut rows = Vec::new();
-        Self::each(path, |row| rows.push(row))?;
-        Ok(rows)
+        Table::rows(path, Self::HEADER, Self::of)
     }
 
     /// Reads all rows of some points, and of every other point the one that ends last.
     pub(super) fn read_of(path: &Path, points: &BTreeSet<&str>) -> Result<Vec<Self>, Error> {
         let end = |row: &Self| row.t_ms + row.bucket_ms;
-        let (mut rows, mut others) = (Vec::new(), BTreeMap::<String, Self>::new());
-        Self::each(path, |row| {
-            if points.contains(row.point_id.as_str()) {
-                rows.push(row);
-            } else if let Some(last) = others.get_mut(&row.point_id) {
-                if end(&row) > end(last) {
-                    *last = row;
+        let (mut rows, mut others) = (Vec::new(), Vec::<Self>::new());
+        let (mut places, mut place) = (BTreeMap::<String, usize>::new(), 0);
+        Table::each_of(path, Self::HEADER, Self::of, |_, _, row| {
+            // The rows of a point mostly stand together, and then it is looked up once.
+            if others.get(place).is_none_or(|last| last.point_id != row.point_id) {
+                if points.contains(row.point_id.as_str()) {
+                    rows.push(row);
+                    return Ok(());
                 }
-            } else {
-                others.insert(row.point_id.clone(), row);
+                place = *places.entry(row.point_id.clone()).or_insert(others.len());
             }
+            match others.get_mut(place) {
+                None => others.push(row),
+                Some(last) if end(&row) > end(last) => *last = row,
+                Some(_) => {}
+            }
+            Ok(())
         })?;
-        rows.extend(others.into_values());
+        rows.extend(others);
         Ok(rows)
     }
 
-    fn each(path: &Path, mut take: impl FnMut(Self)) -> Result<(), Error> {
-        let Some(mut cells) = Cells::open(path)? else { return Ok(()) };
+    fn of(cells: Cells<'_>, columns: [usize; 8]) -> Result<Self, Error> {
         let [point_id, t_ms, bucket_ms, due_count, ok_count, p50_ms, p99_ms, leader_share] =
-            cells.columns(Self::HEADER)?;
-        while cells.advance()? {
-            let bucket = Self {
-                point_id: cells.text(point_id).to_owned(),
-                t_ms: cells.required(t_ms)?,
-                bucket_ms: cells.required(bucket_ms)?,
-                due_count: cells.count(due_count)?,
-                ok_count: cells.count(ok_count)?,
-                p50_ms: cells.number(p50_ms)?,
-                p99_ms: cells.number(p99_ms)?,
-                leader_share: cells.number(leader_share)?,
-            };
-            if bucket.bucket_ms <= 0.0 {
-                return Err(cells.cell_error(bucket_ms, "more than 0"));
-            }
-            if bucket.ok_count > bucket.due_count {
-                return Err(cells.cell_error(ok_count, "at most `due_count`"));
-            }
-            if bucket.leader_share.is_some_and(|share| !(0.0..=1.0).contains(&share)) {
-                return Err(cells.cell_error(leader_share, "0 to 1 or an empty cell"));
-            }
-            take(bucket);
+            columns;
+        let bucket = Self {
+            point_id: cells.text(point_id).to_owned(),
+            t_ms: cells.required(t_ms)?,
+            bucket_ms: cells.required(bucket_ms)?,
+            due_count: cells.count(due_count)?,
+            ok_count: cells.count(ok_count)?,
+            p50_ms: cells.number(p50_ms)?,
+            p99_ms: cells.number(p99_ms)?,
+            leader_share: cells.number(leader_share)?,
+        };
+        if bucket.bucket_ms <= 0.0 {
+            return Err(cells.cell_error(bucket_ms, "more than 0"));
         }
-        Ok(())
+        if bucket.ok_count > bucket.due_count {
+            return Err(cells.cell_error(ok_count, "at most `due_count`"));
+        }
+        if bucket.leader_share.is_some_and(|share| !(0.0..=1.0).contains(&share)) {
+            return Err(cells.cell_error(leader_share, "0 to 1 or an empty cell"));
+        }
+        Ok(bucket)
     }
 }
 
@@ -180,7 +183,7 @@ impl FaultRow {
     ///
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
-        Cells::rows(path, Self::HEADER, |row, [point_id, kind, label, from_ms, to_ms]| {
+        Table::rows(path, Self::HEADER, |row, [point_id, kind, label, from_ms, to_ms]| {
             let fault = Self {
                 point_id: row.text(point_id).to_owned(),
                 kind: row.text(kind).to_owned(),

@@ -1,6 +1,6 @@
 //! `quorums.csv`: exact probability that no quorum is available.
 
-use super::cells::Cells;
+use super::cells::{Cells, Table};
 use crate::error::Error;
 use std::path::Path;
 
@@ -29,7 +29,7 @@ impl QuorumRow {
     ///
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
-        let ratio = |row: &Cells, column: usize| {
+        let ratio = |row: Cells<'_>, column: usize| {
             let ratio = row.required(column)?;
             // A sum of many terms may miss 1 by its last bit.
             if (0.0..=1.0 + 1e-9).contains(&ratio) {
@@ -38,7 +38,7 @@ impl QuorumRow {
                 Err(row.cell_error(column, "0 to 1"))
             }
         };
-        Cells::rows(path, Self::HEADER, |row, [point_id, role, system, down, no_quorum]| {
+        Table::rows(path, Self::HEADER, |row, [point_id, role, system, down, no_quorum]| {
             Ok(Self {
                 point_id: row.text(point_id).to_owned(),
                 role: row.text(role).to_owned(),

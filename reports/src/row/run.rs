@@ -3,7 +3,7 @@
 //! The constants below name the fixed columns, for who writes the table too. What stands between
 //! them are the parameters of the sweep and the metrics. So a new protocol's metrics need no change here.
 
-use super::cells::Cells;
+use super::cells::{Cells, Table};
 use crate::error::Error;
 use crate::stats::Observation;
 use std::collections::BTreeMap;
@@ -139,28 +139,39 @@ impl Runs {
 
     /// The same with the metrics of the first `most` runs.
     fn read_first(path: &Path, most: u64) -> Result<Self, Error> {
-        let Some(mut cells) = Cells::open(path)? else {
+        let Some(table) = Table::open(path)? else {
             let source = io::Error::new(io::ErrorKind::NotFound, "there is no such file");
             return Err(Error::Read { path: path.to_owned(), source });
         };
+        let header = &table.header;
         let [_, id, seed, protocol, fault_script] = IDENTITY;
         let [id, seed, protocol, fault_script] =
-            cells.columns([id, seed, protocol, fault_script])?;
+            header.columns([id, seed, protocol, fault_script])?;
         let [judged, _, assumptions, _, _, violations] = VERDICT;
         let [judged, assumptions, violations, events_count] =
-            cells.columns([judged, assumptions, violations, FINGERPRINT[0]])?;
+            header.columns([judged, assumptions, violations, FINGERPRINT[0]])?;
         if judged < fault_script {
-            return Err(cells.header_error("verdict", "must come after `fault_script`"));
+            return Err(header.error("verdict", "must come after `fault_script`"));
         }
         if events_count < violations {
-            return Err(cells.header_error("events_count", "must come after `violations`"));
+            return Err(header.error("events_count", "must come after `violations`"));
         }
         let params = fault_script + 1..judged;
         let metrics = violations + 1..events_count;
         let mut index_of: BTreeMap<String, (usize, u64)> = BTreeMap::new();
         let mut points: Vec<Point> = Vec::new();
-        let (mut read, mut counted) = (0, BTreeMap::<String, Counted>::new());
-        while cells.advance()? {
+        let mut counted = BTreeMap::<String, Counted>::new();
+        let [of_params, of_metrics] =
+            [&params, &metrics].map(|it| header.names[it.clone()].to_vec());
+        let numbers = |cells: Cells<'_>| {
+            let mut own = Vec::with_capacity(metrics.len());
+            for column in metrics.clone() {
+                own.push(cells.number(column)?);
+            }
+            Ok::<_, Error>(own)
+        };
+        let read = |cells: Cells<'_>| (cells.place() <= most).then(|| numbers(cells));
+        table.each(read, |cells, metrics| {
             let point_id = cells.text(id);
             let &mut (index, first_line) =
                 index_of.entry(point_id.to_owned()).or_insert((points.len(), cells.line()));
@@ -186,26 +197,17 @@ impl Runs {
             for (column, known) in params.clone().zip(&point.params) {
                 agree(column, known)?;
             }
-            let (verdict, exceeded) = (verdict(&cells, judged)?, exceeded(&cells, assumptions)?);
-            read += 1;
-            if read > most {
+            let (verdict, exceeded) = (verdict(cells, judged)?, exceeded(cells, assumptions)?);
+            let Some(metrics) = metrics.transpose()? else {
                 let counted = counted.entry(point.id.clone()).or_default();
                 counted.verdicts[verdict as usize] += 1;
                 counted.exceeded += u64::from(verdict == Verdict::Unsafe && exceeded);
-                continue;
-            }
-            let mut own = Vec::with_capacity(metrics.len());
-            for column in metrics.clone() {
-                own.push(cells.number(column)?);
-            }
-            point.runs.push(Run { seed: cells.count(seed)?, verdict, exceeded, metrics: own });
-        }
-        Ok(Self {
-            params: cells.header()[params].to_vec(),
-            metrics: cells.header()[metrics].to_vec(),
-            points,
-            counted,
-        })
+                return Ok(());
+            };
+            point.runs.push(Run { seed: cells.count(seed)?, verdict, exceeded, metrics });
+            Ok(())
+        })?;
+        Ok(Self { params: of_params, metrics: of_metrics, points, counted })
     }
 
     /// The index of a metric in [`Run::metrics`].
@@ -241,7 +243,7 @@ impl Runs {
     }
 }
 
-fn verdict(cells: &Cells, column: usize) -> Result<Verdict, Error> {
+fn verdict(cells: Cells<'_>, column: usize) -> Result<Verdict, Error> {
     let word = cells.text(column);
     let found = VERDICTS.into_iter().find(|verdict| verdict.word() == word);
     found.ok_or_else(|| {
@@ -250,7 +252,7 @@ fn verdict(cells: &Cells, column: usize) -> Result<Verdict, Error> {
     })
 }
 
-fn exceeded(cells: &Cells, column: usize) -> Result<bool, Error> {
+fn exceeded(cells: Cells<'_>, column: usize) -> Result<bool, Error> {
     match cells.text(column) {
         "held" => Ok(false),
         "exceeded" => Ok(true),

@@ -1,6 +1,6 @@
 //! `series.csv`: points of the curves of each run.
 
-use super::cells::Cells;
+use super::cells::Table;
 use crate::error::Error;
 use std::path::Path;
 
@@ -37,7 +37,7 @@ impl SeriesRow {
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
         let [required @ .., x_name] = Self::HEADER;
-        Cells::rows(path, required, |row, [run_id, point_id, curve, node, x, y, weight]| {
+        Table::rows(path, required, |row, [run_id, point_id, curve, node, x, y, weight]| {
             Ok(Self {
                 run_id: row.count(run_id)?,
                 point_id: row.text(point_id).to_owned(),
@@ -46,7 +46,7 @@ impl SeriesRow {
                 x: row.required(x)?,
                 y: row.required(y)?,
                 weight: row.count(weight)?,
-                x_name: row.column(x_name).map_or_else(String::new, |at| row.text(at).to_owned()),
+                x_name: row.optional(x_name).unwrap_or_default().to_owned(),
             })
         })
     }

@@ -1,6 +1,6 @@
 //! `service.csv`: what the clients of each region got over time.
 
-use super::cells::Cells;
+use super::cells::Table;
 use crate::error::Error;
 use std::path::Path;
 
@@ -51,7 +51,7 @@ impl ServiceRow {
     ///
     /// See [`super::Tables::read`].
     pub fn read(path: &Path) -> Result<Vec<Self>, Error> {
-        Cells::rows(
+        Table::rows(
             path,
             Self::HEADER,
             |row, [point, region, t, width, due, ok, censored, rest @ ..]| {

@@ -71,7 +71,7 @@ pub fn conclude(
         judgements: &evaluated,
         code: Some(code),
     };
-    folder.write_manifest(&Manifest::of(plan, &ending, jobs))?;
+    Manifest::of(plan, &ending, jobs).write(folder, jobs)?;
     // An interrupted sweep is to end; it will have all its runs another time.
     // A failure that the scenario expects needs no repair.
     let as_expected = evaluated.iter().flatten().all(|it| it.answer == Answer::Holds);

@@ -245,8 +245,8 @@ pub fn resolved(plan: &Plan, index: usize) -> String {
     if let Some(workload) = root["workload"].as_object_mut() {
         // What follows from another setting, as the number of clients from that of the nodes, is not
         // the same at every point.
-        for point in &plan.points[range.clone()] {
-            let other = point.resolved()["workload"].take();
+        let of = |at: usize| plan.points[range.start + at].resolved()["workload"].take();
+        for other in crate::pool::in_order(range.len(), of) {
             workload.retain(|key, value| other.get(key) == Some(value));
         }
     }

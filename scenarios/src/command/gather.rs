@@ -174,8 +174,9 @@ pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<(), Error
         folder.clear()?;
     }
     recipe.write(folder)?;
+    let threads = pool(job.jobs)?;
     for (index, stem) in recipe.stems().iter().enumerate() {
-        let resolved = super::explain::resolved(plan, index);
+        let resolved = threads.install(|| super::explain::resolved(plan, index));
         folder.write(&format!("{stem}.resolved.toml"), resolved.as_bytes())?;
     }
     let folds = folds(plan, None);
@@ -188,7 +189,7 @@ pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<(), Error
         judgements: &[],
         code: None,
     };
-    folder.write_manifest(&Manifest::of(plan, &begun, job.jobs))?;
+    Manifest::of(plan, &begun, job.jobs).write(folder, job.jobs)?;
     // Not every file system has links, and no run needs this one.
     if let Err(error) = folder.point_latest() {
         let dir = folder.dir().display();

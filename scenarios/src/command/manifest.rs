@@ -5,11 +5,13 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
 use crate::aggregate::Aggregate;
+use crate::error::Error;
 use crate::evaluate::{Cell, Evaluation};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::{Point, plain};
-use crate::results::{ENGINE, SCHEMA};
+use crate::pool::{in_order, pool};
+use crate::results::{ENGINE, Folder, SCHEMA};
 use crate::shard::Shard;
 use crate::table::class_word;
 
@@ -79,6 +81,11 @@ impl<'a> Manifest<'a> {
         head["answer"] = json!(answer(plan, ending));
         Self { head, plan, folds, judgements }
     }
+
+    /// Writes it into a folder; so many threads describe the points.
+    pub(super) fn write(&self, folder: &Folder, jobs: usize) -> Result<(), Error> {
+        pool(jobs)?.install(|| folder.write_manifest(self))
+    }
 }
 
 impl Serialize for Manifest<'_> {
@@ -144,8 +151,9 @@ struct Points<'a>(&'a Manifest<'a>);
 
 impl Serialize for Points<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let points = self.0.plan.points.iter().zip(self.0.folds).enumerate();
-        serializer.collect_seq(points.map(|(index, (point, of))| about(index, point, of)))
+        let (points, folds) = (&self.0.plan.points, self.0.folds);
+        let point = |index| about(index, &points[index], &folds[index]);
+        serializer.collect_seq(in_order(points.len().min(folds.len()), point))
     }
 }
 

@@ -35,6 +35,15 @@ struct Manifest {
     scenarios: Vec<Told>,
 }
 
+impl Manifest {
+    fn read(dir: &Path) -> Result<Self, Error> {
+        let path = dir.join(MANIFEST);
+        let text = fs::read_to_string(&path).map_err(Error::io("read", &path))?;
+        serde_json::from_str(&text)
+            .map_err(|error| Error::Internal(format!("{} is invalid: {error}", path.display())))
+    }
+}
+
 #[derive(Deserialize)]
 struct Told {
     name: String,
@@ -71,7 +80,7 @@ pub fn write(
 ) -> Result<PathBuf, Error> {
     let runs = &Runs::read(&dir.join("runs.csv"))?;
     let (report, viewer) = (Report { dir, plan, recipe, runs }, Viewer { dir, plan, recipe });
-    report.write(rendered, &viewer.views(&ordinary(plan, runs))?)
+    report.write(&Manifest::read(dir)?, rendered, &viewer.views(&ordinary(plan, runs))?)
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
@@ -81,9 +90,10 @@ pub(super) fn write_with(
     mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
     let (viewer, chosen) = (Viewer { dir, plan, recipe }, ordinary(plan, charts.runs()));
-    let (views, rendered) = rayon::join(|| viewer.views(&chosen), || charts.write());
+    let of_page = || (viewer.views(&chosen), Manifest::read(dir));
+    let ((views, manifest), rendered) = rayon::join(of_page, || charts.write());
     let (report, rendered) = (Report { dir, plan, recipe, runs: charts.runs() }, rendered?);
-    report.write(&rendered, &views?).map(|page| (rendered, page))
+    report.write(&manifest?, &rendered, &views?).map(|page| (rendered, page))
 }
 
 /// What is wrong with the settings; no result leaves without it.
@@ -107,12 +117,13 @@ struct Report<'a> {
 }
 
 impl Report<'_> {
-    fn write(&self, rendered: &reports::Rendered, views: &[View]) -> Result<PathBuf, Error> {
+    fn write(
+        &self,
+        manifest: &Manifest,
+        rendered: &reports::Rendered,
+        views: &[View],
+    ) -> Result<PathBuf, Error> {
         let Self { dir, runs, .. } = *self;
-        let path = dir.join(MANIFEST);
-        let text = fs::read_to_string(&path).map_err(Error::io("read", &path))?;
-        let manifest: Manifest = serde_json::from_str(&text)
-            .map_err(|error| Error::Internal(format!("{} is invalid: {error}", path.display())))?;
         let titles: Vec<&str> =
             manifest.scenarios.iter().map(|it| it.title.as_deref().unwrap_or(&it.name)).collect();
         let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
@@ -124,13 +135,13 @@ impl Report<'_> {
         let page = Page {
             title: &titles.join(" · "),
             answer: &answer,
-            warnings: &warnings(&manifest),
-            expectations: &self.expectations(&manifest)?,
+            warnings: &warnings(manifest),
+            expectations: &self.expectations(manifest)?,
             figures: &rendered.figures,
             skipped: &skipped,
             runs,
             views,
-            method: &self.method(&manifest, made),
+            method: &self.method(manifest, made),
             command: &self.command(),
         };
         let path = dir.join(REPORT);

@@ -123,6 +123,13 @@ pub(super) fn write(
     wanted: &[String],
     jobs: usize,
 ) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
+    crate::pool::pool(jobs)?.install(|| write_in_pool(dir, wanted))
+}
+
+fn write_in_pool(
+    dir: &Path,
+    wanted: &[String],
+) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
     // Tables of other programs have no manifest, and no runs that could be made again.
     if !dir.join(results::MANIFEST).exists() {
         return Ok((reports::render(dir)?, None));
@@ -133,11 +140,8 @@ pub(super) fn write(
     for text in wanted {
         names.extend(folder.add(text, &plan)?);
     }
-    // The plan is built outside of the pool, where it takes the memory that the sweep has freed.
-    let (rendered, page) = crate::pool::pool(jobs)?.install(|| {
-        let charts = reports::Charts::read(dir, &folder.charts, folder.with_usual)?;
-        super::page::write_with(dir, (&recipe, &plan), charts)
-    })?;
+    let charts = reports::Charts::read(dir, &folder.charts, folder.with_usual)?;
+    let (rendered, page) = super::page::write_with(dir, (&recipe, &plan), charts)?;
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
     }

@@ -12,6 +12,7 @@ use crate::evaluate::undecidable;
 use crate::plan::Plan;
 use crate::plan_file::{self, PlanFile};
 use crate::point::{build, settings};
+use crate::pool::pool;
 use crate::results::{self, Folder, HeldLock, Lock};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::shard::Shard;
@@ -29,8 +30,8 @@ use super::threads::{interruption, jobs};
 /// # Errors
 /// When the scenarios are wrong, or the results cannot be written.
 pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let (mut plan, mut recipe, resumed) = plan(args, terminal)?;
     let jobs = jobs(args.threads.jobs, terminal);
+    let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     if args.dry_run {
         dry_run(&plan, jobs, terminal)?;
         return Ok(0);
@@ -63,8 +64,7 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
             let judged = conclude(&finished, args.ending, format, terminal)?;
             #[cfg(feature = "charts")]
             if let Some(file) = &args.keep.chart {
-                crate::pool::pool(jobs)?
-                    .install(|| super::figure::write(file, &plan, folder.dir()))?;
+                pool(jobs)?.install(|| super::figure::write(file, &plan, folder.dir()))?;
             }
             drop((result, plan));
             judged.draw(args.ending, &folder, terminal)?

@@ -1,6 +1,5 @@
 //! Writes the tables of a sweep's folder.
 
-use rayon::prelude::*;
 use reports::cell::{number_cell, text_cell};
 use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
@@ -8,13 +7,11 @@ use reports::stats::Bucket;
 use crate::aggregate::Aggregate;
 use crate::error::Error;
 use crate::plan::Plan;
+use crate::pool::in_order;
 use crate::quorums;
 use crate::results::{Folder, Lines, bytes, lines};
 use crate::sweep::RunResult;
 use crate::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
-
-/// The rows of so many points are in memory at a time.
-const AT_A_TIME: usize = 64;
 
 /// The tables that grow with the runs, and the folder for the others.
 pub struct Tables<'a> {
@@ -101,11 +98,8 @@ impl<'a> Tables<'a> {
         let Self { folder, grown } = self;
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
             let mut table = folder.lines(file, &owned(header))?;
-            for first in (0..folds.len()).step_by(AT_A_TIME) {
-                let points = (first..folds.len().min(first + AT_A_TIME)).into_par_iter();
-                let of = |index| lines(rows(&format!("p{index}"), &folds[index]));
-                points.map(of).collect::<Vec<_>>().iter().try_for_each(|it| table.add(it))?;
-            }
+            let of = |index| lines(rows(&format!("p{index}"), &folds[index]));
+            in_order(folds.len(), of).try_for_each(|rows| table.add(&rows))?;
             table.finish()
         };
         let (first, second) = rayon::join(
