@@ -132,7 +132,9 @@ impl<'a> Wanted<'a> {
         };
         // A chart of a kind that was asked for copies the tables, so those are drawn one after the other.
         let is_copy = |it: &Self| it.asked().is_some_and(|asked| asked.spec.kind.is_some());
-        let tasks = all.par_chunk_by(|one, next| is_copy(one) && is_copy(next));
+        let tasks: Vec<_> = all.chunk_by(|one, next| is_copy(one) && is_copy(next)).collect();
+        // Few charts take most of the time, so no two tasks are bound to one thread.
+        let tasks = tasks.into_par_iter().with_max_len(1);
         let drawn: Vec<_> = tasks.flat_map_iter(|task| task.iter().map(draw)).collect();
         drawn.into_iter().collect()
     }

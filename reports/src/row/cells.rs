@@ -81,23 +81,27 @@ impl Table {
         mut take: impl FnMut(Cells<'_>, T) -> Result<(), Error> + Send,
     ) -> Result<(), Error> {
         let Self { header, mut reader } = self;
-        let (mut records, mut next) = (Vec::new(), Vec::new());
+        let mut take_all = |records: &[StringRecord], made: Vec<T>| {
+            let mut all = records.iter().zip(made);
+            all.try_for_each(|(record, it)| take(Cells { header: &header, record }, it))
+        };
+        // While the threads read `records`, one of them takes the `other` ones and replaces them by the next.
+        let (mut records, mut other, mut of_other) = (Vec::new(), Vec::new(), Vec::new());
         let mut goes_on = fill(&mut reader, &mut records);
         loop {
             let has_more = matches!(goes_on, Ok(true));
-            let cells = |record| Cells { header: &header, record };
-            let work = || {
-                let all: Vec<T> = records.par_iter().map(|record| read(cells(record))).collect();
-                records.iter().zip(all).try_for_each(|(record, it)| take(cells(record), it))
+            let replace = || {
+                take_all(&other, of_other)?;
+                Ok::<_, Error>(has_more.then(|| fill(&mut reader, &mut other)))
             };
-            let (taken, after) =
-                rayon::join(work, || has_more.then(|| fill(&mut reader, &mut next)));
-            // A mistake in an earlier row is told first.
-            taken?;
-            goes_on.map_err(|error| Error::of_csv(&header.path, error))?;
-            let Some(after) = after else { return Ok(()) };
-            goes_on = after;
-            std::mem::swap(&mut records, &mut next);
+            let each = records.par_iter().map(|record| read(Cells { header: &header, record }));
+            let (after, made) = rayon::join(replace, || each.collect());
+            let Some(after) = after? else {
+                take_all(&records, made)?;
+                return goes_on.map(drop).map_err(|error| Error::of_csv(&header.path, error));
+            };
+            (goes_on, of_other) = (after, made);
+            std::mem::swap(&mut records, &mut other);
         }
     }
 
