@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
+use rayon::prelude::*;
 use reports::stats::{CensoredSample, Observation, middle_of};
 use serde_json::json;
 use sim_core::meaning::Over;
@@ -17,6 +17,7 @@ use crate::error::Error;
 use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::point::{Point, build, settings};
+use crate::pool::pool;
 use crate::registry::meaning;
 use crate::results::{Folder, bytes};
 
@@ -98,30 +99,19 @@ pub(crate) fn find(
     folder: &Folder,
     (jobs, stopped): (usize, &AtomicBool),
 ) -> Result<(), Error> {
-    let known = read(folder);
+    let (known, groups) = (read(folder), groups(plan));
+    let of = |group: &Vec<_>| of_group(plan, (group, folds), &known, stopped);
+    let found: Vec<_> = pool(jobs)?.install(|| groups.par_iter().with_max_len(1).map(of).collect());
     let mut rows = Vec::new();
-    for group in groups(plan) {
-        let carried = |at: usize| carries(&plan.points[at], &folds[at]);
-        let tried: Option<Vec<(f64, bool)>> =
-            group.iter().map(|(at, rate)| Some((*rate, carried(*at)?))).collect();
-        let Some(tried) = tried else { continue };
-        let beyond = tried.iter().position(|(_, is_carried)| !is_carried);
-        let last = beyond.unwrap_or(tried.len()).checked_sub(1);
-        let rate = |at: Option<usize>| at.map(|at| tried[at].0);
-        let mut found = Capacity { carried: rate(last), beyond: rate(beyond) };
-        if let Capacity { carried: Some(from), beyond: Some(to) } = found {
-            let point = &plan.points[group[0].0];
-            let seeds = plan.seeds.first(SEEDS).to_string();
-            let mut row = vec![format!("p{}", group[0].0), from.to_string(), to.to_string(), seeds];
-            let before =
-                known.iter().find(|known| known.starts_with(&row)).and_then(|it| found_in(it));
-            let again = || search(plan, point, (from, to), (jobs, stopped));
-            let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else { return Ok(()) };
-            row.extend([is.carried, is.beyond].map(|it| it.unwrap_or_default().to_string()));
-            rows.push(row);
-            found = is;
+    for (group, found) in groups.iter().zip(found) {
+        match found? {
+            Found::Nothing => {}
+            Found::Stopped => return Ok(()),
+            Found::Capacity(capacity, row) => {
+                group.iter().for_each(|(at, _)| folds[*at].capacity = Some(capacity));
+                rows.extend(row);
+            }
         }
-        group.iter().for_each(|(at, _)| folds[*at].capacity = Some(found));
     }
     if rows != known {
         folder.write(FILE, &bytes(&HEADER, rows))?;
@@ -129,14 +119,48 @@ pub(crate) fn find(
     Ok(())
 }
 
+/// What is known of a group of points.
+enum Found {
+    /// A point has no run that tells.
+    Nothing,
+    Stopped,
+    /// With its row of the file, if it was searched for.
+    Capacity(Capacity, Option<Vec<String>>),
+}
+
+/// The capacity of a group, from its runs, from the `known` rows, or from a search.
+fn of_group(
+    plan: &Plan,
+    (group, folds): (&[(usize, f64)], &[Aggregate]),
+    known: &[Vec<String>],
+    stopped: &AtomicBool,
+) -> Result<Found, Error> {
+    let carried = |at: usize| carries(&plan.points[at], &folds[at]);
+    let tried: Option<Vec<(f64, bool)>> =
+        group.iter().map(|(at, rate)| Some((*rate, carried(*at)?))).collect();
+    let Some(tried) = tried else { return Ok(Found::Nothing) };
+    let beyond = tried.iter().position(|(_, is_carried)| !is_carried);
+    let last = beyond.unwrap_or(tried.len()).checked_sub(1);
+    let [carried, beyond] = [last, beyond].map(|at| at.map(|at| tried[at].0));
+    let (Some(from), Some(to)) = (carried, beyond) else {
+        return Ok(Found::Capacity(Capacity { carried, beyond }, None));
+    };
+    let seeds = plan.seeds.first(SEEDS).to_string();
+    let mut row = vec![format!("p{}", group[0].0), from.to_string(), to.to_string(), seeds];
+    let before = known.iter().find(|known| known.starts_with(&row)).and_then(|it| found_in(it));
+    let again = || search(plan, &plan.points[group[0].0], (from, to), stopped);
+    let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else { return Ok(Found::Stopped) };
+    row.extend([is.carried, is.beyond].map(|it| it.unwrap_or_default().to_string()));
+    Ok(Found::Capacity(is, Some(row)))
+}
+
 /// Looks between two rates of which the service carries the lower one; `None` if it was stopped.
 fn search(
     plan: &Plan,
     point: &Point,
     (mut from, mut to): (f64, f64),
-    (jobs, stopped): (usize, &AtomicBool),
+    stopped: &AtomicBool,
 ) -> Result<Option<Capacity>, Error> {
-    let pool = crate::pool::pool(jobs)?;
     while to / from > CLOSE {
         let rate = rounded((from * to).sqrt());
         if rate <= from || rate >= to {
@@ -150,8 +174,8 @@ fn search(
             let is_on = !stopped.load(Ordering::Relaxed);
             is_on.then(|| guarded(between.simulation.as_ref(), plan.seeds.get(at)))
         };
-        let seeds = 0..plan.seeds.len().min(SEEDS);
-        let made: Vec<_> = pool.install(|| seeds.into_par_iter().map(run).collect());
+        let seeds: Vec<u64> = (0..plan.seeds.len().min(SEEDS)).collect();
+        let made: Vec<_> = seeds.into_par_iter().with_max_len(1).map(run).collect();
         if stopped.load(Ordering::Relaxed) {
             return Ok(None);
         }

@@ -763,15 +763,16 @@ impl Grid<'_> {
             point::build(self.name, document, params).ok()
         };
         points.extend(build(draw.own()));
-        let mut left = self.draws;
-        for number in 0..(TRIES * self.draws) as u64 {
-            if left == 0 {
-                return;
-            }
-            if let Some(point) = build(draw.settings(number)) {
-                points.push(point);
-                left -= 1;
-            }
+        let (mut left, mut tried) = (self.draws, 0);
+        while left > 0 && tried < TRIES * self.draws {
+            let count = left.min(TRIES * self.draws - tried);
+            let drawn = in_order(count, |at| build(draw.settings((tried + at) as u64)));
+            let known = points.len();
+            points.extend(drawn.flatten());
+            (left, tried) = (left - (points.len() - known), tried + count);
+        }
+        if left == 0 {
+            return;
         }
         let title = "too few combinations can be drawn for `sweep.draw`";
         let origin = self.root.at("sweep.draw").map_or(Origin(0), |it| it.origin);

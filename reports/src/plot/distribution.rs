@@ -12,8 +12,9 @@ use super::shown::Shown;
 use super::{Undrawn, metric};
 use crate::cell::{Cell, CsvText};
 use crate::row::{Point, Runs};
-use crate::stats::CensoredSample;
+use crate::stats::{CensoredSample, Proportion, Step};
 use plotters::style::RGBColor;
+use rayon::prelude::*;
 
 /// The curve of one sample.
 pub(super) struct Distribution<'a> {
@@ -100,12 +101,16 @@ pub(super) fn paint(panel: &mut Panel<'_, '_>, all: &[Distribution<'_>], look: L
     Ok(())
 }
 
+/// The steps of a curve, with what all threads make of their shares: an exact interval is slow.
+fn with_each_step<T: Send>(sample: &CensoredSample, of: fn(Proportion) -> T) -> Vec<(Step, T)> {
+    sample.steps().into_par_iter().map(|step| (step, of(step.ended))).collect()
+}
+
 /// The corners of the curve, and of its band's lower and upper edge.
 fn outline(sample: &CensoredSample) -> [Vec<(f64, f64)>; 3] {
     let mut lines = [Vec::new(), Vec::new(), Vec::new()];
     let mut heights = [0.0; 3];
-    for step in sample.steps() {
-        let interval = step.ended.interval();
+    for (step, interval) in with_each_step(sample, Proportion::interval) {
         let next = [
             step.ended.share().unwrap_or(0.0),
             interval.and_then(|i| i.lo).unwrap_or(0.0),
@@ -131,7 +136,7 @@ pub(super) fn slice(all: &[Distribution<'_>], [duration, ended]: [&str; 2]) -> S
     let header = ["point_id", "series", duration, ended, "runs_count", "share", "ci_lo", "ci_hi"];
     let mut csv = CsvText::new(&header);
     for one in all {
-        for step in one.sample.steps() {
+        for (step, share) in with_each_step(&one.sample, shares::cells) {
             let place = [
                 Cell::text(&one.point.id),
                 Cell::text(&one.name),
@@ -139,7 +144,7 @@ pub(super) fn slice(all: &[Distribution<'_>], [duration, ended]: [&str; 2]) -> S
                 Cell::count(step.ended.hits),
                 Cell::count(step.ended.total),
             ];
-            csv.row(place.into_iter().chain(shares::cells(step.ended)));
+            csv.row(place.into_iter().chain(share));
         }
     }
     csv.finish()
