@@ -11,7 +11,7 @@ use std::{env, fs, thread};
 use scenarios::stopwatch::Stopwatch;
 
 /// The sweeps: a name, the arguments, and the number of rounds.
-const SWEEPS: [(&str, &str, usize); 4] = [
+const SWEEPS: [(&str, &str, usize); 5] = [
     ("Raft, tables", "raft5-crash-partition --no-figures", 21),
     ("Raft, charts too", "raft5-crash-partition", 7),
     ("50,000 short runs", "voting/seed-case --seeds 0..50000 --no-figures", 7),
@@ -19,6 +19,11 @@ const SWEEPS: [(&str, &str, usize); 4] = [
         "one slow point of 8",
         "raft5-crash-partition --seeds 0..12 --no-figures --no-fail \
          --over workload.rate=1/s,2/s,3/s,4/s,5/s,6/s,7/s,5000/s",
+        7,
+    ),
+    (
+        "1,000 points, charts",
+        "voting/seed-case --seeds 0..1 --no-fail --over network.loss=0%..9.9%:0.1% --over workload.clients=1..10:1",
         7,
     ),
 ];
@@ -154,10 +159,13 @@ fn main() -> ExitCode {
     if env::args().nth(1).is_some_and(|word| word == "sweep") && env::args().any(|it| it == "-j") {
         return scenarios::main_with(&[protocols::REGISTRY]);
     }
+    // As in `cargo bench -p benches --bench sweep -- Raft`.
+    let words: Vec<String> = env::args().skip(1).filter(|it| !it.starts_with("--")).collect();
+    let is_wanted = |name: &str| words.iter().all(|word| name.contains(word));
     let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
     println!("Runs a second, as a ratio to one thread: median (least to most)");
     println!("{:22}{:>7}{:>24}{:>24}", "", "rounds", "two threads", "two processes");
-    for (name, arguments, rounds) in SWEEPS {
+    for (name, arguments, rounds) in SWEEPS.into_iter().filter(|(name, ..)| is_wanted(name)) {
         let all: Vec<_> = (0..rounds).map(|_| round(arguments, &folder)).collect();
         let [threads, processes] = [0, 1].map(|which| {
             let mut gains: Vec<f64> = all.iter().map(|round| round[which]).collect();

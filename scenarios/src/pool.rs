@@ -33,12 +33,40 @@ pub(crate) fn in_order<T: Send>(
 }
 
 /// Does two things, side by side if the caller's pool has a free thread. Outside of a pool, it starts no thread.
-pub(crate) fn both<T: Send>(
-    one: impl FnOnce() -> T + Send,
-    other: impl FnOnce() -> T + Send,
-) -> (T, T) {
+pub(crate) fn both<A: Send, B: Send>(
+    one: impl FnOnce() -> A + Send,
+    other: impl FnOnce() -> B + Send,
+) -> (A, B) {
     match rayon::current_thread_index() {
         Some(_) => rayon::join(one, other),
         None => (one(), other()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::thread;
+
+    use super::*;
+
+    #[test]
+    fn results_come_in_order_and_only_a_few_ahead() {
+        let made = AtomicUsize::new(0);
+        let square = |number: usize| {
+            made.fetch_add(1, Ordering::Relaxed);
+            number * number
+        };
+        let first: Vec<_> =
+            pool(3).expect("threads").install(|| in_order(1_000, square).take(150).collect());
+        assert!(first.into_iter().eq((0..150).map(|number| number * number)));
+        assert_eq!(made.into_inner(), 3 * AT_A_TIME);
+    }
+
+    #[test]
+    fn outside_of_a_pool_all_is_done_by_the_caller() {
+        let id = || thread::current().id();
+        assert!(in_order(200, |_| id()).all(|other| other == id()));
+        assert_eq!(both(id, id), (id(), id()));
     }
 }

@@ -12,6 +12,7 @@ use sim_core::simulation::Simulation;
 
 use crate::divergence::{first, first_step, sentence};
 use crate::guard::{guarded, shielded};
+use crate::pool::both;
 
 /// The share of seeds whose runs are made twice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,13 +44,19 @@ impl Verify {
     /// One run, whatever happens in it, made again if that is wanted. Runs that differ are one whose
     /// verdict is that.
     pub fn guarded(self, simulation: &dyn Simulation, seed: u64) -> Outcome {
-        let mut outcome = guarded(simulation, seed);
-        if self.wants(&outcome) && simulation.is_repeatable() {
-            let again = || {
+        let once = || guarded(simulation, seed);
+        // Both on one thread, so that what the first leaves in that thread shows in the second.
+        let twice = || {
+            [(); 2].map(|()| {
                 shielded(|| simulation.run_with_contents(seed))
                     .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
-            };
-            let ((one, said), (other, said_again)) = crate::pool::both(again, again);
+            })
+        };
+        let is_known = simulation.is_repeatable() && !self.0.is_never() && self.0.takes(seed);
+        let (mut outcome, again) =
+            if is_known { both(once, || Some(twice())) } else { (once(), None) };
+        let is_wanted = simulation.is_repeatable() && self.wants(&outcome);
+        if let Some([(one, said), (other, said_again)]) = again.or_else(|| is_wanted.then(twice)) {
             let other = if one == outcome { other } else { one };
             if other != outcome || said != said_again {
                 outcome.reason = difference(simulation, &outcome, &other);

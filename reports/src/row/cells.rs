@@ -224,3 +224,53 @@ impl<'a> Cells<'a> {
         self.record.position().map_or(0, csv::Position::record)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use sim_core::rng::{Random as _, Stream, Streams};
+
+    use super::*;
+
+    #[test]
+    fn rows_come_in_order_and_the_first_mistake_is_told_on_any_number_of_threads() {
+        let path = std::env::temp_dir().join(format!("synod-cells-{}.csv", std::process::id()));
+        let mut rng = Streams::new(1).chacha(Stream::Application, 0);
+        // Mistakes and ends lie at the borders of what is read at a time, or next to them.
+        let mut near =
+            || (rng.below(4) as usize * AT_A_TIME + rng.below(3) as usize).saturating_sub(1);
+        for round in 0..120 {
+            let [rows, no_number, too_short, refused] =
+                [0, 1, 1, 1].map(|more| near() + more * near());
+            let line = |row: usize| match row {
+                _ if row == too_short => "0\n".to_owned(),
+                _ if row == no_number => "x,\n".to_owned(),
+                _ => format!("{row},\n"),
+            };
+            let text: String = (0..rows).map(line).collect();
+            std::fs::write(&path, format!("a,b\n{text}")).expect("a file");
+            let mut taken = Vec::new();
+            let take = |row: Cells<'_>, [a]: [usize; 1], number| {
+                if number == refused as u64 {
+                    return Err(row.cell_error(a, "another"));
+                }
+                taken.push(number);
+                Ok(())
+            };
+            let pool = rayon::ThreadPoolBuilder::new()
+                .num_threads(1 + round % 3)
+                .build()
+                .expect("threads");
+            let read = pool.install(|| Table::each_of(&path, ["a"], |row, [a]| row.count(a), take));
+            let good = rows.min(no_number).min(too_short).min(refused);
+            assert!(taken.into_iter().eq(0..good as u64), "round {round}");
+            match read {
+                Ok(()) => assert_eq!(good, rows),
+                Err(Error::Cell { line, .. } | Error::Syntax { line, .. }) => {
+                    assert_eq!(line, good as u64 + 2);
+                }
+                Err(other) => panic!("{other}"),
+            }
+        }
+        std::fs::remove_file(&path).expect("the file goes");
+    }
+}

@@ -26,9 +26,9 @@ mod figure;
 pub mod report;
 pub mod compare;
 #[cfg(feature = "charts")]
-pub mod page;
-#[cfg(feature = "charts")]
 mod views;
+#[cfg(feature = "charts")]
+pub mod page;
 mod assumptions;
 pub mod list;
 mod glossary;

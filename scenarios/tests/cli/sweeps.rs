@@ -21,6 +21,35 @@ pub(crate) const TABLES: [&str; 9] = [
 ];
 
 #[test]
+fn points_their_mistakes_and_their_capacities_do_not_depend_on_the_threads() {
+    let desk = Desk::with_vote("points");
+    let many = "vote.toml --seeds 0..1 --over network.loss=0%..15%:0.1%";
+    let drawn = "search/mixed-levels --set duration=2s --set sweep.draw=70";
+    let loaded = "pbft/saturation --seeds 0..2 --set duration=4s --set workload.until=2s \
+                  --over cost.receive=1ms,2ms --over workload.rate=20/s,400/s";
+    for (place, sweep) in [many, drawn, loaded].into_iter().enumerate() {
+        let [one, five] = [1, 5].map(|jobs| {
+            let out = format!("out{place}-{jobs}");
+            desk.says(&format!("sweep {sweep} --no-figures --no-fail -j {jobs} -o {out}"), 0, "");
+            let last = if sweep == loaded { "capacity.csv" } else { "scenario.resolved.toml" };
+            let text = |file| desk.text(&format!("{out}/latest/{file}"));
+            let manifest: serde_json::Value =
+                serde_json::from_str(&text("manifest.json")).expect("JSON");
+            [
+                text("runs.csv"),
+                text(last),
+                manifest["id"].to_string(),
+                manifest["points"].to_string(),
+            ]
+        });
+        assert!(one == five, "{sweep} differs");
+    }
+    let wrong = "sweep vote.toml --over network.loss=0%..190%:1%";
+    let [one, five] = [1, 5].map(|jobs| desk.says(&format!("{wrong} -j {jobs}"), 3, "101%").err);
+    assert_eq!(one, five);
+}
+
+#[test]
 fn tables_and_page_are_the_same_bytes_on_one_thread_and_on_eight() {
     let desk = Desk::with_vote("threads");
     let over = "network.loss=0%,10%,30%";
