@@ -46,6 +46,8 @@ pub struct Judged {
     /// On how many threads.
     #[cfg_attr(not(feature = "charts"), expect(dead_code, reason = "nothing is drawn"))]
     jobs: usize,
+    /// The plan of the folder, where it need not be built again.
+    planned: Option<(PlanFile, Plan)>,
 }
 
 /// Judges what was gathered, and says what it shows.
@@ -89,7 +91,7 @@ pub fn conclude(
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
         document["answer"] = json!(super::answer::of_sweep(plan, folds, &evaluated));
-        return Ok(Judged { code, document: Some(document), next: None, jobs });
+        return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
     }
     let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
     swept.screen().print(terminal)?;
@@ -112,10 +114,17 @@ pub fn conclude(
     if terminal.is_verbose() || args.no_figures || !cfg!(feature = "charts") {
         terminal.exact(&format!("results  {}", folder.dir().display()))?;
     }
-    Ok(Judged { code, document: None, next, jobs })
+    Ok(Judged { code, document: None, next, jobs, planned: None })
 }
 
 impl Judged {
+    /// Keeps the plan for the charts, with the seeds that its folder names.
+    pub(super) fn with(mut self, recipe: PlanFile, plan: Plan) -> Self {
+        let plan = Plan { seeds: recipe.seeds.clone(), ..plan };
+        self.planned = Some((recipe, plan));
+        self
+    }
+
     /// Ends the document, if there is one; returns the exit code.
     ///
     /// # Errors
@@ -136,7 +145,7 @@ impl Judged {
     }
 
     /// Draws the charts and says so; returns the exit code. This takes all rows into memory, which the sweep
-    /// itself never does: by then, nothing else should be there.
+    /// itself never does: by then, nothing but the plan should be there.
     ///
     /// # Errors
     /// When the charts cannot be drawn.
@@ -147,7 +156,8 @@ impl Judged {
         folder: &Folder,
         terminal: &mut Terminal,
     ) -> Result<u8, Error> {
-        let drawn = (!args.no_figures).then(|| super::report::write(folder.dir(), &[], self.jobs));
+        let drawn = (!args.no_figures)
+            .then(|| super::report::write(folder.dir(), self.planned, &[], self.jobs));
         let (rendered, page) = match &drawn {
             Some(Ok((rendered, page))) => (Some(rendered), page.as_ref()),
             _ => (None, None),

@@ -19,7 +19,8 @@ use crate::terminal::Terminal;
 /// When a table is missing or broken, or the folder takes nothing.
 pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let dir = results::meant(&args.dir);
-    let (mut rendered, page) = write(&dir, &args.chart, super::threads::jobs(None, terminal))?;
+    let (mut rendered, page) =
+        write(&dir, None, &args.chart, super::threads::jobs(None, terminal))?;
     let mut sheets = Vec::new();
     if args.contact_sheet {
         let asked = match page {
@@ -118,24 +119,28 @@ impl Folder {
 }
 
 /// Draws the charts of a folder and writes its page. Those `wanted` are added, and then only they are returned.
+/// The folder's plan is built unless it is `known`.
 pub(super) fn write(
     dir: &Path,
+    known: Option<(PlanFile, Plan)>,
     wanted: &[String],
     jobs: usize,
 ) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
-    crate::pool::pool(jobs)?.install(|| write_in_pool(dir, wanted))
+    crate::pool::pool(jobs)?.install(|| write_in_pool(dir, known, wanted))
 }
 
 fn write_in_pool(
     dir: &Path,
+    known: Option<(PlanFile, Plan)>,
     wanted: &[String],
 ) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
     // Tables of other programs have no manifest, and no runs that could be made again.
     if !dir.join(results::MANIFEST).exists() {
         return Ok((reports::render(dir)?, None));
     }
-    let recipe = PlanFile::read(dir)?;
-    let plan = recipe.plan(None)?;
+    let read =
+        || PlanFile::read(dir).and_then(|recipe| recipe.plan(None).map(|plan| (recipe, plan)));
+    let (recipe, plan) = known.map_or_else(read, Ok)?;
     let (mut folder, mut names) = (Folder::read(dir, &plan)?, Vec::new());
     for text in wanted {
         names.extend(folder.add(text, &plan)?);

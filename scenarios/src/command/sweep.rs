@@ -66,8 +66,8 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
             if let Some(file) = &args.keep.chart {
                 pool(jobs)?.install(|| super::figure::write(file, &plan, folder.dir()))?;
             }
-            drop((result, plan));
-            judged.draw(args.ending, &folder, terminal)?
+            drop(result);
+            judged.with(recipe, plan).draw(args.ending, &folder, terminal)?
         }
     };
     if made < planned {
