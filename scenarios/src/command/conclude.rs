@@ -118,9 +118,8 @@ pub fn conclude(
 }
 
 impl Judged {
-    /// Keeps the plan for the charts, with the seeds that its folder names.
+    /// Keeps the plan for the charts.
     pub(super) fn with(mut self, recipe: PlanFile, plan: Plan) -> Self {
-        let plan = Plan { seeds: recipe.seeds.clone(), ..plan };
         self.planned = Some((recipe, plan));
         self
     }

@@ -15,6 +15,7 @@ use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::registry;
 use crate::results::MANIFEST;
+use crate::seeds::Seeds;
 
 use super::quoted;
 use super::views::{Viewer, ordinary, row};
@@ -33,6 +34,9 @@ struct Manifest {
     #[serde(default)]
     answer: Option<String>,
     scenarios: Vec<Told>,
+    /// Those that were run: fewer than planned if the sweep stopped by itself.
+    #[serde(default)]
+    seeds: String,
 }
 
 impl Manifest {
@@ -132,6 +136,7 @@ impl Report<'_> {
         });
         let skipped: Vec<String> =
             rendered.skipped.iter().map(|it| format!("{}: {}", it.chart, it.reason)).collect();
+        let seeds = manifest.seeds.parse().unwrap_or_else(|_| self.plan.seeds.clone());
         let page = Page {
             title: &titles.join(" · "),
             answer: &answer,
@@ -141,8 +146,8 @@ impl Report<'_> {
             skipped: &skipped,
             runs,
             views,
-            method: &self.method(manifest, made),
-            command: &self.command(),
+            method: &self.method(manifest, made, &seeds),
+            command: &self.command(&seeds),
         };
         let path = dir.join(REPORT);
         crate::text_file::write(&path, page.html()?)?;
@@ -234,7 +239,7 @@ impl Report<'_> {
     }
 
     /// How the figures came about, for a paper's methods section.
-    fn method(&self, manifest: &Manifest, made: usize) -> String {
+    fn method(&self, manifest: &Manifest, made: usize, seeds: &Seeds) -> String {
         let plan = self.plan;
         let mut protocols: Vec<&str> = plan.points.iter().map(|point| point.entry.name).collect();
         protocols.dedup();
@@ -260,18 +265,18 @@ impl Report<'_> {
              percentiles. The scenario file has all settings.",
             protocols.join(", "),
             manifest.engine,
-            plan.seeds.len(),
-            plan.seeds,
+            seeds.len(),
+            seeds,
             plan.points.len(),
             setup.horizon,
         )
     }
 
-    fn command(&self) -> String {
+    fn command(&self, seeds: &Seeds) -> String {
         let crate::scenario::Overrides { set, over, profile } = &self.recipe.overrides;
         let mut words = vec![format!("{} sweep", registry::program())];
         words.extend(self.recipe.scenarios.iter().map(|it| quoted(&it.reference)));
-        words.push(format!("--seeds {}", self.plan.seeds));
+        words.push(format!("--seeds {seeds}"));
         words.extend(profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
         words.extend(set.iter().map(|set| format!("--set {}", quoted(set))));
         words.extend(over.iter().map(|over| format!("--over {}", quoted(over))));

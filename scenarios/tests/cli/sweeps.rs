@@ -50,6 +50,17 @@ fn points_their_mistakes_and_their_capacities_do_not_depend_on_the_threads() {
 }
 
 #[test]
+fn the_page_of_a_sweep_that_stopped_by_itself_names_the_seeds_that_were_run() {
+    let desk = Desk::with_vote("stopped-page");
+    let sweep = "sweep vote.toml --seeds 0..2000 --until-ci decide_mean_ms:mean:10% -o out";
+    desk.says(sweep, 0, "after 100 of at most 2000 seeds");
+    let page = desk.text("out/latest/report.html");
+    assert!(page.contains("100 seeds (0..100)") && page.contains("--seeds 0..100</code>"));
+    desk.says("report out", 0, "report.html");
+    assert!(desk.text("out/latest/report.html") == page, "the stored plan gives another page");
+}
+
+#[test]
 fn tables_and_page_are_the_same_bytes_on_one_thread_and_on_eight() {
     let desk = Desk::with_vote("threads");
     let over = "network.loss=0%,10%,30%";
