@@ -1,6 +1,6 @@
 //! What a second thread gains: whole commands `synod sweep`, from their start to their last file.
 //!
-//! Two separate sweeps of one thread each share nothing, so their gain is the most that the machine has to give.
+//! Two separate sweeps of one thread each share nothing, so their gain is about what the machine has to give.
 
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};

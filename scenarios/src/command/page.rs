@@ -35,7 +35,6 @@ struct Manifest {
     answer: Option<String>,
     scenarios: Vec<Told>,
     /// Those that were run: fewer than planned if the sweep stopped by itself.
-    #[serde(default)]
     seeds: String,
 }
 
@@ -136,7 +135,9 @@ impl Report<'_> {
         });
         let skipped: Vec<String> =
             rendered.skipped.iter().map(|it| format!("{}: {}", it.chart, it.reason)).collect();
-        let seeds = manifest.seeds.parse().unwrap_or_else(|_| self.plan.seeds.clone());
+        let seeds = manifest.seeds.parse().map_err(|error| {
+            Error::Internal(format!("{} has invalid seeds: {error}", dir.join(MANIFEST).display()))
+        })?;
         let page = Page {
             title: &titles.join(" · "),
             answer: &answer,
