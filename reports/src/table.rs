@@ -10,7 +10,7 @@ use crate::stats::{
     CensoredSample, Interval, LEVEL, Observation, Proportion, TooFew, metric_mean,
     percentile_with_interval,
 };
-use rayon::prelude::*;
+use crate::threads::in_order;
 use std::io::{self, Write};
 
 /// The percentiles that `points.csv` reports, with the names of their statistics.
@@ -18,9 +18,6 @@ const PERCENTILES: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)
 
 /// So many warnings are kept; one more says how many others there were.
 const WARNINGS_MAX: usize = 10_000;
-
-/// The rows of so many points are made at a time, while those before are written.
-const AT_A_TIME: usize = 128;
 
 /// A table as text, and what it could not say.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,23 +61,13 @@ pub(crate) fn write_points(runs: &Runs, mut out: impl Write + Send) -> io::Resul
     csv.flush()?;
     drop(csv);
     let (mut warnings, mut others) = (Vec::new(), 0);
-    let mut write = |all: Vec<io::Result<(Vec<u8>, Vec<String>)>>| {
-        for rows in all {
-            let (bytes, mut own) = rows?;
-            out.write_all(&bytes)?;
-            others += own.split_off(own.len().min(WARNINGS_MAX - warnings.len())).len();
-            warnings.extend(own);
-        }
-        io::Result::Ok(())
-    };
-    let mut made = Vec::new();
-    for points in runs.points.chunks(AT_A_TIME) {
-        let next = || points.par_iter().map(|point| Writer::rows(runs, point)).collect();
-        let written;
-        (written, made) = rayon::join(|| write(made), next);
-        written?;
-    }
-    write(made)?;
+    let rows = |at| Writer::rows(runs, &runs.points[at]);
+    in_order(runs.points.len(), rows, |rows| {
+        let (bytes, mut own) = rows?;
+        others += own.split_off(own.len().min(WARNINGS_MAX - warnings.len())).len();
+        warnings.extend(own);
+        out.write_all(&bytes)
+    })?;
     let total: u64 = runs.points.iter().map(|point| runs.total(point)).sum();
     if total > MOST_READ {
         let kept = "statistics of metrics, and charts of them, take the first";

@@ -12,6 +12,7 @@ use sim_core::places::place_metrics;
 use crate::column::{Parameter, point_cells};
 use crate::error::Error;
 use crate::point::Point;
+use crate::pool::all;
 use crate::scenario::Scenario;
 use crate::seeds::{MOST_RUNS, Seeds};
 use crate::verify::Verify;
@@ -73,7 +74,7 @@ impl Plan {
             ranges.push(start..points.len());
         }
         let parameters = Parameter::of(&points);
-        let cells = points.iter().map(|point| point_cells(point, &parameters)).collect();
+        let cells = all(0..points.len(), |at| point_cells(&points[at], &parameters));
         let faults = points.iter().flat_map(|point| &point.simulation.setup().faults);
         let kinds: BTreeSet<FaultKind> = faults.map(|spec| spec.fault.kind()).collect();
         let kinds = kinds.into_iter().collect();

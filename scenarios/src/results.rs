@@ -5,6 +5,7 @@
 //! settings to digest. A file appears under its name when it is complete and on the disk; what grows
 //! with the runs are the parts, in a folder of their own, where one sweep writes at a time.
 
+use std::convert::Infallible;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::hash::{Hash as _, Hasher as _};
 use std::io::{self, BufWriter, Write as _};
@@ -38,10 +39,11 @@ pub fn id(plan: &Plan) -> String {
     // As that of a list of all texts, which is not made: there may be many points.
     let mut digest = Digest::default();
     digest.write_usize(plan.points.len());
-    let texts = in_order(plan.points.len(), |at| canonical(&plan.points[at].resolved()));
-    for (point, text) in plan.points.iter().zip(texts) {
+    let text = |at: usize| (&plan.points[at], canonical(&plan.points[at].resolved()));
+    let Ok(()) = in_order(plan.points.len(), text, |(point, text)| {
         (point.scenario.as_str(), text).hash(&mut digest);
-    }
+        Ok::<(), Infallible>(())
+    });
     format!("{:08x}", digest.finish() >> 32)
 }
 
@@ -283,9 +285,15 @@ impl Folder {
     /// Begins a table whose rows come as bytes; it appears under its name when it is finished.
     #[cfg(feature = "command-line")]
     pub(crate) fn lines(&self, file: &str, header: &[String]) -> Result<Lines, Error> {
-        let mut table = Lines(BufWriter::new(Whole::begin(&self.dir, file)?));
+        let mut table = self.begin(file)?;
         table.add(&lines([header.to_vec()]))?;
         Ok(table)
+    }
+
+    /// Begins any file whose lines come as bytes.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn begin(&self, file: &str) -> Result<Lines, Error> {
+        Ok(Lines(BufWriter::with_capacity(1 << 16, Whole::begin(&self.dir, file)?)))
     }
 
     /// Whether its files are sure to be there after a power failure. Not every file system can tell when a
@@ -467,7 +475,7 @@ impl Table {
     }
 }
 
-/// A table whose rows were turned into bytes elsewhere.
+/// A file whose lines were turned into bytes elsewhere.
 #[cfg(feature = "command-line")]
 pub(crate) struct Lines(BufWriter<Whole>);
 

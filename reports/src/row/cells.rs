@@ -94,7 +94,8 @@ impl Table {
                 take_all(&other, of_other)?;
                 Ok::<_, Error>(has_more.then(|| fill(&mut reader, &mut other)))
             };
-            let each = records.par_iter().map(|record| read(Cells { header: &header, record }));
+            let each = records.par_iter().with_max_len(32);
+            let each = each.map(|record| read(Cells { header: &header, record }));
             let (after, made) = rayon::join(replace, || each.collect());
             let Some(after) = after? else {
                 take_all(&records, made)?;

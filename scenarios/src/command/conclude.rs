@@ -10,6 +10,7 @@ use crate::evaluate::{self, Answer, Evaluation, worst};
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
+use crate::pool::pool;
 use crate::question::short;
 use crate::results::{self, Folder};
 use crate::scenario::Overrides;
@@ -73,7 +74,12 @@ pub fn conclude(
         judgements: &evaluated,
         code: Some(code),
     };
-    Manifest::of(plan, &ending, jobs).write(folder, jobs)?;
+    let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
+    let (written, screen) = pool(jobs)?.join(
+        || Manifest::of(plan, &ending, jobs).write(folder),
+        || (format != Format::Json).then(|| swept.screen()),
+    );
+    written?;
     // An interrupted sweep is to end; it will have all its runs another time.
     // A failure that the scenario expects needs no repair.
     let as_expected = evaluated.iter().flatten().all(|it| it.answer == Answer::Holds);
@@ -86,15 +92,14 @@ pub fn conclude(
     let events = result.failures.events_each();
     let store = FailureStore { plan, folder, shrinks, events, jobs };
     let kept = result.failures.keep(&store, terminal);
-    if format == Format::Json {
+    let Some(screen) = screen else {
         let mut document = manifest(plan, &ending, jobs);
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
         document["answer"] = json!(super::answer::of_sweep(plan, folds, &evaluated));
         return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
-    }
-    let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
-    swept.screen().print(terminal)?;
+    };
+    screen.print(terminal)?;
     let dir = super::quoted(&folder.dir().to_string_lossy());
     let next = Some(swept.next(&dir, &recipe.overrides)).filter(|_| result.made == plan.runs());
     if terminal.is_verbose() {

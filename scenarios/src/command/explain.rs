@@ -246,9 +246,10 @@ pub fn resolved(plan: &Plan, index: usize) -> String {
         // What follows from another setting, as the number of clients from that of the nodes, is not
         // the same at every point.
         let of = |at: usize| plan.points[range.start + at].resolved()["workload"].take();
-        for other in crate::pool::in_order(range.len(), of) {
+        let Ok(()) = crate::pool::in_order(range.len(), of, |other| {
             workload.retain(|key, value| other.get(key) == Some(value));
-        }
+            Ok::<(), std::convert::Infallible>(())
+        });
     }
     // So it is with all that was derived: it is derived again.
     if !first.derived.assumed.is_empty() && !scenario.axes.is_empty() {

@@ -18,7 +18,7 @@ use crate::expect::Claim;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::Point;
-use crate::pool::pool;
+use crate::pool::{both, pool};
 pub use crate::precision::Adaptive;
 use crate::precision::Precision;
 use crate::progress::Progress;
@@ -121,7 +121,7 @@ pub fn gather(
 ) -> Result<SweepResult, Error> {
     let SweepJob { plan, recipe, folder, .. } = *job;
     let shard = job.shard.unwrap_or(Shard::WHOLE);
-    begin(job, terminal)?;
+    let folds = begin(job, terminal)?;
     let (series, parts) = (job.series(&recipe.id), folder.parts());
     let stem = shard.stem();
     let mut kept = job.kept()?;
@@ -133,7 +133,7 @@ pub fn gather(
         tables: job.shard.is_none().then(|| Tables::begin(plan, folder)).transpose()?,
         appender: Appender::new(&series, &parts, &stem),
         timing: Timing::open(&parts, &stem)?,
-        folds: folds(plan, recipe.until.as_ref()),
+        folds,
         failures: Failures::default(),
         progress,
         made: 0,
@@ -155,47 +155,54 @@ pub fn gather(
     if job.shard.is_none() && made == runs {
         capacity::find(plan, &mut folds, folder, (job.jobs, stopped))?;
     }
-    appender.finish()?;
-    timing.finish()?;
-    compact(&series, &parts, &stem, kept.is_sound())?;
-    if let Some(tables) = tables {
-        let (tables, timing) = pool(job.jobs)?.join(|| tables.finish(&folds), || write_timing(job));
-        tables.and(timing)?;
-    }
+    let (is_sound, has_tables) = (kept.is_sound(), tables.is_some());
+    let stored = || {
+        timing.finish()?;
+        appender.finish()?;
+        compact(&series, &parts, &stem, is_sound)
+    };
+    let tabled = || tables.map_or(Ok(()), |tables| tables.finish(&folds));
+    let timed = || stored().and_then(|()| if has_tables { write_timing(job) } else { Ok(()) });
+    let (timed, tabled) = pool(job.jobs)?.join(timed, tabled);
+    timed.and(tabled)?;
     let (damaged, kept) = (kept.damaged(), before);
     Ok(SweepResult { seeds, made, kept, verified, missing, damaged, folds, failures, adaptive })
 }
 
 /// Writes what says of the folder whose it is, before any run goes there. From then on it is the
-/// latest: a sweep that is killed is gone on with by that name.
-pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<(), Error> {
-    let SweepJob { plan, recipe, folder, .. } = *job;
-    if job.shard.is_none() {
+/// latest: a sweep that is killed is gone on with by that name. Returns the aggregates, which have no run yet.
+pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggregate>, Error> {
+    let SweepJob { plan, recipe, folder, shard, jobs, .. } = *job;
+    if shard.is_none() {
         folder.clear()?;
     }
-    recipe.write(folder)?;
-    let threads = pool(job.jobs)?;
-    for (index, stem) in recipe.stems().iter().enumerate() {
-        let resolved = threads.install(|| super::explain::resolved(plan, index));
-        folder.write(&format!("{stem}.resolved.toml"), resolved.as_bytes())?;
-    }
-    let folds = folds(plan, None);
-    let begun = Ending {
-        recipe,
-        shard: job.shard,
-        adaptive: None,
-        made: 0,
-        folds: &folds,
-        judgements: &[],
-        code: None,
+    let scenarios = || {
+        recipe.write(folder)?;
+        recipe.stems().iter().enumerate().try_for_each(|(index, stem)| {
+            let resolved = super::explain::resolved(plan, index);
+            folder.write(&format!("{stem}.resolved.toml"), resolved.as_bytes())
+        })
     };
-    Manifest::of(plan, &begun, job.jobs).write(folder, job.jobs)?;
+    let folds = pool(jobs)?.install(|| {
+        let (written, folds) = both(scenarios, || folds(plan, recipe.until.as_ref()));
+        written?;
+        let begun = Ending {
+            recipe,
+            shard,
+            adaptive: None,
+            made: 0,
+            folds: &folds,
+            judgements: &[],
+            code: None,
+        };
+        Manifest::of(plan, &begun, jobs).write(folder).map(|()| folds)
+    })?;
     // Not every file system has links, and no run needs this one.
     if let Err(error) = folder.point_latest() {
         let dir = folder.dir().display();
         terminal.warn(&format!("{error}; `latest` does not point to {dir}"));
     }
-    Ok(())
+    Ok(folds)
 }
 
 /// The most runs of a sweep whose scenario names no metric that all keep the one it is about: so the
@@ -229,7 +236,7 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         }
         aggregate
     };
-    (0..plan.points.len()).map(aggregate).collect()
+    crate::pool::all(0..plan.points.len(), aggregate)
 }
 
 /// Learns how long a horizon the points need whose runs were too short, as far as they are shown.
@@ -407,12 +414,13 @@ fn write_timing(job: &SweepJob<'_>) -> Result<(), Error> {
     for folder in std::iter::once(&home).chain(job.others.iter().map(|(dir, _)| dir)) {
         for path in timings(folder)? {
             let file = File::open(&path).map_err(Error::io("read", &path))?;
-            for line in BufReader::new(file).split(b'\n') {
-                let line = line.map_err(Error::io("read", &path))?;
+            let (mut file, mut line) = (BufReader::new(file), Vec::new());
+            while file.read_until(b'\n', &mut line).map_err(Error::io("read", &path))? > 0 {
                 if memchr::memchr_iter(b',', &line).count() + 1 == header.len() {
-                    table.add(&line)?;
+                    table.add(line.strip_suffix(b"\n").unwrap_or(&line))?;
                     table.add(b"\n")?;
                 }
+                line.clear();
             }
         }
     }

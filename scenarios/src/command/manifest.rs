@@ -10,8 +10,8 @@ use crate::evaluate::{Cell, Evaluation};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::{Point, plain};
-use crate::pool::{in_order, pool};
-use crate::results::{ENGINE, Folder, SCHEMA};
+use crate::pool::in_order;
+use crate::results::{ENGINE, Folder, MANIFEST, SCHEMA, pretty};
 use crate::shard::Shard;
 use crate::table::class_word;
 
@@ -82,9 +82,24 @@ impl<'a> Manifest<'a> {
         Self { head, plan, folds, judgements }
     }
 
-    /// Writes it into a folder; so many threads describe the points.
-    pub(super) fn write(&self, folder: &Folder, jobs: usize) -> Result<(), Error> {
-        pool(jobs)?.install(|| folder.write_manifest(self))
+    /// Writes it into a folder, as [`pretty`] would. The threads of the caller's pool make the text of the points.
+    pub(super) fn write(&self, folder: &Folder) -> Result<(), Error> {
+        // No string has a line break in it, so this is the key at the top.
+        const POINTS: &str = "\n  \"points\": [";
+        const INDENTED: &str = "\n    ";
+        let without = Self { head: self.head.clone(), folds: &[], ..*self };
+        let text = serde_json::to_string_pretty(&without).expect("a tree of JSON");
+        let (before, after) = text.split_once(POINTS).expect("a list of points");
+        let mut file = folder.begin(MANIFEST)?;
+        file.add([before, POINTS].concat().as_bytes())?;
+        let point = |index| {
+            let text = pretty(&about(index, &self.plan.points[index], &self.folds[index]));
+            let (comma, text) = (if index == 0 { "" } else { "," }, text.replace('\n', INDENTED));
+            [comma, INDENTED, &text].concat()
+        };
+        in_order(self.folds.len(), point, |text| file.add(text.as_bytes()))?;
+        file.add(["\n  ", after].concat().as_bytes())?;
+        file.finish()
     }
 }
 
@@ -151,9 +166,8 @@ struct Points<'a>(&'a Manifest<'a>);
 
 impl Serialize for Points<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (points, folds) = (&self.0.plan.points, self.0.folds);
-        let point = |index| about(index, &points[index], &folds[index]);
-        serializer.collect_seq(in_order(points.len().min(folds.len()), point))
+        let points = self.0.plan.points.iter().zip(self.0.folds).enumerate();
+        serializer.collect_seq(points.map(|(index, (point, of))| about(index, point, of)))
     }
 }
 

@@ -99,7 +99,7 @@ impl<'a> Tables<'a> {
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
             let mut table = folder.lines(file, &owned(header))?;
             let of = |index| lines(rows(&format!("p{index}"), &folds[index]));
-            in_order(folds.len(), of).try_for_each(|rows| table.add(&rows))?;
+            in_order(folds.len(), of, |rows| table.add(&rows))?;
             table.finish()
         };
         let (first, second) = rayon::join(

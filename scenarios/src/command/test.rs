@@ -197,13 +197,12 @@ fn one(
     jobs: usize,
     interrupted: &AtomicBool,
 ) -> Result<Suite, Error> {
-    if let Some(folder) = folder {
-        let others = Vec::new();
-        let job = SweepJob { plan, recipe, folder, shard: None, jobs, others };
-        super::gather::begin(&job, terminal)?;
-    }
+    let begin = |folder| {
+        let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
+        super::gather::begin(&job, terminal)
+    };
+    let mut folds = folder.map_or_else(|| Ok(super::gather::folds(plan, None)), begin)?;
     let mut tables = folder.map(|folder| Tables::begin(plan, folder)).transpose()?;
-    let mut folds = super::gather::folds(plan, None);
     let mut evidence = vec![FailingSeeds::default(); plan.points.len()];
     let watch = Stopwatch::start();
     let mut take = |made: sweep::RunResult| {

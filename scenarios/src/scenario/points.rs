@@ -13,7 +13,7 @@ use crate::exclude::Exclusion;
 use crate::grid::{self, Axis};
 use crate::layers::unify_names;
 use crate::point::{self, Document, Point, Swept, plain};
-use crate::pool::in_order;
+use crate::pool::{all, in_order};
 use crate::sources::Sources;
 
 /// How often settings are drawn for each point that is wanted.
@@ -62,19 +62,19 @@ impl Grid<'_> {
             return made;
         }
         let sweep = Arc::new(Swept { root: self.root.clone(), axes: self.axes.to_vec() });
-        let all = in_order(combinations, |index| self.combination(index, &sweep, sources));
-        for (index, Combination { points, covered, wrong: own }) in all.enumerate() {
+        let make = |index| (index, self.combination(index, &sweep, sources));
+        let take = |(index, Combination { points, covered, wrong: own })| {
             made.points.extend(points);
             own.into_iter().for_each(|error| push_new(wrong, error));
             made.counts.iter_mut().zip(&covered).for_each(|(count, is)| *count += usize::from(*is));
             if covered.contains(&true) {
                 made.excluded.push(self.swept(index));
-                continue;
+                return Ok(());
             }
-            if wrong.len() > 20 {
-                break;
-            }
-        }
+            if wrong.len() > 20 { Err(()) } else { Ok(()) }
+        };
+        // An error says only that enough mistakes were found.
+        let _ = in_order(combinations, make, take);
         if made.points.is_empty() && wrong.is_empty() {
             let origin = self.exclusions.first().map_or(Origin(0), |exclusion| exclusion.origin);
             let title = "`exclude` leaves out every point of the sweep";
@@ -144,9 +144,9 @@ impl Grid<'_> {
         let (mut left, mut tried) = (self.draws, 0);
         while left > 0 && tried < TRIES * self.draws {
             let count = left.min(TRIES * self.draws - tried);
-            let drawn = in_order(count, |at| build(draw.settings((tried + at) as u64)));
+            let drawn = all(tried..tried + count, |at| build(draw.settings(at as u64)));
             let known = points.len();
-            points.extend(drawn.flatten());
+            points.extend(drawn.into_iter().flatten());
             (left, tried) = (left - (points.len() - known), tried + count);
         }
         if left == 0 {
