@@ -119,13 +119,8 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    /// Draws them all in one frame, or else each in its own.
-    fn draw(
-        all: &[Self],
-        tables: &mut Tables,
-        frame: Option<Frame>,
-    ) -> Result<Vec<Drawing>, Error> {
-        Frame { size: tables.size, fit: tables.fit } = frame.unwrap_or_default();
+    /// Draws the usual ones in the frame of the tables, and the others in this one or else each in its own.
+    fn draw(all: &[Self], tables: &Tables, frame: Option<Frame>) -> Result<Vec<Drawing>, Error> {
         let draw = |wanted: &Self| match wanted {
             Self::Asked(asked) => asked.framed(frame.unwrap_or(asked.frame())).draw(tables),
             Self::Usual(chart) => (chart.draw)(tables),
@@ -169,8 +164,14 @@ pub struct Charts<'a> {
     wanted: Vec<Wanted<'a>>,
 }
 
-/// A picture of a chart, with its SVG for a phone.
-type Drawn<'a> = (Wanted<'a>, Picture, String);
+/// A picture of a chart.
+struct Drawn {
+    /// The place of the chart among those that are wanted.
+    chart: usize,
+    /// The place of the picture among those of the chart.
+    place: usize,
+    picture: Picture,
+}
 
 impl<'a> Charts<'a> {
     /// Reads the tables of a folder for these charts, with the usual ones or without them.
@@ -198,48 +199,56 @@ impl<'a> Charts<'a> {
     /// As [`render`].
     pub fn write(&mut self) -> Result<Rendered, Error> {
         let mut rendered = Rendered::default();
-        let pictures = self.draw(&mut rendered.skipped)?;
+        let drawings = Wanted::draw(&self.wanted, self.tables.framed(Frame::default()), None)?;
+        let pictures = self.named(drawings, &mut rendered.skipped);
+        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
+        let tables = self.tables.framed(phone);
+        let narrow = || Wanted::draw(&self.wanted, tables, Some(phone));
+        let formats = || {
+            let each = pictures.par_iter().with_max_len(1);
+            each.map(|it| formats(&it.picture, self.wanted[it.chart].asked())).collect()
+        };
+        let mut warnings = Vec::new();
         let points = || {
             write_atomically(&self.dir.join("points.csv"), |file| {
-                rendered.warnings = write_points(self.runs(), file)?;
+                warnings = write_points(&tables.runs, file)?;
                 Ok(())
             })
         };
-        let each = pictures.par_iter().with_max_len(1);
-        let all = || each.map(|(wanted, picture, _)| formats(picture, wanted.asked())).collect();
-        let (points, all): (_, Vec<_>) = rayon::join(points, all);
+        let ((narrow, formats), points): ((_, Vec<_>), _) =
+            rayon::join(|| rayon::join(narrow, formats), points);
+        let narrow = narrow?;
         points?;
         let figures = folder(self.dir.join("figures"))?;
         let phone = folder(figures.join(NARROW))?;
-        for ((wanted, picture, narrow), formats) in pictures.iter().zip(all) {
+        for (Drawn { chart, place, picture }, formats) in pictures.iter().zip(formats) {
+            let Some(narrow) = narrow[*chart].pictures.get(*place) else { continue };
             let path = phone.join(format!("fig-{}.svg", picture.name));
-            write_atomically(&path, |file| file.write_all(narrow.as_bytes()))?;
-            rendered.figures.push(written(&figures, wanted.kind(), picture, &formats?)?);
+            write_atomically(&path, |file| file.write_all(narrow.svg.as_bytes()))?;
+            let kind = self.wanted[*chart].kind();
+            rendered.figures.push(written(&figures, kind, picture, &formats?)?);
         }
-        Ok(rendered)
+        Ok(Rendered { warnings, ..rendered })
     }
 
-    fn draw(&mut self, skipped: &mut Vec<Skipped>) -> Result<Vec<Drawn<'a>>, Error> {
-        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
-        let drawings = Wanted::draw(&self.wanted, &mut self.tables, None)?;
-        let narrow = Wanted::draw(&self.wanted, &mut self.tables, Some(phone))?;
-        let mut pictures: Vec<Drawn<'a>> = Vec::new();
-        for (wanted, (drawing, narrow)) in self.wanted.iter().zip(drawings.into_iter().zip(narrow))
-        {
+    /// The pictures of all charts, each under a name of its own.
+    fn named(&self, drawings: Vec<Drawing>, skipped: &mut Vec<Skipped>) -> Vec<Drawn> {
+        let mut pictures: Vec<Drawn> = Vec::new();
+        for (chart, (wanted, drawing)) in self.wanted.iter().zip(drawings).enumerate() {
             let fit = wanted.asked().map(Asked::frame).unwrap_or_default().fit;
-            for (mut picture, narrow) in drawing.pictures.into_iter().zip(narrow.pictures) {
+            for (place, mut picture) in drawing.pictures.into_iter().enumerate() {
                 // A chart for print takes the name of its kind, and the one for the screen stays beside it.
-                if pictures.iter().any(|(_, known, _)| known.name == picture.name) {
+                if pictures.iter().any(|known| known.picture.name == picture.name) {
                     picture.name.push_str("-screen");
                 }
                 let too_high = picture.too_high(fit);
                 skipped.extend(too_high.map(|reason| Skipped { chart: "height", reason }));
-                pictures.push((*wanted, picture, narrow.svg));
+                pictures.push(Drawn { chart, place, picture });
             }
             let chart = wanted.kind().0;
             skipped.extend(drawing.left_out.map(|reason| Skipped { chart, reason }));
         }
-        Ok(pictures)
+        pictures
     }
 }
 
@@ -255,7 +264,7 @@ pub fn contact_sheets(dir: &Path, asked: &[Asked]) -> Result<(Vec<PathBuf>, Vec<
     let all: Vec<Wanted<'_>> = Wanted::all(asked, true).collect();
     for (preset, frame) in Frame::PRESETS {
         let mut charts = Vec::new();
-        for drawing in Wanted::draw(&all, &mut tables, Some(frame))? {
+        for drawing in Wanted::draw(&all, tables.framed(frame), Some(frame))? {
             let first = drawing.pictures.into_iter().next();
             let Some(picture) = first.filter(|it| !charts.contains(&it.svg)) else { continue };
             high.extend(
@@ -335,7 +344,7 @@ fn write_atomically(
     name.push(".tmp");
     let temporary = path.with_file_name(name);
     let written = || {
-        let mut file = BufWriter::new(File::create(&temporary)?);
+        let mut file = BufWriter::with_capacity(1 << 16, File::create(&temporary)?);
         write(&mut file)?;
         file.flush()?;
         drop(file);

@@ -111,11 +111,12 @@ impl Page<'_> {
         }
         self.write_expectations(&mut page);
         page.push_str(&regions::html(self.runs));
-        self.write_figures(&mut page)?;
+        let mut views = String::new();
+        rayon::join(|| self.write_views(&mut views), || self.write_figures(&mut page)).1?;
         if !self.runs.points.is_empty() {
             _ = write!(page, "<h2>All runs</h2>\n{}", strip::html(self.runs));
         }
-        self.write_views(&mut page);
+        page.push_str(&views);
         _ = write!(
             page,
             "<h2>Method</h2>\n<p>{}</p>\n<p>To make these runs again:</p>\n\
@@ -156,36 +157,9 @@ impl Page<'_> {
         if !self.figures.is_empty() {
             page.push_str("<h2>Charts</h2>\n");
         }
-        let read = |path: &std::path::PathBuf| {
-            fs::read_to_string(path).map_err(|source| Error::Read { path: path.clone(), source })
-        };
-        for figure in self.figures {
-            if let Some(sentence) = sentence(self.runs).filter(|_| figure.chart == "verdicts") {
-                _ = writeln!(page, "<p>{}</p>", escaped(&sentence));
-                continue;
-            }
-            let narrow =
-                figure.svg.with_file_name(NARROW).join(figure.svg.file_name().unwrap_or_default());
-            let mut pictures = String::new();
-            for path in [&figure.svg].into_iter().chain(narrow.exists().then_some(&narrow)) {
-                let mut svg = themed(&read(path)?);
-                // The page has the colours once for all charts.
-                if let Some((from, to)) = svg.find("<style>").zip(svg.find("</style>\n")) {
-                    svg.replace_range(from..to + 9, "");
-                }
-                pictures.push_str(&svg);
-            }
-            // The picture has the title; one that was asked for is known by its file.
-            let file = format!("figures/fig-{}", figure.name);
-            let question = if figure.question.is_empty() { &file } else { figure.question };
-            let name = escaped(&figure.title);
-            _ = writeln!(
-                page,
-                "<figure>\n<figcaption>{}</figcaption>\n<div class=\"chart\" tabindex=\"0\" \
-                 role=\"group\" aria-label=\"{name}\">\n{pictures}</div>\n{}</figure>",
-                escaped(question),
-                table(&read(&figure.csv)?, &name, &figure.csv)
-            );
+        let figures = self.figures.par_iter().with_max_len(1).map(|figure| self.figure(figure));
+        for figure in figures.collect::<Vec<_>>() {
+            page.push_str(&figure?);
         }
         if !self.skipped.is_empty() {
             _ = writeln!(
@@ -199,6 +173,36 @@ impl Page<'_> {
             page.push_str("</ul></details>\n");
         }
         Ok(())
+    }
+
+    fn figure(&self, figure: &Figure) -> Result<String, Error> {
+        if let Some(sentence) = sentence(self.runs).filter(|_| figure.chart == "verdicts") {
+            return Ok(format!("<p>{}</p>\n", escaped(&sentence)));
+        }
+        let read = |path: &std::path::PathBuf| {
+            fs::read_to_string(path).map_err(|source| Error::Read { path: path.clone(), source })
+        };
+        let narrow =
+            figure.svg.with_file_name(NARROW).join(figure.svg.file_name().unwrap_or_default());
+        let mut pictures = String::new();
+        for path in [&figure.svg].into_iter().chain(narrow.exists().then_some(&narrow)) {
+            let mut svg = themed(&read(path)?);
+            // The page has the colours once for all charts.
+            if let Some((from, to)) = svg.find("<style>").zip(svg.find("</style>\n")) {
+                svg.replace_range(from..to + 9, "");
+            }
+            pictures.push_str(&svg);
+        }
+        // The picture has the title; one that was asked for is known by its file.
+        let file = format!("figures/fig-{}", figure.name);
+        let question = if figure.question.is_empty() { &file } else { figure.question };
+        let name = escaped(&figure.title);
+        Ok(format!(
+            "<figure>\n<figcaption>{}</figcaption>\n<div class=\"chart\" tabindex=\"0\" \
+             role=\"group\" aria-label=\"{name}\">\n{pictures}</div>\n{}</figure>\n",
+            escaped(question),
+            table(&read(&figure.csv)?, &name, &figure.csv)
+        ))
     }
 
     fn write_views(&self, page: &mut String) {

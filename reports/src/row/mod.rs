@@ -55,6 +55,12 @@ impl Tables {
         Frame { size: self.size, fit: self.fit }
     }
 
+    /// Has charts of them drawn in this frame from now on.
+    pub(crate) const fn framed(&mut self, frame: Frame) -> &Self {
+        Frame { size: self.size, fit: self.fit } = frame;
+        self
+    }
+
     /// What they say of some points, for charts of this size.
     pub(crate) fn of(&self, points: Option<&BTreeSet<String>>, Frame { size, fit }: Frame) -> Self {
         let mut own = Self { size, fit, ..self.clone() };

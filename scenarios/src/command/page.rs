@@ -83,7 +83,8 @@ pub fn write(
 ) -> Result<PathBuf, Error> {
     let runs = &Runs::read(&dir.join("runs.csv"))?;
     let (report, viewer) = (Report { dir, plan, recipe, runs }, Viewer { dir, plan, recipe });
-    report.write(&Manifest::read(dir)?, rendered, &viewer.views(&ordinary(plan, runs))?)
+    let (views, manifest) = viewer.views(&ordinary(plan, runs), || Manifest::read(dir))?;
+    report.write(&manifest?, rendered, &views)
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
@@ -93,10 +94,10 @@ pub(super) fn write_with(
     mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
     let (viewer, chosen) = (Viewer { dir, plan, recipe }, ordinary(plan, charts.runs()));
-    let of_page = || (viewer.views(&chosen), Manifest::read(dir));
-    let ((views, manifest), rendered) = rayon::join(of_page, || charts.write());
+    let others = || rayon::join(|| charts.write(), || Manifest::read(dir));
+    let (views, (rendered, manifest)) = viewer.views(&chosen, others)?;
     let (report, rendered) = (Report { dir, plan, recipe, runs: charts.runs() }, rendered?);
-    report.write(&manifest?, &rendered, &views?).map(|page| (rendered, page))
+    report.write(&manifest?, &rendered, &views).map(|page| (rendered, page))
 }
 
 /// What is wrong with the settings; no result leaves without it.

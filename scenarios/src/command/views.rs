@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use rayon::prelude::*;
 use reports::page::View;
 use reports::row::{Point as Row, Runs};
 
@@ -82,14 +81,23 @@ pub(super) struct Viewer<'a> {
 
 impl Viewer<'_> {
     /// The runs to look at: the failures that were kept, and what they were made of; then these.
-    pub(super) fn views(&self, ordinary: &[Chosen]) -> Result<Vec<View>, Error> {
-        let ordinary = || ordinary.par_iter().map(|it| self.view(it, FEW_STEPS)).collect();
-        let (failures, ordinary): (_, Vec<_>) = rayon::join(|| self.failures(), ordinary);
+    /// Other work is done `beside` them. It begins last, since its small pieces fill the gaps that they leave.
+    pub(super) fn views<T: Send>(
+        &self,
+        ordinary: &[Chosen],
+        beside: impl FnOnce() -> T + Send,
+    ) -> Result<(Vec<View>, T), Error> {
+        let of = |chosen: &[Chosen]| chosen.iter().map(|it| self.view(it, FEW_STEPS)).collect();
+        let (first, others) = ordinary.split_at(ordinary.len() / 2);
+        let ((failures, first), (others, done)): ((_, Vec<_>), (Vec<_>, _)) = rayon::join(
+            || rayon::join(|| self.failures(), || of(first)),
+            || rayon::join(|| of(others), beside),
+        );
         let mut views = failures?;
-        for view in ordinary {
+        for view in first.into_iter().chain(others) {
             views.extend(view?);
         }
-        Ok(views)
+        Ok((views, done))
     }
 
     /// One after the other, since each holds a whole trace in memory.
