@@ -210,7 +210,7 @@ pub(crate) fn exchanges(input: &Input<'_>) -> Result<Vec<Exchange>, Wrong> {
     Ok(all)
 }
 
-#[cfg(test)]
+#[cfg(all(test, feature = "command-line"))]
 mod tests {
     use proptest::prelude::*;
 
