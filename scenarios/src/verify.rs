@@ -13,6 +13,7 @@ use sim_core::simulation::Simulation;
 use crate::divergence::{first, first_step, sentence};
 use crate::guard::{guarded, shielded};
 use crate::pool::both;
+use crate::stopwatch::Stopwatch;
 
 /// The share of seeds whose runs are made twice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,26 +45,39 @@ impl Verify {
     /// One run, whatever happens in it, made again if that is wanted. Runs that differ are one whose
     /// verdict is that.
     pub fn guarded(self, simulation: &dyn Simulation, seed: u64) -> Outcome {
-        let once = || guarded(simulation, seed);
+        self.timed(simulation, seed).0
+    }
+
+    /// The same, with the milliseconds of the run and its repeats. Each has a watch of its own, since a thread
+    /// makes other runs while it waits for the repeats.
+    pub(crate) fn timed(self, simulation: &dyn Simulation, seed: u64) -> (Outcome, f64) {
+        let once = || {
+            let watch = Stopwatch::start();
+            (guarded(simulation, seed), watch.millis())
+        };
         // Both on one thread, so that what the first leaves in that thread shows in the second.
         let twice = || {
-            [(); 2].map(|()| {
+            let watch = Stopwatch::start();
+            let repeats = [(); 2].map(|()| {
                 shielded(|| simulation.run_with_contents(seed))
                     .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
-            })
+            });
+            (repeats, watch.millis())
         };
         let is_known = simulation.is_repeatable() && !self.0.is_never() && self.0.takes(seed);
-        let (mut outcome, again) =
+        let ((mut outcome, mut millis), again) =
             if is_known { both(once, || Some(twice())) } else { (once(), None) };
         let is_wanted = simulation.is_repeatable() && self.wants(&outcome);
-        if let Some([(one, said), (other, said_again)]) = again.or_else(|| is_wanted.then(twice)) {
+        if let Some((repeats, took)) = again.or_else(|| is_wanted.then(twice)) {
+            let [(one, said), (other, said_again)] = repeats;
+            millis += took;
             let other = if one == outcome { other } else { one };
             if other != outcome || said != said_again {
                 outcome.reason = difference(simulation, &outcome, &other);
                 outcome.verdict = Verdict::Nondeterministic;
             }
         }
-        outcome
+        (outcome, millis)
     }
 }
 
