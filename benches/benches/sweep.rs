@@ -155,6 +155,16 @@ fn round(arguments: &str, folder: &Path) -> [f64; 2] {
     [two / one, apart / one]
 }
 
+/// The ticks that this machine has worked, and those that the host of a virtual one has withheld from it. Only Linux
+/// tells (`/proc/stat` in proc(5)).
+fn ticks() -> Option<[f64; 2]> {
+    let stat = fs::read_to_string("/proc/stat").ok()?;
+    let fields = stat.lines().next()?.split_whitespace().skip(1);
+    let fields: Vec<f64> = fields.map_while(|field| field.parse().ok()).collect();
+    let [user, nice, system, _, _, _, _, steal, ..] = fields[..] else { return None };
+    Some([user + nice + system, steal])
+}
+
 fn main() -> ExitCode {
     if env::args().nth(1).is_some_and(|word| word == "sweep") && env::args().any(|it| it == "-j") {
         return scenarios::main_with(&[protocols::REGISTRY]);
@@ -164,15 +174,20 @@ fn main() -> ExitCode {
     let is_wanted = |name: &str| words.iter().all(|word| name.contains(word));
     let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
     println!("Runs a second, as a ratio to one thread: median (least to most)");
-    println!("{:22}{:>7}{:>24}{:>24}", "", "rounds", "two threads", "two processes");
+    println!("{:22}{:>7}{:>22}{:>22}{:>7}", "", "rounds", "two threads", "two processes", "steal");
     for (name, arguments, rounds) in SWEEPS.into_iter().filter(|(name, ..)| is_wanted(name)) {
+        let before = ticks();
         let all: Vec<_> = (0..rounds).map(|_| round(arguments, &folder)).collect();
         let [threads, processes] = [0, 1].map(|which| {
             let mut gains: Vec<f64> = all.iter().map(|round| round[which]).collect();
             gains.sort_by(f64::total_cmp);
             format!("{:.3} ({:.2} to {:.2})", gains[rounds / 2], gains[0], gains[rounds - 1])
         });
-        println!("{name:22}{rounds:>7}{threads:>24}{processes:>24}");
+        let steal = before.zip(ticks()).map_or_else(String::new, |(before, after)| {
+            let [worked, withheld] = [0, 1].map(|at| after[at] - before[at]);
+            format!("{:.1} %", 100.0 * withheld / (worked + withheld))
+        });
+        println!("{name:22}{rounds:>7}{threads:>22}{processes:>22}{steal:>7}");
     }
     ExitCode::SUCCESS
 }
