@@ -210,7 +210,8 @@ pub(crate) fn exchanges(input: &Input<'_>) -> Result<Vec<Exchange>, Wrong> {
     Ok(all)
 }
 
-#[cfg(all(test, feature = "command-line"))]
+#[cfg(feature = "command-line")]
+#[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
