@@ -198,9 +198,9 @@ impl<'a> Charts<'a> {
     ///
     /// As [`render`].
     pub fn write(&mut self) -> Result<Rendered, Error> {
-        let mut rendered = Rendered::default();
+        let Rendered { mut figures, mut skipped, mut warnings } = Rendered::default();
         let drawings = Wanted::draw(&self.wanted, self.tables.framed(Frame::default()), None)?;
-        let pictures = self.named(drawings, &mut rendered.skipped);
+        let pictures = self.named(drawings, &mut skipped);
         let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
         let tables = self.tables.framed(phone);
         let narrow = || Wanted::draw(&self.wanted, tables, Some(phone));
@@ -208,7 +208,6 @@ impl<'a> Charts<'a> {
             let each = pictures.par_iter().with_max_len(1);
             each.map(|it| formats(&it.picture, self.wanted[it.chart].asked())).collect()
         };
-        let mut warnings = Vec::new();
         let points = || {
             write_atomically(&self.dir.join("points.csv"), |file| {
                 warnings = write_points(&tables.runs, file)?;
@@ -219,16 +218,16 @@ impl<'a> Charts<'a> {
             rayon::join(|| rayon::join(narrow, formats), points);
         let narrow = narrow?;
         points?;
-        let figures = folder(self.dir.join("figures"))?;
-        let phone = folder(figures.join(NARROW))?;
+        let home = folder(self.dir.join("figures"))?;
+        let phone = folder(home.join(NARROW))?;
         for (Drawn { chart, place, picture }, formats) in pictures.iter().zip(formats) {
-            let Some(narrow) = narrow[*chart].pictures.get(*place) else { continue };
-            let path = phone.join(format!("fig-{}.svg", picture.name));
-            write_atomically(&path, |file| file.write_all(narrow.svg.as_bytes()))?;
-            let kind = self.wanted[*chart].kind();
-            rendered.figures.push(written(&figures, kind, picture, &formats?)?);
+            if let Some(narrow) = narrow[*chart].pictures.get(*place) {
+                let path = phone.join(format!("fig-{}.svg", picture.name));
+                write_atomically(&path, |file| file.write_all(narrow.svg.as_bytes()))?;
+            }
+            figures.push(written(&home, self.wanted[*chart].kind(), picture, &formats?)?);
         }
-        Ok(Rendered { warnings, ..rendered })
+        Ok(Rendered { figures, skipped, warnings })
     }
 
     /// The pictures of all charts, each under a name of its own.

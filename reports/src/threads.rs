@@ -80,7 +80,12 @@ mod tests {
     fn the_next_results_are_made_while_one_is_taken() {
         let (sender, receiver) = mpsc::channel();
         let receiver = Mutex::new(receiver);
-        let make = |number| (number == AT_A_TIME).then(|| sender.send(())).map_or(number, |_| 1);
+        let make = |number| {
+            if number == AT_A_TIME {
+                sender.send(()).expect("a receiver");
+            }
+            number
+        };
         // The first is taken until the next few are begun; the time limit only ends a test that fails.
         let take = |number| match number {
             0 => receiver.lock().expect("a lock").recv_timeout(Duration::from_secs(60)),

@@ -94,6 +94,7 @@ impl Table {
                 take_all(&other, of_other)?;
                 Ok::<_, Error>(has_more.then(|| fill(&mut reader, &mut other)))
             };
+            // A longer piece would leave the other threads idle at the end.
             let each = records.par_iter().with_max_len(32);
             let each = each.map(|record| read(Cells { header: &header, record }));
             let (after, made) = rayon::join(replace, || each.collect());

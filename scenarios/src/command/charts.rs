@@ -234,8 +234,7 @@ impl Charts<'_> {
         if let Some(first) = all.iter().find(|it| is_own(it.metric.name)) {
             let metric = first.metric.name;
             // An answer means something else for a decision than for a log.
-            let is_wait = is_latency(metric);
-            let kind = |point: &Point| match is_wait {
+            let kind = |point: &Point| match is_latency(metric) {
                 true => kind_of_answer(point.entry.problem).to_owned(),
                 false => String::new(),
             };

@@ -155,16 +155,16 @@ pub fn gather(
     if job.shard.is_none() && made == runs {
         capacity::find(plan, &mut folds, folder, (job.jobs, stopped))?;
     }
-    let (is_sound, has_tables) = (kept.is_sound(), tables.is_some());
-    let stored = || {
+    let is_sound = kept.is_sound();
+    let finish_parts = || {
         timing.finish()?;
         appender.finish()?;
-        compact(&series, &parts, &stem, is_sound)
+        compact(&series, &parts, &stem, is_sound)?;
+        if job.shard.is_none() { write_timing(job) } else { Ok(()) }
     };
-    let tabled = || tables.map_or(Ok(()), |tables| tables.finish(&folds));
-    let timed = || stored().and_then(|()| if has_tables { write_timing(job) } else { Ok(()) });
-    let (timed, tabled) = pool(job.jobs)?.join(timed, tabled);
-    timed.and(tabled)?;
+    let finish_tables = || tables.map_or(Ok(()), |tables| tables.finish(&folds));
+    let (of_parts, of_tables) = pool(job.jobs)?.join(finish_parts, finish_tables);
+    of_parts.and(of_tables)?;
     let (damaged, kept) = (kept.damaged(), before);
     Ok(SweepResult { seeds, made, kept, verified, missing, damaged, folds, failures, adaptive })
 }
