@@ -17,6 +17,7 @@ use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{entry_mut, items_mut, splice, take};
 use crate::rows::{self, List};
 use crate::sources::Sources;
+pub(crate) use crate::values::settings_at;
 
 mod files;
 pub(crate) mod measured;
@@ -176,29 +177,6 @@ fn read_operations(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
         }
     }
     Ok(())
-}
-
-/// The settings that this value stands for, all written at one place.
-pub(crate) fn settings_at(value: &Json, origin: Origin) -> Settings {
-    let value = match value {
-        Json::Bool(value) => Value::Bool(*value),
-        Json::Number(number) => match number.as_i64() {
-            Some(number) => Value::Integer(number),
-            None => Value::Float(number.as_f64().unwrap_or(f64::MAX)),
-        },
-        Json::String(text) => Value::Text(text.clone()),
-        Json::Array(items) => {
-            Value::List(items.iter().map(|item| settings_at(item, origin)).collect())
-        }
-        Json::Object(fields) => {
-            let field = |(key, value): (&String, &Json)| {
-                (key.clone(), Field { key: origin, settings: settings_at(value, origin) })
-            };
-            Value::Table(fields.iter().map(field).collect())
-        }
-        Json::Null => Value::Table(BTreeMap::new()),
-    };
-    Settings { value, origin }
 }
 
 /// Reads measured delays and round trips, wherever they stand.

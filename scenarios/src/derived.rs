@@ -15,6 +15,7 @@ use crate::data::settings_at;
 use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{items, splice, text_of};
 use crate::guard::shielded;
+use crate::numbers::{spoken, spoken_range};
 use crate::{form, pace, regions};
 
 pub(crate) use timing::Timing;
@@ -85,31 +86,6 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
 /// The usual number of nodes of a protocol with default settings.
 pub(crate) fn usual_nodes(entry: &Entry) -> u32 {
     Draft { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
-}
-
-/// A time for people, to three digits: `20 µs`, `150 ms`, `2.4 s`.
-pub(crate) fn spoken(millis: f64) -> String {
-    let (value, unit) = match millis.abs() {
-        999.5.. => (millis / 1e3, "s"),
-        0.0 | 0.1.. => (millis, "ms"),
-        _ => (millis * 1e3, "µs"),
-    };
-    let digits = usize::from(value.abs() < 100.0) + usize::from(value.abs() < 10.0);
-    let text = format!("{value:.digits$}");
-    format!(
-        "{} {unit}",
-        if digits > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }
-    )
-}
-
-/// A range of times for people: `150–300 ms`.
-fn spoken_range(range: DurationRange) -> String {
-    let [min, max] = [range.min, range.max].map(|end| spoken(end.as_millis_f64()));
-    match min.split_once(' ') {
-        _ if min == max => min,
-        Some((number, unit)) if max.split(' ').nth(1) == Some(unit) => format!("{number}–{max}"),
-        _ => format!("{min} to {max}"),
-    }
 }
 
 impl Draft<'_> {

@@ -18,6 +18,7 @@ use self::limits::{metric, rate_would_tell, within};
 use self::unjudged::{judged, property_text, rate_text};
 use crate::aggregate::Aggregate;
 use crate::expect::{Claim, Expectation, Share};
+pub use crate::numbers::number;
 
 /// The answer for one expectation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -364,17 +365,6 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> (Answer, S
 fn likely(rate: Proportion, [min, max]: [Option<f64>; 2]) -> Answer {
     let (lo, hi) = rate.ends();
     within(Interval { lo: Some(lo), hi: Some(hi) }, min, max)
-}
-
-/// A number for people: three digits after the point at most.
-pub fn number(value: Option<f64>) -> String {
-    value.map_or_else(
-        || "beyond the observed time".to_owned(),
-        |value| {
-            let text = format!("{value:.3}");
-            text.trim_end_matches('0').trim_end_matches('.').to_owned()
-        },
-    )
 }
 
 #[cfg(test)]

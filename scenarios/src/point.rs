@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
 
 use serde::de::DeserializeOwned;
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 use sim_core::adversary::AttackSpec;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec};
 use sim_core::latency::Latency;
@@ -29,6 +29,7 @@ use crate::document::splice;
 use crate::grid::{Axis, combination};
 use crate::program::{self, PROGRAM};
 use crate::tolerance::Tolerance;
+pub use crate::values::{argument, at, inline, plain, settings, text};
 use crate::{form, presets, regions, registry};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
@@ -648,57 +649,5 @@ fn drop_nulls(value: &mut Json) {
         }
         Json::Array(items) => items.iter_mut().for_each(drop_nulls),
         _ => {}
-    }
-}
-
-/// What stands at a path such as `fault[2].target`.
-pub fn at<'a>(root: &'a Json, path: &str) -> Option<&'a Json> {
-    path.split('.').try_fold(root, |value, step| {
-        let (key, indices) = step.split_once('[').unwrap_or((step, ""));
-        let indices = indices.split(['[', ']']).filter(|part| !part.is_empty());
-        indices
-            .map(str::parse)
-            .try_fold(value.get(key)?, |value, index: Result<usize, _>| value.get(index.ok()?))
-    })
-}
-
-/// Settings as they were written, without their places.
-pub fn plain(settings: &Settings) -> Json {
-    match &settings.value {
-        Value::Bool(value) => json!(value),
-        Value::Integer(number) => json!(number),
-        Value::Float(number) => json!(number),
-        Value::Text(text) => json!(text),
-        Value::List(items) => items.iter().map(plain).collect(),
-        Value::Table(fields) => {
-            let fields = fields.iter().map(|(key, field)| (key.clone(), plain(&field.settings)));
-            Json::Object(fields.collect::<Map<_, _>>())
-        }
-    }
-}
-
-/// Values as settings that were written nowhere: what [`plain`] leads back from.
-pub fn settings(value: &Json) -> Settings {
-    crate::data::settings_at(value, Origin(0))
-}
-
-/// A value as people write it: text without quotes, anything else as TOML on one line.
-pub fn text(value: &Json) -> String {
-    match value {
-        Json::String(text) => crate::diagnostic::clean(text),
-        value => inline(value),
-    }
-}
-
-/// A value as TOML on one line.
-pub fn inline(value: &Json) -> String {
-    toml::Value::try_from(value).map_or_else(|_| value.to_string(), |value| value.to_string())
-}
-
-/// A value as it can stand after `--set key=`: quoted only where it would be read as another.
-pub fn argument(value: &Json) -> String {
-    match value {
-        Json::String(text) if toml::de::DeValue::parse(text).is_err() => text.clone(),
-        value => inline(value),
     }
 }

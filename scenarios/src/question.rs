@@ -9,6 +9,7 @@ use sim_core::places::{Place, of_place, place_metrics};
 use sim_core::simulation::Entry;
 
 use crate::expect::{Claim, Expectation, Stat};
+pub use crate::numbers::{short, unit};
 use crate::point::Point;
 use crate::registry::meaning;
 
@@ -126,29 +127,6 @@ pub fn words(metric: &str) -> String {
     match meaning(metric).words {
         "" => metric.to_owned(),
         words => format!("{words} ({metric})"),
-    }
-}
-
-/// A value to three digits, and never in exponents.
-pub fn short(value: f64) -> String {
-    let decimals = match value.abs() {
-        100.0.. => 0,
-        10.0.. => 1,
-        1.0.. => 2,
-        _ => 3,
-    };
-    let text = format!("{value:.decimals$}");
-    let text = if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
-    if text == "-0" { "0".to_owned() } else { text.to_owned() }
-}
-
-/// The unit of a metric as it stands behind a number, from the metric's name.
-pub fn unit(metric: &str) -> &'static str {
-    match metric.rsplit('_').next() {
-        Some("ms") => " ms",
-        Some("bytes") => " bytes",
-        Some("s") => " per s",
-        _ => "",
     }
 }
 

@@ -20,6 +20,7 @@ use crate::plan::Plan;
 use crate::pool::in_order;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::results::*;
+pub use crate::values::pretty;
 
 /// The name of this build, for people who ask what made a result: what `SYNOD_VERSION` was when it
 /// was compiled, as in `0.1.0+1a2b3c4`, or else the version of the package. Nothing is refused for it.
@@ -79,12 +80,6 @@ fn canonical(value: &Json) -> String {
         }
         plain => plain.to_string(),
     }
-}
-
-/// JSON for people and programs.
-pub fn pretty(document: &Json) -> String {
-    // A tree that was just built has nothing in it that could fail.
-    serde_json::to_string_pretty(document).unwrap_or_default()
 }
 
 /// The name of the folder of these scenarios.

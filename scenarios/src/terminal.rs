@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use crate::error::Error;
 use crate::registry;
-use crate::results::pretty;
+use crate::values::pretty;
 
 /// The columns of what is no terminal, such as a file.
 const PAGE: usize = 100;
@@ -273,6 +273,16 @@ pub fn wrapped(text: &str, indent: &str, width: usize) -> Vec<String> {
     }
     lines.push(line);
     lines
+}
+
+/// Points that a table shows; the others are in `points.csv`.
+pub(crate) const SHOWN: usize = 40;
+
+/// A word as a shell takes it.
+pub(crate) fn quoted(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
+    let word = crate::diagnostic::clean(word);
+    if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use sim_core::trace::StepKind;
 use crate::diagnostic::clean;
 use crate::history::model::Model;
 use crate::precision::Precision;
+use crate::scenario::Overrides;
 use crate::seeds::Seeds;
 use crate::shard::Shard;
 use crate::shrink::{MOST_TRIES, OTHERS};
@@ -36,6 +37,12 @@ pub struct OverArgs {
     /// Apply a profile of the scenario: its settings replace those of the file.
     #[arg(long)]
     pub profile: Option<String>,
+}
+
+impl OverArgs {
+    pub(crate) fn overrides(&self) -> Overrides {
+        Overrides { set: self.set.clone(), over: Vec::new(), profile: self.profile.clone() }
+    }
 }
 
 /// On how many threads.

@@ -13,6 +13,7 @@ use crate::aggregate::{Aggregate, Capacity, Requests, Tested};
 use crate::capacity::hides;
 use crate::evaluate::{Answer, Evaluation};
 use crate::expect::{Claim, Stat};
+pub use crate::numbers::capitalised;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::question::{Asked, asked, is_latency, plain_words, region_of, short, unit, words};
@@ -20,9 +21,9 @@ use crate::registry::kind_of_answer;
 use crate::suite::Suite;
 use crate::terminal::{aligned, plural};
 
-use super::SHOWN;
 pub use super::naming::{label, protocol_name};
 use super::naming::{whose, whose_but};
+use crate::terminal::SHOWN;
 
 /// The most points of which each has its figure in a sentence; of more the ends are told.
 const NAMED: usize = 4;
@@ -707,14 +708,4 @@ fn listed(names: &[String]) -> String {
         0 => shown,
         more => format!("{shown} and {more} more"),
     }
-}
-
-/// A text as a sentence begins; the name of a column stays as it is.
-pub fn capitalised(text: &str) -> String {
-    if text.split_whitespace().next().is_some_and(|word| word.contains('_')) {
-        return text.to_owned();
-    }
-    let mut characters = text.chars();
-    let first = characters.next().into_iter().flat_map(char::to_uppercase);
-    first.chain(characters).collect()
 }

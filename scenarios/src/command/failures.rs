@@ -13,6 +13,7 @@ use crate::export::mermaid;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::registry;
+use crate::reproduce::traced;
 use crate::results::Folder;
 use crate::run_file::{RunFile, one_point, text_of};
 use crate::scenario::Scenario;
@@ -22,7 +23,7 @@ use crate::terminal::{Terminal, plural};
 pub use super::failure::Failure;
 use super::outcome::with_options;
 use super::quoted;
-use super::trace::{Shown, traced};
+use super::trace::Shown;
 pub use crate::renamed::failures::*;
 
 /// How many failures are kept and told.
@@ -241,7 +242,8 @@ pub fn lines(
         }
         let Some(Kept { trace, smaller }) = kept else {
             let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
-            let command = super::trace_command(scenario, point, laid, failure.seed);
+            let command =
+                crate::reproduce::trace_command(scenario, point, &laid.overrides(), failure.seed);
             lines.push(format!("      trace   {command}"));
             continue;
         };

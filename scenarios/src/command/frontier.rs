@@ -269,10 +269,11 @@ impl<'a> Search<'a> {
                 {
                     continue;
                 }
-                let mut laid = self.args.scenario.over.clone();
+                let mut laid = self.args.scenario.over.overrides();
                 laid.set.extend(settings.iter().cloned());
-                let command =
-                    |seed| super::trace_command(&scenario, &scenario.points[0], &laid, seed);
+                let command = |seed| {
+                    crate::reproduce::trace_command(&scenario, &scenario.points[0], &laid, seed)
+                };
                 *worst = Worst {
                     attack: attack.clone(),
                     broken: Proportion { hits, total },

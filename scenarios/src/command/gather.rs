@@ -31,11 +31,11 @@ use crate::shard::Shard;
 use crate::sweep::{self, Origin, RunResult, Work};
 use crate::terminal::{Terminal, plural};
 
-use super::SHOWN;
 use super::failures::{Failure, Failures};
 use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
 pub use crate::renamed::gather::*;
+use crate::terminal::SHOWN;
 
 /// What is to be gathered, and where.
 pub struct SweepJob<'a> {

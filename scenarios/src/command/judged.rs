@@ -7,6 +7,7 @@ use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
 use crate::aggregate::{Aggregate, Tested};
 use crate::plan::Plan;
 use crate::point::Point;
+use crate::terminal::painted;
 
 /// What a run kept and what it did not judge, in lines for people.
 pub(super) fn lines(outcome: &Outcome) -> Vec<String> {
@@ -179,4 +180,16 @@ pub(super) fn counts(aggregate: &Aggregate) -> Json {
         ((*name).to_owned(), counts)
     });
     Json::Object(all.collect())
+}
+
+/// What every result of a point must say of it: what is unsafe and was allowed, and the bug that
+/// is planted.
+pub(super) fn stamps(point: &Point) -> Vec<String> {
+    let mark = painted("!");
+    let name = crate::diagnostic::clean(&point.scenario);
+    let allowed =
+        point.allowed.iter().map(|allowed| format!("unsafe, allowed by allow_unsafe: {allowed}"));
+    let mutant = point.simulation.setup().mutant.iter();
+    let planted = mutant.map(|mutant| format!("planted bug: {mutant}"));
+    allowed.chain(planted).map(|stamp| format!("{mark} {name}: {stamp}")).collect()
 }

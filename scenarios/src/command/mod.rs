@@ -50,20 +50,15 @@ pub mod man;
 
 use crate::catalog::PROTOCOL;
 use crate::cli::OverArgs;
-use crate::derived::Timing;
 use crate::error::Error;
 use crate::point::Point;
 use crate::registry;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::terminal::{Terminal, painted};
-
-/// Points that a table shows; the others are in `points.csv`.
-const SHOWN: usize = 40;
+use crate::scenario::{self, Scenario};
+use crate::terminal::{Terminal, quoted};
 
 /// Reads the scenario of a command that makes one run, and says which point it will be.
 fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenario, Point), Error> {
-    let overrides =
-        Overrides { set: laid.set.clone(), over: Vec::new(), profile: laid.profile.clone() };
+    let overrides = laid.overrides();
     let (mut scenarios, _) =
         scenario::load(&[reference.to_owned()], &overrides, Terminal::colours_errors())?;
     let internal = || Error::Internal("a scenario without points".into());
@@ -108,50 +103,6 @@ fn seed(asked: Option<u64>, scenario: &Scenario, terminal: &Terminal) -> u64 {
         terminal.note(&format!("seed {first}, the first of {seeds}  (choose another with --seed)"));
     }
     asked.unwrap_or(first)
-}
-
-/// What every result of a point must say of it: what is unsafe and was allowed, and the bug that
-/// is planted.
-fn stamps(point: &Point) -> Vec<String> {
-    let mark = painted("!");
-    let name = crate::diagnostic::clean(&point.scenario);
-    let allowed =
-        point.allowed.iter().map(|allowed| format!("unsafe, allowed by allow_unsafe: {allowed}"));
-    let mutant = point.simulation.setup().mutant.iter();
-    let planted = mutant.map(|mutant| format!("planted bug: {mutant}"));
-    allowed.chain(planted).map(|stamp| format!("{mark} {name}: {stamp}")).collect()
-}
-
-/// The command that shows one run of a sweep step by step.
-fn trace_command(scenario: &Scenario, point: &Point, laid: &OverArgs, seed: u64) -> String {
-    let mut words = vec![format!("{} trace", registry::program()), quoted(&scenario.reference)];
-    words.push(format!("--seed {seed}"));
-    words.extend(laid.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
-    words.extend(laid.set.iter().map(|set| format!("--set {}", quoted(set))));
-    // Alone, the point would have times of its own.
-    if let Some(timing) = point.document().get(Timing::KEY) {
-        let timing = crate::point::inline(&crate::point::plain(timing));
-        words.push(format!("--set {}", quoted(&format!("{}={timing}", Timing::KEY))));
-    }
-    if scenario.axes.iter().any(|axis| axis.path == "protocol") {
-        words.push(format!("--set protocol.kind={}", point.entry.name));
-    }
-    for (path, written) in &point.params {
-        if path == crate::grid::TOLERATES {
-            words.push(format!("--set protocol.nodes={}", point.simulation.setup().nodes));
-            continue;
-        }
-        let value = crate::point::argument(&crate::point::plain(written));
-        words.push(format!("--set {}", quoted(&format!("{path}={value}"))));
-    }
-    words.join(" ")
-}
-
-/// A word as a shell takes it.
-fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
-    let word = crate::diagnostic::clean(word);
-    if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// Refuses a point whose runs cannot be made again.

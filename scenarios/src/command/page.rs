@@ -17,8 +17,8 @@ use crate::registry;
 use crate::results::MANIFEST;
 use crate::seeds::Seeds;
 
-use super::quoted;
 use super::views::{Viewer, ordinary, row};
+use crate::terminal::quoted;
 
 /// The file in the folder of a sweep.
 pub const REPORT: &str = "report.html";

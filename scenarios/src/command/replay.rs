@@ -11,6 +11,7 @@ use crate::divergence::{brief, first, first_step, sentence, steps_of};
 use crate::error::Error;
 use crate::evaluate::{self, worst};
 use crate::point::Point;
+use crate::reproduce::traced;
 use crate::rerun::{self, Recorded};
 use crate::results::{self, ENGINE};
 use crate::run_file::{Finding, RunFile};
@@ -19,7 +20,7 @@ use crate::terminal::{Terminal, painted};
 
 use super::outcome::{broken, concluded};
 use super::run::alone;
-use super::trace::{Shown, check, check_nodes, traced};
+use super::trace::{Shown, check, check_nodes};
 
 /// The exit code of a run that did not go as before.
 const NONDETERMINISTIC: u8 = 30;
@@ -105,7 +106,9 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     } else if format == Format::Json {
         terminal.document(&rerun.document(code))?;
     } else {
-        super::stamps(&rerun.point).iter().try_for_each(|stamp| terminal.line(stamp))?;
+        crate::command::judged::stamps(&rerun.point)
+            .iter()
+            .try_for_each(|stamp| terminal.line(stamp))?;
         rerun.lines().iter().try_for_each(|line| terminal.line(line))?;
     }
     if args.view.is_wanted() {

@@ -60,7 +60,10 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
                 .try_for_each(|line| terminal.line(line))?;
         }
     }
-    terminal.exact(&format!("next     {}", super::trace_command(&scenario, &point, laid, seed)))?;
+    terminal.exact(&format!(
+        "next     {}",
+        crate::reproduce::trace_command(&scenario, &point, &laid.overrides(), seed)
+    ))?;
     Ok(code)
 }
 

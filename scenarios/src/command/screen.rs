@@ -7,9 +7,8 @@ mod figures;
 pub(super) mod sweep;
 
 use crate::catalog::PROTOCOL;
-use crate::derived::spoken;
 use crate::error::Error;
-use crate::question::{short, unit};
+use crate::numbers::amount;
 use crate::registry;
 use crate::scenario::Overrides;
 use crate::setting_names::short_setting;
@@ -49,21 +48,6 @@ pub(super) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
     terminal.exact(&format!("next     {} {words}", registry::program()))
 }
 
-/// A value of a metric with its unit: long times in seconds, shares in per cent.
-pub(super) fn amount(metric: &str, value: f64) -> String {
-    match unit(metric) {
-        " ms" => spoken(value),
-        // Rounded down, since 100 % says all.
-        _ if reports::stats::is_share(metric) && value < 1.0 && value > 0.999 => {
-            "99.9 %".to_owned()
-        }
-        _ if reports::stats::is_share(metric) && value <= 1.0 => {
-            format!("{} %", short(value * 100.0))
-        }
-        unit => format!("{}{unit}", short(value)),
-    }
-}
-
 /// Scenarios and what was laid over them, as the plain words of a command.
 pub(super) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
     let word = |flag: &str, argument: &String| match argument.split_once('=') {
@@ -71,15 +55,15 @@ pub(super) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
             if !value.contains(['[', '{', '"', '<', '>'])
                 && value.contains(',') == (flag == "--over") =>
         {
-            super::quoted(&format!("{}={value}", short_setting(path)))
+            crate::terminal::quoted(&format!("{}={value}", short_setting(path)))
         }
-        _ => format!("{flag} {}", super::quoted(argument)),
+        _ => format!("{flag} {}", crate::terminal::quoted(argument)),
     };
-    let names = references.map(|name| super::quoted(name.trim_start_matches(PROTOCOL)));
+    let names = references.map(|name| crate::terminal::quoted(name.trim_start_matches(PROTOCOL)));
     let words = names
         .chain(laid.set.iter().map(|it| word("--set", it)))
         .chain(laid.over.iter().map(|it| word("--over", it)))
-        .chain(laid.profile.iter().map(|it| format!("--profile {}", super::quoted(it))));
+        .chain(laid.profile.iter().map(|it| format!("--profile {}", crate::terminal::quoted(it))));
     words.collect::<Vec<_>>().join(" ")
 }
 

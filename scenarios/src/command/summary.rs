@@ -19,9 +19,9 @@ pub use crate::renamed::summary::*;
 use crate::scenario::Scenario;
 use crate::terminal::{fitted, painted, plural, wrapped};
 
-use super::SHOWN;
 use super::naming::{protocol_name, value};
 use crate::diagnostic::clipped;
+use crate::terminal::SHOWN;
 
 /// How the runs went that were made twice.
 pub fn verified(verified: u64, made: u64, folds: &[Aggregate]) -> String {
@@ -36,7 +36,7 @@ pub fn verified(verified: u64, made: u64, folds: &[Aggregate]) -> String {
 /// What the results must say of the points, each once.
 pub fn stamps(plan: &Plan) -> Vec<String> {
     let mut stamps: Vec<String> = Vec::new();
-    for stamp in plan.points.iter().flat_map(super::stamps) {
+    for stamp in plan.points.iter().flat_map(crate::command::judged::stamps) {
         if !stamps.contains(&stamp) {
             stamps.push(stamp);
         }

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde_json::json;
 
 use crate::catalog;
-use crate::cli::{Format, OverArgs, TestArgs};
+use crate::cli::{Format, TestArgs};
 use crate::diagnostic::clean;
 use crate::error::Error;
 use crate::evaluate::{Answer, worst};
@@ -28,7 +28,7 @@ use super::gather::SweepJob;
 use super::manifest::{Ending, manifest};
 use super::screen::{self, Screen};
 use super::tables::Tables;
-use super::trace::traced;
+use crate::reproduce::traced;
 
 /// Failing cases of a scenario that are told; the others are counted.
 const TOLD: usize = 5;
@@ -234,10 +234,13 @@ fn one(
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
     let (folds, evidence) = (&folds[..], &evidence[..]);
     let tried = Tried { plan, sources, folds, evidence, judgements, code, seconds };
-    let Overrides { profile, set, .. } = recipe.overrides.clone();
-    let laid = OverArgs { profile, set };
     let repro = |point: usize, seed: u64| {
-        super::trace_command(&plan.scenarios[0], &plan.points[point], &laid, seed)
+        crate::reproduce::trace_command(
+            &plan.scenarios[0],
+            &plan.points[point],
+            &recipe.overrides,
+            seed,
+        )
     };
     Ok(Suite::of(&tried, &repro))
 }

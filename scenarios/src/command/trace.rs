@@ -14,8 +14,8 @@ use crate::export::history::{Form, history};
 use crate::export::past::causal_past;
 use crate::export::record::{self as page, Page};
 use crate::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
-use crate::guard::shielded;
 use crate::point::Point;
+use crate::reproduce::{traced, uncaught};
 use crate::rerun::{self, Recorded};
 use crate::results;
 use crate::run_file::{RunFile, text_of};
@@ -68,7 +68,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
         }
         let (scenario, point) = super::one(name, over, terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
-        let again = super::trace_command(&scenario, &point, over, seed);
+        let again = crate::reproduce::trace_command(&scenario, &point, &over.overrides(), seed);
         return Ok((scenario, point, seed, again));
     }
     if !over.set.is_empty() || over.profile.is_some() {
@@ -112,7 +112,7 @@ fn record(
         scenario: &scenario.name,
         title: scenario.title.as_deref(),
         protocol: point.entry.name,
-        stamps: &super::stamps(point),
+        stamps: &crate::command::judged::stamps(point),
         outcome: &outcome,
     };
     write(&page::record(&page, &sections), file, terminal)
@@ -129,18 +129,6 @@ fn save(file: &RunFile, path: &Path, terminal: &mut Terminal) -> Result<u8, Erro
     ))?;
     terminal.hint(&format!("synod replay {}", super::quoted(&path.to_string_lossy())));
     Ok(0)
-}
-
-/// Makes a run of a point, and keeps everything that happens.
-pub(super) fn traced(point: &Point, seed: u64) -> Result<(Outcome, Trace), Error> {
-    uncaught(seed, || point.simulation.trace(seed))
-}
-
-/// Makes a run; a panic of its protocol is a verdict, and any other is an error.
-fn uncaught<T>(seed: u64, run: impl FnOnce() -> T) -> Result<T, Error> {
-    shielded(run).map_err(|message| {
-        Error::Internal(format!("seed {seed} panicked outside the protocol: {message}"))
-    })
 }
 
 /// Refuses what cannot be shown, before anything runs.
@@ -258,7 +246,9 @@ impl Shown<'_> {
             outcome.seed,
             verdict(outcome)
         ))?;
-        super::stamps(self.point).iter().try_for_each(|stamp| terminal.line(stamp))?;
+        crate::command::judged::stamps(self.point)
+            .iter()
+            .try_for_each(|stamp| terminal.line(stamp))?;
         for line in text::lines(view) {
             terminal.line(&line)?;
             if terminal.is_closed() {

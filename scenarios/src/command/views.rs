@@ -15,7 +15,7 @@ use crate::point::Point;
 use crate::question::{asked, short, unit, words};
 use crate::run_file::{RunFile, one_point};
 
-use super::trace::traced;
+use crate::reproduce::traced;
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
 const FEW_STEPS: usize = 100_000;
@@ -124,13 +124,10 @@ impl Viewer<'_> {
 
     fn view(&self, chosen: &Chosen, most: usize) -> Result<Option<View>, Error> {
         let point = &self.plan.points[chosen.point];
-        let command = super::trace_command(
+        let command = crate::reproduce::trace_command(
             self.plan.scenario_of(chosen.point),
             point,
-            &crate::cli::OverArgs {
-                set: self.recipe.overrides.set.clone(),
-                profile: self.recipe.overrides.profile.clone(),
-            },
+            &self.recipe.overrides,
             chosen.seed,
         );
         let label = format!("{} {}", point.entry.name, point.label());

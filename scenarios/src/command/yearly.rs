@@ -16,8 +16,8 @@ use crate::question::short;
 use crate::scenario::Scenario;
 use crate::terminal::aligned;
 
-use super::SHOWN;
 use super::naming::whose_but;
+use crate::terminal::SHOWN;
 
 /// What the faults of a year cost those who use one protocol with one set of settings.
 struct Year {

@@ -4,8 +4,8 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Measure, Metric, Outcome, Verdict};
 
 use super::Failure;
-use crate::evaluate::number;
 use crate::expect::{Claim, Expectation, Stat, as_written};
+use crate::numbers::number;
 
 /// A limit on a metric that an `[[expect]]` sets.
 #[derive(Clone, PartialEq, Debug)]

@@ -7,8 +7,8 @@ use crate::command::answer::capitalised;
 use crate::command::judged::{blame, unjudged};
 use crate::command::naming::protocol_name;
 use crate::command::outcome::{verdict_mark, with_options};
-use crate::derived::spoken;
 use crate::diagnostic::{clean, clipped};
+use crate::numbers::spoken;
 use crate::point::Point;
 use crate::question::{about, is_latency, plain_words};
 use crate::terminal::aligned;
@@ -48,7 +48,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     if breach.is_some_and(|it| !it.assumptions_held) {
         screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }
-    for stamp in crate::command::stamps(point) {
+    for stamp in crate::command::judged::stamps(point) {
         screen.say(" ", &stamp);
     }
     screen

@@ -1,0 +1,87 @@
+//! Conversions between settings, JSON and TOML text.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value as Json, json};
+use sim_core::settings::{Field, Origin, Settings, Value};
+
+/// What stands at a path such as `fault[2].target`.
+pub fn at<'a>(root: &'a Json, path: &str) -> Option<&'a Json> {
+    path.split('.').try_fold(root, |value, step| {
+        let (key, indices) = step.split_once('[').unwrap_or((step, ""));
+        let indices = indices.split(['[', ']']).filter(|part| !part.is_empty());
+        indices
+            .map(str::parse)
+            .try_fold(value.get(key)?, |value, index: Result<usize, _>| value.get(index.ok()?))
+    })
+}
+
+/// Settings as they were written, without their places.
+pub fn plain(settings: &Settings) -> Json {
+    match &settings.value {
+        Value::Bool(value) => json!(value),
+        Value::Integer(number) => json!(number),
+        Value::Float(number) => json!(number),
+        Value::Text(text) => json!(text),
+        Value::List(items) => items.iter().map(plain).collect(),
+        Value::Table(fields) => {
+            let fields = fields.iter().map(|(key, field)| (key.clone(), plain(&field.settings)));
+            Json::Object(fields.collect::<Map<_, _>>())
+        }
+    }
+}
+
+/// Values as settings that were written nowhere: what [`plain`] leads back from.
+pub fn settings(value: &Json) -> Settings {
+    settings_at(value, Origin(0))
+}
+
+/// A value as people write it: text without quotes, anything else as TOML on one line.
+pub fn text(value: &Json) -> String {
+    match value {
+        Json::String(text) => crate::diagnostic::clean(text),
+        value => inline(value),
+    }
+}
+
+/// A value as TOML on one line.
+pub fn inline(value: &Json) -> String {
+    toml::Value::try_from(value).map_or_else(|_| value.to_string(), |value| value.to_string())
+}
+
+/// A value as it can stand after `--set key=`: quoted only where it would be read as another.
+pub fn argument(value: &Json) -> String {
+    match value {
+        Json::String(text) if toml::de::DeValue::parse(text).is_err() => text.clone(),
+        value => inline(value),
+    }
+}
+
+/// The settings that this value stands for, all written at one place.
+pub(crate) fn settings_at(value: &Json, origin: Origin) -> Settings {
+    let value = match value {
+        Json::Bool(value) => Value::Bool(*value),
+        Json::Number(number) => match number.as_i64() {
+            Some(number) => Value::Integer(number),
+            None => Value::Float(number.as_f64().unwrap_or(f64::MAX)),
+        },
+        Json::String(text) => Value::Text(text.clone()),
+        Json::Array(items) => {
+            Value::List(items.iter().map(|item| settings_at(item, origin)).collect())
+        }
+        Json::Object(fields) => {
+            let field = |(key, value): (&String, &Json)| {
+                (key.clone(), Field { key: origin, settings: settings_at(value, origin) })
+            };
+            Value::Table(fields.iter().map(field).collect())
+        }
+        Json::Null => Value::Table(BTreeMap::new()),
+    };
+    Settings { value, origin }
+}
+
+/// JSON for people and programs.
+pub fn pretty(document: &Json) -> String {
+    // A tree that was just built has nothing in it that could fail.
+    serde_json::to_string_pretty(document).unwrap_or_default()
+}
