@@ -78,7 +78,75 @@ fn imports(name: &str, source: &str, parent: &str) -> Vec<String> {
     // root of the crate, whichever module defines it.
     let code = from_the_root(name, source).replace("$crate::", "");
     let is_module = |rest: &&str| !rest[name_of(rest).len()..].starts_with('!');
-    code.split(parent).skip(1).filter(is_module).map(name_of).collect()
+    let names = |rest: &str| match rest.strip_prefix('{') {
+        Some(list) => first_steps(list).iter().map(|step| name_of(step.trim())).collect(),
+        None => vec![name_of(rest)],
+    };
+    code.split(parent).skip(1).filter(is_module).flat_map(names).collect()
+}
+
+/// The items of a `use` list, given the text after its opening brace.
+fn first_steps(list: &str) -> Vec<String> {
+    let (mut items, mut depth) = (vec![String::new()], 0);
+    for letter in list.chars() {
+        match letter {
+            '}' if depth == 0 => break,
+            '{' => depth += 1,
+            '}' => depth -= 1,
+            ',' if depth == 0 => items.push(String::new()),
+            letter => items.last_mut().expect("an item").push(letter),
+        }
+    }
+    items
+}
+
+/// The groups of `scenarios/src`, lowest first.
+const GROUPS: [&str; 7] = ["base", "formats", "load", "runs", "debug", "findings", "output"];
+
+/// The imports in the groups of `scenarios` that point upwards. `lib.rs` re-exports the modules of the groups,
+/// so a name after `crate::` is first resolved to its place in its group.
+fn upward_imports(sources: &BTreeMap<String, String>) -> Vec<String> {
+    let mut order: Vec<(&str, String)> = Vec::new();
+    for group in GROUPS {
+        let members = modules(&sources[&format!("scenarios/src/{group}/mod.rs")]);
+        order.extend(members.into_iter().map(|module| (group, module)));
+    }
+    let top = modules(&sources["scenarios/src/lib.rs"]);
+    assert_eq!(top[..GROUPS.len()], GROUPS);
+    let mut found = Vec::new();
+    for (place, (group, module)) in order.iter().enumerate() {
+        let stem = format!("scenarios/src/{group}/{module}");
+        for (name, source) in sources {
+            let is_own = *name == format!("{stem}.rs") || name.starts_with(&format!("{stem}/"));
+            if !is_own || name.ends_with("/tests.rs") {
+                continue;
+            }
+            let code = source.split("#[cfg(test)]\nmod tests").next().expect("a file");
+            for import in imports(name, code, "crate::") {
+                let is_later = match top.iter().position(|other| *other == import) {
+                    Some(at) => import != ALIASES && !top[at..].iter().any(|it| it == group),
+                    None => {
+                        let at = order.iter().position(|(_, other)| *other == import);
+                        at.is_some_and(|at| at > place)
+                    }
+                };
+                if is_later {
+                    found.push(format!("{name} imports `{import}`"));
+                }
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn groups_import_only_earlier_groups() {
+    let mut sources = sources();
+    assert_eq!(upward_imports(&sources), [""; 0]);
+    // The check sees re-exported modules, groups, commands and lists.
+    let planted = "use crate::{point::{self, Point}, cli};\nuse crate::output::page;\n";
+    sources.insert("scenarios/src/base/error.rs".to_owned(), planted.to_owned());
+    assert_eq!(upward_imports(&sources).len(), 3);
 }
 
 /// Crates within the folder of another one, which their own rules hold for too.
@@ -227,6 +295,9 @@ fn the_code_map_names_every_module() {
     };
     for krate in ["sim-core", "protocols", "scenarios", "reports"].into_iter().chain(NESTED) {
         expect_named(krate, modules(&sources[&format!("{krate}/src/lib.rs")]));
+    }
+    for group in GROUPS {
+        expect_named(group, modules(&sources[&format!("scenarios/src/{group}/mod.rs")]));
     }
     for krate in ["sim-core", "protocols", "protocols/problems"] {
         for (family, modules) in families(&sources, krate) {

@@ -11,15 +11,13 @@ use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::evaluate::worst;
 use crate::expect::Stat;
+use crate::output::compare::{answer, brief, print};
 use crate::results::ENGINE;
 use crate::scenario::Overrides;
 use crate::terminal::Terminal;
 
 mod sides;
 mod running;
-mod answer;
-mod print;
-mod brief;
 
 use self::sides::Prepared;
 use super::screen;

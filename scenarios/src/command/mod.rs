@@ -1,17 +1,6 @@
 //! The commands of `synod`, one file each.
 
 pub(crate) mod threads;
-mod outcome;
-mod failure;
-pub mod tables;
-pub mod marks;
-mod naming;
-mod yearly;
-pub mod answer;
-mod judged;
-pub mod manifest;
-pub mod summary;
-mod screen;
 mod save;
 pub mod trace;
 pub mod failures;
@@ -19,17 +8,8 @@ pub mod run;
 pub mod shrink;
 pub mod replay;
 #[cfg(feature = "charts")]
-mod charts;
-#[cfg(feature = "charts")]
-mod figure;
-#[cfg(feature = "charts")]
 pub mod report;
 pub mod compare;
-#[cfg(feature = "charts")]
-mod views;
-#[cfg(feature = "charts")]
-pub mod page;
-mod assumptions;
 pub mod list;
 mod glossary;
 pub mod explain;
@@ -51,8 +31,17 @@ pub mod man;
 use crate::catalog::PROTOCOL;
 use crate::cli::OverArgs;
 use crate::error::Error;
+pub use crate::findings::marks;
+use crate::findings::{assumptions, failure, judged, outcome};
+#[cfg(feature = "charts")]
+pub use crate::output::page;
+use crate::output::screen;
+pub use crate::output::{answer, manifest, summary};
+#[cfg(feature = "charts")]
+use crate::output::{charts, figure};
 use crate::point::Point;
 use crate::registry;
+pub use crate::runs::tables;
 use crate::scenario::{self, Scenario};
 use crate::terminal::{Terminal, quoted};
 

@@ -14,12 +14,12 @@ pub fn protocol_name(point: &Point) -> String {
 }
 
 /// A point by its protocol and what was varied.
-pub(super) fn whose(point: &Point) -> String {
+pub(crate) fn whose(point: &Point) -> String {
     whose_but(point, "")
 }
 
 /// The same without the settings whose path begins so.
-pub(super) fn whose_but(point: &Point, except: &str) -> String {
+pub(crate) fn whose_but(point: &Point, except: &str) -> String {
     let label = label_but(point, except);
     let gap = if label.is_empty() { "" } else { " " };
     protocol_name(point) + gap + &label
@@ -40,7 +40,7 @@ fn label_but(point: &Point, except: &str) -> String {
 }
 
 /// The value of a swept setting, as it was written; of a schedule of faults, what they do.
-pub(super) fn value(point: &Point, (path, written): (&str, &Settings), most: usize) -> String {
+pub(crate) fn value(point: &Point, (path, written): (&str, &Settings), most: usize) -> String {
     if path != "fault" || !matches!(written.value, Value::List(_)) {
         return clipped(&text(&plain(written)), most);
     }

@@ -83,7 +83,7 @@ impl<'a> Manifest<'a> {
     }
 
     /// Writes it into a folder, as [`pretty`] would. The threads of the caller's pool make the text of the points.
-    pub(super) fn write(&self, folder: &Folder) -> Result<(), Error> {
+    pub(crate) fn write(&self, folder: &Folder) -> Result<(), Error> {
         // No string has a line break in it, so this is the key at the top.
         const POINTS: &str = "\n  \"points\": [";
         const INDENTED: &str = "\n    ";
@@ -271,7 +271,7 @@ fn about(index: usize, point: &Point, aggregate: &Aggregate) -> Json {
         "assumptions_exceeded": aggregate.exceeded,
         "broken": broken,
         "faults_bitten": aggregate.bitten,
-        "marks": super::marks::json(aggregate),
-        "properties": super::judged::counts(aggregate),
+        "marks": crate::findings::marks::json(aggregate),
+        "properties": crate::findings::judged::counts(aggregate),
     })
 }

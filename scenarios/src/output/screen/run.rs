@@ -3,12 +3,12 @@
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use super::{Screen, Topic, amount, assumed};
-use crate::command::answer::capitalised;
-use crate::command::judged::{blame, unjudged};
-use crate::command::naming::protocol_name;
-use crate::command::outcome::{verdict_mark, with_options};
 use crate::diagnostic::{clean, clipped};
+use crate::findings::judged::{blame, unjudged};
+use crate::findings::naming::protocol_name;
+use crate::findings::outcome::{verdict_mark, with_options};
 use crate::numbers::spoken;
+use crate::output::answer::capitalised;
 use crate::point::Point;
 use crate::question::{about, is_latency, plain_words};
 use crate::terminal::aligned;
@@ -48,7 +48,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     if breach.is_some_and(|it| !it.assumptions_held) {
         screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }
-    for stamp in crate::command::judged::stamps(point) {
+    for stamp in crate::findings::judged::stamps(point) {
         screen.say(" ", &stamp);
     }
     screen
@@ -96,11 +96,7 @@ pub(super) fn served(outcome: &Outcome) -> Option<String> {
 }
 
 /// The screen of `run`; `decided` is what the nodes came to, where that has a name.
-pub(in crate::command) fn screen(
-    point: &Point,
-    outcome: &Outcome,
-    decided: Option<(&str, String)>,
-) -> Screen {
+pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, String)>) -> Screen {
     let mut screen = verdict(point, outcome);
     let decided = decided.map(|(title, text)| format!("{}: {}", capitalised(title), clean(&text)));
     decided.into_iter().chain(served(outcome)).for_each(|it| screen.say(" ", &it));

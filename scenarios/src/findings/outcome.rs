@@ -16,7 +16,7 @@ pub const fn verdict_mark(verdict: Verdict) -> &'static str {
 }
 
 /// What was concluded, and when.
-pub(super) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
+pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
     let reason = crate::diagnostic::clean(&outcome.reason);
     let colon = if reason.is_empty() { "" } else { ": " };
     let mark = painted(verdict_mark(outcome.verdict));
@@ -34,7 +34,7 @@ pub(super) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
 }
 
 /// The witness with the names that the scenario gives its options: who "decided B" decided "B (Vue)".
-pub(super) fn with_options(witness: &str, point: &Point) -> String {
+pub(crate) fn with_options(witness: &str, point: &Point) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
     if !BEFORE.iter().any(|word| witness.contains(word)) {
         return witness.to_owned();
@@ -58,7 +58,7 @@ pub(super) fn with_options(witness: &str, point: &Point) -> String {
 }
 
 /// The promises that were broken, each with its witness.
-pub(super) fn broken(outcome: &Outcome, point: &Point) -> Vec<String> {
+pub(crate) fn broken(outcome: &Outcome, point: &Point) -> Vec<String> {
     let breaches = outcome.breaches.iter().flat_map(|breach| {
         let (class, assumed) = (class_word(breach.class), assumptions(breach.assumptions_held));
         let (mark, at) = (painted("✗"), breach.at);

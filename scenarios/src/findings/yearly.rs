@@ -94,7 +94,7 @@ fn minutes([mean, lo, hi]: [f64; 3]) -> String {
 }
 
 /// What a year costs each, and most by which fault.
-pub(super) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
     let all = years(plan, folds);
     let each = all.iter().flat_map(|(_, years)| years).map(|year| {
         let most = year.costliest().filter(|_| year.costs.len() > 1);
@@ -106,7 +106,7 @@ pub(super) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
 }
 
 /// The minutes of each kind of fault, as a table for each scenario.
-pub(super) fn table(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn table(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
     let mut lines = Vec::new();
     for (index, years) in years(plan, folds) {
         let times: &Scenario = &plan.scenarios[index];

@@ -88,7 +88,7 @@ pub fn write(
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
-pub(super) fn write_with(
+pub(crate) fn write_with(
     dir: &Path,
     (recipe, plan): (&PlanFile, &Plan),
     mut charts: reports::Charts<'_>,

@@ -26,7 +26,7 @@ use crate::terminal::Terminal;
 ///
 /// # Errors
 /// What is wrong with it.
-pub(super) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
+pub(crate) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
     let long = crate::phrase::with_colons(text);
     let text = match long.split_once(':') {
         _ if text.contains(['"', '\'', '=']) => text.to_owned(),
@@ -48,7 +48,7 @@ pub(super) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
 
 /// The charts of a plan, the answer first, and whether anybody asks for them: those `wanted`, or else those
 /// of the scenarios.
-pub(super) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
+pub(crate) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
     let charts = Charts { plan, columns: &plan.parameters };
     let mut all = Vec::new();
     for (index, scenario) in plan.scenarios.iter().enumerate() {
@@ -74,10 +74,10 @@ pub(super) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
 }
 
 /// The name of a chart that has none.
-pub(super) const UNNAMED: &str = "chart";
+pub(crate) const UNNAMED: &str = "chart";
 
 /// This name, with the lowest number that tells it from those `taken`.
-pub(super) fn free(name: &str, taken: &[Asked]) -> String {
+pub(crate) fn free(name: &str, taken: &[Asked]) -> String {
     let dash = if name == UNNAMED { "-" } else { "" };
     let mut names =
         [name.to_owned()].into_iter().chain((2..).map(|it| format!("{name}{dash}{it}")));

@@ -8,12 +8,12 @@ use sim_core::places::{Place, of_place};
 use super::{WIDTH, amount, short_label};
 use crate::aggregate::Aggregate;
 use crate::capacity::is_overloaded;
-use crate::command::answer::capitalised;
-use crate::command::naming::{protocol_name, value};
 use crate::diagnostic::{clean, clipped};
 use crate::document::text_of;
 use crate::evaluate::Answer;
 use crate::expect::{Claim, limits};
+use crate::findings::naming::{protocol_name, value};
+use crate::output::answer::capitalised;
 use crate::phrase::{LATENCY, OUTAGE, UNAVAILABLE, is_outage, short_name};
 use crate::plan::Plan;
 use crate::question::{expected, is_latency, plain_words, usual};
@@ -84,7 +84,7 @@ fn claimed(claim: &Claim) -> String {
 }
 
 /// A claim, and what was found of it.
-pub(in crate::command) fn unmet(claim: &Claim, answer: Answer, found: &str) -> String {
+pub(crate) fn unmet(claim: &Claim, answer: Answer, found: &str) -> String {
     let end = found.find([':', ',', ' ']).unwrap_or(found.len());
     let is_value = !found[end..].starts_with(' ') || found[end..].starts_with(" (");
     match (claim, found[..end].parse::<f64>()) {

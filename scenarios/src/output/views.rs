@@ -24,21 +24,21 @@ const FEW_STEPS: usize = 100_000;
 const MOST_EVENTS: u64 = 1_000_000;
 
 /// A run to look at.
-pub(super) struct Chosen {
+pub(crate) struct Chosen {
     point: usize,
     seed: u64,
     name: String,
 }
 
 /// The runs of a point in `runs.csv`.
-pub(super) fn row(runs: &Runs, point: usize) -> Option<&Row> {
+pub(crate) fn row(runs: &Runs, point: usize) -> Option<&Row> {
     let id = format!("p{point}");
     // Points stand in their order unless runs are missing.
     runs.points.get(point).into_iter().chain(&runs.points).find(|row| row.id == id)
 }
 
 /// The slowest run by the metric that the scenario is about, and the median one at its point.
-pub(super) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
+pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
     for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
         for asked in asked(&scenario.expectations, &plan.points[range.clone()]) {
             let Some(column) = runs.column(asked.metric.name) else { continue };
@@ -73,16 +73,16 @@ pub(super) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
 }
 
 /// Repeats runs of the sweep in a folder.
-pub(super) struct Viewer<'a> {
-    pub(super) dir: &'a Path,
-    pub(super) plan: &'a Plan,
-    pub(super) recipe: &'a PlanFile,
+pub(crate) struct Viewer<'a> {
+    pub(crate) dir: &'a Path,
+    pub(crate) plan: &'a Plan,
+    pub(crate) recipe: &'a PlanFile,
 }
 
 impl Viewer<'_> {
     /// The runs to look at: the failures that were kept, and what they were made of; then these.
     /// Other work is done `beside` them. It begins last, since its small pieces fill the gaps that they leave.
-    pub(super) fn views<T: Send>(
+    pub(crate) fn views<T: Send>(
         &self,
         ordinary: &[Chosen],
         beside: impl FnOnce() -> T + Send,

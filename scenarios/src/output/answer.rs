@@ -21,8 +21,8 @@ use crate::registry::kind_of_answer;
 use crate::suite::Suite;
 use crate::terminal::{aligned, plural};
 
-pub use super::naming::{label, protocol_name};
-use super::naming::{whose, whose_but};
+pub use crate::findings::naming::{label, protocol_name};
+use crate::findings::naming::{whose, whose_but};
 use crate::terminal::SHOWN;
 
 /// The most points of which each has its figure in a sentence; of more the ends are told.
@@ -40,7 +40,7 @@ pub fn of_sweep(plan: &Plan, folds: &[Aggregate], evaluated: &[Vec<Evaluation>])
         .filter_map(|index| metric(plan, index, folds, &evaluated[index]))
         .unzip();
     let mut sentences = vec![verdicts(plan, folds, evaluated)];
-    let years = super::yearly::told(plan, folds);
+    let years = crate::findings::yearly::told(plan, folds);
     sentences.extend(
         (!years.is_empty())
             .then(|| format!("Minutes a year without an answer in time: {}.", listed(&years))),
@@ -53,7 +53,7 @@ pub fn of_sweep(plan: &Plan, folds: &[Aggregate], evaluated: &[Vec<Evaluation>])
 }
 
 /// The highest rate of requests that each service carries, where the rate was varied.
-pub(super) fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
+pub(crate) fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
     let mut told: Vec<String> = Vec::new();
     for (point, fold) in plan.points.iter().zip(folds) {
         let Some(Capacity { carried, beyond }) = fold.capacity else { continue };
@@ -71,7 +71,7 @@ pub(super) fn capacities(plan: &Plan, folds: &[Aggregate]) -> Option<String> {
 }
 
 /// What clients got: how many of their requests were answered, or why none was.
-pub(super) fn clients(plan: &Plan, folds: &[Aggregate]) -> String {
+pub(crate) fn clients(plan: &Plan, folds: &[Aggregate]) -> String {
     let total: u64 = folds.iter().map(|fold| fold.runs).sum();
     let sum = |of: fn(&Requests) -> u64| folds.iter().map(|fold| of(&fold.requests)).sum::<u64>();
     let (answered, unanswered) = (sum(|it| it.answered), sum(|it| it.unanswered));

@@ -8,7 +8,7 @@ use crate::terminal::wrapped;
 
 /// What an answer is about.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::command) enum Topic {
+pub(crate) enum Topic {
     Latency,
     Outage,
     Overload,
@@ -23,10 +23,7 @@ const INDENT: &str = "         ";
 const VALUES: usize = 2;
 
 /// The lines; none if nothing was assumed.
-pub(in crate::command) fn assumed<'a>(
-    points: impl Iterator<Item = &'a Point>,
-    topic: Topic,
-) -> Vec<String> {
+pub(crate) fn assumed<'a>(points: impl Iterator<Item = &'a Point>, topic: Topic) -> Vec<String> {
     let (mut named, mut has_regions): (Vec<&Assumed>, bool) = (Vec::new(), false);
     for point in points {
         has_regions |= point.simulation.setup().network.regions.len() > 1;

@@ -13,7 +13,7 @@ use crate::plan::Plan;
 use crate::question::asked;
 
 /// Draws the metric that the name of the file is, or else the one of the answer, from the tables in `dir`.
-pub(super) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
+pub(crate) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     let usual =
         || asked(&plan.scenarios[0].expectations, &plan.points).first().map(|it| it.metric.name);

@@ -20,7 +20,7 @@ const NAMED: usize = 3;
 
 /// One to three sentences: which promises broke, and how far the sides are apart in the first metric
 /// that is asked for and that they have in common.
-pub(super) fn answer(sides: &[Side], rows: &[Row]) -> String {
+pub(crate) fn answer(sides: &[Side], rows: &[Row]) -> String {
     let mut sentences: Vec<String> = failures(sides).into_iter().collect();
     let first = headline(rows);
     if rows.iter().any(|row| row.is_asked && !row.is_comparable) {
@@ -40,7 +40,7 @@ pub(super) fn answer(sides: &[Side], rows: &[Row]) -> String {
 }
 
 /// A row of the first metric that is asked for and that the sides have in common.
-pub(super) fn headline(rows: &[Row]) -> Option<&Row> {
+pub(crate) fn headline(rows: &[Row]) -> Option<&Row> {
     let asked = || rows.iter().filter(|row| row.is_asked);
     let is_told = |row: &&Row| row.is_comparable && row.found.is_ok();
     asked()
@@ -50,7 +50,7 @@ pub(super) fn headline(rows: &[Row]) -> Option<&Row> {
 }
 
 /// In how many runs of each side a promise broke, or nothing could be told.
-pub(super) fn failures(sides: &[Side]) -> Option<String> {
+pub(crate) fn failures(sides: &[Side]) -> Option<String> {
     let clause = |(word, what): (&str, &str)| {
         let counts = sides.iter().map(|side| {
             let runs = || side.points.iter().flat_map(|(_, runs)| runs.values());
@@ -81,7 +81,7 @@ pub(super) fn failures(sides: &[Side]) -> Option<String> {
 }
 
 /// That an answer of one side means something else than one of another.
-pub(super) fn unlike(sides: &[Side]) -> Option<String> {
+pub(crate) fn unlike(sides: &[Side]) -> Option<String> {
     let kind = |side: &Side| Some(kind_of_answer(side.about.as_ref()?.problem).to_owned());
     let base = kind(&sides[0])?;
     let other = sides.iter().find(|side| kind(side).is_some_and(|kind| kind != base))?;
@@ -94,7 +94,7 @@ pub(super) fn unlike(sides: &[Side]) -> Option<String> {
 }
 
 /// That the clients of one side have a longer way.
-pub(super) fn clients(sides: &[Side]) -> Option<String> {
+pub(crate) fn clients(sides: &[Side]) -> Option<String> {
     let on_network = |wanted: bool| {
         let has = |side: &&Side| {
             side.about.as_ref().is_some_and(|about| about.clients_on_network == wanted)
@@ -110,7 +110,7 @@ pub(super) fn clients(sides: &[Side]) -> Option<String> {
 }
 
 /// How far the sides are from the first, in one metric.
-pub(super) fn difference(rows: &[Row], first: &Row) -> String {
+pub(crate) fn difference(rows: &[Row], first: &Row) -> String {
     let is_same = |row: &&Row| row.metric == first.metric && row.stat == first.stat;
     let rows: Vec<&Row> = rows.iter().filter(is_same).collect();
     let mut sides: BTreeMap<usize, Vec<&Row>> = BTreeMap::new();
@@ -257,7 +257,7 @@ fn at_points(rows: &[&Row]) -> String {
 }
 
 /// The end of the interval of a difference that is further from none, without its direction.
-pub(super) fn largest(row: &Row) -> String {
+pub(crate) fn largest(row: &Row) -> String {
     let ends =
         row.found.as_ref().map_or([None; 2], |found| [found.absolute.1.lo, found.absolute.1.hi]);
     let far = ends.into_iter().flatten().map(f64::abs).fold(0.0, f64::max);
@@ -326,7 +326,7 @@ impl Scale {
 }
 
 /// What each side survives with its nodes, and where its settings are others.
-pub(super) fn facts(sides: &[Side]) -> Vec<String> {
+pub(crate) fn facts(sides: &[Side]) -> Vec<String> {
     let known: Vec<(&str, &About)> =
         sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect();
     let settings: Vec<BTreeMap<String, String>> =
@@ -354,7 +354,7 @@ pub(super) fn facts(sides: &[Side]) -> Vec<String> {
 }
 
 /// What differs between the sides in more than their protocols: what they survive, and settings that several have.
-pub(super) fn unequal(sides: &[Side]) -> Vec<String> {
+pub(crate) fn unequal(sides: &[Side]) -> Vec<String> {
     let known: Vec<(&str, &About)> =
         sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect();
     let settings: Vec<_> = known.iter().map(|(_, about)| leaves(&about.settings)).collect();

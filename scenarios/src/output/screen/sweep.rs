@@ -7,15 +7,16 @@ use super::figures::{Points, unmet};
 use super::run::{WITNESS, beyond};
 use super::{Screen, Topic, assumed, typed};
 use crate::aggregate::Aggregate;
-use crate::command::answer::{capacities, capitalised, clients};
-use crate::command::failure::Failure;
-use crate::command::judged::{blame, weightiest};
-use crate::command::outcome::with_options;
-use crate::command::{summary, yearly};
 use crate::diagnostic::{clean, clipped};
 use crate::document::text_of;
 use crate::evaluate::{Answer, Cell, Evaluation};
 use crate::expect::{Claim, Share};
+use crate::findings::failure::Failure;
+use crate::findings::judged::{blame, weightiest};
+use crate::findings::outcome::with_options;
+use crate::findings::yearly;
+use crate::output::answer::{capacities, capitalised, clients};
+use crate::output::summary;
 use crate::phrase::is_outage;
 use crate::plan::Plan;
 use crate::question::is_latency;
@@ -27,12 +28,12 @@ const LINES: usize = 3;
 
 /// What a sweep showed.
 #[derive(Clone, Copy)]
-pub(in crate::command) struct Swept<'a> {
-    pub(in crate::command) plan: &'a Plan,
-    pub(in crate::command) folds: &'a [Aggregate],
-    pub(in crate::command) evaluated: &'a [Vec<Evaluation>],
+pub(crate) struct Swept<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) folds: &'a [Aggregate],
+    pub(crate) evaluated: &'a [Vec<Evaluation>],
     /// The first run of each kind of failure.
-    pub(in crate::command) failures: &'a [Failure],
+    pub(crate) failures: &'a [Failure],
 }
 
 /// An expectation, at the point that decides its answer.
@@ -309,7 +310,7 @@ impl Swept<'_> {
     }
 
     /// The screen, without its last lines.
-    pub(in crate::command) fn screen(&self) -> Screen {
+    pub(crate) fn screen(&self) -> Screen {
         let (Self { plan, folds, .. }, points, mut screen) =
             (*self, self.points(), Screen::default());
         let mut cases = self.cases();
@@ -393,7 +394,7 @@ impl Swept<'_> {
     }
 
     /// The next command, without the program; `dir` names the folder of the sweep.
-    pub(in crate::command) fn next(&self, dir: &str, laid: &Overrides) -> String {
+    pub(crate) fn next(&self, dir: &str, laid: &Overrides) -> String {
         let trace = |run: u64| format!("trace {dir} --run {run}");
         let again = typed(self.plan.scenarios.iter().map(|it| &it.reference), laid);
         let (cases, points) = (self.cases(), self.points());

@@ -19,8 +19,8 @@ pub use crate::renamed::summary::*;
 use crate::scenario::Scenario;
 use crate::terminal::{fitted, painted, plural, wrapped};
 
-use super::naming::{protocol_name, value};
 use crate::diagnostic::clipped;
+use crate::findings::naming::{protocol_name, value};
 use crate::terminal::SHOWN;
 
 /// How the runs went that were made twice.
@@ -36,7 +36,7 @@ pub fn verified(verified: u64, made: u64, folds: &[Aggregate]) -> String {
 /// What the results must say of the points, each once.
 pub fn stamps(plan: &Plan) -> Vec<String> {
     let mut stamps: Vec<String> = Vec::new();
-    for stamp in plan.points.iter().flat_map(crate::command::judged::stamps) {
+    for stamp in plan.points.iter().flat_map(crate::findings::judged::stamps) {
         if !stamps.contains(&stamp) {
             stamps.push(stamp);
         }
@@ -323,7 +323,7 @@ pub fn ineffective_faults(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
 }
 
 /// The same; profiles that had some effect only if `in_part`.
-pub(super) fn idle_faults(plan: &Plan, folds: &[Aggregate], in_part: bool) -> Vec<String> {
+pub(crate) fn idle_faults(plan: &Plan, folds: &[Aggregate], in_part: bool) -> Vec<String> {
     let mut idle: Vec<Idle> = Vec::new();
     for (index, (point, aggregate)) in plan.points.iter().zip(folds).enumerate() {
         if aggregate.runs == 0 {

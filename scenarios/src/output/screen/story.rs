@@ -17,11 +17,7 @@ const STEPS: usize = 24;
 const FEW_ANSWERS: usize = 12;
 
 /// The screen, and the options that show all steps around its most telling moment.
-pub(in crate::command) fn screen(
-    point: &Point,
-    outcome: &Outcome,
-    steps: &[Step],
-) -> (Screen, String) {
+pub(crate) fn screen(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen, String) {
     let mut screen = run::verdict(point, outcome);
     let breach = outcome.first_violation();
     if breach.is_none() {

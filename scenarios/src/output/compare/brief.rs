@@ -6,11 +6,11 @@ use sim_core::outcome::Metrics;
 
 use super::answer::{clients, difference, failures, headline, unequal, unlike};
 use crate::capacity::is_carried;
-use crate::command::answer::{capitalised, statistic};
-use crate::command::screen::{Screen, Topic, WIDTH, short_label};
 use crate::comparison::{Meaning, Row, Side};
 use crate::diagnostic::clipped;
 use crate::numbers::amount;
+use crate::output::answer::{capitalised, statistic};
+use crate::output::screen::{Screen, Topic, WIDTH, short_label};
 use crate::question::{is_latency, plain_words};
 use crate::registry::meaning;
 use crate::terminal::{fitted, wrapped};
@@ -155,7 +155,7 @@ impl Table<'_> {
 }
 
 /// The screen up to what was assumed, and what its answer is about.
-pub(super) fn screen(sides: &[Side], rows: &[Row]) -> (Screen, Topic) {
+pub(crate) fn screen(sides: &[Side], rows: &[Row]) -> (Screen, Topic) {
     let (mut screen, mut topic) = (Screen::default(), Topic::Other);
     failures(sides)
         .into_iter()

@@ -1,10 +1,10 @@
 //! The first screen of a command: its answer, a few facts, what was assumed, and the next command.
 
 mod assumed;
-pub(super) mod run;
-pub(super) mod story;
+pub(crate) mod run;
+pub(crate) mod story;
 mod figures;
-pub(super) mod sweep;
+pub(crate) mod sweep;
 
 use crate::catalog::PROTOCOL;
 use crate::error::Error;
@@ -14,42 +14,42 @@ use crate::scenario::Overrides;
 use crate::setting_names::short_setting;
 use crate::terminal::{Terminal, painted, wrapped};
 
-pub(super) use assumed::{Topic, assumed};
-pub(super) use figures::unmet;
+pub(crate) use assumed::{Topic, assumed};
+pub(crate) use figures::unmet;
 
 /// The columns of a first screen.
-pub(super) const WIDTH: usize = 80;
+pub(crate) const WIDTH: usize = 80;
 
 /// What is printed, from the top.
 #[derive(Default)]
-pub(super) struct Screen {
+pub(crate) struct Screen {
     lines: Vec<String>,
 }
 
 impl Screen {
     /// Adds a sentence behind a mark, or behind a blank.
-    pub(super) fn say(&mut self, mark: &str, sentence: &str) {
+    pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
         self.lines.extend(wrapped(&format!("{} {sentence}", painted(mark)), "  ", WIDTH));
     }
 
     /// Adds lines as they are, after an empty one.
-    pub(super) fn block(&mut self, lines: Vec<String>) {
+    pub(crate) fn block(&mut self, lines: Vec<String>) {
         self.lines.extend((!lines.is_empty()).then(String::new));
         self.lines.extend(lines);
     }
 
-    pub(super) fn print(&self, terminal: &mut Terminal) -> Result<(), Error> {
+    pub(crate) fn print(&self, terminal: &mut Terminal) -> Result<(), Error> {
         self.lines.iter().try_for_each(|line| terminal.line(line))
     }
 }
 
 /// Prints the last line. A command is never broken, so that it can be copied.
-pub(super) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
+pub(crate) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
     terminal.exact(&format!("next     {} {words}", registry::program()))
 }
 
 /// Scenarios and what was laid over them, as the plain words of a command.
-pub(super) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
+pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
     let word = |flag: &str, argument: &String| match argument.split_once('=') {
         Some((path, value))
             if !value.contains(['[', '{', '"', '<', '>'])
@@ -68,7 +68,7 @@ pub(super) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
 }
 
 /// Settings such as `workload.rate=100/s` by their short names.
-pub(super) fn short_label(label: &str) -> String {
+pub(crate) fn short_label(label: &str) -> String {
     let word = |word: &str| match word.split_once('=') {
         Some((path, value)) => {
             format!("{}={value}", short_setting(path).rsplit('.').next().unwrap_or(path))

@@ -8,15 +8,15 @@ use crate::sweep::RunResult;
 
 /// A run that failed, as it is told at once.
 pub struct Failure {
-    pub(super) run: u64,
-    pub(super) point: usize,
-    pub(super) seed: u64,
-    pub(super) verdict: Verdict,
-    pub(super) events: u64,
-    pub(super) what: String,
-    pub(super) witness: String,
+    pub(crate) run: u64,
+    pub(crate) point: usize,
+    pub(crate) seed: u64,
+    pub(crate) verdict: Verdict,
+    pub(crate) events: u64,
+    pub(crate) what: String,
+    pub(crate) witness: String,
     /// What it shows, if that can be shown again.
-    pub(super) shown: Option<shrink::Failure>,
+    pub(crate) shown: Option<shrink::Failure>,
 }
 
 impl Failure {
@@ -41,7 +41,7 @@ impl Failure {
     }
 
     /// Whether another run showed the same.
-    pub(super) fn is_like(&self, other: &Self) -> bool {
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
         (self.verdict, &self.shown) == (other.verdict, &other.shown)
     }
 

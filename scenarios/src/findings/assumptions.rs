@@ -4,7 +4,7 @@ use sim_core::protocol::Assumptions;
 use sim_core::simulation::Simulation;
 
 /// Assumptions in words.
-pub(super) fn assumed(assumptions: &Assumptions) -> String {
+pub(crate) fn assumed(assumptions: &Assumptions) -> String {
     let most = |count: u32, what: &str| match count {
         u32::MAX => format!("any number of {what}"),
         0 => format!("no {what}"),
@@ -28,7 +28,7 @@ pub(super) fn assumed(assumptions: &Assumptions) -> String {
 }
 
 /// What safety assumes, in words.
-pub(super) fn safe(simulation: &dyn Simulation) -> String {
+pub(crate) fn safe(simulation: &dyn Simulation) -> String {
     let limits = simulation.premises();
     let mut words = assumed(&simulation.contract().safety);
     if let Some(most) = limits.clock_offset {
@@ -43,7 +43,7 @@ pub(super) fn safe(simulation: &dyn Simulation) -> String {
 }
 
 /// What liveness assumes, in words.
-pub(super) fn live(simulation: &dyn Simulation) -> String {
+pub(crate) fn live(simulation: &dyn Simulation) -> String {
     let limits = simulation.premises();
     let mut words = assumed(&simulation.contract().liveness);
     for (is_assumed, what) in [

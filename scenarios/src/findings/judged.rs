@@ -10,7 +10,7 @@ use crate::point::Point;
 use crate::terminal::painted;
 
 /// What a run kept and what it did not judge, in lines for people.
-pub(super) fn lines(outcome: &Outcome) -> Vec<String> {
+pub(crate) fn lines(outcome: &Outcome) -> Vec<String> {
     let kept = |known: &&PropertyOutcome| known.judgement == Judgement::Kept && known.promised;
     let (counted, plain): (Vec<&PropertyOutcome>, Vec<&PropertyOutcome>) =
         outcome.properties.iter().filter(kept).partition(|known| known.of_requests);
@@ -33,7 +33,7 @@ pub(super) fn lines(outcome: &Outcome) -> Vec<String> {
 }
 
 /// What a run did not judge. Requests that were under way when it ended are in every run.
-pub(super) fn unjudged(outcome: &Outcome) -> Vec<String> {
+pub(crate) fn unjudged(outcome: &Outcome) -> Vec<String> {
     let open: Vec<&str> = (outcome.properties.iter())
         .filter(|known| known.judgement == Judgement::NotJudged && known.promised)
         .map(|known| known.property)
@@ -59,7 +59,7 @@ fn reason(reason: &str) -> &str {
 }
 
 /// That more nodes were out of use than the protocol survives, if there were.
-pub(super) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
+pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
     let (nodes, survives) = (point.simulation.setup().nodes, point.simulation.contract().liveness);
 
     let what = match point.only_fault() {
@@ -83,7 +83,7 @@ pub(super) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
 }
 
 /// What a sweep did not put to the test.
-pub(super) fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
     let runs: u64 = folds.iter().map(|fold| fold.runs).sum();
     let never = never(plan, folds).into_iter().filter(|_| runs > 0);
     let never = never.map(|(protocol, never)| {
@@ -93,7 +93,7 @@ pub(super) fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
 }
 
 /// Promises that a sweep hardly put to the test.
-pub(super) fn weightiest(folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn weightiest(folds: &[Aggregate]) -> Vec<String> {
     let mut lines = Vec::new();
     if folds.iter().all(|fold| fold.exceeded == fold.runs) && folds.iter().any(|fold| fold.runs > 0)
     {
@@ -153,7 +153,7 @@ fn never(plan: &Plan, folds: &[Aggregate]) -> Vec<(&'static str, Vec<String>)> {
 }
 
 /// What a run showed of each property, for programs.
-pub(super) fn json(outcome: &Outcome) -> Json {
+pub(crate) fn json(outcome: &Outcome) -> Json {
     let word = |judgement: Judgement| match judgement {
         Judgement::Kept => "kept",
         Judgement::Broken => "broken",
@@ -171,7 +171,7 @@ pub(super) fn json(outcome: &Outcome) -> Json {
 }
 
 /// In how many runs of a point each property was kept, broken and not judged.
-pub(super) fn counts(aggregate: &Aggregate) -> Json {
+pub(crate) fn counts(aggregate: &Aggregate) -> Json {
     let all = aggregate.properties.iter().map(|(name, tested)| {
         let Tested { kept, broken, not_judged, promised, .. } = tested;
         let counts = json!({
@@ -184,7 +184,7 @@ pub(super) fn counts(aggregate: &Aggregate) -> Json {
 
 /// What every result of a point must say of it: what is unsafe and was allowed, and the bug that
 /// is planted.
-pub(super) fn stamps(point: &Point) -> Vec<String> {
+pub(crate) fn stamps(point: &Point) -> Vec<String> {
     let mark = painted("!");
     let name = crate::diagnostic::clean(&point.scenario);
     let allowed =

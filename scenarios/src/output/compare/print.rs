@@ -12,7 +12,7 @@ use crate::terminal::{fitted, painted, wrapped};
 use super::answer::{answer, facts, largest};
 
 /// The thresholds that a row is held to.
-pub(super) fn limits<'a>(
+pub(crate) fn limits<'a>(
     row: &'a Row,
     thresholds: &'a [Threshold],
 ) -> impl Iterator<Item = &'a Threshold> {
@@ -20,7 +20,7 @@ pub(super) fn limits<'a>(
 }
 
 /// The details that `-v` adds, in lines of at most `width` columns.
-pub(super) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
+pub(crate) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
     let base = &sides[0];
     let wrap = |text: &str, indent: &str| wrapped(text, indent, width);
     let mut lines = wrap(&answer(sides, rows), "");
@@ -68,7 +68,7 @@ pub(super) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
 }
 
 /// A line for each limit of `--fail-on`.
-pub(super) fn held(rows: &[Row], thresholds: &[Threshold]) -> Vec<String> {
+pub(crate) fn held(rows: &[Row], thresholds: &[Threshold]) -> Vec<String> {
     let mut lines = Vec::new();
     for (row, limit) in rows.iter().flat_map(|row| limits(row, thresholds).map(move |it| (row, it)))
     {
@@ -206,7 +206,7 @@ const HEADER: [&str; 21] = [
 ];
 
 /// `compare.csv`.
-pub(super) fn table(rows: &[Row]) -> Vec<u8> {
+pub(crate) fn table(rows: &[Row]) -> Vec<u8> {
     let row = |row: &Row| {
         let found = row.found.as_ref().ok();
         let relative = found.and_then(|found| found.relative);
@@ -240,7 +240,7 @@ pub(super) fn table(rows: &[Row]) -> Vec<u8> {
 }
 
 /// A row for programs.
-pub(super) fn object(row: &Row, thresholds: &[Threshold]) -> Json {
+pub(crate) fn object(row: &Row, thresholds: &[Threshold]) -> Json {
     let found = row.found.as_ref().ok();
     let within = |(value, within): (f64, Interval)| json!({ "value": value, "lo": within.lo, "hi": within.hi });
     json!({

@@ -21,14 +21,14 @@ pub struct Tables<'a> {
 }
 
 /// The rows of one run, in the order of [`Tables::grown`]. Any thread can make them.
-pub(super) struct Rows {
+pub(crate) struct Rows {
     bytes: Vec<u8>,
     /// Where those of each table end.
     ends: [usize; 4],
 }
 
 impl Rows {
-    pub(super) fn of(plan: &Plan, made: &RunResult) -> Self {
+    pub(crate) fn of(plan: &Plan, made: &RunResult) -> Self {
         Self::write(plan, made).expect("memory takes every byte")
     }
 
@@ -81,7 +81,7 @@ impl<'a> Tables<'a> {
         self.append(&Rows::of(plan, made))
     }
 
-    pub(super) fn append(&mut self, Rows { bytes, ends }: &Rows) -> Result<(), Error> {
+    pub(crate) fn append(&mut self, Rows { bytes, ends }: &Rows) -> Result<(), Error> {
         let mut start = 0;
         for (table, end) in self.grown.iter_mut().zip(*ends) {
             table.add(&bytes[start..end])?;

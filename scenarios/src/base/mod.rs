@@ -1,0 +1,16 @@
+//! Errors, diagnostics, number formats and the terminal: what every other group uses.
+
+pub mod error;
+pub mod registry;
+pub mod stopwatch;
+pub(crate) mod pool;
+pub mod sources;
+pub mod setting_names;
+pub mod diagnostic;
+pub mod text_file;
+pub(crate) mod numbers;
+pub(crate) mod values;
+pub mod seeds;
+pub mod document;
+#[cfg(feature = "command-line")]
+pub mod terminal;

@@ -1,0 +1,19 @@
+//! What the runs showed, as data. All statistics of a result are computed here.
+
+pub mod evaluate;
+pub mod evidence;
+pub mod comparison;
+#[cfg(feature = "command-line")]
+pub(crate) mod failure;
+#[cfg(feature = "command-line")]
+pub mod marks;
+#[cfg(feature = "command-line")]
+pub(crate) mod naming;
+#[cfg(feature = "command-line")]
+pub(crate) mod yearly;
+#[cfg(feature = "command-line")]
+pub(crate) mod judged;
+#[cfg(feature = "command-line")]
+pub(crate) mod outcome;
+#[cfg(feature = "command-line")]
+pub(crate) mod assumptions;

@@ -1,0 +1,8 @@
+//! Readers of the data files that people have: tables, ballots, topologies and histories.
+
+pub mod sheet;
+pub(crate) mod input;
+pub mod ballots;
+pub mod rows;
+pub mod topology;
+pub mod history;

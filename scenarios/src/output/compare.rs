@@ -1,0 +1,5 @@
+//! Formats the findings of a comparison.
+
+pub(crate) mod answer;
+pub(crate) mod print;
+pub(crate) mod brief;

@@ -1,0 +1,21 @@
+//! Plans, executes and stores runs.
+
+pub mod divergence;
+pub mod verify;
+pub mod plan;
+pub mod table;
+pub mod codec;
+pub mod run_log;
+pub mod shard;
+pub mod sample;
+pub mod sweep;
+pub mod precision;
+pub mod results;
+pub(crate) mod capacity;
+#[cfg(feature = "command-line")]
+pub mod plan_file;
+pub mod run_file;
+#[cfg(feature = "command-line")]
+pub mod rerun;
+#[cfg(feature = "command-line")]
+pub mod tables;
