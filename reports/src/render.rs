@@ -230,6 +230,14 @@ impl<'a> Charts<'a> {
         Ok(Rendered { figures, skipped, warnings })
     }
 
+    /// Names settings as people write them, such as `crash=frankfurt`, in the charts and on the page. `label` takes
+    /// the id of a point and the name of a column.
+    #[doc(hidden)]
+    pub fn with_labels(mut self, label: &dyn Fn(&str, &str) -> Option<String>) -> Self {
+        self.tables.runs.set_labels(label);
+        self
+    }
+
     /// The pictures of all charts, each under a name of its own.
     fn named(&self, drawings: Vec<Drawing>, skipped: &mut Vec<Skipped>) -> Vec<Drawn> {
         let mut pictures: Vec<Drawn> = Vec::new();

@@ -92,7 +92,7 @@ impl Writer {
     fn rows(runs: &Runs, point: &Point) -> io::Result<(Vec<u8>, Vec<String>)> {
         let names = [&point.id, &point.protocol, &point.fault_script];
         let names = names.into_iter().map(|name| Cell::text(name));
-        let params = point.params.iter().map(|param| Cell::parameter(param));
+        let params = point.params[..runs.params.len()].iter().map(|param| Cell::parameter(param));
         let csv = csv::Writer::from_writer(Vec::new());
         let mut table = Self { csv, point: names.chain(params).collect(), warnings: Vec::new() };
         table.verdicts(runs, point)?;

@@ -172,3 +172,33 @@ impl Diagnostic {
         Self::of_config_error(error, root)
     }
 }
+
+pub(crate) mod answer {
+    use super::{Aggregate, Plan};
+    use crate::findings::sweep::Findings;
+    use crate::suite::Suite;
+
+    /// The answer of a suite.
+    pub fn of_suites(suites: &[Suite], planned: usize) -> String {
+        crate::suite::answer(suites, &[], planned)
+    }
+
+    /// The table of a sweep with a column for each region; empty where there are no regions.
+    pub fn regions(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> {
+        crate::output::screen::table::regions(&Findings::of(plan, aggregates, false))
+    }
+}
+
+pub(crate) mod comparison {
+    use sim_core::meaning::Better;
+
+    /// Whether a higher value of a metric is better; `None` where neither direction is.
+    #[deprecated = "use `registry::meaning(metric).better`"]
+    pub fn more_is_better(metric: &str) -> Option<bool> {
+        match crate::registry::meaning(metric).better {
+            Better::More => Some(true),
+            Better::Less => Some(false),
+            Better::Neither(_) => None,
+        }
+    }
+}

@@ -219,6 +219,22 @@ fn a_module_imports_only_modules_above_it() {
 }
 
 #[test]
+fn output_computes_no_statistic() {
+    let statistics =
+        ["CensoredSample", "metric_mean", "middle_of", "percentile(", ".quantile(", ".ends()"];
+    for (name, source) in
+        sources().iter().filter(|(name, _)| name.contains("scenarios/src/output/"))
+    {
+        for statistic in statistics {
+            assert!(
+                !source.contains(statistic),
+                "{name} uses `{statistic}`; that belongs in `findings`"
+            );
+        }
+    }
+}
+
+#[test]
 fn crates_depend_in_one_direction() {
     let manifest =
         |name: &str| fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");

@@ -11,13 +11,13 @@ use sim_core::fault::{FaultKind, When};
 use sim_core::outcome::{
     Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome, Verdict,
 };
-use sim_core::places::{Place, of_place};
 use sim_core::setup::{Gst, Setup};
 use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, Time};
 
 pub use crate::codec::{slice_at, slice_ns};
 use crate::guard::shielded;
+use crate::outage::{self, OUTAGE};
 use crate::service::Service;
 use crate::stats::{CensoredHistogram, Histogram, MeanShare, Observation, Proportion};
 pub use crate::timeline::{Slice, Timeline};
@@ -329,6 +329,13 @@ impl Aggregate {
     }
 
     fn add_measures(&mut self, outcome: &Outcome) {
+        let complete = |measure: Measure| match measure {
+            Measure::Value(value) => Some(value),
+            _ => None,
+        };
+        let pending = complete(outcome.metrics.ops_pending_count);
+        let slowest = complete(outcome.metrics.decide_max_ms);
+        let mut longest: Option<Observation> = None;
         for (metric, measure) in outcome.measures() {
             let (value, censored) = match measure {
                 Measure::None => continue,
@@ -341,17 +348,25 @@ impl Aggregate {
                 continue;
             }
             let censored = censored || is_part && metric.name.ends_with("_count");
-            let censored =
-                censored && !(is_late_at_the_end(outcome, value) && is_of_region(metric.name));
+            let mut seen = Observation { value, censored };
+            if outage::is_of_region(metric.name) {
+                seen = outage::of_region(seen, pending, slowest);
+            }
+            if outage::is_part(metric.name) {
+                longest = Some(longest.map_or(seen, |other| outage::larger(other, seen)));
+            }
             if let Some(headline) = self.headlines.get_mut(metric.name) {
-                headline.values.record(value, censored);
+                headline.values.record(value, seen.censored);
                 if !metric.may_be_censored {
                     headline.shares.record(value);
                 }
             }
             if let Some(sample) = self.samples.get_mut(metric.name) {
-                sample.push(Observation { value, censored });
+                sample.push(seen);
             }
+        }
+        if let Some(sample) = self.samples.get_mut(OUTAGE) {
+            sample.extend(longest);
         }
     }
 
@@ -367,17 +382,6 @@ impl Aggregate {
     pub fn timeline(&self) -> impl Iterator<Item = Slice> {
         self.timeline.slices()
     }
-}
-
-fn is_of_region(metric: &str) -> bool {
-    of_place(metric).is_some_and(|it| it.what == Place::Outage)
-}
-
-/// Whether an outage lacks its end only because the last request was answered late, with no other after it.
-fn is_late_at_the_end(outcome: &Outcome, outage_ms: f64) -> bool {
-    let Metrics { ops_pending_count, decide_max_ms, .. } = outcome.metrics;
-    ops_pending_count == Measure::Value(0.0)
-        && matches!(decide_max_ms, Measure::Value(slowest) if outage_ms <= 2.0 * slowest)
 }
 
 /// The horizon at which liveness is checked in a run with these faults, if the scenario says how

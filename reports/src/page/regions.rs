@@ -1,9 +1,11 @@
 //! The table of points by regions: what the clients of each region got.
 
 use super::escaped;
+use crate::plot::Statistic;
 use crate::plot::series::labels;
-use crate::plot::{Statistic, rough};
 use crate::row::{Point, Runs};
+use crate::stats::CensoredSample;
+use records::numbers::observed;
 use sim_core::places::{OfPlace, Place, of_place};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -59,8 +61,6 @@ fn told(runs: &Runs, point: &Point, place: &OfPlace) -> Option<String> {
         Place::Outage => "outage",
         Place::Latency => "latency",
     };
-    Some(match Statistic::Quantile(0.5).of(metric, &sample).0 {
-        Some(value) => format!("{name} {}\u{a0}ms", rough(value)),
-        None => format!("{name} beyond the end of runs"),
-    })
+    let median = CensoredSample::new(sample).median()?;
+    Some(format!("{name} {}", escaped(&observed(metric, median)).replace(' ', "\u{a0}")))
 }

@@ -56,7 +56,6 @@ pub use palette::themed;
 pub(crate) use pictured::pictured;
 pub(crate) use raster::{contact_sheet, outlined};
 pub use raster::{pdf, png};
-pub(crate) use scale::rough;
 pub use sheet::Size;
 pub use spec::{Asked, ChartSpec, Statistic, drawn};
 pub(crate) use verdicts::sentence;

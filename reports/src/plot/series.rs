@@ -202,6 +202,9 @@ pub(super) fn settings(runs: &Runs, point: &Point, params: &[usize]) -> String {
     let is_target = |name: &str| name.starts_with("fault_") && name.ends_with("_target");
     let targets = runs.params.iter().filter(|name| is_target(name)).count();
     let setting = |&index: &usize| {
+        if let Some(label) = runs.label(point, index) {
+            return clean(label);
+        }
         // Where one target is varied, it goes without saying of which fault it is.
         let name = match &*runs.params[index] {
             name if targets == 1 && is_target(name) => "target",
@@ -209,7 +212,12 @@ pub(super) fn settings(runs: &Runs, point: &Point, params: &[usize]) -> String {
         };
         setting(name, &point.params[index])
     };
-    params.iter().map(setting).collect::<Vec<_>>().join(", ")
+    params.iter().map(setting).collect::<Vec<_>>().join(separator(runs, point))
+}
+
+/// What stands between the parts of a label: settings as people type them need no comma.
+pub(super) fn separator(runs: &Runs, point: &Point) -> &'static str {
+    if (0..runs.params.len()).any(|index| runs.label(point, index).is_some()) { " " } else { ", " }
 }
 
 /// The label of each point: protocol, fault script and parameters, as far as they differ between
@@ -229,7 +237,7 @@ pub(crate) fn labels(runs: &Runs, points: &[&Point], except: &[&str]) -> Vec<Str
         if !params.is_empty() {
             parts.push(settings(runs, point, &params));
         }
-        parts.join(", ")
+        parts.join(separator(runs, point))
     };
     points.iter().map(label).collect()
 }

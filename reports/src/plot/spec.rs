@@ -8,7 +8,7 @@ mod painting;
 use self::painting::Layout;
 use super::palette::SERIES_MAX;
 use super::scale::{Scale, rough};
-use super::series::{counts, distinguishing, readable, settings};
+use super::series::{counts, distinguishing, readable, separator, settings};
 use super::sheet::{Size, Told};
 use super::{Drawing, Picture, Undrawn};
 use crate::cell::{Cell, CsvText};
@@ -16,8 +16,7 @@ use crate::error::Error;
 use crate::row::{Point, Run, Runs, VERDICTS};
 use crate::size::{Fit, Frame};
 use crate::stats::{
-    CensoredSample, Interval, Observation, Proportion, metric_mean, middle_of,
-    percentile_with_interval,
+    CensoredSample, Interval, Observation, Proportion, metric_mean, percentile_with_interval,
 };
 use std::collections::BTreeSet;
 
@@ -136,6 +135,13 @@ impl Key {
             Self::Script => &point.fault_script,
             Self::Param(index) => &point.params[index],
         }
+    }
+
+    /// Its value at a point as people write it, or else its cell.
+    fn value<'a>(self, runs: &Runs, point: &'a Point) -> &'a str {
+        let Self::Param(index) = self else { return self.cell(point) };
+        let written = runs.label(point, index).and_then(|label| label.split_once('='));
+        written.map_or_else(|| self.cell(point), |(_, value)| value.trim_matches('\''))
     }
 
     /// What a reader calls it at a point.
@@ -278,7 +284,7 @@ impl<'a> View<'a> {
             if let Some(number) = number(point).filter(|_| is_number) {
                 return Some(number);
             }
-            let cell = x?.cell(point);
+            let cell = x?.value(runs, point);
             let at = categories.iter().position(|known| known == cell);
             let at = at.unwrap_or_else(|| {
                 categories.push(cell.to_owned());
@@ -288,7 +294,7 @@ impl<'a> View<'a> {
         };
         let label = |keys: &[Key], point: &Point| {
             let parts: Vec<String> = keys.iter().map(|key| key.label(runs, point)).collect();
-            parts.join(", ")
+            parts.join(separator(runs, point))
         };
         let (mut plots, mut names): (Vec<Plot<'a>>, Vec<String>) = (Vec::new(), Vec::new());
         for (metric, called) in &spec.y {
@@ -516,14 +522,14 @@ impl<'a> Mark<'a> {
 /// The values of a metric at a point. A run that answered nothing ranks as slower than all others:
 /// leaving it out would make a protocol look faster the more often it fails.
 fn sample(runs: &Runs, point: &Point, metric: &str) -> Vec<Observation> {
-    let Some(column) = runs.column(metric) else { return Vec::new() };
+    let read = runs.reader(metric);
     let (asked, answered) = (runs.metric("ops_count"), runs.metric("ops_ok_count"));
     let value = |run: &Run| {
         let of = |index: Option<usize>| index.and_then(|index| run.metrics[index]);
         let is_unanswered =
             metric.starts_with("decide_") && of(asked) > Some(0.0) && of(answered) == Some(0.0);
         let slowest = is_unanswered.then_some(Observation { value: f64::INFINITY, censored: true });
-        run.observation(column).or(slowest)
+        read(run).or(slowest)
     };
     point.runs.iter().filter_map(value).collect()
 }
@@ -541,11 +547,16 @@ impl Statistic {
                 let mean = metric_mean(metric, &values).filter(|_| is_complete);
                 mean.map_or((None, unknown), |mean| (Some(mean.value), mean.interval))
             }
+            Self::Quantile(0.5) => {
+                let median = censored.median().filter(|median| !median.censored);
+                // The median of few runs is shown without an interval.
+                let has_interval = censored.quantile(0.5).is_ok();
+                let interval = if has_interval { censored.quantile_interval(0.5) } else { unknown };
+                (median.map(|median| median.value), interval)
+            }
             Self::Quantile(q) if is_complete => match percentile_with_interval(censored.ended(), q)
             {
                 Ok(found) => (Some(found.value), found.interval),
-                // The middle one of few runs is shown without an interval; their tails are not known.
-                Err(_) if q == 0.5 => (middle_of(censored.ended()), unknown),
                 Err(_) => (None, unknown),
             },
             Self::Quantile(q) => {

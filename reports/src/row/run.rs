@@ -6,6 +6,7 @@
 use super::cells::{Cells, Table};
 use crate::error::Error;
 use crate::stats::Observation;
+use records::outage::{self, OUTAGE};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -223,8 +224,49 @@ impl Runs {
     /// The values of a metric at a point, in the order of the runs, without those to which it does
     /// not apply. A metric without a `_censored` twin is never censored.
     pub fn observations(&self, point: &Point, metric: &str) -> Vec<Observation> {
-        let Some(column) = self.column(metric) else { return Vec::new() };
-        point.runs.iter().filter_map(|run| run.observation(column)).collect()
+        point.runs.iter().filter_map(self.reader(metric)).collect()
+    }
+
+    /// Reads a metric from a run. The outage has no column, and is derived from its parts.
+    pub(crate) fn reader(&self, metric: &str) -> impl Fn(&Run) -> Option<Observation> + use<> {
+        let mut parts: Vec<(Column, bool)> = Vec::new();
+        for (name, column) in self.columns() {
+            if name == metric || metric == OUTAGE && outage::is_part(name) {
+                parts.push((column, outage::is_of_region(name)));
+            }
+        }
+        let [pending, slowest] = ["ops_pending_count", "decide_max_ms"].map(|it| self.column(it));
+        move |run| {
+            let complete = |column: Option<Column>| {
+                run.observation(column?).filter(|seen| !seen.censored).map(|seen| seen.value)
+            };
+            let part = |&(column, is_of_region): &(Column, bool)| {
+                let seen = run.observation(column)?;
+                if is_of_region {
+                    return Some(outage::of_region(seen, complete(pending), complete(slowest)));
+                }
+                Some(seen)
+            };
+            parts.iter().filter_map(part).reduce(outage::larger)
+        }
+    }
+
+    /// Stores how people write each parameter of each point, such as `crash=frankfurt`. `label` takes the id of a
+    /// point and the name of a parameter. The labels follow the cells in [`Point::params`], since released
+    /// types cannot get a field.
+    pub(crate) fn set_labels(&mut self, label: &dyn Fn(&str, &str) -> Option<String>) {
+        for point in &mut self.points {
+            point.params.truncate(self.params.len());
+            for name in &self.params {
+                point.params.push(label(&point.id, name).unwrap_or_default());
+            }
+        }
+    }
+
+    /// The label of a parameter at a point, if one was set.
+    pub(crate) fn label<'a>(&self, point: &'a Point, param: usize) -> Option<&'a str> {
+        let label = point.params.get(self.params.len() + param)?;
+        (!label.is_empty()).then_some(label)
     }
 
     /// Where a metric stands.

@@ -5,7 +5,8 @@
 
 use std::sync::OnceLock;
 
-use sim_core::meaning::Meaning;
+use records::outage::OUTAGE;
+use sim_core::meaning::{Better, Meaning, Over};
 use sim_core::outcome::{Metric, Metrics};
 use sim_core::places;
 use sim_core::simulation::Entry;
@@ -91,6 +92,10 @@ pub fn metrics() -> Vec<(&'static Metric, &'static str)> {
 
 /// What a metric means. One of which nobody says anything goes by its name, and neither way is better.
 pub fn meaning(metric: &str) -> Meaning {
+    if metric == OUTAGE {
+        let words = "longest outage";
+        return Meaning { metric: OUTAGE, words, better: Better::Less, over: Over::Requests };
+    }
     let own = entries().iter().flat_map(|entry| entry.meanings);
     let known = Metrics::MEANINGS.iter().chain(own).find(|known| known.metric == metric);
     known.copied().or_else(|| places::meaning(metric)).unwrap_or(Meaning::unknown(""))

@@ -156,6 +156,54 @@ fn rename(
     }
 }
 
+/// The keys of a scenario file.
+pub(crate) const KEYS: [&str; 34] = [
+    "adversary",
+    "allow_unsafe",
+    "append",
+    "budget",
+    "chart",
+    "check",
+    "clock",
+    "corrections",
+    "cost",
+    "defaults",
+    "delta",
+    "disk",
+    "expect",
+    "extends",
+    "fault",
+    "gst",
+    "horizon",
+    "known",
+    "limits",
+    "linger",
+    "liveness_timeout",
+    "matrix",
+    "name",
+    "network",
+    "order",
+    "patience",
+    "per_year",
+    "profile",
+    "protocol",
+    "recovery",
+    "sweep",
+    "timing",
+    "title",
+    "workload",
+];
+
+/// Whether `WORD=VALUE` on the command line has a meaning of its own, so that it cannot stand for a key of the
+/// protocol or the workload.
+#[cfg(feature = "command-line")]
+pub(crate) fn is_reserved(word: &str) -> bool {
+    KEYS.contains(&word)
+        || stored(word) != word
+        || ["at", "for", "every", "until", "lie", "tolerates"].contains(&word)
+        || sim_core::fault::FaultKind::ALL.iter().any(|info| info.name == word)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

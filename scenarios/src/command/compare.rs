@@ -11,6 +11,7 @@ use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::evaluate::worst;
 use crate::expect::Stat;
+use crate::findings::compared::Compared;
 use crate::output::compare::{answer, brief, print};
 use crate::results::ENGINE;
 use crate::scenario::Overrides;
@@ -40,24 +41,27 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
         }
         super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
     }
+    let labels = prepared[0].labels();
     let (sides, plan) = running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let code = worst(limits);
+    let compared = Compared::of(&sides, &rows, labels);
     if format == Format::Json {
-        terminal.document(&json!({
+        let mut document = json!({
             "schema": "synod.compare/1",
             "engine": ENGINE,
-            "answer": answer::answer(&sides, &rows),
             "sides": sides.iter().map(|side| &side.label).collect::<Vec<_>>(),
             "rows": rows.iter().map(|row| print::object(row, &thresholds)).collect::<Vec<_>>(),
             "exit_code": code,
-        }))?;
+        });
+        answer::add_to(&compared, &mut document);
+        terminal.document(&document)?;
     } else {
-        let (mut screen, topic) = brief::screen(&sides, &rows);
-        screen.block(print::held(&rows, &thresholds));
+        let (mut screen, topic) = brief::screen(&compared);
+        screen.block(print::held(&compared, &thresholds));
         if terminal.is_verbose() {
-            screen.block(print::human(&sides, &rows, terminal.width()));
+            screen.block(print::human(&compared, terminal.width()));
         }
         let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
         screen.block(screen::assumed(points.iter(), topic));

@@ -3,23 +3,24 @@
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Settings, Value};
 
-use crate::aggregate::Aggregate;
 use crate::cli::{EndingArgs, Format, OverArgs};
 use crate::error::Error;
-use crate::evaluate::{self, Answer, Evaluation, worst};
+use crate::findings::caveat;
+use crate::findings::sweep::Findings;
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
+use crate::output::answer::Summary;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::pool::pool;
 use crate::question::short;
 use crate::results::{self, Folder};
 use crate::scenario::Overrides;
-use crate::terminal::{Terminal, plural, wrapped};
+use crate::terminal::{SHOWN, Terminal, plural, wrapped};
 
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
-use super::manifest::{Ending, Manifest, manifest};
-use super::screen::{self, sweep::Swept};
+use super::manifest::{Ending, Manifest};
+use super::screen;
 use super::summary;
 use crate::precision::{Adaptive, Found};
 
@@ -61,52 +62,51 @@ pub fn conclude(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
-    let Finished { plan, recipe, folder, gathered: result, jobs } = *finished;
-    let folds = &result.folds;
-    let evaluated = evaluate_all(plan, folds);
-    let code = exit_code(&evaluated, folds, result.made < plan.runs(), args.no_fail);
+    let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
+    let findings = Findings::of(plan, &result.folds, args.no_fail);
+    let (summary, code) = (Summary::of(&findings), findings.code);
     let ending = Ending {
-        recipe,
+        recipe: plan_file,
         shard: None,
         adaptive: result.adaptive.as_ref(),
         made: result.made,
-        folds,
-        judgements: &evaluated,
+        folds: &result.folds,
+        judgements: &findings.evaluations,
         code: Some(code),
     };
-    let swept = Swept { plan, folds, evaluated: &evaluated, failures: &result.failures.first };
+    let manifest = Manifest::of_findings(&findings, &summary, &ending, jobs);
+    let cause = findings.cause(&result.failures.first);
     let (written, screen) = pool(jobs)?.join(
-        || Manifest::of(plan, &ending, jobs).write(folder),
-        || (format != Format::Json).then(|| swept.screen()),
+        || manifest.write(folder),
+        || (format != Format::Json).then(|| screen::sweep::screen(&findings, &summary, cause)),
     );
     written?;
-    // An interrupted sweep is to end; it will have all its runs another time.
-    // A failure that the scenario expects needs no repair.
-    let as_expected = evaluated.iter().flatten().all(|it| it.answer == Answer::Holds);
-    let is_told = !args.no_figures && !as_expected;
+    // An interrupted sweep should end at once, and an expected failure needs no fix.
+    let is_unexpected = !args.no_figures && findings.unmet().is_some();
     let shrinks = match (result.made == plan.runs(), args.shrink) {
         (true, true) => Shrinks::Fully,
-        (true, false) if is_told => Shrinks::Briefly,
+        (true, false) if is_unexpected => Shrinks::Briefly,
         _ => Shrinks::Never,
     };
     let events = result.failures.events_each();
     let store = FailureStore { plan, folder, shrinks, events, jobs };
     let kept = result.failures.keep(&store, terminal);
     let Some(screen) = screen else {
-        let mut document = manifest(plan, &ending, jobs);
+        let mut document = json!(manifest);
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
-        document["answer"] = json!(super::answer::of_sweep(plan, folds, &evaluated));
         return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
     };
     screen.print(terminal)?;
     let dir = super::quoted(&folder.dir().to_string_lossy());
-    let next = Some(swept.next(&dir, &recipe.overrides)).filter(|_| result.made == plan.runs());
+    let is_complete = result.made == plan.runs();
+    let next =
+        is_complete.then(|| screen::sweep::next(&findings, cause, &dir, &plan_file.overrides));
     if terminal.is_verbose() {
-        let lines = lines(finished, &evaluated, &kept, terminal.width());
+        let lines = lines(finished, &findings, &kept, terminal.width());
         lines.iter().try_for_each(|line| terminal.line(line))?;
         terminal.line("")?;
-        comparison(plan, recipe).map_or(Ok(()), |command| terminal.exact(&command))?;
+        comparison(plan, plan_file).map_or(Ok(()), |command| terminal.exact(&command))?;
     } else {
         let stopped = result.adaptive.iter().flat_map(|adaptive| adapted(plan, adaptive));
         stopped
@@ -200,25 +200,30 @@ fn json_of(mut document: Json, folder: &Folder, rendered: Option<&reports::Rende
 /// The details that `-v` adds.
 fn lines(
     finished: &Finished<'_>,
-    evaluated: &[Vec<Evaluation>],
+    findings: &Findings<'_>,
     kept: &[FailureReport<'_>],
     width: usize,
 ) -> Vec<String> {
     let Finished { plan, recipe, folder, gathered: result, .. } = *finished;
     let Overrides { set, profile, .. } = recipe.overrides.clone();
     let laid = OverArgs { set, profile };
-    let answer = super::answer::of_sweep(plan, &result.folds, evaluated);
-    let mut lines = wrapped(&answer, "", width);
-    lines.extend(super::answer::regions(plan, &result.folds));
-    lines.extend([String::new(), title(plan)]);
-    lines.extend(summary::stamps(plan));
+    let mut lines = vec![String::new(), title(plan)];
     let wrap = |lines: Vec<String>| -> Vec<String> {
         lines.iter().flat_map(|line| wrapped(line, "      ", width)).collect()
     };
+    // The first screen omits these after a failure.
+    let mut caveats = findings.caveats.clone();
+    let more = caveat::of_faults(plan, &result.folds, true).into_iter();
+    for it in more.chain(caveat::of_guarantees(&result.folds)).take(SHOWN) {
+        if !caveats.contains(&it) {
+            caveats.push(it);
+        }
+    }
     let sections = [
-        summary::points(plan, &result.folds, width),
-        summary::expectations(plan, evaluated),
-        wrap(summary::ineffective_faults(plan, &result.folds)),
+        summary::tables(findings, width),
+        if plan.points.len() > 1 { screen::table::regions(findings) } else { Vec::new() },
+        summary::checks(findings),
+        wrap(caveats.iter().map(|it| format!("  {}", crate::output::caveat::line(it))).collect()),
         wrap(super::judged::untested(plan, &result.folds)),
         wrap(super::marks::lines(&result.folds)),
         result.adaptive.as_ref().map_or_else(Vec::new, |adaptive| adapted(plan, adaptive)),
@@ -306,33 +311,4 @@ pub fn tell_kept(result: &SweepResult, folder: &Folder, terminal: &Terminal) {
         let damaged = result.damaged;
         terminal.warn(&format!("  {damaged} damaged lines in {dir}/parts were dropped"));
     }
-}
-
-pub(super) fn evaluate_all(plan: &Plan, folds: &[Aggregate]) -> Vec<Vec<Evaluation>> {
-    let of_scenario = |index: usize| {
-        let folds: Vec<&Aggregate> = folds[plan.ranges[index].clone()].iter().collect();
-        let expectations = plan.scenarios[index].expectations.iter();
-        expectations.map(|expectation| evaluate::evaluate(expectation, &folds)).collect()
-    };
-    (0..plan.scenarios.len()).map(of_scenario).collect()
-}
-
-pub(super) fn exit_code(
-    evaluated: &[Vec<Evaluation>],
-    folds: &[Aggregate],
-    stopped: bool,
-    no_fail: bool,
-) -> u8 {
-    let code = forgiven(evaluate::exit_code(evaluated.iter().flatten(), folds), no_fail);
-    // What a stopped sweep leaves open is open because it was stopped.
-    match (stopped, code) {
-        (true, 20) => 5,
-        (true, code) => worst([code, 5]),
-        (false, code) => code,
-    }
-}
-
-/// The exit code of `--no-fail`: what expectations say does not count.
-pub(super) const fn forgiven(code: u8, no_fail: bool) -> u8 {
-    if no_fail && matches!(code, 10 | 11 | 12 | 20) { 0 } else { code }
 }

@@ -91,7 +91,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         terminal.line(&format!(
             "# the first of {} points: {}",
             plan.points.len(),
-            first.label()
+            crate::label::label(first)
         ))?;
     }
     let rows: Vec<Vec<String>> = settings

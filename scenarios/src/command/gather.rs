@@ -229,6 +229,13 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         let of_service = [Metrics::CARRIED, Metrics::LATENCY, crate::phrase::UNAVAILABLE];
         let wanted = wanted
             .chain(of_service.into_iter().filter(|_| is_small && point.entry.about.is_service));
+        let mut wanted: Vec<&str> = wanted.collect();
+        if is_small && index < SHOWN {
+            wanted.extend(crate::aggregate::headlines(point.entry.metrics));
+        }
+        if wanted.iter().any(|metric| records::outage::is_part(metric)) {
+            wanted.push(records::outage::OUTAGE);
+        }
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
         if index >= SHOWN {
             // The summary does not get so far, and a histogram for each metric takes the most memory.

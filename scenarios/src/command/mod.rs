@@ -56,7 +56,7 @@ fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenari
     let count = scenario.points.len();
     if count > 1 {
         let first = &scenario.points[0];
-        let label = first.label();
+        let label = crate::label::label(first);
         terminal.note(&format!(
             "the first of {count} points: {} {label}  (choose another with --set)",
             first.entry.name

@@ -106,7 +106,7 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     } else if format == Format::Json {
         terminal.document(&rerun.document(code))?;
     } else {
-        crate::command::judged::stamps(&rerun.point)
+        crate::output::caveat::stamps(&rerun.point)
             .iter()
             .try_for_each(|stamp| terminal.line(stamp))?;
         rerun.lines().iter().try_for_each(|line| terminal.line(line))?;
@@ -142,7 +142,7 @@ fn of_row(recorded: Recorded) -> Result<Rerun, Error> {
         }
     };
     let (scenario, point) = (recorded.scenario, recorded.point);
-    let label = point.label();
+    let label = crate::label::label(&point);
     Ok(Rerun { scenario, point, outcome, trace, label, was: (expected.0, None), told })
 }
 

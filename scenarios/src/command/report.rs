@@ -145,7 +145,7 @@ fn write_in_pool(
     for text in wanted {
         names.extend(folder.add(text, &plan)?);
     }
-    let charts = reports::Charts::read(dir, &folder.charts, folder.with_usual)?;
+    let charts = charts::read_tables(dir, &plan, &folder.charts, folder.with_usual)?;
     let (rendered, page) = super::page::write_with(dir, (&recipe, &plan), charts)?;
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
@@ -153,7 +153,7 @@ fn write_in_pool(
     let texts: Vec<&String> = folder.added.iter().map(|(text, _)| text).collect();
     crate::text_file::write(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
     folder.charts.retain(|asked| names.contains(&asked.spec.name));
-    Ok((reports::render_asked(dir, &folder.charts, false)?, Some(page)))
+    Ok((charts::read_tables(dir, &plan, &folder.charts, false)?.write()?, Some(page)))
 }
 
 /// What was drawn and what was skipped, in one line.

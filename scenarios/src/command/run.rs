@@ -132,7 +132,7 @@ fn human(
     decided: Option<(&str, String)>,
 ) -> Vec<String> {
     let (name, protocol, seed) = (crate::diagnostic::clean(name), point.entry.name, outcome.seed);
-    let title = format!("{name}  {protocol}  seed {seed}  {}", point.label());
+    let title = format!("{name}  {protocol}  seed {seed}  {}", crate::label::label(point));
     let mut lines = vec![title.trim_end().to_owned()];
     lines.extend(concluded(point, outcome));
     lines.extend(decided.map(|(title, text)| format!("{title:<10}{text}")));

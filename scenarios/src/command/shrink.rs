@@ -26,7 +26,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
     if let Some(out) = &args.out {
         spare(&scenario, out)?;
     }
-    for stamp in crate::command::judged::stamps(&point) {
+    for stamp in crate::output::caveat::stamps(&point) {
         terminal.note(&stamp);
     }
     let jobs = super::threads::jobs(args.threads.jobs, terminal);

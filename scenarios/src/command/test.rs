@@ -9,29 +9,26 @@ use serde_json::json;
 
 use crate::catalog;
 use crate::cli::{Format, TestArgs};
-use crate::diagnostic::clean;
 use crate::error::Error;
 use crate::evaluate::{Answer, worst};
 use crate::evidence::FailingSeeds;
 use crate::export::mermaid;
+use crate::findings::sweep::{Findings, forgiven};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::results::{self, ENGINE, Folder, Lock};
 use crate::scenario::{self, Overrides};
 use crate::sources::Sources;
 use crate::stopwatch::Stopwatch;
-use crate::suite::{Suite, Tried, github, junit};
+use crate::suite::{self, Suite, Tried, Wording, github, junit};
 use crate::sweep;
-use crate::terminal::{Terminal, aligned, painted, plural};
+use crate::terminal::Terminal;
 
 use super::gather::SweepJob;
-use super::manifest::{Ending, manifest};
-use super::screen::{self, Screen};
+use super::manifest::{Ending, Manifest};
+use super::screen;
 use super::tables::Tables;
 use crate::reproduce::traced;
-
-/// Failing cases of a scenario that are told; the others are counted.
-const TOLD: usize = 5;
 
 /// Seconds from which on the end of a scenario is told at once.
 const SLOW_S: f64 = 2.0;
@@ -60,7 +57,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let plans = plans.collect::<Result<Vec<_>, _>>()?;
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let interrupted = super::threads::interruption();
-    let mut suites = Vec::new();
+    let (mut suites, mut wordings) = (Vec::new(), Vec::new());
     for plan in &plans {
         let profile = plan.scenarios[0].profile.clone();
         let recipe = PlanFile::of(plan, Overrides { profile, ..overrides.clone() }, None);
@@ -70,9 +67,11 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             .transpose()?;
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
-        let suite = one(plan, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
+        let (suite, wording) =
+            one(plan, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
         drop(held);
         suites.push(suite);
+        wordings.push(wording);
         // The result begins with the answer, which is known when all have ended.
         if let Some(suite) = suites
             .last()
@@ -92,24 +91,31 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         terminal.warn(&format!("interrupted: {ran} of {all} scenarios were started"));
         code = worst([code, 5]);
     }
-    let code = super::conclude::forgiven(code, args.no_fail);
+    let code = forgiven(code, args.no_fail);
     let count = |wanted: fn(Answer) -> bool| suites.iter().filter(|s| wanted(s.answer())).count();
     let passed = count(|answer| answer == Answer::Holds);
     let failed = count(|answer| matches!(answer, Answer::Broken(_)));
     let inconclusive = count(|answer| answer == Answer::Open);
     if format == Format::Json {
+        let scenario = |(suite, Wording { summary, .. }): (&Suite, &Wording)| {
+            let mut scenario = suite.json();
+            summary.add_to(&mut scenario);
+            scenario
+        };
         terminal.document(&json!({
             "schema": "synod.test/1",
             "engine": ENGINE,
-            "answer": super::answer::of_suites(&suites, plans.len()),
+            "answer": suite::answer(&suites, &wordings, plans.len()),
             "passed": passed,
             "failed": failed,
             "inconclusive": inconclusive,
             "exit_code": code,
-            "scenarios": suites.iter().map(Suite::json).collect::<Vec<_>>(),
+            "scenarios": suites.iter().zip(&wordings).map(scenario).collect::<Vec<_>>(),
         }))?;
     } else {
-        tell(&suites, &plans, terminal)?;
+        screen::suite::screen(&suites, &wordings, plans.len(), terminal.is_verbose())
+            .print(terminal)?;
+        next(&suites, &plans, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
                 "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
@@ -118,10 +124,10 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     }
     // What was found is told by now, whether or not a file takes it.
     if let Some(path) = &args.junit {
-        crate::text_file::write(path, junit::report(&suites, !args.xunit)?)?;
+        crate::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
     }
     if args.github {
-        tell_github(&suites, &plans, terminal)?;
+        tell_github(&suites, &wordings, &plans, terminal)?;
     }
     Ok(code)
 }
@@ -196,7 +202,7 @@ fn one(
     (folder, terminal): (Option<&Folder>, &Terminal),
     jobs: usize,
     interrupted: &AtomicBool,
-) -> Result<Suite, Error> {
+) -> Result<(Suite, Wording), Error> {
     let begin = |folder| {
         let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
         super::gather::begin(&job, terminal)
@@ -216,8 +222,8 @@ fn one(
     let made = sweep::run_in_memory(plan, jobs, interrupted, &mut take)?;
     let seconds = watch.seconds();
     super::gather::learn_horizons(plan, &mut folds);
-    let evaluated = super::conclude::evaluate_all(plan, &folds);
-    let code = super::conclude::exit_code(&evaluated, &folds, made < plan.runs(), false);
+    let findings = Findings::of(plan, &folds, false);
+    let (wording, evaluated, code) = (Wording::of(&findings), &findings.evaluations, findings.code);
     if let (Some(folder), Some(tables)) = (folder, tables) {
         tables.finish(&folds)?;
         let ending = Ending {
@@ -226,10 +232,15 @@ fn one(
             adaptive: None,
             made,
             folds: &folds,
-            judgements: &evaluated,
+            judgements: evaluated,
             code: Some(code),
         };
-        folder.write_manifest(&manifest(plan, &ending, jobs))?;
+        folder.write_manifest(&json!(Manifest::of_findings(
+            &findings,
+            &wording.summary,
+            &ending,
+            jobs
+        )))?;
     }
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
     let (folds, evidence) = (&folds[..], &evidence[..]);
@@ -242,115 +253,31 @@ fn one(
             seed,
         )
     };
-    Ok(Suite::of(&tried, &repro))
+    Ok((Suite::of(&tried, &repro), wording))
 }
 
-/// Says which scenarios failed and why, and then how each ended.
-fn tell(suites: &[Suite], plans: &[Plan], terminal: &mut Terminal) -> Result<(), Error> {
-    let mut screen = Screen::default();
-    let unmet = suites.iter().filter(|suite| suite.answer() != Answer::Holds);
-    let worst = unmet.min_by_key(|suite| suite.answer() == Answer::Open);
-    let answer = super::answer::of_suites(suites, plans.len());
-    // What can be missed matters where nothing was found.
-    let answer =
-        answer.split(" Failures in fewer").next().filter(|_| worst.is_some()).unwrap_or(&answer);
-    screen.say(worst.map_or("✓", |suite| suite.answer().mark()), answer);
-    for (suite, plan) in suites.iter().zip(plans) {
-        let (scenario, name) = (&plan.scenarios[0], clean(&suite.name));
-        if let Some((known, first)) = scenario.known.as_deref().map(clean).zip(suite.cases.first())
-        {
-            match first.answer {
-                Answer::Broken(_) => screen.say(
-                    "✗",
-                    &format!(
-                        "{name}: the known failure is gone ({known}): delete the line `known`"
-                    ),
-                ),
-                _ => screen.say("!", &format!("{name}: known failure: {known}")),
-            }
-        }
-        let Some(case) = suite.failing().find(|case| case.answer == suite.answer()) else {
-            continue;
-        };
-        let place =
-            case.place.as_ref().map_or(name, |place| format!("{}:{}", place.file, place.line));
-        let written = scenario
-            .expectations
-            .iter()
-            .find(|it| [it.to_string(), it.claim.to_string()].contains(&case.claim));
-        let told = written.map_or_else(
-            || case.found.clone(),
-            |it| screen::unmet(&it.claim, case.answer, &case.found),
-        );
-        let at = if suite.points > 1 {
-            format!(" ({})", screen::short_label(&case.point.1))
-        } else {
-            String::new()
-        };
-        screen.say(" ", &format!("{place}: expected {told}{at}"));
-        case.witness.iter().for_each(|witness| screen.say(" ", witness));
-    }
-    let row = |it: &Suite| {
-        vec![
-            format!("  {} {}", painted(it.answer().mark()), clean(&it.name)),
-            format!("{} run{}", it.runs, plural(it.runs)),
-        ]
-    };
-    screen.block(match terminal.is_verbose() {
-        true => suites.iter().flat_map(lines).collect(),
-        false => aligned(&suites.iter().map(row).collect::<Vec<_>>()),
-    });
-    screen.print(terminal)?;
-    let first = suites.iter().position(|it| worst.is_some_and(|worst| std::ptr::eq(it, worst)));
-    let name = super::quoted(&plans[first.unwrap_or(0)].scenarios[0].reference);
+/// Prints the command that shows the worst failure, or else one that looks for more.
+fn next(suites: &[Suite], plans: &[Plan], terminal: &mut Terminal) -> Result<(), Error> {
+    let unmet = (0..suites.len()).filter(|at| suites[*at].answer() != Answer::Holds);
+    let worst = unmet.min_by_key(|at| suites[*at].answer() == Answer::Open);
+    let name = super::quoted(&plans[worst.unwrap_or(0)].scenarios[0].reference);
     terminal.line("")?;
-    match worst.and_then(|suite| suite.failing().find_map(|case| case.repro.as_ref())) {
+    let Some(worst) = worst else { return screen::next(&format!("fuzz {name}"), terminal) };
+    match suites[worst].failing().find_map(|case| case.repro.as_ref()) {
         Some(repro) => terminal.exact(&format!("next     {repro}")),
-        None => screen::next(
-            &format!("{} {name}", if worst.is_some() { "sweep" } else { "fuzz" }),
-            terminal,
-        ),
+        None => screen::next(&format!("sweep {name}"), terminal),
     }
-}
-
-/// The details of a scenario that `-v` adds.
-fn lines(suite: &Suite) -> Vec<String> {
-    let name = crate::diagnostic::clean(&suite.name);
-    let mut lines = vec![format!(
-        "{} {name}  {} point{} × seeds {}  {:.1} s",
-        painted(suite.answer().mark()),
-        suite.points,
-        plural(suite.points as u64),
-        suite.seeds,
-        suite.seconds
-    )];
-    for case in suite.failing().take(TOLD) {
-        let place = case
-            .place
-            .as_ref()
-            .map_or_else(|| suite.shown.clone(), |place| format!("{}:{}", place.file, place.line));
-        let mark = painted(case.answer.mark());
-        lines.push(format!(
-            "    {mark} {place}  {}: {}  ({})",
-            case.claim, case.found, case.point.1
-        ));
-        lines.extend(case.witness.iter().map(|witness| format!("        {witness}")));
-        if let Some(repro) = &case.repro {
-            let ending = plural(case.seeds.len() as u64);
-            lines.push(format!("        seed{ending} {}  {repro}", junit::seeds(case)));
-        }
-    }
-    let failing = suite.failing().count();
-    if failing > TOLD {
-        lines.push(format!("    … and {} more", failing - TOLD));
-    }
-    lines
 }
 
 /// Annotations go to stderr, which the runner reads as well as stdout and which is not for
 /// results; the summary is appended to the file that the runner names.
-fn tell_github(suites: &[Suite], plans: &[Plan], terminal: &Terminal) -> Result<(), Error> {
-    github::annotations(suites).iter().for_each(|line| terminal.warn(line));
+fn tell_github(
+    suites: &[Suite],
+    wordings: &[Wording],
+    plans: &[Plan],
+    terminal: &Terminal,
+) -> Result<(), Error> {
+    github::worded_annotations(suites, wordings).iter().for_each(|line| terminal.warn(line));
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else {
         return Ok(());
     };
@@ -367,6 +294,6 @@ fn tell_github(suites: &[Suite], plans: &[Plan], terminal: &Terminal) -> Result<
         .map_err(Error::io("write", path))?;
     let there = file.metadata().map_err(Error::io("read", path))?.len();
     let room = (github::LARGEST_SUMMARY as u64).saturating_sub(there) as usize;
-    let text = github::summary(suites, first.as_deref(), room);
+    let text = github::worded_summary(suites, wordings, first.as_deref(), room);
     file.write_all(text.as_bytes()).map_err(Error::io("write", path))
 }

@@ -81,7 +81,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed), Ok)?;
     let Recorded { scenario, point, seed, .. } = rerun::find(&folder, run)?;
     rerun::check(&folder, run)?;
-    let label = super::screen::short_label(&point.label());
+    let label = crate::label::label(&point);
     terminal.note(
         format!(
             "asked    run {run} of {}: seed {seed} {label}",
@@ -112,7 +112,7 @@ fn record(
         scenario: &scenario.name,
         title: scenario.title.as_deref(),
         protocol: point.entry.name,
-        stamps: &crate::command::judged::stamps(point),
+        stamps: &crate::output::caveat::stamps(point),
         outcome: &outcome,
     };
     write(&page::record(&page, &sections), file, terminal)
@@ -246,7 +246,7 @@ impl Shown<'_> {
             outcome.seed,
             verdict(outcome)
         ))?;
-        crate::command::judged::stamps(self.point)
+        crate::output::caveat::stamps(self.point)
             .iter()
             .try_for_each(|stamp| terminal.line(stamp))?;
         for line in text::lines(view) {

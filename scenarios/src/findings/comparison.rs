@@ -17,6 +17,8 @@ use crate::plan::Plan;
 use crate::point::{Point, at};
 use crate::question::is_latency;
 use crate::registry::{self, kind_of_answer};
+#[cfg(feature = "command-line")]
+pub use crate::renamed::comparison::*;
 use crate::tolerance::Tolerance;
 
 /// One side of a comparison.

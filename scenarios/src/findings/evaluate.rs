@@ -12,10 +12,11 @@ use reports::stats::{Interval, Proportion};
 use sim_core::checker::Class;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::Verdict;
+use sim_core::time::Duration;
 
 pub use self::enough::undecidable;
 use self::limits::{metric, rate_would_tell, within};
-use self::unjudged::{judged, property_text, rate_text};
+use self::unjudged::{judged, longer_horizon, property_text, rate_text};
 use crate::aggregate::Aggregate;
 use crate::expect::{Claim, Expectation, Share};
 pub use crate::numbers::number;
@@ -81,6 +82,52 @@ pub struct Cell {
     pub found: String,
 }
 
+/// What would decide an expectation that is open.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Remedy {
+    /// This many seeds.
+    Seeds(u64),
+    /// Runs of this length.
+    Horizon(Duration),
+}
+
+/// What the runs of one point show of a claim. [`Cell::found`] is its text.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Found {
+    pub(crate) answer: Answer,
+    /// The statistic, if the claim limits one and the runs determine it.
+    pub(crate) value: Option<f64>,
+    /// The text after the value, or in its place.
+    pub(crate) note: String,
+    pub(crate) remedy: Option<Remedy>,
+}
+
+impl Found {
+    fn new(answer: Answer, note: impl Into<String>) -> Self {
+        Self { answer, value: None, note: note.into(), remedy: None }
+    }
+
+    fn of_value(answer: Answer, value: f64) -> Self {
+        Self { value: Some(value), ..Self::new(answer, "") }
+    }
+
+    fn with_note(mut self, note: &str) -> Self {
+        self.note += note;
+        self
+    }
+
+    /// Adds that `seeds` seeds are needed; `verb` says how surely.
+    fn with_seeds(self, verb: &str, seeds: u64) -> Self {
+        let found = Self { remedy: Some(Remedy::Seeds(seeds)), ..self };
+        found.with_note(&format!(": {verb} --seeds 0..{seeds}"))
+    }
+
+    fn text(&self) -> String {
+        let value = self.value.map(|value| number(Some(value)));
+        value.unwrap_or_default() + &self.note
+    }
+}
+
 /// Exit codes, the worst first.
 const WORST_FIRST: [u8; 8] = [30, 70, 10, 11, 12, 20, 5, 0];
 
@@ -119,11 +166,20 @@ pub fn exit_code<'a>(
 
 /// Judges an expectation on the points of its scenario, one fold each.
 pub fn evaluate(expectation: &Expectation, folds: &[&Aggregate]) -> Evaluation {
-    let cell = |&point: &usize| {
-        let (answer, found) = at_point(&expectation.claim, folds[point]);
-        Cell { point, answer, found }
-    };
-    let cells: Vec<Cell> = expectation.points.iter().map(cell).collect();
+    evaluate_in_detail(expectation, folds).0
+}
+
+/// The same, with the data behind each cell.
+pub(crate) fn evaluate_in_detail(
+    expectation: &Expectation,
+    folds: &[&Aggregate],
+) -> (Evaluation, Vec<Found>) {
+    let (mut cells, mut details) = (Vec::new(), Vec::new());
+    for &point in &expectation.points {
+        let found = at_point(&expectation.claim, folds[point]);
+        cells.push(Cell { point, answer: found.answer, found: found.text() });
+        details.push(found);
+    }
     let answer = if expectation.claim.is_control() {
         // A negative control needs one run that breaks it, wherever that is.
         let held = cells.iter().any(|cell| cell.answer == Answer::Holds);
@@ -133,7 +189,7 @@ pub fn evaluate(expectation: &Expectation, folds: &[&Aggregate]) -> Evaluation {
     } else {
         answer_of(worst(cells.iter().map(|cell| cell.answer.code())))
     };
-    Evaluation { expectation: expectation.clone(), cells, answer }
+    (Evaluation { expectation: expectation.clone(), cells, answer }, details)
 }
 
 /// The worst of what broke.
@@ -153,7 +209,7 @@ fn unjudged_protocols(protocols: &[usize], cells: &[Cell], folds: &[&Aggregate])
 }
 
 /// Whether a promise broke at a point while the assumptions held.
-fn promises(aggregate: &Aggregate) -> (Answer, String) {
+fn promises(aggregate: &Aggregate) -> Found {
     let [broken, stalled] = aggregate.broken_within;
     let left = match aggregate.exceeded {
         0 => String::new(),
@@ -161,57 +217,60 @@ fn promises(aggregate: &Aggregate) -> (Answer, String) {
     };
     let runs = aggregate.runs;
     match (broken, stalled) {
-        (1.., _) => (Answer::Broken(10), format!("unsafe in {broken} of {runs}{left}")),
-        (0, 1..) => (Answer::Broken(11), format!("stalled in {stalled} of {runs}{left}")),
+        (1.., _) => Found::new(Answer::Broken(10), format!("unsafe in {broken} of {runs}{left}")),
+        (0, 1..) => Found::new(Answer::Broken(11), format!("stalled in {stalled} of {runs}{left}")),
         _ if judged(aggregate) == 0 => {
-            (Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate))
+            Found::new(Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate))
         }
-        _ => (Answer::Holds, format!("in {runs} of {runs}{left}")),
+        _ => Found::new(Answer::Holds, format!("in {runs} of {runs}{left}")),
     }
 }
 
-fn at_point(claim: &Claim, aggregate: &Aggregate) -> (Answer, String) {
+fn at_point(claim: &Claim, aggregate: &Aggregate) -> Found {
     if aggregate.runs == 0 {
-        return (Answer::Open, "no runs: needs at least --seeds 0..1".to_owned());
+        return Found::new(Answer::Open, "no runs").with_seeds("needs at least", 1);
     }
-    match claim {
+    let mut found = match claim {
         Claim::Property { name, holds } => property(name, *holds, aggregate),
         Claim::Verdict { verdict, share } => share_of(*verdict, *share, aggregate),
         Claim::Metric { metric: of, stat, min, max } => {
-            let (answer, found) = metric(of.name, aggregate, *stat, [*min, *max]);
+            let found = metric(of.name, aggregate, *stat, [*min, *max]);
             let values = aggregate.samples.get(of.name).map_or(0, Vec::len) as u64;
             let (missing, runs) = (aggregate.runs.saturating_sub(values), aggregate.runs);
-            match missing {
-                0 => (answer, found),
-                _ if values == 0 => (answer, found),
-                _ => (answer, format!("{found} ({missing} of {runs} runs have no value)")),
+            if missing == 0 || values == 0 {
+                return found;
             }
+            return found.with_note(&format!(" ({missing} of {runs} runs have no value)"));
         }
         Claim::Promises { .. } => promises(aggregate),
         Claim::Bites { kind } => bites(*kind, aggregate),
         Claim::Reaches { mark, min, max } => reaches(mark, [*min, *max], aggregate),
         Claim::Sound { waived } => sound(waived, aggregate),
+    };
+    if found.answer == Answer::Open && found.remedy.is_none() {
+        found.remedy = longer_horizon(aggregate).map(Remedy::Horizon);
     }
+    found
 }
 
-fn bites(kind: FaultKind, aggregate: &Aggregate) -> (Answer, String) {
+fn bites(kind: FaultKind, aggregate: &Aggregate) -> Found {
     match aggregate.kinds.get(&kind) {
-        None => (Answer::Broken(12), "not in the schedule".to_owned()),
-        Some(0) => (Answer::Broken(12), format!("in none of {} runs", aggregate.runs)),
-        Some(runs) => (Answer::Holds, format!("in {runs} of {} runs", aggregate.runs)),
+        None => Found::new(Answer::Broken(12), "not in the schedule".to_owned()),
+        Some(0) => Found::new(Answer::Broken(12), format!("in none of {} runs", aggregate.runs)),
+        Some(runs) => Found::new(Answer::Holds, format!("in {runs} of {} runs", aggregate.runs)),
     }
 }
 
-fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> (Answer, String) {
+fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> Found {
     let reached = aggregate.marks.get(mark).copied().unwrap_or_default();
     let hits = reached.runs;
     if hits == 0 && judged(aggregate) == 0 {
-        return (Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate));
+        return Found::new(Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate));
     }
     let rate = Proportion { hits, total: aggregate.runs - reached.open };
     if is_minority(rate.total, aggregate) && (limits != [None; 2] || hits == 0) {
         let (open, runs) = (reached.open, aggregate.runs);
-        return (Answer::Open, format!("not known: {open} of {runs} runs ended early"));
+        return Found::new(Answer::Open, format!("not known: {open} of {runs} runs ended early"));
     }
     let answer = match limits {
         [None, None] if hits > 0 => Answer::Holds,
@@ -220,7 +279,7 @@ fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> (Answ
             .or_else(|| rate.interval().map(|interval| within(interval, min, max)))
             .unwrap_or(Answer::Open),
     };
-    (answer, format!("in {}{}", rate.text(), rate_would_tell(rate, answer, limits)))
+    rate_would_tell(Found::new(answer, format!("in {}", rate.text())), rate, limits)
 }
 
 /// "0 %" and "100 %" are about the runs that were made; no interval ever reaches them.
@@ -251,19 +310,21 @@ fn judged_runs(name: &str, aggregate: &Aggregate) -> u64 {
     }
 }
 
-fn property(name: &str, holds: bool, aggregate: &Aggregate) -> (Answer, String) {
+fn property(name: &str, holds: bool, aggregate: &Aggregate) -> Found {
     let broken = aggregate.broken.get(name);
     let hits = broken.map_or(0, |broken| broken.runs);
     let rate = Proportion { hits, total: judged_runs(name, aggregate).max(hits) };
     let found = property_text(name, rate, aggregate);
     match (holds, hits) {
         (true, 1..) => {
-            (Answer::Broken(broken.map_or(10, |broken| class_code(broken.class))), found)
+            Found::new(Answer::Broken(broken.map_or(10, |broken| class_code(broken.class))), found)
         }
-        (false, 1..) => (Answer::Holds, found),
-        _ if is_minority(rate.total, aggregate) || rate.total == 0 => (Answer::Open, found),
-        (true, 0) => (Answer::Holds, found),
-        (false, 0) => (Answer::Broken(10), found),
+        (false, 1..) => Found::new(Answer::Holds, found),
+        _ if is_minority(rate.total, aggregate) || rate.total == 0 => {
+            Found::new(Answer::Open, found)
+        }
+        (true, 0) => Found::new(Answer::Holds, found),
+        (false, 0) => Found::new(Answer::Broken(10), found),
     }
 }
 
@@ -308,12 +369,12 @@ fn answer_of(code: u8) -> Answer {
     }
 }
 
-fn sound(waived: &[Verdict], aggregate: &Aggregate) -> (Answer, String) {
+fn sound(waived: &[Verdict], aggregate: &Aggregate) -> Found {
     let rate = aggregate.rate(Verdict::Pass);
     let found = rate_text("", rate, aggregate);
     match trouble(aggregate, waived) {
-        0 if has_idle_faults(aggregate) => (Answer::Open, IDLE.to_owned()),
-        code => (answer_of(code), found),
+        0 if has_idle_faults(aggregate) => Found::new(Answer::Open, IDLE.to_owned()),
+        code => Found::new(answer_of(code), found),
     }
 }
 
@@ -327,7 +388,7 @@ fn has_idle_faults(aggregate: &Aggregate) -> bool {
         && aggregate.bitten.iter().all(|runs| *runs == 0)
 }
 
-fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> (Answer, String) {
+fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> Found {
     let rate = aggregate.rate(verdict);
     let code = match verdict {
         Verdict::Pass => trouble(aggregate, &[]),
@@ -340,7 +401,7 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> (Answer, S
         Share::NotAll => [None; 2],
     };
     if verdict == Verdict::Pass && share == Share::All && code == 0 && has_idle_faults(aggregate) {
-        return (Answer::Open, IDLE.to_owned());
+        return Found::new(Answer::Open, IDLE.to_owned());
     }
     let is_open = is_minority(rate.total, aggregate);
     let answer = match share {
@@ -354,11 +415,8 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> (Answer, S
             }
         }
     };
-    let mut told = rate_text("", rate, aggregate);
-    if rate.total == aggregate.runs {
-        told += &rate_would_tell(rate, answer, limits);
-    }
-    (answer, told)
+    let found = Found::new(answer, rate_text("", rate, aggregate));
+    if rate.total == aggregate.runs { rate_would_tell(found, rate, limits) } else { found }
 }
 
 /// Whether a rate among the runs that were judged lies within limits.
@@ -391,6 +449,11 @@ mod tests {
         let expectation = Expectation { claim, condition, points, margin: None, origin: Origin(0) };
         let evaluation = evaluate(&expectation, folds);
         exit_code([&evaluation], folds.iter().copied())
+    }
+
+    fn at_point(claim: &Claim, aggregate: &Aggregate) -> (Answer, String) {
+        let found = super::at_point(claim, aggregate);
+        (found.answer, found.text())
     }
 
     const SOUND: Claim = Claim::Sound { waived: Vec::new() };
@@ -508,9 +571,9 @@ mod tests {
         assert_eq!(code(share(0.99), &[&all_of(1_000)]), 0);
         let half = aggregate(&[(Verdict::Pass, 50), (Verdict::Stalled, 50)]);
         assert_eq!(code(share(0.99), &[&half]), 11);
-        let (answer, found) = share_of(Verdict::Pass, Share::Between(Some(0.45), None), &half);
-        assert_eq!(answer, Answer::Open);
-        assert!(found.ends_with(": needs about --seeds 0..420"), "{found}");
+        let found = share_of(Verdict::Pass, Share::Between(Some(0.45), None), &half);
+        assert_eq!((found.answer, found.remedy), (Answer::Open, Some(Remedy::Seeds(420))));
+        assert!(found.note.ends_with(": needs about --seeds 0..420"), "{found:?}");
         // What is asked of every run is about the runs that were made.
         assert_eq!(code(share(1.0), &[&all_of(100)]), 0);
     }

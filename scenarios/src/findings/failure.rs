@@ -48,10 +48,8 @@ impl Failure {
     /// One line on it.
     pub fn line(&self, plan: &Plan) -> String {
         let point = &plan.points[self.point];
-        let label = point.label();
-        let space = if label.is_empty() { "" } else { " " };
-        let protocol = point.entry.name;
+        let label = crate::label::with_protocol(point, None);
         let (run, seed, verdict) = (self.run, self.seed, self.verdict);
-        format!("  ✗ {verdict}  {protocol} {label}{space}seed={seed} (run {run})  {}", self.what)
+        format!("  ✗ {verdict}  {label} seed={seed} (run {run})  {}", self.what)
     }
 }

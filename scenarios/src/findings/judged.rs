@@ -7,7 +7,6 @@ use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
 use crate::aggregate::{Aggregate, Tested};
 use crate::plan::Plan;
 use crate::point::Point;
-use crate::terminal::painted;
 
 /// What a run kept and what it did not judge, in lines for people.
 pub(crate) fn lines(outcome: &Outcome) -> Vec<String> {
@@ -89,30 +88,15 @@ pub(crate) fn untested(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
     let never = never.map(|(protocol, never)| {
         format!("  ! {protocol}: never in {runs} runs: {}", never.join(", "))
     });
-    weightiest(folds).into_iter().chain(never).collect()
-}
-
-/// Promises that a sweep hardly put to the test.
-pub(crate) fn weightiest(folds: &[Aggregate]) -> Vec<String> {
-    let mut lines = Vec::new();
-    if folds.iter().all(|fold| fold.exceeded == fold.runs) && folds.iter().any(|fold| fold.runs > 0)
-    {
-        lines.push("  ! no run stayed within the assumptions of its protocol".to_owned());
-    }
-    for (property, tested) in properties(folds) {
-        let judged = tested.kept + tested.broken;
-        let all = judged + tested.not_judged;
-        if tested.promised && judged * 10 < all * 9 {
-            lines.push(format!("  ! {property} could be judged in {judged} of {all} runs"));
-        }
-    }
-    lines
+    never.collect()
 }
 
 /// In how many runs each property was judged, over all points.
-fn properties(folds: &[Aggregate]) -> Vec<(&'static str, Tested)> {
+pub(super) fn properties<'a>(
+    folds: impl IntoIterator<Item = &'a Aggregate>,
+) -> Vec<(&'static str, Tested)> {
     let mut all: Vec<(&'static str, Tested)> = Vec::new();
-    for (name, tested) in folds.iter().flat_map(|fold| &fold.properties) {
+    for (name, tested) in folds.into_iter().flat_map(|fold| &fold.properties) {
         match all.iter_mut().find(|(known, _)| known == name) {
             Some((_, known)) => {
                 known.kept += tested.kept;
@@ -180,16 +164,4 @@ pub(crate) fn counts(aggregate: &Aggregate) -> Json {
         ((*name).to_owned(), counts)
     });
     Json::Object(all.collect())
-}
-
-/// What every result of a point must say of it: what is unsafe and was allowed, and the bug that
-/// is planted.
-pub(crate) fn stamps(point: &Point) -> Vec<String> {
-    let mark = painted("!");
-    let name = crate::diagnostic::clean(&point.scenario);
-    let allowed =
-        point.allowed.iter().map(|allowed| format!("unsafe, allowed by allow_unsafe: {allowed}"));
-    let mutant = point.simulation.setup().mutant.iter();
-    let planted = mutant.map(|mutant| format!("planted bug: {mutant}"));
-    allowed.chain(planted).map(|stamp| format!("{mark} {name}: {stamp}")).collect()
 }

@@ -8,8 +8,6 @@ pub(crate) mod failure;
 #[cfg(feature = "command-line")]
 pub mod marks;
 #[cfg(feature = "command-line")]
-pub(crate) mod naming;
-#[cfg(feature = "command-line")]
 pub(crate) mod yearly;
 #[cfg(feature = "command-line")]
 pub(crate) mod judged;
@@ -17,3 +15,11 @@ pub(crate) mod judged;
 pub(crate) mod outcome;
 #[cfg(feature = "command-line")]
 pub(crate) mod assumptions;
+#[cfg(feature = "command-line")]
+pub(crate) mod estimate;
+#[cfg(feature = "command-line")]
+pub(crate) mod caveat;
+#[cfg(feature = "command-line")]
+pub(crate) mod sweep;
+#[cfg(feature = "command-line")]
+pub(crate) mod compared;

@@ -16,7 +16,7 @@ use crate::question::short;
 use crate::scenario::Scenario;
 use crate::terminal::aligned;
 
-use super::naming::whose_but;
+use crate::label::with_protocol;
 use crate::terminal::SHOWN;
 
 /// What the faults of a year cost those who use one protocol with one set of settings.
@@ -50,7 +50,7 @@ fn years(plan: &Plan, folds: &[Aggregate]) -> Vec<(usize, Vec<Year>)> {
                 Some((kind, seconds(point, &folds[at])?.map(|it| it * times / 60.0)))
             });
             let Some(cost) = found else { continue };
-            let whose = whose_but(point, "fault");
+            let whose = with_protocol(point, Some("fault"));
             let place = *places.entry(whose.clone()).or_insert_with(|| {
                 years.push(Year { whose, costs: Vec::new(), points: Vec::new() });
                 years.len() - 1

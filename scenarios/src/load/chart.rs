@@ -127,6 +127,7 @@ pub fn read(
     let known = entries(points.iter());
     let column = |name: &str| match Verdict::ALL.iter().find(|verdict| verdict.word() == name) {
         Some(verdict) => Ok(verdict.word()),
+        None if name == records::outage::OUTAGE => Ok(records::outage::OUTAGE),
         None => {
             let name = crate::phrase::metric(name).unwrap_or(name);
             known_metric(name, at("y"), &known, &places).map(|metric| metric.name)

@@ -12,8 +12,8 @@ use sim_core::outcome::{Metric, Metrics, Verdict};
 use sim_core::places::place_metrics;
 use sim_core::settings::Origin;
 
-use crate::phrase::is_outage;
 use crate::point::{Point, text};
+use records::outage;
 
 #[cfg(feature = "charts")]
 pub(crate) use keys::{condition, entries, known_metric, meets};
@@ -144,7 +144,7 @@ impl Expectation {
         for at in &self.points {
             let metrics =
                 Metrics::COLUMNS.iter().chain(place_metrics(points[*at].simulation.setup()));
-            for metric in metrics.filter(|it| is_outage(it.name) && it.name != Metrics::OUTAGE) {
+            for metric in metrics.filter(|it| outage::is_part(it.name)) {
                 let claim = Claim::Metric { metric, stat, min, max };
                 match all.iter_mut().find(|known| known.claim == claim) {
                     Some(known) => known.points.push(*at),
@@ -158,7 +158,7 @@ impl Expectation {
     /// Whether both come from the same limit on `outage`.
     pub(crate) fn is_part_with(&self, other: &Self) -> bool {
         let stat = |it: &Self| match it.claim {
-            Claim::Metric { metric, stat, .. } if is_outage(metric.name) => Some(stat),
+            Claim::Metric { metric, stat, .. } if outage::is_part(metric.name) => Some(stat),
             _ => None,
         };
         self.origin == other.origin && stat(self).is_some() && stat(self) == stat(other)

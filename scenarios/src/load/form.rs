@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::fault::{FaultKind, Profile};
+use sim_core::fault::{FaultKind, KindInfo, Profile};
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::diagnostic::Diagnostic;
@@ -18,6 +18,18 @@ pub(crate) const EACH_REGION: &str = "each region";
 
 /// The everyday name of the fault `corrupt`.
 pub(crate) const LIE: &str = "lie";
+
+/// The kind of fault that has this name.
+pub(crate) fn kind(name: &str) -> Option<&'static KindInfo> {
+    let name = if name == LIE { FaultKind::Corrupt.name() } else { name };
+    FaultKind::ALL.iter().find(|info| info.name == name)
+}
+
+/// The key that `KIND=VALUE` sets on the command line: the target, or else the first key of the kind.
+#[cfg(feature = "command-line")]
+pub(crate) fn main_key(info: &KindInfo) -> Option<&'static str> {
+    info.knobs.iter().find(|key| **key == "target").or(info.knobs.first()).copied()
+}
 
 /// Whether a file is in the form that has the newest defaults.
 pub(crate) fn is_new(root: &Settings) -> bool {
@@ -179,8 +191,7 @@ pub(crate) fn faults(root: &mut Settings) {
         if let Some(kind) = entry_mut(fault, "kind").filter(|it| text_of(it) == Some(LIE)) {
             *kind = word(FaultKind::Corrupt.name(), kind.origin);
         }
-        let kind = fault.get("kind").and_then(text_of);
-        let info = FaultKind::ALL.iter().find(|info| Some(info.name) == kind);
+        let info = fault.get("kind").and_then(text_of).and_then(kind);
         if info.is_some_and(|info| info.knobs.contains(&"restart_after"))
             && fault.get("restart_after").is_none()
             && let Some(lasts) = take(fault, "for")

@@ -15,6 +15,8 @@ pub(crate) mod pace;
 pub(crate) mod derived;
 pub mod tolerance;
 pub mod point;
+#[cfg(feature = "command-line")]
+pub(crate) mod label;
 pub mod exclude;
 pub mod expect;
 pub mod question;

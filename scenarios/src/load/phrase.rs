@@ -2,7 +2,6 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::outcome::{Metrics, Verdict};
-use sim_core::places::{Place, of_place};
 use sim_core::settings::{Settings, Value};
 
 use crate::data::settings_at;
@@ -10,6 +9,7 @@ use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{entry_mut, splice, take, text_of};
 use crate::sources::Sources;
 use crate::{form, registry};
+pub(crate) use records::outage::{OUTAGE, UNAVAILABLE};
 
 /// The keys of the long form of an expectation.
 const LONG: [&str; 16] = [
@@ -33,12 +33,6 @@ const LONG: [&str; 16] = [
 
 /// The time to an answer. Its statistic is taken over the requests of a run.
 pub(crate) const LATENCY: &str = "latency";
-
-/// The time without service.
-pub(crate) const OUTAGE: &str = "outage";
-
-/// The longest time in which nobody is answered.
-pub(crate) const UNAVAILABLE: &str = "unavailable_ms";
 
 const STATS: [&str; 6] = ["min", "p50", "p90", "p99", "max", "mean"];
 
@@ -75,12 +69,6 @@ pub(crate) fn short_name(name: &str) -> &str {
 /// Whether a name has no meaning of its own in `[expect]`.
 pub(crate) fn is_free(name: &str) -> bool {
     !LONG.contains(&name) && ![LATENCY, OUTAGE, "where"].contains(&name) && !is_verdict(name)
-}
-
-/// Whether a metric is one of those that `outage` stands for.
-pub(crate) fn is_outage(metric: &str) -> bool {
-    [UNAVAILABLE, Metrics::OUTAGE].contains(&metric)
-        || of_place(metric).is_some_and(|it| it.what == Place::Outage)
 }
 
 fn is_verdict(name: &str) -> bool {

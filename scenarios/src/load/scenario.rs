@@ -27,7 +27,7 @@ use crate::grid::{self, Axis};
 use crate::layers::{Chain, LayerError, apply_profile, apply_set, extended, key_of};
 use crate::point::{self, Point, plain};
 use crate::seeds::Seeds;
-use crate::setting_names::SHORT;
+use crate::setting_names::{KEYS, SHORT};
 use crate::sources::Sources;
 use crate::{form, phrase};
 
@@ -84,44 +84,6 @@ const DEFAULT_SEEDS: Seeds = Seeds::Range(0, 100);
 
 /// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
 const QUICK: &str = "ci";
-
-/// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 34] = [
-    "adversary",
-    "allow_unsafe",
-    "append",
-    "budget",
-    "chart",
-    "check",
-    "clock",
-    "corrections",
-    "cost",
-    "defaults",
-    "delta",
-    "disk",
-    "expect",
-    "extends",
-    "fault",
-    "gst",
-    "horizon",
-    "known",
-    "limits",
-    "linger",
-    "liveness_timeout",
-    "matrix",
-    "name",
-    "network",
-    "order",
-    "patience",
-    "per_year",
-    "profile",
-    "protocol",
-    "recovery",
-    "sweep",
-    "timing",
-    "title",
-    "workload",
-];
 
 /// Reads scenarios, with all that they say of where things were written.
 ///

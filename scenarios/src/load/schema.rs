@@ -445,7 +445,8 @@ mod tests {
         let schema = of_scenarios(protocols::REGISTRY);
         let mut keys: Vec<_> = schema["properties"].as_object().unwrap().keys().collect();
         keys.sort();
-        let mut read: Vec<&str> = scenario::KEYS.into_iter().chain(SHORT.map(|it| it.0)).collect();
+        let mut read: Vec<&str> =
+            setting_names::KEYS.into_iter().chain(SHORT.map(|it| it.0)).collect();
         read.sort_unstable();
         assert_eq!(keys, read);
     }

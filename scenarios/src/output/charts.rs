@@ -2,6 +2,7 @@
 //! its answer over what was varied.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use reports::plot::{Asked, ChartSpec, Size, Statistic};
 use sim_core::outcome::{Metrics, Verdict};
@@ -21,6 +22,7 @@ use crate::registry::kind_of_answer;
 use crate::scenario::Scenario;
 use crate::sources::Sources;
 use crate::terminal::Terminal;
+use records::outage::{OUTAGE, UNAVAILABLE};
 
 /// Reads a chart that the command line asks for: the keys of a `[[chart]]`, separated by commas.
 ///
@@ -73,6 +75,17 @@ pub(crate) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
     (all, are_wanted)
 }
 
+/// Reads the tables in `dir` for these charts, which name settings by their labels.
+pub(crate) fn read_tables<'a>(
+    dir: &'a Path,
+    plan: &Plan,
+    asked: &'a [Asked],
+    with_usual: bool,
+) -> Result<reports::Charts<'a>, Error> {
+    let label = |id: &str, column: &str| crate::plan::setting_of_column(plan, id, column);
+    Ok(reports::Charts::read(dir, asked, with_usual)?.with_labels(&label))
+}
+
 /// The name of a chart that has none.
 pub(crate) const UNNAMED: &str = "chart";
 
@@ -96,6 +109,22 @@ impl Charts<'_> {
         column.map_or_else(|| "protocol".to_owned(), |column| column.column.clone())
     }
 
+    /// The name of a setting on the horizontal axis, and its unit: `loss` and ` (%)`.
+    fn x_name(&self, path: &str) -> (String, &'static str) {
+        let unit = match self.column(path) {
+            column if column.ends_with("_pct") => " (%)",
+            column if column.ends_with("_ms") => " (ms)",
+            column if column.ends_with("_per_s") => " (per s)",
+            _ => "",
+        };
+        let name = match self.plan.points.iter().find(|point| point.param(path).is_some()) {
+            _ if path == TOLERATES => "faults that each protocol tolerates".to_owned(),
+            Some(point) => crate::label::key(point, path),
+            None => path.to_owned(),
+        };
+        (name, unit)
+    }
+
     fn ids(&self, index: usize, points: impl Iterator<Item = usize>) -> BTreeSet<String> {
         let first = self.plan.ranges[index].start;
         points.map(|point| format!("p{}", first + point)).collect()
@@ -109,13 +138,16 @@ impl Charts<'_> {
             let names = text.iter().flat_map(|text| list(text));
             names.filter_map(|name| path(name, &varied)).map(|path| self.column(path)).collect()
         };
-        let (x, x_name) = match keys.x.as_deref().map(|name| (name, path(name, &varied))) {
+        let (x, by, x_name) = match keys.x.as_deref().map(|name| (name, path(name, &varied))) {
             // It was read, so it is a metric.
-            Some((metric, None)) => (metric.to_owned(), y_name(&[metric], Stat::P50)),
+            Some((metric, None)) => {
+                (metric.to_owned(), quantity(&[metric]), y_name(&[metric], Stat::P50))
+            }
             x => {
                 let x = x.and_then(|(_, path)| path.cloned());
                 let x = x.unwrap_or_else(|| self.main_axis(scenario));
-                (self.column(&x), x_name(&x, &self.column(&x)))
+                let (name, unit) = self.x_name(&x);
+                (self.column(&x), name.clone(), name + unit)
             }
         };
         let metrics = keys.metrics();
@@ -128,7 +160,7 @@ impl Charts<'_> {
         let mut asked = Asked::from(ChartSpec {
             name,
             kind: *kind,
-            title: keys.title().unwrap_or_else(|| title(&quantity(&metrics), &x_name)),
+            title: keys.title().unwrap_or_else(|| title(&quantity(&metrics), &by)),
             y: metrics
                 .iter()
                 .map(|metric| ((*metric).to_owned(), called(metric, &metrics)))
@@ -185,6 +217,7 @@ impl Charts<'_> {
             points.iter().flat_map(|point| &point.params).any(|(path, _)| !is_axis(path));
         let is_swept = !is_drawn && scenario.axes.iter().any(|axis| axis.values.len() > 1);
         let x = self.main_axis(scenario);
+        let (by, unit) = self.x_name(&x);
         let which = if self.plan.scenarios.len() > 1 {
             format!(": {}", scenario.name)
         } else {
@@ -196,12 +229,12 @@ impl Charts<'_> {
                 ChartSpec {
                     name: name.to_owned(),
                     kind: None,
-                    title: title(&quantity(&names), &x_name(&x, &self.column(&x))) + &which,
+                    title: title(&quantity(&names), &by) + &which,
                     y: metrics.to_vec(),
                     y_name: y_name(&names, stat),
                     statistic: statistic(stat),
                     x: self.column(&x),
-                    x_name: x_name(&x, &self.column(&x)),
+                    x_name: format!("{by}{unit}"),
                     series: Vec::new(),
                     panels: Vec::new(),
                     points: Some(points),
@@ -231,8 +264,11 @@ impl Charts<'_> {
         // What stands beside the outages of regions has no chart of its own.
         let is_beside = |name: &str| regions.len() > 1 && name == Metrics::LATENCY;
         let is_own = |name: &str| region_of(name).is_none() && !is_beside(name);
-        if let Some(first) = all.iter().find(|it| is_own(it.metric.name)) {
-            let metric = first.metric.name;
+        let first =
+            all.iter().find(|it| is_own(it.metric.name)).map(|it| (it.metric.name, it.stat));
+        let outage = (regions.len() > 1 && !is_calm).then_some((OUTAGE, Stat::P50));
+        if let Some((metric, stat)) = first.or(outage) {
+            let metric = if metric == UNAVAILABLE { OUTAGE } else { metric };
             // An answer means something else for a decision than for a log.
             let kind = |point: &Point| match is_latency(metric) {
                 true => kind_of_answer(point.entry.problem).to_owned(),
@@ -249,7 +285,7 @@ impl Charts<'_> {
                 let mut spec = spec(
                     "answer",
                     &[(metric.to_owned(), label(metric))],
-                    first.stat,
+                    stat,
                     self.ids(index, own),
                 );
                 if kinds.len() > 1 {
@@ -296,11 +332,18 @@ fn are_regions(metrics: &[&str]) -> bool {
 /// What these metrics measure.
 fn quantity(metrics: &[&str]) -> String {
     let labels: Vec<String> = metrics.iter().map(|metric| label(metric)).collect();
-    match labels.first().and_then(|first| first.rsplit_once(" in ")) {
+    match metrics.first().and_then(|first| of_place(first)).map(|place| place.what) {
         _ if Verdict::ALL.iter().any(|it| metrics.contains(&it.word())) => {
             format!("runs with the verdict {}", metrics.join(", "))
         }
-        Some((what, _)) if are_regions(metrics) => format!("{what} in each region"),
+        Some(what) if are_regions(metrics) => {
+            let general = match what {
+                Place::InTime => Metrics::IN_TIME,
+                Place::Outage => OUTAGE,
+                Place::Latency => Metrics::LATENCY,
+            };
+            format!("{} in each region", label(general))
+        }
         _ if metrics.len() > 1 && metrics.iter().all(|it| is_latency(it)) => {
             crate::question::plain_words(Metrics::LATENCY).to_owned()
         }
@@ -309,8 +352,8 @@ fn quantity(metrics: &[&str]) -> String {
 }
 
 /// A title that says what a chart shows.
-fn title(quantity: &str, x_name: &str) -> String {
-    format!("{} by {}", capitalised(quantity), x_name.split(" (").next().unwrap_or_default())
+fn title(quantity: &str, by: &str) -> String {
+    format!("{} by {by}", capitalised(quantity))
 }
 
 /// What is on the vertical axis. The note tells the statistic over runs; an unusual one stands here too.
@@ -326,19 +369,4 @@ fn y_name(metrics: &[&str], stat: Stat) -> String {
         stat => format!(", {} over runs", super::answer::statistic(stat)),
     };
     format!("{}{over}{unit}", quantity(metrics))
-}
-
-/// What is on the horizontal axis: `network.loss` in per cent is "network loss (%)".
-fn x_name(path: &str, column: &str) -> String {
-    let unit = match column {
-        column if column.ends_with("_pct") => " (%)",
-        column if column.ends_with("_ms") => " (ms)",
-        column if column.ends_with("_per_s") => " (per s)",
-        _ => "",
-    };
-    let name = match path {
-        TOLERATES => "faults that each protocol tolerates".to_owned(),
-        path => path.strip_prefix("protocol.").unwrap_or(path).replace(['.', '_'], " "),
-    };
-    format!("{name}{unit}")
 }

@@ -8,7 +8,7 @@ use reports::plot::Size;
 use super::charts;
 use crate::diagnostic::clean;
 use crate::error::Error;
-use crate::phrase;
+use crate::phrase::{self, OUTAGE};
 use crate::plan::Plan;
 use crate::question::asked;
 
@@ -21,7 +21,8 @@ pub(crate) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
         message: format!("no run has a value for the chart {}", clean(&file.to_string_lossy())),
         next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
     };
-    let metric = phrase::metric(&stem).or_else(usual).ok_or_else(nothing)?;
+    let named = if stem == OUTAGE { Some(OUTAGE) } else { phrase::metric(&stem) };
+    let metric = named.or_else(usual).ok_or_else(nothing)?;
     let ending = file.extension().unwrap_or_default();
     let chart = charts::argument(&format!("y = \"{metric}\", width = \"85mm\""), &plan.points)?;
     let mut asked = charts::specs(plan, &[chart]).0.swap_remove(0);
@@ -30,7 +31,7 @@ pub(crate) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
     if ending != "pdf" {
         asked.spec.size = Size::SCREEN;
     }
-    let rendered = reports::render_asked(dir, &[asked], false)?;
+    let rendered = charts::read_tables(dir, plan, &[asked], false)?.write()?;
     let drawn = rendered.figures.first().ok_or_else(nothing)?.svg.with_extension(ending);
     crate::text_file::write(file, fs::read(&drawn).map_err(Error::io("read", &drawn))?)
 }

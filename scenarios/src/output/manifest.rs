@@ -4,9 +4,13 @@ use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
+use super::answer::Summary;
+use super::check;
 use crate::aggregate::Aggregate;
 use crate::error::Error;
-use crate::evaluate::{Cell, Evaluation};
+use crate::evaluate::{Answer, Cell, Evaluation, Found};
+use crate::findings::sweep::Findings;
+use crate::label::Labels;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::{Point, plain};
@@ -15,7 +19,7 @@ use crate::results::{ENGINE, Folder, MANIFEST, SCHEMA, pretty};
 use crate::shard::Shard;
 use crate::table::class_word;
 
-use crate::precision::{Adaptive, Found, Precision};
+use crate::precision::{Adaptive, Precision};
 pub use crate::renamed::manifest::*;
 
 /// One judged expectation.
@@ -52,34 +56,101 @@ pub struct Ending<'a> {
 
 /// The manifest. All but `host` is a function of the plan and the runs.
 pub fn manifest(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
-    let mut document = head(plan, ending, jobs);
-    document["answer"] = json!(answer(plan, ending));
-    let points = plan.points.iter().zip(ending.folds).enumerate();
-    document["points"] = points.map(|(index, (point, of))| about(index, point, of)).collect();
-    document
-}
-
-/// The answer, once all is judged.
-fn answer(plan: &Plan, ending: &Ending<'_>) -> Option<String> {
-    let is_judged = ending.code.is_some() && !ending.judgements.is_empty();
-    is_judged.then(|| super::answer::of_sweep(plan, ending.folds, ending.judgements))
+    json!(Manifest::of(plan, ending, jobs))
 }
 
 /// The same document, whose points are made one by one as it is written: there may be many.
 pub struct Manifest<'a> {
     head: Json,
     plan: &'a Plan,
-    folds: &'a [Aggregate],
-    judgements: &'a [Vec<Evaluation>],
+    aggregates: &'a [Aggregate],
+    /// The label of each point.
+    labels: Vec<String>,
+    /// The expectations of each scenario.
+    expectations: Vec<Vec<Expected>>,
+}
+
+/// An evaluated expectation. Its fields are in alphabetical order, as the keys of all objects are.
+#[derive(serde::Serialize)]
+struct Expected {
+    answer: &'static str,
+    expected: String,
+    points: Vec<ExpectedAt>,
+    /// `expected` in the words of the terminal.
+    text: String,
+}
+
+#[derive(serde::Serialize)]
+struct ExpectedAt {
+    answer: &'static str,
+    found: String,
+    point: usize,
+    /// `found` in the words of the terminal, unless the expectation holds here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+}
+
+fn expectations(findings: &Findings<'_>, scenario: usize) -> Vec<Expected> {
+    let points = &findings.plan.points[findings.plan.ranges[scenario].clone()];
+    let expected = |(evaluation, details): (&Evaluation, &Vec<Found>)| {
+        let expectation = &evaluation.expectation;
+        let at = |(cell, found): (&Cell, &Found)| ExpectedAt {
+            answer: cell.answer.word(),
+            found: cell.found.clone(),
+            point: cell.point,
+            text: (cell.answer != Answer::Holds).then(|| check::found(&expectation.claim, found)),
+        };
+        Expected {
+            answer: evaluation.answer.word(),
+            expected: expectation.to_string(),
+            points: evaluation.cells.iter().zip(details).map(at).collect(),
+            text: check::expectation(expectation, points),
+        }
+    };
+    findings.evaluations[scenario].iter().zip(&findings.details[scenario]).map(expected).collect()
 }
 
 impl<'a> Manifest<'a> {
     /// The manifest of a sweep.
     pub fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
-        let Ending { folds, judgements, .. } = *ending;
-        let mut head = head(plan, &Ending { judgements: &[], ..*ending }, jobs);
-        head["answer"] = json!(answer(plan, ending));
-        Self { head, plan, folds, judgements }
+        if ending.code.is_some() && !ending.judgements.is_empty() {
+            let findings = Findings::of(plan, ending.folds, false);
+            return Self::of_findings(&findings, &Summary::of(&findings), ending, jobs);
+        }
+        let labels = Labels::of(&plan.points);
+        Self {
+            head: head(plan, ending, jobs),
+            plan,
+            aggregates: ending.folds,
+            labels: (0..plan.points.len()).map(|point| labels.get(point)).collect(),
+            expectations: Vec::new(),
+        }
+    }
+
+    /// The manifest of a sweep that was evaluated.
+    pub(crate) fn of_findings(
+        findings: &Findings<'a>,
+        summary: &Summary,
+        ending: &Ending<'_>,
+        jobs: usize,
+    ) -> Self {
+        let Findings { plan, aggregates, .. } = *findings;
+        let mut head = head(plan, ending, jobs);
+        head["answer"] = json!(summary.answer());
+        summary.add_to(&mut head);
+        Self {
+            head,
+            plan,
+            aggregates,
+            labels: (0..plan.points.len()).map(|point| findings.labels.get(point)).collect(),
+            expectations: (0..plan.scenarios.len()).map(|at| expectations(findings, at)).collect(),
+        }
+    }
+
+    fn point(&self, index: usize) -> Json {
+        let mut point = about(index, &self.plan.points[index], &self.aggregates[index]);
+        point["label"] = json!(self.labels[index]);
+        point
     }
 
     /// Writes it into a folder, as [`pretty`] would. The threads of the caller's pool make the text of the points.
@@ -87,17 +158,16 @@ impl<'a> Manifest<'a> {
         // No string has a line break in it, so this is the key at the top.
         const POINTS: &str = "\n  \"points\": [";
         const INDENTED: &str = "\n    ";
-        let without = Self { head: self.head.clone(), folds: &[], ..*self };
-        let text = serde_json::to_string_pretty(&without).expect("a tree of JSON");
+        let text = serde_json::to_string_pretty(&Document(self, 0)).expect("a tree of JSON");
         let (before, after) = text.split_once(POINTS).expect("a list of points");
         let mut file = folder.begin(MANIFEST)?;
         file.add([before, POINTS].concat().as_bytes())?;
         let point = |index| {
-            let text = pretty(&about(index, &self.plan.points[index], &self.folds[index]));
+            let text = pretty(&self.point(index));
             let (comma, text) = (if index == 0 { "" } else { "," }, text.replace('\n', INDENTED));
             [comma, INDENTED, &text].concat()
         };
-        in_order(self.folds.len(), point, |text| file.add(text.as_bytes()))?;
+        in_order(self.aggregates.len(), point, |text| file.add(text.as_bytes()))?;
         file.add(["\n  ", after].concat().as_bytes())?;
         file.finish()
     }
@@ -105,15 +175,25 @@ impl<'a> Manifest<'a> {
 
 impl Serialize for Manifest<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Document(self, self.aggregates.len()).serialize(serializer)
+    }
+}
+
+/// A manifest with so many of its points.
+struct Document<'a>(&'a Manifest<'a>, usize);
+
+impl Serialize for Document<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
-        for (key, value) in self.head.as_object().into_iter().flatten() {
+        for (key, value) in self.0.head.as_object().into_iter().flatten() {
             match key.as_str() {
-                "points" => map.serialize_entry(key, &Points(self))?,
+                "points" => map.serialize_entry(key, &Points(self.0, self.1))?,
                 "scenarios" => {
-                    let heads = value.as_array().into_iter().flatten();
-                    let judgements = self.judgements.iter().map(Vec::as_slice);
-                    let all = heads.zip(judgements.chain(std::iter::repeat(&[][..])));
-                    let all: Vec<Judged<'_>> = all.map(|(head, of)| Judged(head, of)).collect();
+                    let heads = value.as_array().into_iter().flatten().enumerate();
+                    let expected =
+                        |at: usize| self.0.expectations.get(at).map_or(&[][..], Vec::as_slice);
+                    let all: Vec<_> =
+                        heads.map(|(at, head)| Scenario(head, expected(at))).collect();
                     map.serialize_entry(key, &all)?;
                 }
                 _ => map.serialize_entry(key, value)?,
@@ -123,18 +203,15 @@ impl Serialize for Manifest<'_> {
     }
 }
 
-/// A scenario with its judged expectations, which speak of each point.
-struct Judged<'a>(&'a Json, &'a [Evaluation]);
+/// A scenario with its evaluated expectations.
+struct Scenario<'a>(&'a Json, &'a [Expected]);
 
-impl Serialize for Judged<'_> {
+impl Serialize for Scenario<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
         for (key, value) in self.0.as_object().into_iter().flatten() {
             match key.as_str() {
-                "expectations" => {
-                    let all: Vec<Expected<'_>> = self.1.iter().map(Expected).collect();
-                    map.serialize_entry(key, &all)?;
-                }
+                "expectations" => map.serialize_entry(key, self.1)?,
                 _ => map.serialize_entry(key, value)?,
             }
         }
@@ -142,32 +219,11 @@ impl Serialize for Judged<'_> {
     }
 }
 
-struct Expected<'a>(&'a Evaluation);
-
-impl Serialize for Expected<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry("answer", self.0.answer.word())?;
-        map.serialize_entry("expected", &self.0.expectation.to_string())?;
-        map.serialize_entry("points", &Cells(&self.0.cells))?;
-        map.end()
-    }
-}
-
-struct Cells<'a>(&'a [Cell]);
-
-impl Serialize for Cells<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(cell))
-    }
-}
-
-struct Points<'a>(&'a Manifest<'a>);
+struct Points<'a>(&'a Manifest<'a>, usize);
 
 impl Serialize for Points<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let points = self.0.plan.points.iter().zip(self.0.folds).enumerate();
-        serializer.collect_seq(points.map(|(index, (point, of))| about(index, point, of)))
+        serializer.collect_seq((0..self.1).map(|index| self.0.point(index)))
     }
 }
 
@@ -177,8 +233,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
         .scenarios
         .iter()
         .zip(&plan.ranges)
-        .enumerate()
-        .map(|(index, (scenario, range))| {
+        .map(|(scenario, range)| {
             let points = &plan.points[range.clone()];
             let mut allowed: Vec<&String> =
                 points.iter().flat_map(|point| &point.allowed).collect();
@@ -190,7 +245,6 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
                 .collect();
             mutants.sort_unstable();
             mutants.dedup();
-            let evaluated = ending.judgements.get(index).map_or(&[][..], Vec::as_slice);
             json!({
                 "name": scenario.name,
                 "title": scenario.title,
@@ -198,7 +252,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
                 "points": range.len(),
                 "unsafe_and_allowed": allowed,
                 "mutants": mutants,
-                "expectations": evaluated.iter().map(evaluation).collect::<Vec<_>>(),
+                "expectations": [],
             })
         })
         .collect();
@@ -208,7 +262,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
             "reached": adaptive.reached,
             "seeds_at_most": adaptive.most,
             "found": adaptive.found.iter().map(|found| {
-                found.map(|Found { value, lo, hi }| json!({ "value": value, "ci_lo": lo, "ci_hi": hi }))
+                found.map(|it| json!({ "value": it.value, "ci_lo": it.lo, "ci_hi": it.hi }))
             }).collect::<Vec<_>>(),
             "note": Adaptive::NOTE,
         })
@@ -231,6 +285,9 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
         "runs": { "planned": plan.runs(), "made": ending.made },
         "scenarios": scenarios,
         "points": [],
+        "answer": null,
+        "conclusion": null,
+        "caveats": [],
         "exit_code": ending.code,
         "host": {
             "os": std::env::consts::OS,

@@ -1,11 +1,13 @@
 //! Formats findings for the terminal, JSON, the page, charts, JUnit and GitHub.
 
 pub mod progress;
-pub mod suite;
+pub(crate) mod caveat;
+pub(crate) mod check;
 pub mod answer;
+pub mod suite;
 pub mod manifest;
-pub mod summary;
 pub(crate) mod screen;
+pub mod summary;
 #[cfg(feature = "charts")]
 pub(crate) mod charts;
 #[cfg(feature = "charts")]

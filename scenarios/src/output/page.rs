@@ -11,6 +11,7 @@ use serde::Deserialize;
 use crate::error::Error;
 use crate::evidence::FailingSeeds;
 use crate::expect::Claim;
+use crate::label::{self, Labels};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::registry;
@@ -23,7 +24,7 @@ use crate::terminal::quoted;
 /// The file in the folder of a sweep.
 pub const REPORT: &str = "report.html";
 
-/// Points at which an expectation does not hold that are told of it.
+/// Points at which an expectation does not hold that are stored of it.
 const MOST_CELLS: usize = 5;
 
 /// What the page needs of a manifest.
@@ -33,7 +34,9 @@ struct Manifest {
     /// Results of earlier releases have none.
     #[serde(default)]
     answer: Option<String>,
-    scenarios: Vec<Told>,
+    /// Nor have they these.
+    caveats: Option<Vec<Caveat>>,
+    scenarios: Vec<StoredScenario>,
     /// Those that were run: fewer than planned if the sweep stopped by itself.
     seeds: String,
 }
@@ -48,19 +51,25 @@ impl Manifest {
 }
 
 #[derive(Deserialize)]
-struct Told {
+struct Caveat {
+    text: String,
+}
+
+#[derive(Deserialize)]
+struct StoredScenario {
     name: String,
     title: Option<String>,
     #[serde(default)]
     unsafe_and_allowed: Vec<String>,
     #[serde(default)]
     mutants: Vec<String>,
-    expectations: Vec<Judged>,
+    expectations: Vec<StoredExpectation>,
 }
 
 #[derive(Deserialize)]
-struct Judged {
+struct StoredExpectation {
     expected: String,
+    text: Option<String>,
     answer: String,
     points: Vec<Cell>,
 }
@@ -70,6 +79,7 @@ struct Cell {
     point: usize,
     answer: String,
     found: String,
+    text: Option<String>,
 }
 
 /// Writes the page of a folder whose tables and charts are there; returns where it is.
@@ -100,10 +110,13 @@ pub(crate) fn write_with(
     report.write(&manifest?, &rendered, &views).map(|page| (rendered, page))
 }
 
-/// What is wrong with the settings; no result leaves without it.
+/// The caveats. Of an earlier release, only those about the settings are known.
 fn warnings(manifest: &Manifest) -> Vec<String> {
+    if let Some(caveats) = &manifest.caveats {
+        return caveats.iter().map(|caveat| caveat.text.clone()).collect();
+    }
     let mut warnings = Vec::new();
-    for Told { name, unsafe_and_allowed, mutants, .. } in &manifest.scenarios {
+    for StoredScenario { name, unsafe_and_allowed, mutants, .. } in &manifest.scenarios {
         let mutants = mutants.iter().map(|mutant| format!("{name}: a bug is planted, {mutant}"));
         let allowed =
             unsafe_and_allowed.iter().map(|it| format!("{name}: unsafe and allowed, {it}"));
@@ -158,13 +171,17 @@ impl Report<'_> {
 
     fn expectations(&self, manifest: &Manifest) -> Result<Vec<Expected>, Error> {
         let broken = self.broken()?;
-        let several = self.plan.points.len() > 1;
+        let labels = Labels::of(&self.plan.points);
         let mut all = Vec::new();
-        for (index, told) in manifest.scenarios.iter().enumerate() {
+        for (index, stored) in manifest.scenarios.iter().enumerate() {
             let first = self.plan.ranges.get(index).map_or(0, |range| range.start);
             let known = self.plan.scenarios.get(index).map_or(&[][..], |it| &it.expectations);
-            for Judged { expected, answer, points } in &told.expectations {
-                let claim = known.iter().find(|it| it.to_string() == *expected).map(|it| &it.claim);
+            // An earlier release may have had other implicit expectations.
+            let known = if known.len() == stored.expectations.len() { known } else { &[] };
+            for (place, expectation) in stored.expectations.iter().enumerate() {
+                let StoredExpectation { expected, text, answer, points } = expectation;
+                let (claim, expected) =
+                    (known.get(place).map(|it| &it.claim), text.as_ref().unwrap_or(expected));
                 let failing: Vec<&Cell> = points.iter().filter(|it| it.answer != "holds").collect();
                 let found = |cell: &&Cell| {
                     let point = first + cell.point;
@@ -174,9 +191,12 @@ impl Report<'_> {
                         [one] => format!(" · seed {one}"),
                         all => format!(" · seeds {}", join(all)),
                     };
-                    let at = self.plan.points.get(point).filter(|_| several);
-                    let at = at.map(|it| format!("{} {}: ", it.entry.name, it.label()));
-                    format!("{}{}{seeds}", at.unwrap_or_default(), cell.found)
+                    let at = if point < self.plan.points.len() {
+                        labels.at(point)
+                    } else {
+                        String::new()
+                    };
+                    format!("{}{at}{seeds}", cell.text.as_ref().unwrap_or(&cell.found))
                 };
                 let mut found: Vec<String> = failing.iter().take(MOST_CELLS).map(found).collect();
                 if failing.len() > MOST_CELLS {
@@ -190,7 +210,7 @@ impl Report<'_> {
                 // A negative control needs one point only.
                 let found = if holds == Some(true) { Vec::new() } else { found };
                 let name = if manifest.scenarios.len() > 1 {
-                    format!("{}: ", told.name)
+                    format!("{}: ", stored.name)
                 } else {
                     String::new()
                 };
@@ -253,7 +273,13 @@ impl Report<'_> {
             .iter()
             .flat_map(|scenario| &scenario.axes)
             .filter(|axis| axis.values.len() > 1)
-            .map(|axis| format!("{} ({} values)", axis.path, axis.values.len()))
+            .map(|axis| {
+                format!(
+                    "{} ({} values)",
+                    label::key(&plan.points[0], &axis.path),
+                    axis.values.len()
+                )
+            })
             .collect();
         let varied = match &axes[..] {
             [] => String::new(),

@@ -3,19 +3,18 @@
 mod assumed;
 pub(crate) mod run;
 pub(crate) mod story;
-mod figures;
+pub(crate) mod table;
 pub(crate) mod sweep;
+pub(crate) mod suite;
 
 use crate::catalog::PROTOCOL;
 use crate::error::Error;
-use crate::numbers::amount;
 use crate::registry;
 use crate::scenario::Overrides;
 use crate::setting_names::short_setting;
 use crate::terminal::{Terminal, painted, wrapped};
 
 pub(crate) use assumed::{Topic, assumed};
-pub(crate) use figures::unmet;
 
 /// The columns of a first screen.
 pub(crate) const WIDTH: usize = 80;
@@ -30,6 +29,18 @@ impl Screen {
     /// Adds a sentence behind a mark, or behind a blank.
     pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
         self.lines.extend(wrapped(&format!("{} {sentence}", painted(mark)), "  ", WIDTH));
+    }
+
+    /// Adds the first caveats, and how many more there are.
+    pub(crate) fn caveats(&mut self, mut sentences: Vec<String>) {
+        const MOST: usize = 3;
+        if sentences.len() > MOST {
+            let more = sentences.split_off(MOST).len();
+            sentences[MOST - 1] += &format!(" ({more} more with -v)");
+        }
+        for sentence in sentences {
+            self.say("!", &sentence);
+        }
     }
 
     /// Adds lines as they are, after an empty one.
@@ -65,15 +76,4 @@ pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
         .chain(laid.over.iter().map(|it| word("--over", it)))
         .chain(laid.profile.iter().map(|it| format!("--profile {}", crate::terminal::quoted(it))));
     words.collect::<Vec<_>>().join(" ")
-}
-
-/// Settings such as `workload.rate=100/s` by their short names.
-pub(crate) fn short_label(label: &str) -> String {
-    let word = |word: &str| match word.split_once('=') {
-        Some((path, value)) => {
-            format!("{}={value}", short_setting(path).rsplit('.').next().unwrap_or(path))
-        }
-        None => word.to_owned(),
-    };
-    label.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }

@@ -7,12 +7,16 @@ pub mod junit;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
+use super::answer::{Summary, bound, listed};
+use super::check;
 use crate::aggregate::Aggregate;
-use crate::diagnostic::clipped;
+use crate::diagnostic::{clean, clipped};
 use crate::evaluate::{Answer, Evaluation};
 use crate::evidence::FailingSeeds;
+use crate::findings::sweep::Findings;
 use crate::plan::Plan;
 use crate::sources::Sources;
+use crate::terminal::plural;
 
 /// A scenario that was tried.
 #[derive(Debug)]
@@ -72,6 +76,122 @@ pub struct Place {
     pub line: usize,
 }
 
+/// The findings of a suite in the words of the terminal.
+pub(crate) struct Wording {
+    pub(crate) summary: Summary,
+    /// What was expected and found in each case, in the order of [`Suite::cases`].
+    messages: Vec<String>,
+}
+
+impl Wording {
+    /// The wording of the findings of one scenario.
+    pub(crate) fn of(findings: &Findings<'_>) -> Self {
+        let mut messages = Vec::new();
+        for (evaluation, details) in findings.evaluations[0].iter().zip(&findings.details[0]) {
+            for at in case_cells(evaluation) {
+                let (claim, point) = (&evaluation.expectation.claim, evaluation.cells[at].point);
+                let sentence = check::sentence(claim, &findings.plan.points[point], &details[at]);
+                messages.push(sentence + &findings.labels.at(point));
+            }
+        }
+        Self { summary: Summary::of(findings), messages }
+    }
+}
+
+/// A suite, and its wording unless a program has built it by hand.
+#[derive(Clone, Copy)]
+pub(crate) struct Worded<'a> {
+    pub(crate) suite: &'a Suite,
+    wording: Option<&'a Wording>,
+}
+
+impl<'a> Worded<'a> {
+    pub(crate) fn all(suites: &'a [Suite], wordings: &'a [Wording]) -> Vec<Self> {
+        let all = suites.iter().enumerate();
+        all.map(|(at, suite)| Self { suite, wording: wordings.get(at) }).collect()
+    }
+
+    pub(crate) fn summary(self) -> Option<&'a Summary> {
+        self.wording.map(|wording| &wording.summary)
+    }
+
+    /// The mark of its conclusion.
+    pub(crate) fn mark(self) -> &'static str {
+        self.summary().map_or_else(|| self.suite.answer().mark(), |summary| summary.mark)
+    }
+
+    /// Its cases, each with what was expected and found.
+    pub(crate) fn cases(self) -> impl Iterator<Item = (&'a Case, String)> {
+        self.suite.cases.iter().enumerate().map(move |(at, case)| {
+            let message = self.wording.and_then(|wording| wording.messages.get(at)).cloned();
+            (case, message.unwrap_or_else(|| format!("{}: {}", case.claim, case.found)))
+        })
+    }
+
+    /// Those of them that did not come true.
+    pub(crate) fn failing(self) -> impl Iterator<Item = (&'a Case, String)> {
+        self.cases().filter(|(case, _)| case.answer != Answer::Holds)
+    }
+}
+
+/// The cells of an evaluation that are cases: all of them, but only one of a negative control.
+fn case_cells(evaluation: &Evaluation) -> Vec<usize> {
+    let all = 0..evaluation.cells.len();
+    if !evaluation.expectation.claim.is_control() {
+        return all.collect();
+    }
+    let held = all.clone().find(|at| evaluation.cells[*at].answer == Answer::Holds);
+    held.or(all.min()).into_iter().collect()
+}
+
+/// The answer of all suites, of which `planned` were to run.
+pub(crate) fn answer(suites: &[Suite], wordings: &[Wording], planned: usize) -> String {
+    let all = Worded::all(suites, wordings);
+    let named = |is_wanted: &dyn Fn(&Worded<'_>) -> bool| -> Vec<String> {
+        all.iter().filter(|it| is_wanted(it)).map(|it| clean(&it.suite.name)).collect()
+    };
+    let failed = named(&|it| matches!(it.suite.answer(), Answer::Broken(_)));
+    let open = named(&|it| it.suite.answer() == Answer::Open);
+    let qualified = named(&|it| it.suite.answer() == Answer::Holds && it.mark() != "✓");
+    let count = match suites.len() {
+        ran if ran == planned => ran.to_string(),
+        ran => format!("{ran} (of {planned}; the others were not run)"),
+    };
+    let mut sentences = Vec::new();
+    if failed.is_empty() && open.is_empty() {
+        let runs: u64 = suites.iter().map(|suite| suite.runs).sum();
+        let least = suites.iter().map(|suite| suite.least_runs).min().unwrap_or(0);
+        let each = if least < runs { " for each point" } else { "" };
+        let subject =
+            if suites.len() == 1 { "The scenario behaves" } else { "All scenarios behave" };
+        let has_failures = suites.iter().any(|suite| suite.failures > 0);
+        let bound = if has_failures { String::new() } else { format!(" ({})", bound(least, each)) };
+        sentences.push(format!("{subject} as expected: {count} passed, in {runs} runs{bound}."));
+    }
+    if !failed.is_empty() {
+        let (names, ending) = (listed(&failed), plural(planned as u64));
+        sentences.push(format!("{} of {count} scenario{ending} failed: {names}.", failed.len()));
+    }
+    if !open.is_empty() {
+        sentences.push(format!(
+            "{} cannot be judged from these runs: {}.",
+            open.len(),
+            listed(&open)
+        ));
+    }
+    if !qualified.is_empty() {
+        sentences.push(format!("Passed with a reservation: {}.", listed(&qualified)));
+    }
+    let expected = all.iter().filter(|it| it.mark() == "✓" && it.suite.failures > 0).map(|it| {
+        format!("{} ({} of {} runs)", clean(&it.suite.name), it.suite.failures, it.suite.runs)
+    });
+    let expected: Vec<String> = expected.collect();
+    if !expected.is_empty() {
+        sentences.push(format!("Some are meant to fail, and do: {}.", listed(&expected)));
+    }
+    sentences.join(" ")
+}
+
 /// What the runs of one scenario showed.
 pub struct Tried<'a> {
     /// The plan, of this scenario alone.
@@ -121,14 +241,9 @@ impl Suite {
                     seeds,
                 }
             };
-            if claim.is_control() {
-                let held = evaluation.cells.iter().find(|cell| cell.answer == Answer::Holds);
-                if let Some(cell) = held.or(evaluation.cells.first()) {
-                    cases.push(case(cell.point, evaluation.answer, &cell.found));
-                }
-            } else {
-                let cells = evaluation.cells.iter();
-                cases.extend(cells.map(|cell| case(cell.point, cell.answer, &cell.found)));
+            for cell in case_cells(evaluation).into_iter().map(|at| &evaluation.cells[at]) {
+                let answer = if claim.is_control() { evaluation.answer } else { cell.answer };
+                cases.push(case(cell.point, answer, &cell.found));
             }
         }
         cases.extend(unforeseen(tried, &cases, repro));

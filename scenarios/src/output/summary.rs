@@ -1,31 +1,34 @@
-//! Text summary of a sweep.
+//! The details of a sweep that `-v` adds.
 
 use std::ops::Range;
 
-use reports::stats::{CensoredSample, Median, is_share};
-use sim_core::fault::{Fault, FaultKind, FaultSpec};
+use reports::stats::is_share;
+use sim_core::fault::{FaultKind, FaultSpec};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place};
 use sim_core::workload::ClientsAt;
 
+use super::screen::table::shown;
+use super::{caveat, check};
 use crate::aggregate::{Aggregate, headlines};
-use crate::capacity::hides;
-use crate::evaluate::{Answer, Cell, Evaluation, number};
+use crate::diagnostic::{clean, clipped};
+use crate::evaluate::{Answer, Evaluation};
 use crate::expect::Expectation;
+use crate::findings::caveat::{of_faults, of_settings};
+use crate::findings::estimate::approximate;
+use crate::findings::sweep::Findings;
+use crate::label::{label, protocol_name};
+use crate::numbers::{amount, observed};
 use crate::plan::Plan;
-use crate::point::Point;
-use crate::question::{asked, short};
+use crate::question::{asked, is_latency};
 pub use crate::renamed::summary::*;
 use crate::scenario::Scenario;
-use crate::terminal::{fitted, painted, plural, wrapped};
-
-use crate::diagnostic::clipped;
-use crate::findings::naming::{protocol_name, value};
-use crate::terminal::SHOWN;
+use crate::terminal::{SHOWN, fitted, painted, plural, wrapped};
 
 /// How the runs went that were made twice.
-pub fn verified(verified: u64, made: u64, folds: &[Aggregate]) -> String {
-    let unstable = folds.iter().map(|aggregate| aggregate.count(Verdict::Nondeterministic)).sum();
+pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
+    let unstable =
+        aggregates.iter().map(|aggregate| aggregate.count(Verdict::Nondeterministic)).sum();
     let alike = match unstable {
         0 => "identical".to_owned(),
         count => format!("{count} differ"),
@@ -35,48 +38,45 @@ pub fn verified(verified: u64, made: u64, folds: &[Aggregate]) -> String {
 
 /// What the results must say of the points, each once.
 pub fn stamps(plan: &Plan) -> Vec<String> {
-    let mut stamps: Vec<String> = Vec::new();
-    for stamp in plan.points.iter().flat_map(crate::findings::judged::stamps) {
-        if !stamps.contains(&stamp) {
-            stamps.push(stamp);
-        }
-    }
-    stamps
+    of_settings(&plan.points).iter().map(caveat::line).collect()
+}
+
+/// The entries of `[[fault]]` that changed nothing in any run of a point.
+pub fn ineffective_faults(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> {
+    of_faults(plan, aggregates, true).iter().map(|it| format!("  {}", caveat::line(it))).collect()
 }
 
 /// The tables of the points, one for each protocol: each in at most `width` columns.
-pub fn points(plan: &Plan, folds: &[Aggregate], width: usize) -> Vec<String> {
-    let all: Vec<(usize, &Point, &Aggregate)> = plan
-        .points
-        .iter()
-        .zip(folds)
-        .enumerate()
-        .map(|(id, (point, it))| (id, point, it))
-        .collect();
-    // Those that failed, and the first of the others.
-    let has_failed = |it: &&(usize, &Point, &Aggregate)| it.2.count(Verdict::Pass) < it.2.runs;
-    let failed = all.iter().filter(|it| has_failed(it));
-    let mut shown: Vec<_> =
-        failed.chain(all.iter().filter(|it| !has_failed(it))).take(SHOWN).copied().collect();
-    shown.sort_by_key(|(id, ..)| *id);
+pub fn points(plan: &Plan, aggregates: &[Aggregate], width: usize) -> Vec<String> {
+    tables(&Findings::of(plan, aggregates, false), width)
+}
+
+pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
+    let Findings { plan, aggregates, .. } = *findings;
+    let owner =
+        |point: &usize| (&plan.points[*point].scenario, protocol_name(&plan.points[*point]));
     let mut lines = Vec::new();
-    let whose = |point: &Point| (point.scenario.clone(), protocol_name(point));
-    for block in shown.chunk_by(|one, next| whose(one.1) == whose(next.1)) {
+    for block in shown(findings, SHOWN).chunk_by(|one, next| owner(one) == owner(next)) {
         if !lines.is_empty() {
             lines.push(String::new());
         }
-        let is_whole = all.iter().filter(|it| whose(it.1) == whose(block[0].1)).count();
-        lines.extend(table(plan, block, is_whole, width));
+        let all = (0..aggregates.len()).filter(|point| owner(point) == owner(&block[0])).count();
+        lines.extend(table(findings, block, all, width));
     }
-    lines.push("  Metrics are those of the median run, or their mean where marked.".to_owned());
+    let legend =
+        "  Metrics are medians over runs, or means where marked; the first has its 95 % interval.";
+    lines.extend(wrapped(legend, "  ", width));
     lines.extend(about_clients(plan).iter().flat_map(|line| wrapped(line, "  ", width)));
-    if all.len() > SHOWN {
-        let failed = all.iter().filter(has_failed).count();
+    if aggregates.len() > SHOWN {
+        let failed = aggregates.iter().filter(|it| it.count(Verdict::Pass) < it.runs).count();
         let which = match failed.saturating_sub(SHOWN) {
             0 => "in which all runs passed".to_owned(),
             more => format!("of which {more} have runs that did not pass"),
         };
-        lines.push(format!("  … and {} more points in points.csv, {which}", all.len() - SHOWN));
+        lines.push(format!(
+            "  … and {} more points in points.csv, {which}",
+            aggregates.len() - SHOWN
+        ));
     }
     lines
 }
@@ -120,50 +120,60 @@ fn about_clients(plan: &Plan) -> Vec<String> {
     lines
 }
 
-/// How many settings of a point the table has room for; `points.csv` has all.
-const MOST_SETTINGS: usize = 6;
-
-/// The table of one protocol, which has `all` points.
-fn table(
-    plan: &Plan,
-    block: &[(usize, &Point, &Aggregate)],
-    all: usize,
-    width: usize,
-) -> Vec<String> {
-    let (_, first, _) = block[0];
-    let folds: Vec<&Aggregate> = block.iter().map(|(_, _, aggregate)| *aggregate).collect();
-    // What the scenario asks for comes first: it is what has room in the narrowest terminal.
-    let scenario = plan.scenarios.iter().position(|scenario| scenario.name == first.scenario);
-    let asked = scenario.map_or_else(Vec::new, |index| {
-        asked(&plan.scenarios[index].expectations, &plan.points[plan.ranges[index].clone()])
-    });
-    let mut names: Vec<&'static str> = Vec::new();
-    let asked = asked.iter().map(|asked| asked.metric.name);
-    for name in asked.chain(headlines(&[])).chain(plan.gauges.iter().map(|metric| metric.name)) {
-        if !names.contains(&name) {
+/// The metrics that some point of a block has, those of the first screen first.
+fn columns(findings: &Findings<'_>, block: &[usize]) -> Vec<&'static str> {
+    let own = findings.plan.points[block[0]].entry.metrics;
+    let mut names = Vec::new();
+    for name in findings.metrics.iter().copied().chain(headlines(own)) {
+        let is_measured = |point: &usize| {
+            let aggregate = &findings.aggregates[*point];
+            aggregate.samples.get(name).is_some_and(|sample| !sample.is_empty())
+                || approximate(aggregate, name).is_some()
+        };
+        if !names.contains(&name) && block.iter().any(is_measured) {
             names.push(name);
         }
     }
-    let headlines: Vec<Column> =
-        names.into_iter().filter_map(|name| Column::of(name, &folds)).collect();
-    let has = |verdict| folds.iter().any(|aggregate| aggregate.count(verdict) > 0);
-    let (inconclusive, panicked) = (has(Verdict::Inconclusive), has(Verdict::Panicked));
-    let runs = folds[0].runs;
-    let is_even = folds.iter().all(|aggregate| aggregate.runs == runs);
+    names
+}
 
-    // Drawn settings are too many for a line.
-    let swept = if first.params.len() > MOST_SETTINGS { &[] } else { &first.params[..] };
-    let paths: Vec<&str> = swept.iter().map(|(path, _)| path.as_str()).collect();
+fn cell(findings: &Findings<'_>, point: usize, metric: &'static str, has_interval: bool) -> String {
+    let Some(estimate) = findings.estimate(point, metric) else {
+        if is_latency(metric) && findings.is_overloaded(point) {
+            return "overloaded".to_owned();
+        }
+        let middle = approximate(&findings.aggregates[point], metric);
+        return middle.map_or_else(|| "·".to_owned(), |middle| observed(metric, middle));
+    };
+    let middle = observed(metric, estimate.middle);
+    match estimate.interval(findings.aggregates) {
+        Some([lo, hi]) if has_interval && lo < hi => {
+            format!("{middle} ({} to {})", amount(metric, lo), amount(metric, hi))
+        }
+        _ => middle,
+    }
+}
+
+/// The table of one protocol, which has `all` points.
+fn table(findings: &Findings<'_>, block: &[usize], all: usize, width: usize) -> Vec<String> {
+    let Findings { plan, aggregates, .. } = *findings;
+    let (first, metrics) = (&plan.points[block[0]], columns(findings, block));
+    let has = |verdict| block.iter().any(|point| aggregates[*point].count(verdict) > 0);
+    let runs = aggregates[block[0]].runs;
+    let is_even = block.iter().all(|point| aggregates[*point].runs == runs);
+
     let mut header = vec!["  point".to_owned()];
-    header.extend(paths.iter().map(|path| clipped(&heading(path, &paths), 24)));
     header.extend((!is_even).then(|| "runs".to_owned()));
-    let kept = header.len() + 2;
     header.extend(["unsafe", "stalled"].map(str::to_owned));
-    header.extend(inconclusive.then(|| "inconclusive".to_owned()));
-    header.extend(panicked.then(|| "panicked".to_owned()));
-    header.extend(headlines.iter().map(Column::heading));
+    let kept = header.len();
+    header.extend(has(Verdict::Inconclusive).then(|| "inconclusive".to_owned()));
+    header.extend(has(Verdict::Panicked).then(|| "panicked".to_owned()));
+    header.extend(
+        metrics.iter().map(|it| format!("{it}{}", if is_share(it) { " (mean)" } else { "" })),
+    );
     let mut rows = vec![header];
-    for (id, point, aggregate) in block {
+    for &point in block {
+        let aggregate = &aggregates[point];
         let rate = |verdict| {
             let rate = aggregate.rate(verdict);
             match rate.total {
@@ -172,92 +182,34 @@ fn table(
                 _ => rate.text(),
             }
         };
-        let mut row = vec![format!("  p{id}")];
-        // Drawn points differ also in which settings they have.
-        let written = |path: &&str| {
-            let written = point.params.iter().find(|(own, _)| own == path);
-            written.map(|(_, written)| value(point, (path, written), 24)).unwrap_or_default()
-        };
-        row.extend(paths.iter().map(written));
+        let name = format!("  p{point} {}", clipped(&label(&plan.points[point]), 40));
+        let mut row = vec![name.trim_end().to_owned()];
         row.extend((!is_even).then(|| aggregate.runs.to_string()));
         row.extend([rate(Verdict::Unsafe), rate(Verdict::Stalled)]);
-        row.extend(inconclusive.then(|| reasons(aggregate)));
-        row.extend(panicked.then(|| aggregate.count(Verdict::Panicked).to_string()));
-        row.extend(headlines.iter().map(|column| column.cell(point, aggregate)));
+        row.extend(has(Verdict::Inconclusive).then(|| reasons(aggregate)));
+        row.extend(has(Verdict::Panicked).then(|| aggregate.count(Verdict::Panicked).to_string()));
+        row.extend(metrics.iter().map(|it| cell(findings, point, it, *it == metrics[0])));
         rows.push(row);
     }
-    let (table, left_out) = fitted(&rows, kept, width);
-    let name = match plan.scenarios.len() {
-        1 => protocol_name(first),
-        _ => format!("{} {}", crate::diagnostic::clean(&first.scenario), protocol_name(first)),
+    let mut title = protocol_name(first);
+    if plan.scenarios.len() > 1 {
+        title = format!("{} {title}", clean(&first.scenario));
+    }
+    let count = match all {
+        _ if !is_even => format!("{all} points"),
+        1 => format!("{runs} run{}", plural(runs)),
+        _ => format!("{all} points of {runs} run{}", plural(runs)),
     };
-    let of = if all > 1 { format!("{all} points of ") } else { String::new() };
-    let count =
-        if is_even { format!("{of}{runs} run{}", plural(runs)) } else { format!("{all} points") };
-    let mut lines = vec![format!("{name}  {count}")];
-    lines.extend(table);
+    let (mut lines, left_out) = fitted(&rows, kept, width);
+    lines.insert(0, format!("{title}  {count}"));
     if !left_out.is_empty() {
-        let more = format!("    in points.csv: {}", left_out.join(", "));
-        lines.extend(wrapped(&more, "      ", width));
+        lines.extend(wrapped(
+            &format!("    in points.csv: {}", left_out.join(", ")),
+            "      ",
+            width,
+        ));
     }
     lines
-}
-
-/// The last name of a path, or all of it where another ends alike.
-fn heading(path: &str, all: &[&str]) -> String {
-    let last = |path: &str| path.rsplit('.').next().unwrap_or_default().to_owned();
-    let is_alone = all.iter().filter(|other| last(other) == last(path)).count() == 1;
-    if is_alone { last(path) } else { path.to_owned() }
-}
-
-/// A headline metric in the table of the points.
-struct Column {
-    name: &'static str,
-    /// Whether its mean is shown: that the median run was right says little of how many were.
-    is_of_shares: bool,
-}
-
-impl Column {
-    /// The column of a metric that some run has.
-    fn of(name: &'static str, folds: &[&Aggregate]) -> Option<Self> {
-        let mut seen = folds
-            .iter()
-            .filter_map(|aggregate| aggregate.headlines.get(name))
-            .filter(|headline| !headline.values.is_empty())
-            .peekable();
-        seen.peek()?;
-        let is_of_shares = is_share(name) && seen.all(|it| it.shares.mean().is_some());
-        Some(Self { name, is_of_shares })
-    }
-
-    fn heading(&self) -> String {
-        format!("{}{}", self.name, if self.is_of_shares { " (mean)" } else { "" })
-    }
-
-    fn cell(&self, point: &Point, aggregate: &Aggregate) -> String {
-        let nothing = || "·".to_owned();
-        if hides(self.name, point, aggregate) {
-            return "overloaded".to_owned();
-        }
-        let Some(headline) = aggregate.headlines.get(self.name) else { return nothing() };
-        if self.is_of_shares {
-            return headline.shares.text().unwrap_or_else(nothing);
-        }
-        // The answer has the median of the same sample.
-        if let Some(sample) = aggregate.samples.get(self.name)
-            && let Ok(Some(median)) = CensoredSample::new(sample.iter().copied()).quantile(0.5)
-        {
-            return short(median);
-        }
-        match headline.values.median() {
-            Median::Unknown => headline.values.ends().map_or_else(nothing, |[least, most]| {
-                let [least, most] = [least, most].map(|end| number(Some(end)));
-                if least == most { least } else { format!("{least}–{most}") }
-            }),
-            Median::Is(median) => number(Some(median)),
-            Median::AtLeast(least) => format!("≥ {}", number(Some(least))),
-        }
-    }
 }
 
 /// The runs of which nothing can be said, by reason.
@@ -270,39 +222,51 @@ fn reasons(aggregate: &Aggregate) -> String {
 }
 
 /// The expectations, each with the points where it does not hold.
-pub fn expectations(plan: &Plan, evaluated: &[Vec<Evaluation>]) -> Vec<String> {
+pub fn expectations(plan: &Plan, evaluations: &[Vec<Evaluation>]) -> Vec<String> {
+    listing(plan, evaluations, &|[scenario, index, cell]| {
+        evaluations[scenario][index].cells[cell].found.clone()
+    })
+}
+
+/// The same with values in their units.
+pub(crate) fn checks(findings: &Findings<'_>) -> Vec<String> {
+    listing(findings.plan, &findings.evaluations, &|[scenario, index, cell]| {
+        let claim = &findings.evaluations[scenario][index].expectation.claim;
+        check::found(claim, &findings.details[scenario][index][cell])
+    })
+}
+
+/// `found` gives the text of a cell, from its place in `evaluations`.
+fn listing(
+    plan: &Plan,
+    evaluations: &[Vec<Evaluation>],
+    found: &dyn Fn([usize; 3]) -> String,
+) -> Vec<String> {
     let mut lines = Vec::new();
-    for ((scenario, range), judgements) in plan.scenarios.iter().zip(&plan.ranges).zip(evaluated) {
-        let whose = match plan.scenarios.len() {
-            1 => String::new(),
-            _ => format!("{}: ", crate::diagnostic::clean(&scenario.name)),
-        };
-        for evaluation in judgements {
-            let alone = match &evaluation.cells[..] {
-                [cell] => format!("  {}", cell.found),
-                _ => String::new(),
-            };
-            let mark = painted(evaluation.answer.mark());
-            let of = some_points(&evaluation.expectation, range);
-            lines.push(format!("  {mark} {whose}{}{of}{alone}", evaluation.expectation));
-            if evaluation.answer == Answer::Holds || evaluation.cells.len() < 2 {
+    for (scenario, (all, range)) in evaluations.iter().zip(&plan.ranges).enumerate() {
+        let name = clean(&plan.scenarios[scenario].name);
+        let owner = if plan.scenarios.len() > 1 { format!("{name}: ") } else { String::new() };
+        for (index, Evaluation { expectation, cells, answer }) in all.iter().enumerate() {
+            let claim = check::expectation(expectation, &plan.points[range.clone()]);
+            let (mark, of) = (painted(answer.mark()), some_points(expectation, range));
+            if cells.len() == 1 {
+                lines.push(format!("  {mark} {owner}{claim}{of}  {}", found([scenario, index, 0])));
                 continue;
             }
-            for Cell { point, answer, found } in not_held(&evaluation.cells) {
-                let id = range.start + point;
-                let point = &plan.points[id];
-                let label = format!("{} {}", point.entry.name, point.label());
-                let mark = painted(answer.mark());
-                lines.push(format!("      {mark} p{id} {}  {found}", label.trim_end()));
+            lines.push(format!("  {mark} {owner}{claim}{of}"));
+            if *answer == Answer::Holds {
+                continue;
+            }
+            let unmet = cells.iter().enumerate().filter(|(_, cell)| cell.answer != Answer::Holds);
+            for (at, cell) in unmet.take(SHOWN) {
+                let point = range.start + cell.point;
+                let label = crate::label::with_protocol(&plan.points[point], None);
+                let (mark, found) = (painted(cell.answer.mark()), found([scenario, index, at]));
+                lines.push(format!("      {mark} p{point} {label}  {found}"));
             }
         }
     }
     lines
-}
-
-/// The cells of the first points where an expectation does not hold.
-fn not_held(cells: &[Cell]) -> impl Iterator<Item = &Cell> {
-    cells.iter().filter(|cell| cell.answer != Answer::Holds).take(SHOWN)
 }
 
 /// Of which points an expectation is that nobody wrote, if it is not of all.
@@ -314,95 +278,4 @@ fn some_points(expectation: &Expectation, range: &Range<usize>) -> String {
     let named = points.iter().take(SHOWN).map(|point| format!("p{}", range.start + point));
     let more = if points.len() > SHOWN { ", …" } else { "" };
     format!(" at {}{more}", named.collect::<Vec<_>>().join(", "))
-}
-
-/// Entries of `[[fault]]` that changed nothing in any run of a point, once for all points where that is
-/// so; of a profile, how many.
-pub fn ineffective_faults(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
-    idle_faults(plan, folds, true)
-}
-
-/// The same; profiles that had some effect only if `in_part`.
-pub(crate) fn idle_faults(plan: &Plan, folds: &[Aggregate], in_part: bool) -> Vec<String> {
-    let mut idle: Vec<Idle> = Vec::new();
-    for (index, (point, aggregate)) in plan.points.iter().zip(folds).enumerate() {
-        if aggregate.runs == 0 {
-            continue;
-        }
-        let faults = &point.simulation.setup().faults;
-        let entries: Vec<_> = point.places.iter().zip(faults).zip(&aggregate.bitten).collect();
-        for written in entries.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
-            let ((place, first), _) = written[0];
-            let count = written.iter().filter(|(_, bitten)| **bitten == 0).count();
-            if count == 0 || count < written.len() && !in_part {
-                continue;
-            }
-            let (what, all) = match written.len() {
-                1 => (first.fault.to_string(), 1),
-                all => ("a profile".to_owned(), all),
-            };
-            let what = format!("fault[{place}] ({what})");
-            match idle.iter_mut().find(|it| it.what == what && it.all == all) {
-                Some(known) => {
-                    known.points.push(index);
-                    known.count = known.count.max(count);
-                }
-                None => idle.push(Idle { what, points: vec![index], count, all }),
-            }
-        }
-    }
-    let mut lines: Vec<String> = idle.iter().map(Idle::line).collect();
-    if lines.len() > SHOWN {
-        let more = lines.len() - SHOWN;
-        lines.truncate(SHOWN);
-        lines.push(format!("    … and {more} more without effect"));
-    }
-    lines.extend(instant_disks(plan));
-    lines
-}
-
-/// An entry of `[[fault]]` that changed nothing at some points.
-struct Idle {
-    what: String,
-    points: Vec<usize>,
-    /// How many faults of the entry changed nothing, at most, of how many.
-    count: usize,
-    all: usize,
-}
-
-impl Idle {
-    fn line(&self) -> String {
-        let Self { what, points, count, all } = self;
-        let at = match &points[..] {
-            [one] => format!("p{one}"),
-            [first, .., last] => format!("{} points from p{first} to p{last}", points.len()),
-            [] => String::new(),
-        };
-        let how_many = match (all, points.len()) {
-            (1, _) => String::new(),
-            (all, 1) => format!("{count} of its {all} entries "),
-            (all, _) => format!("up to {count} of its {all} entries "),
-        };
-        format!("  ! {at}: {what} {how_many}had no effect in any run")
-    }
-}
-
-/// That nodes crash whose syncs take no time: what is said before it is written can hardly be lost so.
-fn instant_disks(plan: &Plan) -> Option<String> {
-    let is_instant = |point: &&Point| {
-        let setup = point.simulation.setup();
-        let crashes =
-            |spec: &FaultSpec| matches!(spec.fault, Fault::Crash { .. } | Fault::Churn { .. });
-        let writes = point.entry.records.iter().any(|record| *record != "nothing");
-        writes
-            && setup.disk.sync.is_zero()
-            && setup.disk.kinds.is_empty()
-            && setup.faults.iter().any(crashes)
-    };
-    plan.points.iter().find(is_instant)?;
-    Some(
-        "  ! nodes crash, but their syncs take no time, so answers that come before the write is durable \
-         go unnoticed: set disk.sync, such as \"2ms\""
-            .to_owned(),
-    )
 }

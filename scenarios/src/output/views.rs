@@ -8,11 +8,14 @@ use reports::row::{Point as Row, Runs};
 
 use crate::error::Error;
 use crate::export::space_time::{MOST_STEPS, Run};
+use crate::findings::estimate::median_run;
 use crate::guard::guarded;
+use crate::label::Labels;
+use crate::numbers::amount;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::point::Point;
-use crate::question::{asked, short, unit, words};
+use crate::question::{asked, words};
 use crate::run_file::{RunFile, one_point};
 
 use crate::reproduce::traced;
@@ -54,12 +57,11 @@ pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
                 one.0.cmp(&other.0).then(one.1.total_cmp(&other.1))
             });
             let Some((most, seed, point)) = slowest else { continue };
-            let mut row: Vec<_> = of(point).collect();
-            row.sort_by(|one, other| one.0.value.total_cmp(&other.0.value));
-            let (median, typical) = row[(row.len() - 1) / 2];
+            let (median, typical) =
+                median_run(&of(point).collect::<Vec<_>>()).unwrap_or((most, seed));
             let name = |what: &str, seed: u64, value: f64| {
-                let (name, unit) = (words(asked.metric.name), unit(asked.metric.name));
-                format!("{what}, seed {seed}: {} {}{unit}", name, short(value))
+                let metric = asked.metric.name;
+                format!("{what}, seed {seed}: {} {}", words(metric), amount(metric, value))
             };
             let slowest = Chosen { point, seed, name: name("highest", seed, most.value) };
             if typical == seed {
@@ -130,8 +132,7 @@ impl Viewer<'_> {
             &self.recipe.overrides,
             chosen.seed,
         );
-        let label = format!("{} {}", point.entry.name, point.label());
-        let name = format!("{} ({})", chosen.name, label.trim_end());
+        let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
         view((point, chosen.seed), most, (name, format!("In a terminal: {command}")))
     }
 }

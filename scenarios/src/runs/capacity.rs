@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
-use reports::stats::{CensoredSample, Observation, middle_of};
+use reports::stats::{CensoredSample, Observation};
 use serde_json::json;
-use sim_core::meaning::Over;
 use sim_core::outcome::{Measure, Metrics};
 
 use crate::aggregate::{Aggregate, Capacity};
@@ -18,7 +17,6 @@ use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::point::{Point, build, settings};
 use crate::pool::pool;
-use crate::registry::meaning;
 use crate::results::{Folder, bytes};
 
 /// The setting whose highest value is asked for.
@@ -56,13 +54,7 @@ pub(crate) fn is_overloaded(point: &Point, fold: &Aggregate) -> bool {
 
 /// Whether the median run keeps up with its load.
 pub(crate) fn is_carried(sample: impl Iterator<Item = Observation>) -> Option<bool> {
-    middle_of(CensoredSample::new(sample).ended()).map(|median| median >= LEAST)
-}
-
-/// Whether the time to an answer only tells how long a point was overloaded.
-pub(crate) fn hides(metric: &str, point: &Point, fold: &Aggregate) -> bool {
-    let is_time = metric.ends_with("_ms") && meaning(metric).over == Over::Requests;
-    is_time && carries(point, fold) == Some(false)
+    CensoredSample::new(sample).median().map(|median| median.value >= LEAST)
 }
 
 /// The points that differ in their rate alone, the lowest first.

@@ -10,7 +10,7 @@ use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
 use crate::form::LIE;
 use crate::point::text;
-use crate::scenario::KEYS;
+use crate::setting_names::KEYS;
 use crate::setting_names::{SHORT, short_setting, stored};
 
 /// What a word means that is no scenario.

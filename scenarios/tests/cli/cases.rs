@@ -21,7 +21,7 @@ fn tried(command: &str, name: &str, more: &[&str]) -> Option<Said> {
 fn writes_that_were_acknowledged_and_lost_are_found_although_an_invariant_broke_first() {
     let Some(said) = tried("test", "a4c-durability-holds.toml", &[]) else { return };
     let said = said.exits(10);
-    assert!(said.out.contains("durability holds: broken in 60 of 60"), "{}", said.out);
+    assert!(said.out.contains("durability holds; broken in 60 of 60"), "{}", said.out);
     tried("test", "a4-nats7567-lazy-sync.toml", &[]).expect("the other case").exits(0);
 }
 
@@ -95,7 +95,8 @@ fn sides_are_compared_with_clients_at_the_same_distance() {
     let more = ["--seeds", "0..10", "--no-figures", "-q"];
     let Some(said) = tried("sweep", "new-users/fair.toml", &more) else { return };
     let said = said.exits(0);
-    assert!(said.out.contains("raft 12 ms, pbft 15 ms"), "{}", said.out);
+    let words = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.contains("raft ✓ 12 ms (12 ms) pbft ✓ 15 ms"), "{}", said.out);
 }
 
 /// Two of PBFT's seven nodes are in no region; dealt out, all are.
@@ -114,9 +115,8 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
         let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");
         row.split("  ").map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
     };
-    let eu = cells("  longest outage").iter().position(|region| region == "eu").expect("a region");
-    let outage = cells("  raft-kv").swap_remove(eu);
-    let seconds: f64 = outage.strip_suffix(" s").and_then(|it| it.parse().ok()).expect("seconds");
+    let outage = cells("  outage in eu").swap_remove(1);
+    let seconds: f64 = outage.split_once(" s").and_then(|it| it.0.parse().ok()).expect("seconds");
     assert!((29.0..33.0).contains(&seconds), "{}", said.out);
 }
 
@@ -177,7 +177,7 @@ fn two_suites_of_one_name_stay_two_for_who_reads_their_results() {
     }
     assert!(seen.len() >= 4, "{xml}");
     let failure = document.descendants().find(|node| node.has_tag_name("failure")).expect("one");
-    assert!(failure.text().is_some_and(|text| text.contains("decide_p50_ms p50 ≤ 100")), "{xml}");
+    assert!(failure.text().is_some_and(|text| text.contains("p50 latency ≤ 100 ms")), "{xml}");
 }
 
 /// A slice names the arrow that begins or ends in it.
@@ -426,7 +426,7 @@ fn a_leader_that_hangs_in_a_write_has_live_keys_deleted_where_its_findings_are_f
 fn a_lease_holds_and_the_outage_that_it_costs_is_told() {
     let Some(said) = tried("test", "new-users/lease.toml", &[]) else { return };
     let said = said.exits(12);
-    assert!(said.out.contains("unavailable_ms p90 ≤ 300"), "{}", said.out);
+    assert!(said.out.contains("p90 outage ≤ 300 ms"), "{}", said.out);
     assert!(!said.out.contains("linearizability"), "{}", said.out);
 }
 

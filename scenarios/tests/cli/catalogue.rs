@@ -11,6 +11,7 @@ use scenarios::schema::own_keys;
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
+use crate::outputs;
 
 /// Two things take longer than the runs, so some scenarios stand for the others. The first with a protocol in each
 /// folder is checked for determinism. The first of a folder, the first of a protocol and those with charts of their own
@@ -36,15 +37,17 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
     }));
     // A sweep of so few seeds has too little to do for two threads, so two sweeps share them.
     let failures = sweeps.into_par_iter().with_max_len(1).map(|(name, flags)| {
-        let words = ["sweep", name, "-q", "-j", "1"];
+        let out = format!("out/{name}");
+        let words = ["sweep", name, "-q", "-j", "1", "-o", &out];
         let few = desk.synod(&[&words[..], &["--profile", "ci"], &flags].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");
-        let said = if few.code != 20 || is_drawn {
-            few
-        } else {
-            desk.synod(&[&words[..], &bare].concat())
-        };
+        let is_final = few.code != 20 || is_drawn;
+        let said = if is_final { few } else { desk.synod(&[&words[..], &bare].concat()) };
+        let manifest = outputs::agree(&desk, &out, &said.out);
+        if is_final && !flags.contains(&"--no-figures") {
+            outputs::agree_with_junit(&desk, &manifest, &[name, "--profile", "ci", "-j", "1"]);
+        }
         let mut failure = String::new();
         if said.code != 0 && !(said.code == 20 && is_drawn) {
             let _ = writeln!(failure, "{name} exits with {}\n{}{}", said.code, said.out, said.err);

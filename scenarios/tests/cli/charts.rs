@@ -104,7 +104,7 @@ fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
     ] {
         chart(&desk, keys).exits(0);
     }
-    desk.says("report results/latest", 0, "fig-chart-2.svg Answered requests by network loss");
+    desk.says("report results/latest", 0, "fig-chart-2.svg Answered requests by loss");
     assert!(
         svg("chart").contains("Median time to an answer (ms)")
             && svg("mine").contains("Messages by")

@@ -16,6 +16,7 @@ mod hostile;
 mod judged;
 mod newcomer;
 mod numbers;
+mod outputs;
 mod page;
 mod pages;
 #[cfg(target_os = "linux")]

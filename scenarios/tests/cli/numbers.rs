@@ -53,11 +53,15 @@ fn the_clients_of_each_region_have_a_latency_of_their_own() {
         let rate = number(run, "throughput_per_s").expect("a load with a span");
         assert!((15.0..25.0).contains(&rate), "{rate}");
     }
-    let table = "time to an answer for the clients of a region, median  asia";
+    let table = "latency in asia";
     assert!(said.contains(table), "{said}");
     let row = said.lines().rfind(|line| line.starts_with("  epaxos ")).expect("a row");
     let cells: Vec<&str> = row.split("  ").map(str::trim).filter(|it| !it.is_empty()).collect();
-    assert_eq!(cells, ["epaxos", "140 ms", "90.2 ms", "90.2 ms"], "{said}");
+    assert_eq!(
+        cells,
+        ["epaxos", "✓", "140 ms (140 ms)", "90.2 ms (90.2 ms)", "90.2 ms (90.2 ms)"],
+        "{said}"
+    );
 }
 
 #[test]
@@ -130,7 +134,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
     .exits(0);
     let said = compare(&["--by", "network.loss"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
-    assert!(words.join(" ").contains("network_loss_pct=10 is"), "{said}");
+    assert!(words.join(" ").contains("loss=0% is better than loss=10%"), "{said}");
     let said = compare(&["--by", "network.delay"]).exits(2).err;
     assert!(said.contains("its axes are network_loss_pct"), "{said}");
 }
@@ -140,7 +144,7 @@ fn three_runs_are_told_as_what_they_are() {
     let desk = Desk::with_log("three_runs");
     let words = ["sweep", "log.toml", "--seeds", "0..3", "--over", "network.loss=0%,5%"];
     let said = desk.verbose(&words).exits(0).out;
-    assert!(said.contains("in 3 runs, too few for a median: 5 are needed"), "{said}");
+    assert!(said.contains("median 4 ms, worst of 3 runs"), "{said}");
     assert!(desk.path("results/latest/figures/fig-answer.svg").exists(), "{said}");
 }
 

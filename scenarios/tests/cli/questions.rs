@@ -79,7 +79,7 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
 fn clients_without_service_are_no_yes() {
     let desk = Desk::new("question_in_part");
     let cut = "raft regions=eu,us partition=us --seeds 0..5 --no-figures";
-    has(&answer(&ask(&desk, cut).exits(0)), &["! Only in part", "outage in us"]);
+    has(&ask(&desk, cut).exits(0).out, &["! Only in part", "outage in us"]);
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
     has(&answer(&limited), &["✗ No", "outage in us < 2 s"]);
     let loaded = ask(&desk, "raft rate=300/s message_cost=5ms --seeds 0..3 --no-figures");
@@ -111,7 +111,10 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
         ("test store-regularity.toml", "protocol.read_quorum=2 protocol.write_quorum=2");
     has(&answer(&ask(&desk, test).exits(10)), &["expected regularity holds"]);
     ask(&desk, &format!("{test} {mended}")).exits(0);
-    has(&ask(&desk, &format!("{test} known=stale")).exits(0).out, &["known failure: stale"]);
+    has(
+        &ask(&desk, &format!("{test} known=stale")).exits(0).out,
+        &["known failure is still there: stale"],
+    );
     has(
         &ask(&desk, &format!("{test} known=stale {mended}")).exits(10).out,
         &["known failure is gone"],

@@ -66,9 +66,12 @@ fn a_sweep_without_charts_of_its_own_gets_its_answer_over_what_was_varied() {
     assert_eq!(rows(&desk, "in-time").len(), 4);
     let page = said.out.lines().find_map(|line| line.trim().strip_prefix("report "));
     let page = desk.text(page.expect("the page is named").trim());
-    for told in
-        ["How slow does it get?", "all 24 runs passed", "sweep loss.toml --seeds 0..6", "median"]
-    {
+    for told in [
+        "How slow does it get?",
+        "it holds in all 24 runs",
+        "sweep loss.toml --seeds 0..6",
+        "median",
+    ] {
         assert!(page.contains(told), "{told}");
     }
     // It loads nothing.

@@ -123,7 +123,8 @@ fn github_is_told_at_the_line_and_in_the_summary() {
     let output = command.env("GITHUB_STEP_SUMMARY", "summary.md").output().expect("the program");
     assert_eq!(output.status.code(), Some(12));
     let err = String::from_utf8(output.stderr).expect("UTF-8");
-    let expected = "::error file=cases/deep/late.toml,line=16,title=late::decide_p50_ms max ≤ 1: ";
+    let expected =
+        "::error file=cases/deep/late.toml,line=16,title=late::p50 latency ≤ 1 ms in each run";
     assert!(err.lines().any(|line| line.starts_with(expected)), "{err}");
     assert_eq!(err.matches("::error").count(), 1, "{err}");
     let summary = desk.text("summary.md");

@@ -237,8 +237,10 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
     assert!(said.out.contains("right_ratio (mean)"), "{}", said.out);
     assert!(!said.out.contains("msgs_per_op_ratio (mean)"), "more than 1: {}", said.out);
     let answer = said.out.replace('\n', " ");
-    let figures = "Right decisions (right_ratio), mean: ";
-    assert!(answer.contains(figures) && answer.contains(" at rule=unanimity, "), "{answer}");
+    assert!(
+        answer.contains("Right decisions: mean ") && answer.contains("(rule=unanimity)"),
+        "{answer}"
+    );
     let cells = |point: &str| -> String {
         let is_row = |line: &&str| line.starts_with("  p") && line.contains(point);
         let line = said.out.lines().find(is_row).expect("a point");
@@ -449,7 +451,7 @@ fn an_expectation_may_speak_of_the_profile_of_faults_that_is_swept() {
         ),
     );
     let said = desk.verbose(&["sweep", "log.toml", "--seeds", "0..2", "--no-figures"]).exits(12);
-    let line = "✗ msgs_count max ≤ 0 where fault[0].profile = chaos";
+    let line = "✗ max msgs ≤ 0 where profile=chaos";
     assert!(said.out.contains(line) && said.out.contains("profile=calm"), "{}", said.out);
 }
 
@@ -468,7 +470,7 @@ fn an_expectation_may_speak_of_some_points_only() {
     };
     desk.put("vote.toml", text("100.0"));
     let said = desk.verbose(&["sweep", "vote.toml", "--no-figures"]).exits(0);
-    let line = "✓ msgs_per_op_ratio max ≤ 100 where network.loss = 0%";
+    let line = "✓ max msgs_per_op ≤ 100 where loss=0%";
     assert!(said.out.contains(line), "{}", said.out);
     desk.verbose(&["sweep", "vote.toml", "--no-figures", "--set", "network.loss=100%"]).exits(0);
     desk.verbose(&["run", "vote.toml"]).exits(0);

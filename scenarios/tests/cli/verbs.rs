@@ -82,7 +82,7 @@ fn setting_a_swept_key_leaves_its_axis() {
     let desk = Desk::new("narrow");
     desk.put("log.toml", format!("{LOG}\n[sweep]\nover.\"network.loss\" = [\"0%\", \"100%\"]\n"));
     let said = desk.synod(&["run", "log.toml"]).exits(0);
-    assert!(said.err.contains("the first of 2 points: raft network.loss=0%"), "{}", said.err);
+    assert!(said.err.contains("the first of 2 points: raft loss=0%"), "{}", said.err);
     desk.synod(&["run", "log.toml", "--set", "network.loss=100%"]).exits(11);
 }
 

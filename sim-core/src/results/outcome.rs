@@ -223,7 +223,7 @@ metrics! {
     crashes_count false Run Neither("the schedule of faults sets it") => "crashes" "crashes of nodes",
     lies_count false Run Neither("the schedule of faults sets it") => "withheld or altered messages" "messages that the adversary withheld or altered",
     in_time_ratio false Requests More => "requests answered in time" "share of the due operations answered within `workload.deadline`",
-    outage_ms true Requests Less => "longest outage" "longest time from an operation that missed its deadline to the next that did not",
+    outage_ms true Requests Less => "longest period of missed deadlines" "longest time from an operation that missed its deadline to the next that did not",
     fast_path_ratio false Run More => "agreements on the fast path" "share of agreements on the fast path, for protocols that have one",
     throughput_per_s false Run More => "throughput" "answered operations per second over the span of the load, if it has one",
     carried_ratio false Run More => "answers per request once the load has gone on for long" "answers per request in the second half of the load, at most 1: below it, requests pile up",

@@ -101,6 +101,17 @@ impl CensoredSample {
         Ok(latest.filter(|&value| value == self.at_least(rank)))
     }
 
+    /// The nearest-rank median of a sample of any size; `None` if it is empty. It is censored, and a lower bound,
+    /// where it depends on the unfinished durations. Every median that Synod shows is this one.
+    pub fn median(&self) -> Option<Observation> {
+        if self.is_empty() {
+            return None;
+        }
+        let rank = rank(self.len(), 0.5);
+        let value = self.at_least(rank);
+        Some(Observation { value, censored: self.at_most_late(rank) != Some(value) })
+    }
+
     /// The nearest-rank quantile if every unfinished duration took for ever; `Ok(None)` if it would be
     /// one of those.
     ///

@@ -107,9 +107,11 @@ class Page:
 class Runs(pd.DataFrame):
     """The runs of a sweep, a row each; `attrs["units"]` has the units of the columns."""
 
-    _metadata = ["answer", "folder", "exit_code"]
+    _metadata = ["answer", "conclusion", "caveats", "folder", "exit_code"]
 
     answer: str
+    conclusion: dict[str, Any] | None
+    caveats: list[dict[str, Any]]
     folder: Path
     exit_code: int
 
@@ -131,7 +133,8 @@ class Runs(pd.DataFrame):
     def _repr_html_(self) -> str:
         chart = next(iter(self.figures.values()), None)
         picture = chart.read_text(encoding="utf-8") if chart else ""
-        return f"<p><b>{html.escape(self.answer)}</b></p>{picture}{pd.DataFrame(self)._repr_html_()}"
+        caveats = "".join(f"<p>! {html.escape(caveat['text'])}</p>" for caveat in self.caveats)
+        return f"<p><b>{html.escape(self.answer)}</b></p>{caveats}{picture}{pd.DataFrame(self)._repr_html_()}"
 
 
 def read(folder: Path, answer: str = "", exit_code: int = 0) -> Runs:
@@ -148,6 +151,9 @@ def read(folder: Path, answer: str = "", exit_code: int = 0) -> Runs:
     result = Runs(runs)
     result.attrs["units"] = {column: unit for column, unit in units.items() if unit}
     result.answer, result.folder, result.exit_code = answer, folder, exit_code
+    manifest = folder / "manifest.json"
+    stored = json.loads(manifest.read_text(encoding="utf-8")) if manifest.is_file() else {}
+    result.conclusion, result.caveats = stored.get("conclusion"), stored.get("caveats", [])
     return result
 
 
@@ -234,7 +240,7 @@ def compare(
     arguments = ["compare", *map(os.fspath, sides), *laid(seeds, None, set, None)]
     found = document([*arguments, *(["--by", by] if by else [])], progress)
     rows = pd.json_normalize(found["rows"], sep="_")
-    rows.attrs["answer"] = found["answer"]
+    rows.attrs.update({key: found[key] for key in ("answer", "conclusion", "caveats")})
     return rows
 
 

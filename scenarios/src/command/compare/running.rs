@@ -26,7 +26,7 @@ pub(super) fn run(
         (Vec::new(), Vec::new(), Vec::new(), None);
     for (place, side) in prepared.into_iter().enumerate() {
         sides.push(match side {
-            Prepared::Read(side, _) => side,
+            Prepared::Read(side, ..) => side,
             Prepared::Planned(label, mut plan) => {
                 let points = plan.points.iter().map(|point| (point.label(), Runs::new())).collect();
                 let about = About::of(&plan);

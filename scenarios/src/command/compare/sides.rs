@@ -14,6 +14,7 @@ use crate::expect::Stat;
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::layers::key_of;
 use crate::plan::Plan;
+use crate::plan::setting_of_column;
 use crate::plan_file::PlanFile;
 use crate::point::{argument, plain};
 use crate::question::{Asked, expected, usual};
@@ -28,7 +29,7 @@ use super::usage;
 /// A side before anything is run.
 pub(super) enum Prepared {
     /// It was read from a folder, with what its scenario asks.
-    Read(Side, Vec<Asked>),
+    Read(Side, Vec<Asked>, Vec<String>),
     /// It is to be run, under this name.
     Planned(String, Plan),
 }
@@ -36,14 +37,14 @@ pub(super) enum Prepared {
 impl Prepared {
     fn label_mut(&mut self) -> &mut String {
         match self {
-            Self::Read(side, _) => &mut side.label,
+            Self::Read(side, ..) => &mut side.label,
             Self::Planned(label, _) => label,
         }
     }
 
     fn label(&self) -> &str {
         match self {
-            Self::Read(side, _) => &side.label,
+            Self::Read(side, ..) => &side.label,
             Self::Planned(label, _) => label,
         }
     }
@@ -51,15 +52,23 @@ impl Prepared {
     /// The names of its metrics.
     pub(super) fn metrics(&self) -> Vec<&str> {
         match self {
-            Self::Read(side, _) => side.metrics.iter().map(String::as_str).collect(),
+            Self::Read(side, ..) => side.metrics.iter().map(String::as_str).collect(),
             Self::Planned(_, plan) => metrics(plan).collect(),
+        }
+    }
+
+    /// The label of each of its points; empty where nothing is swept.
+    pub(super) fn labels(&self) -> Vec<String> {
+        match self {
+            Self::Read(.., labels) => labels.clone(),
+            Self::Planned(_, plan) => plan.points.iter().map(crate::label::label).collect(),
         }
     }
 
     /// What was swept at each of its points.
     fn keys(&self) -> Vec<String> {
         match self {
-            Self::Read(side, _) => side.points.iter().map(|(key, _)| key.clone()).collect(),
+            Self::Read(side, ..) => side.points.iter().map(|(key, _)| key.clone()).collect(),
             Self::Planned(_, plan) => plan.points.iter().map(|point| point.label()).collect(),
         }
     }
@@ -78,7 +87,7 @@ pub(super) fn asked(sides: &[Prepared]) -> Vec<Asked> {
     };
     for side in sides {
         match side {
-            Prepared::Read(_, own) => add(own.clone()),
+            Prepared::Read(_, own, _) => add(own.clone()),
             Prepared::Planned(_, plan) => add(expected(&plan.scenarios[0].expectations)),
         }
     }
@@ -129,8 +138,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
         if folder.is_dir() && args.faults.is_none() {
             // A folder alone has its sides within.
             let is_alone = args.sides.len() == 1;
-            let found = read(&folder, args.by.as_deref(), is_alone)?;
-            sides.extend(found.into_iter().map(|(side, asked)| Prepared::Read(side, asked)));
+            sides.extend(read(&folder, args.by.as_deref(), is_alone)?);
             continue;
         }
         for (label, (scenario, laid)) in load(args, reference, terminal)? {
@@ -358,24 +366,10 @@ impl Split {
             Error::Usage { message, next: "synod compare DIR --by KEY, with one of them".into() }
         })
     }
-
-    /// The side of a point.
-    fn label(
-        &self,
-        runs: &reports::row::Runs,
-        point: &reports::row::Point,
-        folder: &Path,
-    ) -> String {
-        match self {
-            Self::Whole => clean(&folder.to_string_lossy()),
-            Self::Protocol => clean(&point.protocol),
-            Self::Column(at) => side_name(&runs.params[*at], &point.params[*at]),
-        }
-    }
 }
 
 /// Reads the sides of a folder, and what its scenario asks where that is still known.
-fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<(Side, Vec<Asked>)>, Error> {
+fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<Prepared>, Error> {
     let runs = reports::row::Runs::read(&folder.join("runs.csv"))?;
     let split = Split::of(&runs, by, is_alone)?;
     let columns = runs.columns();
@@ -399,15 +393,30 @@ fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<(Side, Ve
         asked => asked,
     };
     let asked = plan.as_ref().map(asked_of).unwrap_or_default();
+    // Tables of other programs have no plan, and so only the names of their columns.
+    let setting = |point: &reports::row::Point, place: usize| {
+        let (column, cell) = (&runs.params[place], &point.params[place]);
+        let label = plan.as_ref().and_then(|plan| setting_of_column(plan, &point.id, column));
+        label.unwrap_or_else(|| format!("{column}={cell}"))
+    };
+    let side_of = |point: &reports::row::Point| match split {
+        Split::Whole => clean(&folder.to_string_lossy()),
+        Split::Protocol => clean(&point.protocol),
+        Split::Column(place) => {
+            let setting = setting(point, place);
+            let (key, value) = setting.split_once('=').unwrap_or_default();
+            side_name(key, value)
+        }
+    };
     let mut labels: Vec<String> = Vec::new();
     for of in &runs.points {
-        let label = split.label(&runs, of, folder);
+        let label = side_of(of);
         if !labels.contains(&label) {
             labels.push(label);
         }
     }
     let side = |label: String| {
-        let own = || runs.points.iter().filter(|it| split.label(&runs, it, folder) == label);
+        let own = || runs.points.iter().filter(|it| side_of(it) == label);
         let about = plan.as_ref().and_then(|plan| {
             let is_own = |at: &usize| own().any(|it| it.id == format!("p{at}"));
             About::of_points((0..plan.points.len()).filter(is_own).map(|at| &plan.points[at]))
@@ -416,9 +425,13 @@ fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<(Side, Ve
             metrics: columns.iter().map(|(name, _)| (*name).to_owned()).collect(),
             points: own().map(point).collect(),
             about,
-            label,
+            label: label.clone(),
         };
-        (side, asked.clone())
+        let shown = |point| {
+            let places = (0..runs.params.len()).filter(|place| is_shown(*place));
+            places.map(|place| setting(point, place)).collect::<Vec<_>>().join(" ")
+        };
+        Prepared::Read(side, asked.clone(), own().map(shown).collect())
     };
     Ok(labels.clone().into_iter().map(side).collect())
 }

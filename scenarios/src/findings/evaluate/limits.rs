@@ -5,28 +5,31 @@ use reports::stats::{
 };
 
 use super::enough::of_quantile;
-use super::{Answer, answer_of, number, worst};
+use super::{Answer, Found, answer_of, number, worst};
 use crate::aggregate::Aggregate;
 use crate::expect::Stat;
 
-/// The end of what was found of a rate whose interval straddles a limit.
-pub(super) fn rate_would_tell(
-    rate: Proportion,
-    answer: Answer,
-    limits: [Option<f64>; 2],
-) -> String {
-    let (Answer::Open, Some(share), Some(interval)) = (answer, rate.share(), rate.interval())
-    else {
-        return String::new();
-    };
-    would_tell(share, interval, limits, rate.total)
+/// Adds how many seeds would decide a rate whose interval straddles a limit.
+pub(super) fn rate_would_tell(found: Found, rate: Proportion, limits: [Option<f64>; 2]) -> Found {
+    match (found.answer, rate.share(), rate.interval()) {
+        (Answer::Open, Some(share), Some(interval)) => {
+            would_tell(found, share, interval, limits, rate.total)
+        }
+        _ => found,
+    }
 }
 
-/// The end of what was found where an interval of so many runs straddles a limit: about how many
-/// would tell, as its width falls with the root of their number. Nothing if it straddles none.
-fn would_tell(value: f64, interval: Interval, limits: [Option<f64>; 2], runs: u64) -> String {
+/// Adds about how many seeds would decide an interval of `runs` runs that straddles a limit: its width falls
+/// with the square root of their number.
+fn would_tell(
+    found: Found,
+    value: f64,
+    interval: Interval,
+    limits: [Option<f64>; 2],
+    runs: u64,
+) -> Found {
     let (Some(lo), Some(hi)) = (interval.lo, interval.hi) else {
-        return ": needs more seeds".to_owned();
+        return found.with_note(": needs more seeds");
     };
     let straddled = limits.into_iter().flatten().filter(|limit| (lo..=hi).contains(limit));
     let factor = straddled.map(|limit| {
@@ -39,14 +42,14 @@ fn would_tell(value: f64, interval: Interval, limits: [Option<f64>; 2], runs: u6
     });
     let needed = factor.fold(0.0, f64::max) * runs as f64;
     match needed {
-        0.0 => String::new(),
+        0.0 => found,
         ..LARGEST_HINT => {
             // Two digits: it is a guess.
             let unit = 10_u64.pow((needed as u64).checked_ilog10().unwrap_or(0).saturating_sub(1));
             let seeds = (needed as u64 / unit + 1) * unit;
-            format!(": needs about --seeds 0..{seeds}")
+            found.with_seeds("needs about", seeds)
         }
-        _ => ": too close to the limit to decide".to_owned(),
+        _ => found.with_note(": too close to the limit to decide"),
     }
 }
 
@@ -75,40 +78,46 @@ pub(super) fn metric(
     aggregate: &Aggregate,
     stat: Stat,
     [min, max]: [Option<f64>; 2],
-) -> (Answer, String) {
+) -> Found {
     let observations = aggregate.samples.get(name).map_or(&[][..], Vec::as_slice);
     let runs = aggregate.runs;
     if observations.is_empty() {
-        return (Answer::Open, format!("none of {runs} runs has a value"));
+        return Found::new(Answer::Open, format!("none of {runs} runs has a value"));
     }
     let sample = CensoredSample::new(observations.iter().copied());
     let (ended, watched) = (sample.ended(), sample.watched());
     // Of how many runs so many values come, if not every run has one.
     let seeds = |values: usize| (values as u64 * runs).div_ceil(sample.len() as u64);
     let longer = || format!(": needs a horizon above {}", aggregate.horizon);
-    let estimated = |value: Option<f64>, interval| match within(interval, min, max) {
-        Answer::Open => {
-            let told = match value {
-                Some(value) if watched.is_empty() => would_tell(value, interval, [min, max], runs),
-                _ => longer(),
-            };
-            (Answer::Open, number(value) + &told)
+    let estimated = |value: Option<f64>, interval| {
+        let answer = within(interval, min, max);
+        let found = match value {
+            Some(value) => Found::of_value(answer, value),
+            None => Found::new(answer, number(None)),
+        };
+        match value {
+            _ if answer != Answer::Open => found,
+            Some(value) if watched.is_empty() => {
+                would_tell(found, value, interval, [min, max], runs)
+            }
+            _ => found.with_note(&longer()),
         }
-        answer => (answer, number(value)),
     };
-    let quantile = |q: f64| match sample.quantile(q) {
-        Err(too_few) => {
-            let need = seeds(of_quantile(q, [min, max]));
-            (Answer::Open, format!("{too_few}: try --seeds 0..{need}"))
+    let quantile = |q: f64| {
+        let needed = of_quantile(q, [min, max]);
+        match sample.quantile(q) {
+            Err(too_few) => {
+                Found::new(Answer::Open, too_few.to_string()).with_seeds("try", seeds(needed))
+            }
+            Ok(Some(value)) if sample.len() < needed => {
+                let found = Found::of_value(within(sample.quantile_interval(q), min, max), value);
+                if found.answer != Answer::Open {
+                    return found;
+                }
+                found.with_seeds("its interval needs at least", seeds(needed))
+            }
+            Ok(value) => estimated(value, sample.quantile_interval(q)),
         }
-        Ok(Some(value)) if sample.len() < of_quantile(q, [min, max]) => {
-            let answer = within(sample.quantile_interval(q), min, max);
-            let need = seeds(of_quantile(q, [min, max]));
-            let open = format!(": its interval needs at least --seeds 0..{need}");
-            let told = if answer == Answer::Open { &*open } else { "" };
-            (answer, number(Some(value)) + told)
-        }
-        Ok(value) => estimated(value, sample.quantile_interval(q)),
     };
     match stat {
         Stat::P50 => quantile(0.5),
@@ -116,13 +125,13 @@ pub(super) fn metric(
         Stat::P99 => quantile(0.99),
         Stat::Mean if !watched.is_empty() => {
             let (many, all) = (watched.len(), sample.len());
-            (Answer::Open, format!("{many} of {all} censored{}", longer()))
+            Found::new(Answer::Open, format!("{many} of {all} censored{}", longer()))
         }
         Stat::Mean => {
             let values: Vec<f64> =
                 observations.iter().map(|observation| observation.value).collect();
             let Some(mean) = metric_mean(name, &values) else {
-                return (Answer::Open, String::new());
+                return Found::new(Answer::Open, String::new());
             };
             of_mean(&mean, &values, [min, max], runs, seeds(ALIKE_NEEDED))
         }
@@ -150,26 +159,25 @@ fn of_mean(
     [min, max]: [Option<f64>; 2],
     runs: u64,
     needed: u64,
-) -> (Answer, String) {
-    let told = number(Some(mean.value));
+) -> Found {
+    let found = |answer| Found::of_value(answer, mean.value);
     let is_exact = mean.cautious == Some(mean.interval);
     let cautious = mean.cautious.map_or(Answer::Open, |it| within(it, min, max));
     if cautious != Answer::Open {
-        return (cautious, told);
+        return found(cautious);
     }
     if !is_exact && values.len() < ALIKE_NEEDED {
-        return (Answer::Open, format!("{told}: needs at least --seeds 0..{needed}"));
+        return found(Answer::Open).with_seeds("needs at least", needed);
     }
     let interval = match alike(values) {
         Some(value) if !is_exact => Interval { lo: Some(value), hi: Some(value) },
         _ => mean.interval,
     };
     match within(interval, min, max) {
-        Answer::Open => {
-            let hint = would_tell(mean.value, interval, [min, max], runs);
-            (Answer::Open, told + &hint)
+        Answer::Open => would_tell(found(Answer::Open), mean.value, interval, [min, max], runs),
+        answer => {
+            found(answer).with_note(&format!(", if no run is unlike the {} seen", values.len()))
         }
-        answer => (answer, format!("{told}, if no run is unlike the {} seen", values.len())),
     }
 }
 
@@ -201,7 +209,8 @@ mod tests {
         let mut aggregate = Aggregate::new(&Setup::new(3, Duration::from_secs(7)), &[], []);
         aggregate.runs = runs;
         aggregate.samples.insert(name, sample.to_vec());
-        super::metric(name, &aggregate, stat, limits)
+        let found = super::metric(name, &aggregate, stat, limits);
+        (found.answer, found.text())
     }
 
     fn same(value: f64, count: usize) -> Vec<Observation> {

@@ -107,13 +107,16 @@ pub(crate) fn remedy(reason: &str) -> Option<&'static str> {
 }
 
 /// The horizon that runs need to be judged, as far as it is known.
-pub(super) fn horizon(aggregate: &Aggregate) -> String {
-    match aggregate.horizon_needed {
-        Some(needed) if needed > aggregate.horizon => {
-            format!("a horizon of at least {}", rounded_up(needed))
-        }
-        _ => format!("a horizon above {}", aggregate.horizon),
+fn horizon(aggregate: &Aggregate) -> String {
+    match longer_horizon(aggregate) {
+        Some(needed) => format!("a horizon of at least {needed}"),
+        None => format!("a horizon above {}", aggregate.horizon),
     }
+}
+
+/// The horizon that runs need to be judged, if it is known and longer than theirs.
+pub(crate) fn longer_horizon(aggregate: &Aggregate) -> Option<Duration> {
+    aggregate.horizon_needed.filter(|needed| *needed > aggregate.horizon).map(rounded_up)
 }
 
 /// A time for people: in whole seconds from 10 s on.

@@ -3,114 +3,111 @@
 use std::collections::BTreeMap;
 
 use reports::stats::{Difference, Interval, Proportion};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use sim_core::meaning::Better;
+use sim_core::outcome::Verdict;
 
 use crate::comparison::{About, Meaning, Row, Side};
-use crate::point::text;
-use crate::question::{is_latency, short, unit, words};
-use crate::registry::{kind_of_answer, meaning};
-use crate::terminal::plural;
-
-use super::super::answer::{capitalised, statistic};
 use crate::diagnostic::clipped;
+use crate::findings::compared::{Compared, SignTest, Win};
+use crate::numbers::{amount, capitalised, short, unit};
+use crate::output::answer::{statistic, what_failed};
+use crate::output::caveat;
+use crate::question::{plain_words, words};
+use crate::registry::meaning;
+use crate::terminal::plural;
+use crate::values::text;
 
 /// The most sides of which each has its figure in the answer.
 const NAMED: usize = 3;
 
-/// One to three sentences: which promises broke, and how far the sides are apart in the first metric
-/// that is asked for and that they have in common.
-pub(crate) fn answer(sides: &[Side], rows: &[Row]) -> String {
-    let mut sentences: Vec<String> = failures(sides).into_iter().collect();
-    let first = headline(rows);
-    if rows.iter().any(|row| row.is_asked && !row.is_comparable) {
-        sentences.extend(unlike(sides));
-    }
-    match first {
-        Some(first) => sentences.push(difference(rows, first)),
-        None if sentences.is_empty() => {
-            sentences.push("The sides have no metric in common that tells them apart.".to_owned());
-        }
-        None => {}
-    }
-    if first.is_some_and(|row| is_latency(&row.metric)) && sentences.len() < 3 {
-        sentences.extend(clients(sides));
-    }
-    sentences.join(" ")
-}
-
-/// A row of the first metric that is asked for and that the sides have in common.
-pub(crate) fn headline(rows: &[Row]) -> Option<&Row> {
-    let asked = || rows.iter().filter(|row| row.is_asked);
-    let is_told = |row: &&Row| row.is_comparable && row.found.is_ok();
-    asked()
-        .find(is_told)
-        .or_else(|| asked().find(|row| row.is_comparable))
-        .or_else(|| rows.iter().find(is_told))
-}
-
-/// In how many runs of each side a promise broke, or nothing could be told.
-pub(crate) fn failures(sides: &[Side]) -> Option<String> {
-    let clause = |(word, what): (&str, &str)| {
-        let counts = sides.iter().map(|side| {
-            let runs = || side.points.iter().flat_map(|(_, runs)| runs.values());
-            let hits = runs().filter(|run| run.verdict == word).count() as u64;
-            (hits, runs().count() as u64, side)
-        });
-        let counts: Vec<_> = counts.collect();
-        if counts.iter().all(|(hits, ..)| *hits == 0) {
-            return None;
-        }
-        let each = counts.iter().map(|(hits, total, side)| {
-            // The points of a side share their seeds, so that together they have no interval.
-            let bound = match side.points.len() {
-                1 => format!(" ({})", Proportion { hits: *hits, total: *total }.bound()),
-                _ => String::new(),
-            };
-            format!("{hits} of {total} runs of {}{bound}", side.label)
-        });
-        Some(format!("{what} in {}", each.collect::<Vec<_>>().join(" and ")))
+/// The answer, sentence by sentence with their marks: which runs failed, and which side is better.
+pub(crate) fn sentences(compared: &Compared<'_>) -> Vec<(&'static str, String)> {
+    let mut all: Vec<_> = failures(compared).into_iter().collect();
+    let Some(headline) = compared.headline else {
+        all.push(("?", "The sides have no metric in common that tells them apart.".to_owned()));
+        return all;
     };
-    let clauses = [
-        ("unsafe", "a promise was broken (unsafe)"),
-        ("stalled", "what was due did not come (stalled)"),
-        ("inconclusive", "nothing can be told (inconclusive)"),
-    ];
-    let told: Vec<String> = clauses.into_iter().filter_map(clause).collect();
-    (!told.is_empty()).then(|| format!("{}.", capitalised(&told.join("; "))))
+    if compared.wins.is_empty() {
+        if !compared.has_overload() {
+            all.push(("→", difference(compared, headline)));
+        }
+        return all;
+    }
+    let wins: Vec<String> = compared.wins.iter().map(|it| win(compared, headline, it)).collect();
+    all.push(("→", format!("{}: {}", capitalised(plain_words(&headline.metric)), wins.join(" "))));
+    let is_ranked = |side: &usize| compared.wins.iter().any(|it| it.better.max(it.worse) == *side);
+    let unranked = (1..compared.sides.len()).filter(|side| !is_ranked(side));
+    let unranked: Vec<&str> = unranked.map(|side| compared.sides[side].label.as_str()).collect();
+    if !unranked.is_empty() {
+        let (base, others) = (&compared.sides[0].label, unranked.join(", "));
+        all.push((" ", format!("No difference from {base} can be told for {others}.")));
+    }
+    all
 }
 
-/// That an answer of one side means something else than one of another.
-pub(crate) fn unlike(sides: &[Side]) -> Option<String> {
-    let kind = |side: &Side| Some(kind_of_answer(side.about.as_ref()?.problem).to_owned());
-    let base = kind(&sides[0])?;
-    let other = sides.iter().find(|side| kind(side).is_some_and(|kind| kind != base))?;
-    Some(format!(
-        "Latencies are not compared: {} is about {base}, {} about {}.",
-        sides[0].label,
-        other.label,
-        kind(other)?
-    ))
-}
-
-/// That the clients of one side have a longer way.
-pub(crate) fn clients(sides: &[Side]) -> Option<String> {
-    let on_network = |wanted: bool| {
-        let has = |side: &&Side| {
-            side.about.as_ref().is_some_and(|about| about.clients_on_network == wanted)
-        };
-        sides.iter().find(has)
+/// Adds `answer`, `conclusion` and `caveats` to a document.
+pub(crate) fn add_to(compared: &Compared<'_>, document: &mut Json) {
+    let text = sentences(compared).into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(" ");
+    let kind = match compared.headline {
+        None => "not_comparable",
+        Some(_) if compared.wins.is_empty() => "no_ranking",
+        Some(_) => "ranking",
     };
-    let (far, near) = (on_network(true)?, on_network(false)?);
-    Some(format!(
-        "This includes the way of the clients: those of {} reach it over the network, those of {} sit \
-         at its nodes.",
-        far.label, near.label
-    ))
+    let win = |win: &Win| {
+        json!({
+            "better": compared.sides[win.better].label,
+            "worse": compared.sides[win.worse].label,
+            "label": compared.labels[win.at],
+            "values": win.values,
+        })
+    };
+    document["conclusion"] = json!({
+        "kind": kind,
+        "text": text,
+        "metric": compared.headline.map(|row| &row.metric),
+        "wins": compared.wins.iter().map(win).collect::<Vec<_>>(),
+    });
+    document["answer"] = json!(text);
+    document["caveats"] = caveat::json(&compared.caveats);
 }
 
-/// How far the sides are from the first, in one metric.
-pub(crate) fn difference(rows: &[Row], first: &Row) -> String {
+/// How many runs of each side failed.
+fn failures(compared: &Compared<'_>) -> Option<(&'static str, String)> {
+    let of_side = |(rate, side): (&Proportion, &Side)| {
+        // The points of a side share their seeds, so that together they have no interval.
+        let bound =
+            if side.points.len() == 1 { format!(" ({})", rate.bound()) } else { String::new() };
+        format!("{} of {} runs of {}{bound}", rate.hits, rate.total, side.label)
+    };
+    let clause = |(verdict, rates): &(Verdict, Vec<Proportion>)| {
+        let each: Vec<String> = rates.iter().zip(compared.sides).map(of_side).collect();
+        format!("{} in {}", what_failed(*verdict), each.join(" and "))
+    };
+    let mark = if compared.failed.first()?.0 == Verdict::Inconclusive { "?" } else { "✗" };
+    let clauses: Vec<String> = compared.failed.iter().map(clause).collect();
+    Some((mark, capitalised(&clauses.join("; ")) + "."))
+}
+
+fn win(compared: &Compared<'_>, Row { metric, .. }: &Row, win: &Win) -> String {
+    let (better, worse) = (&compared.sides[win.better], &compared.sides[win.worse]);
+    let values = match win.values {
+        Some((one, other)) => format!("{} against {}", amount(metric, one), amount(metric, other)),
+        None => "it carries the load".to_owned(),
+    };
+    let all = compared.labels.len();
+    let often =
+        if win.points < all { format!(" in {} of {all} cases", win.points) } else { String::new() };
+    let place = if all > 1 { format!(" at {}", compared.labels[win.at]) } else { String::new() };
+    let is_unsafe =
+        better.points[win.at].1.values().any(|run| run.verdict == Verdict::Unsafe.word());
+    let is = if is_unsafe { "is unsafe, but measures" } else { "is" };
+    format!("{} {is} better than {}{often}: {values}{place}.", better.label, worse.label)
+}
+
+/// How far the sides are from the first in one metric, where none is better.
+fn difference(compared: &Compared<'_>, first: &Row) -> String {
+    let rows = compared.rows;
     let is_same = |row: &&Row| row.metric == first.metric && row.stat == first.stat;
     let rows: Vec<&Row> = rows.iter().filter(is_same).collect();
     let mut sides: BTreeMap<usize, Vec<&Row>> = BTreeMap::new();
@@ -124,7 +121,7 @@ pub(crate) fn difference(rows: &[Row], first: &Row) -> String {
     }
     let told = sides.values().take(NAMED).map(|rows| match &rows[..] {
         [row] => at_one_point(row),
-        rows => at_points(rows),
+        rows => at_points(compared, rows),
     });
     let told = told.collect::<Vec<_>>().join("; ");
     let more = match names.len().saturating_sub(NAMED) {
@@ -178,30 +175,16 @@ fn at_one_point(row: &Row) -> String {
     }
 }
 
-/// In how many pairs one side took less time, if some did not end: those took the longest.
+/// In how many pairs one side took less time, if some did not end.
 fn by_pairs(row: &Row) -> Option<String> {
-    let Row { base, other, pairs, .. } = row;
-    if pairs.censored() == 0 || !row.metric.ends_with("_ms") {
-        return None;
-    }
-    let shorter =
-        |is: fn(&(f64, f64)) -> bool| pairs.values.iter().filter(|it| is(it)).count() as u64;
-    let of_other = shorter(|(one, two)| two < one) + pairs.censored_base;
-    let of_base = shorter(|(one, two)| one < two) + pairs.censored_other;
-    let total = of_other + of_base;
-    let (less, more, hits) = match of_other >= of_base {
-        true => (other, base, of_other),
-        false => (base, other, of_base),
-    };
-    // The sign test: chance alone would give one half.
-    let is_chance = Proportion { hits, total }.ends().0 <= 0.5;
-    let chance = if is_chance { ", which can be chance" } else { "" };
-    (total > 0).then(|| {
-        format!(
-            "{less} took less than {more} in {hits} of {total} runs{chance}; a run that did not end counts as \
-             the longest"
-        )
-    })
+    let SignTest { is_base_faster, faster, is_significant } = SignTest::of(row)?;
+    let (less, more) =
+        if is_base_faster { (&row.base, &row.other) } else { (&row.other, &row.base) };
+    let chance = if is_significant { "" } else { ", which can be chance" };
+    Some(format!(
+        "{less} took less than {more} in {} of {} runs{chance}; a run that did not end counts as the longest",
+        faster.hits, faster.total
+    ))
 }
 
 /// Why the pairs do not tell.
@@ -217,7 +200,7 @@ fn unknown(row: &Row) -> String {
     }
 }
 
-fn at_points(rows: &[&Row]) -> String {
+fn at_points(compared: &Compared<'_>, rows: &[&Row]) -> String {
     let (base, other, all) = (&rows[0].base, &rows[0].other, rows.len());
     let is_apart =
         |row: &&&Row| matches!(row.meaning, Meaning::Better | Meaning::Worse | Meaning::Different);
@@ -234,7 +217,7 @@ fn at_points(rows: &[&Row]) -> String {
             "{} at {} of {all} points ({}: by {}{})",
             scale.word(found.absolute.0),
             group.len(),
-            row.point,
+            compared.label(row),
             scale.amount(found.absolute.0),
             scale.within(found.absolute.1)
         ));

@@ -1,15 +1,17 @@
 //! Output of a comparison: text, CSV and JSON.
 
 use reports::cell::{number_cell, text_cell};
-use reports::stats::{Interval, LEVEL, Proportion};
+use reports::stats::{Interval, LEVEL};
 use serde_json::{Value as Json, json};
 
 use crate::comparison::{Meaning, Row, Side, Threshold};
 use crate::evaluate::number;
+use crate::findings::compared::{Compared, rate};
 use crate::results::bytes;
 use crate::terminal::{fitted, painted, wrapped};
+use sim_core::outcome::Verdict;
 
-use super::answer::{answer, facts, largest};
+use super::answer::{facts, largest};
 
 /// The thresholds that a row is held to.
 pub(crate) fn limits<'a>(
@@ -20,11 +22,11 @@ pub(crate) fn limits<'a>(
 }
 
 /// The details that `-v` adds, in lines of at most `width` columns.
-pub(crate) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
+pub(crate) fn human(compared: &Compared<'_>, width: usize) -> Vec<String> {
+    let Compared { sides, rows, .. } = *compared;
     let base = &sides[0];
     let wrap = |text: &str, indent: &str| wrapped(text, indent, width);
-    let mut lines = wrap(&answer(sides, rows), "");
-    lines.push(String::new());
+    let mut lines = Vec::new();
     let count = |asked: bool| {
         rows.iter().filter(|row| row.is_asked == asked && row.corrected.is_some()).count()
     };
@@ -45,7 +47,7 @@ pub(crate) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
     for (at, (point, _)) in base.points.iter().enumerate() {
         lines.push(String::new());
         if base.points.len() > 1 {
-            lines.push(format!("p{at} {point}"));
+            lines.push(format!("p{at} {}", compared.labels[at]));
         }
         let of_point: Vec<&Row> =
             rows.iter().filter(|row| row.point == *point && row.is_comparable).collect();
@@ -68,7 +70,8 @@ pub(crate) fn human(sides: &[Side], rows: &[Row], width: usize) -> Vec<String> {
 }
 
 /// A line for each limit of `--fail-on`.
-pub(crate) fn held(rows: &[Row], thresholds: &[Threshold]) -> Vec<String> {
+pub(crate) fn held(compared: &Compared<'_>, thresholds: &[Threshold]) -> Vec<String> {
+    let rows = compared.rows;
     let mut lines = Vec::new();
     for (row, limit) in rows.iter().flat_map(|row| limits(row, thresholds).map(move |it| (row, it)))
     {
@@ -78,7 +81,12 @@ pub(crate) fn held(rows: &[Row], thresholds: &[Threshold]) -> Vec<String> {
             _ => ("?", "inconclusive"),
         };
         let mark = painted(mark);
-        lines.push(format!("  {mark} {}  {} {}: {word}", limit.written, row.other, row.point));
+        lines.push(format!(
+            "  {mark} {}  {} {}: {word}",
+            limit.written,
+            row.other,
+            compared.label(row)
+        ));
     }
     lines
 }
@@ -127,16 +135,15 @@ fn verdicts(sides: &[Side]) -> Vec<Vec<String>> {
     let mut table =
         vec![["  side", "runs", "unsafe", "stalled", "other"].map(str::to_owned).to_vec()];
     for side in sides {
-        let runs = || side.points.iter().flat_map(|(_, runs)| runs.values());
-        let total = runs().count() as u64;
-        let count = |word: &str| runs().filter(|run| run.verdict == word).count() as u64;
-        let rate = |hits: u64| Proportion { hits, total }.text();
-        let other = total - count("pass") - count("unsafe") - count("stalled");
+        let [passed, violated, stalled] =
+            [Verdict::Pass, Verdict::Unsafe, Verdict::Stalled].map(|verdict| rate(side, verdict));
+        let (total, other) =
+            (passed.total, passed.total - passed.hits - violated.hits - stalled.hits);
         table.push(vec![
             format!("  {}", side.label),
             total.to_string(),
-            rate(count("unsafe")),
-            rate(count("stalled")),
+            violated.text(),
+            stalled.text(),
             other.to_string(),
         ]);
     }

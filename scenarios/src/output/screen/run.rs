@@ -2,12 +2,12 @@
 
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
-use super::{Screen, Topic, amount, assumed};
+use super::{Screen, Topic, assumed};
 use crate::diagnostic::{clean, clipped};
 use crate::findings::judged::{blame, unjudged};
-use crate::findings::naming::protocol_name;
 use crate::findings::outcome::{verdict_mark, with_options};
-use crate::numbers::spoken;
+use crate::label::protocol_name;
+use crate::numbers::{amount, spoken};
 use crate::output::answer::capitalised;
 use crate::point::Point;
 use crate::question::{about, is_latency, plain_words};
@@ -48,7 +48,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     if breach.is_some_and(|it| !it.assumptions_held) {
         screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }
-    for stamp in crate::findings::judged::stamps(point) {
+    for stamp in crate::output::caveat::stamps(point) {
         screen.say(" ", &stamp);
     }
     screen

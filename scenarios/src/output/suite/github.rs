@@ -8,9 +8,7 @@
 use std::fmt::Write as _;
 use std::path::{Component, Path, PathBuf};
 
-use crate::evaluate::Answer;
-
-use super::{Case, Suite};
+use super::{Case, Suite, Worded, Wording};
 
 /// Failures that get an annotation of their own; one more says how many are left.
 pub const MOST_ANNOTATIONS: usize = 9;
@@ -20,22 +18,24 @@ pub const LARGEST_SUMMARY: usize = 1 << 20;
 
 /// The annotations: one for each failing case, up to [`MOST_ANNOTATIONS`].
 pub fn annotations(suites: &[Suite]) -> Vec<String> {
-    let failing: Vec<(&Suite, &Case)> =
-        suites.iter().flat_map(|suite| suite.failing().map(move |case| (suite, case))).collect();
-    let mut lines: Vec<String> = failing
-        .iter()
-        .take(MOST_ANNOTATIONS)
-        .map(|(suite, case)| annotation(suite, case))
-        .collect();
-    if failing.len() > MOST_ANNOTATIONS {
-        let more = failing.len() - MOST_ANNOTATIONS;
+    worded_annotations(suites, &[])
+}
+
+pub(crate) fn worded_annotations(suites: &[Suite], wordings: &[Wording]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for worded in Worded::all(suites, wordings) {
+        lines.extend(
+            worded.failing().map(|(case, message)| annotation(worded.suite, case, message)),
+        );
+    }
+    if lines.len() > MOST_ANNOTATIONS {
+        let more = lines.split_off(MOST_ANNOTATIONS).len();
         lines.push(format!("::error title=synod::{more} more expectations failed"));
     }
     lines
 }
 
-fn annotation(suite: &Suite, case: &Case) -> String {
-    let mut message = format!("{}: {} ({})", case.claim, case.found, case.point.1);
+fn annotation(suite: &Suite, case: &Case, mut message: String) -> String {
     if let Some(witness) = &case.witness {
         let _ = write!(message, "\n{witness}");
     }
@@ -82,21 +82,31 @@ fn property(text: &str) -> String {
 /// The summary of the job in Markdown, of at most `room` bytes: a row for each scenario, then what
 /// failed, then a diagram of the first failure. What does not fit is left out, and that is said.
 pub fn summary(suites: &[Suite], diagram: Option<&str>, room: usize) -> String {
+    worded_summary(suites, &[], diagram, room)
+}
+
+pub(crate) fn worded_summary(
+    suites: &[Suite],
+    wordings: &[Wording],
+    diagram: Option<&str>,
+    room: usize,
+) -> String {
     const CUT: &str = "\n… cut: a summary has at most 1 MiB\n";
+    let all = Worded::all(suites, wordings);
     let mut pieces = vec![
-        "### synod\n\n| | scenario | points | runs | what failed |\n|---|---|---|---|---|\n"
-            .to_owned(),
+        "### synod\n\n| | scenario | points | runs | result |\n|---|---|---|---|---|\n".to_owned(),
     ];
-    pieces.extend(suites.iter().map(|suite| row(suite, &suite.name_among(suites))));
-    let failing = suites.iter().flat_map(|suite| suite.failing().map(move |case| (suite, case)));
-    pieces.extend(failing.filter_map(|(suite, case)| {
-        let repro = case.repro.as_ref()?;
-        let (name, claim) = (cell(&suite.name), cell(&case.claim));
-        let found = cell(&case.found);
-        let witness = case.witness.iter().map(|witness| format!("\n> {}\n", cell(witness)));
-        let witness: String = witness.collect();
-        Some(format!("\n**{name}**: {claim}: {found}\n{witness}\n```console\n$ {repro}\n```\n"))
-    }));
+    pieces.extend(all.iter().map(|worded| row(*worded, &worded.suite.name_among(suites))));
+    for worded in &all {
+        for (case, message) in worded.failing() {
+            let Some(repro) = &case.repro else { continue };
+            let (name, message) = (cell(&worded.suite.name), cell(&message));
+            let witness = case.witness.as_ref().map(|witness| format!("\n> {}\n", cell(witness)));
+            let witness = witness.unwrap_or_default();
+            pieces
+                .push(format!("\n**{name}**: {message}\n{witness}\n```console\n$ {repro}\n```\n"));
+        }
+    }
     pieces.extend(diagram.map(|diagram| {
         format!("\nEvents that led to the first failure:\n\n```mermaid\n{diagram}```\n")
     }));
@@ -113,19 +123,23 @@ pub fn summary(suites: &[Suite], diagram: Option<&str>, room: usize) -> String {
     text
 }
 
-fn row(suite: &Suite, name: &str) -> String {
-    let failing: Vec<String> = suite
-        .failing()
-        .take(MOST_ANNOTATIONS)
-        .map(|case| format!("{}: {}", cell(&case.claim), cell(&case.found)))
-        .collect();
-    let mark = match suite.answer() {
-        Answer::Holds => "✅",
-        Answer::Broken(_) => "❌",
-        Answer::Open => "❔",
+fn row(worded: Worded<'_>, name: &str) -> String {
+    let lines: Vec<String> = match worded.summary() {
+        Some(summary) => {
+            let caveats = summary.caveats.iter().map(ToString::to_string);
+            [summary.answer()].into_iter().chain(caveats).collect()
+        }
+        None => worded.failing().map(|(_, message)| message).collect(),
     };
-    let name = cell(name);
-    format!("| {mark} | {name} | {} | {} | {} |\n", suite.points, suite.runs, failing.join("<br>"))
+    let lines: Vec<String> = lines.iter().take(MOST_ANNOTATIONS).map(|line| cell(line)).collect();
+    let mark = match worded.mark() {
+        "✓" => "✅",
+        "✗" => "❌",
+        "!" => "⚠️",
+        _ => "❔",
+    };
+    let Suite { points, runs, .. } = worded.suite;
+    format!("| {mark} | {} | {points} | {runs} | {} |\n", cell(name), lines.join("<br>"))
 }
 
 /// Text that stays in its cell, and is no markup.

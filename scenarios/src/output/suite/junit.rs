@@ -8,7 +8,7 @@ use anstream::adapter::strip_str;
 use crate::error::Error;
 use crate::evaluate::Answer;
 
-use super::{Case, Suite};
+use super::{Case, Suite, Worded, Wording};
 
 /// Cases of a suite that came true and are written all the same; nobody reads more of them.
 const MOST_PASSING: usize = 1_000;
@@ -18,23 +18,34 @@ const MOST_PASSING: usize = 1_000;
 /// # Errors
 /// When it cannot be put together, which would be a mistake of this program.
 pub fn document(suites: &[Suite]) -> Result<String, Error> {
-    report(suites, true)
+    report(suites, &[], true)
 }
 
 /// The same; GitLab reads the file of a case, and the schema of Jenkins' xUnit plugin forbids it.
-pub(crate) fn report(suites: &[Suite], names_files: bool) -> Result<String, Error> {
+pub(crate) fn report(
+    suites: &[Suite],
+    wordings: &[Wording],
+    names_files: bool,
+) -> Result<String, Error> {
     let mut xml = String::new();
-    write_suites(&mut xml, suites, names_files)
+    write_suites(&mut xml, suites, wordings, names_files)
         .map_err(|error| Error::Internal(format!("JUnit: {error}")))?;
     Ok(xml)
 }
 
-fn write_suites(xml: &mut String, suites: &[Suite], names_files: bool) -> fmt::Result {
-    let cases: Vec<Vec<&Case>> = suites.iter().map(written).collect();
+fn write_suites(
+    xml: &mut String,
+    suites: &[Suite],
+    wordings: &[Wording],
+    names_files: bool,
+) -> fmt::Result {
+    let worded = Worded::all(suites, wordings);
+    let cases: Vec<Vec<(&Case, String)>> = worded.iter().map(written).collect();
     writeln!(xml, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
     // Jenkins refuses `skipped` on this element.
     writeln!(xml, "<testsuites name=\"synod\" {}>", counts(&cases.concat()))?;
-    for (suite, cases) in suites.iter().zip(&cases) {
+    for (worded, cases) in worded.iter().zip(&cases) {
+        let suite = worded.suite;
         let name = attribute(&suite.name_among(suites));
         let (counts, seconds) = (counts(cases), suite.seconds);
         writeln!(
@@ -42,9 +53,18 @@ fn write_suites(xml: &mut String, suites: &[Suite], names_files: bool) -> fmt::R
             "    <testsuite name=\"{name}\" {counts} skipped=\"0\" time=\"{seconds:.3}\">"
         )?;
         writeln!(xml, "        <properties>")?;
-        let runs = suite.runs.to_string();
-        for (name, value) in [("file", &suite.shown), ("seeds", &suite.seeds), ("runs", &runs)] {
-            let value = attribute(value);
+        let mut properties = vec![
+            ("file", suite.shown.clone()),
+            ("seeds", suite.seeds.clone()),
+            ("runs", suite.runs.to_string()),
+        ];
+        if let Some(summary) = worded.summary() {
+            properties
+                .extend([("conclusion", summary.kind.to_owned()), ("answer", summary.answer())]);
+            properties.extend(summary.caveats.iter().map(|caveat| ("caveat", caveat.to_string())));
+        }
+        for (name, value) in properties {
+            let value = attribute(&value);
             writeln!(xml, "            <property name=\"{name}\" value=\"{value}\"/>")?;
         }
         writeln!(xml, "        </properties>")?;
@@ -57,18 +77,18 @@ fn write_suites(xml: &mut String, suites: &[Suite], names_files: bool) -> fmt::R
 }
 
 /// The cases that are written.
-fn written(suite: &Suite) -> Vec<&Case> {
+fn written<'a>(worded: &Worded<'a>) -> Vec<(&'a Case, String)> {
     let mut passing = 0;
-    let is_written = |case: &&Case| {
+    let is_written = |(case, _): &(&Case, String)| {
         passing += usize::from(case.answer == Answer::Holds);
         case.answer != Answer::Holds || passing <= MOST_PASSING
     };
-    suite.cases.iter().filter(is_written).collect()
+    worded.cases().filter(is_written).collect()
 }
 
 /// How many cases there are and how they ended, as attributes.
-fn counts(cases: &[&Case]) -> String {
-    let count = |is: fn(Answer) -> bool| cases.iter().filter(|case| is(case.answer)).count();
+fn counts(cases: &[(&Case, String)]) -> String {
+    let count = |is: fn(Answer) -> bool| cases.iter().filter(|(case, _)| is(case.answer)).count();
     let errors = count(|answer| answer == Answer::Open);
     let failures = count(|answer| matches!(answer, Answer::Broken(_)));
     let tests = cases.len();
@@ -80,7 +100,7 @@ fn counts(cases: &[&Case]) -> String {
 fn write_case(
     xml: &mut String,
     (suite, class, seconds): (&Suite, &str, f64),
-    case: &Case,
+    (case, message): &(&Case, String),
     names_files: bool,
 ) -> fmt::Result {
     let name = attribute(&format!("{} · {}", case.claim, case.point.1));
@@ -96,10 +116,10 @@ fn write_case(
         Answer::Open => ("error", "inconclusive"),
         Answer::Broken(code) => ("failure", kind(code)),
     };
-    let message = attribute(&format!("{}: {}", case.claim, case.found));
-    writeln!(xml, ">\n            <{element} message=\"{message}\" type=\"{kind}\">")?;
+    let quoted = attribute(message);
+    writeln!(xml, ">\n            <{element} message=\"{quoted}\" type=\"{kind}\">")?;
     // GitLab shows this text and not the message.
-    writeln!(xml, "{}: {}", text(&case.claim), text(&case.found))?;
+    writeln!(xml, "{}", text(message))?;
     if let Some(witness) = &case.witness {
         writeln!(xml, "{}", text(witness))?;
     }

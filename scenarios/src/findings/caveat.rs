@@ -1,0 +1,188 @@
+//! What limits the worth of an answer.
+//!
+//! A new kind of caveat is a variant here and a sentence in `output/caveat.rs`. Every output then shows it.
+
+use serde::Serialize;
+use sim_core::fault::{Fault, FaultSpec};
+
+use super::estimate::Estimate;
+use super::judged::properties;
+use crate::aggregate::{Aggregate, Requests};
+use crate::diagnostic::clean;
+use crate::label::Labels;
+use crate::plan::Plan;
+use crate::point::Point;
+
+/// One caveat. JSON has its name as `kind`, and its fields.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub(crate) enum Caveat {
+    /// A setting is unsafe, and `allow_unsafe` lets it run.
+    UnsafeSetting {
+        scenario: String,
+        setting: String,
+    },
+    PlantedBug {
+        scenario: String,
+        bug: String,
+    },
+    /// `gst` is "never".
+    LivenessUnchecked,
+    /// More than one request in a hundred got no answer.
+    Unanswered {
+        answered: u64,
+        unanswered: u64,
+        silent_runs: u64,
+        runs: u64,
+    },
+    /// An entry of `[[fault]]` changed nothing at some points: `idle` of the `faults` that it stands for.
+    IdleFault {
+        entry: usize,
+        fault: String,
+        first: Option<String>,
+        points: usize,
+        idle: usize,
+        faults: usize,
+    },
+    /// Nodes crash, and their syncs take no time.
+    InstantDisks,
+    /// Every run had faults outside the fault model.
+    OutsideAssumptions,
+    /// A guaranteed property was checked in fewer than nine runs of ten.
+    RarelyChecked {
+        property: &'static str,
+        checked: u64,
+        runs: u64,
+    },
+    /// The intervals of the lowest and the highest row overlap.
+    MayBeChance {
+        metric: &'static str,
+    },
+    /// An answer of one side of a comparison means something else than one of another side.
+    UnlikeAnswers {
+        sides: [String; 2],
+        answers: [String; 2],
+    },
+    /// The clients of one side are on the network, those of another at the nodes.
+    UnlikeClients {
+        remote: String,
+        local: String,
+    },
+    /// These sides cannot sustain their load.
+    Overloaded {
+        sides: Vec<String>,
+    },
+}
+
+fn push_new(all: &mut Vec<Caveat>, caveat: Caveat) {
+    if !all.contains(&caveat) {
+        all.push(caveat);
+    }
+}
+
+/// What every result of these points must say of them.
+pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
+    let mut all = Vec::new();
+    for point in points {
+        for setting in &point.allowed {
+            let (scenario, setting) = (clean(&point.scenario), setting.clone());
+            push_new(&mut all, Caveat::UnsafeSetting { scenario, setting });
+        }
+        if let Some(bug) = point.simulation.setup().mutant.clone() {
+            push_new(&mut all, Caveat::PlantedBug { scenario: clean(&point.scenario), bug });
+        }
+    }
+    all
+}
+
+/// That many requests got no answer, where this is not simply a vote without a decision.
+pub(super) fn unanswered(aggregates: &[Aggregate]) -> Option<Caveat> {
+    let lacks_answers = |it: &Aggregate| {
+        it.requests.undecided_runs == 0 && it.requests.unanswered * 100 > it.requests.answered
+    };
+    let sum = |of: fn(&Requests) -> u64| aggregates.iter().map(|it| of(&it.requests)).sum();
+    aggregates.iter().any(lacks_answers).then(|| Caveat::Unanswered {
+        answered: sum(|it| it.answered),
+        unanswered: sum(|it| it.unanswered),
+        silent_runs: sum(|it| it.silent_runs),
+        runs: aggregates.iter().map(|it| it.runs).sum(),
+    })
+}
+
+/// Faults that cannot show what they are meant to. A profile of which some faults had an effect counts only
+/// with `in_part`.
+pub(crate) fn of_faults(plan: &Plan, aggregates: &[Aggregate], in_part: bool) -> Vec<Caveat> {
+    let (mut all, labels) = (Vec::new(), std::cell::LazyCell::new(|| Labels::of(&plan.points)));
+    for (index, (point, aggregate)) in plan.points.iter().zip(aggregates).enumerate() {
+        let faults = &point.simulation.setup().faults;
+        let entries: Vec<_> = point.places.iter().zip(faults).zip(&aggregate.bitten).collect();
+        for written in entries.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
+            let ((&entry, spec), _) = written[0];
+            let idle = written.iter().filter(|(_, runs)| **runs == 0).count();
+            if aggregate.runs == 0 || idle == 0 || idle < written.len() && !in_part {
+                continue;
+            }
+            let faults = written.len();
+            let fault = if faults == 1 { spec.fault.to_string() } else { "a profile".to_owned() };
+            let known = all.iter_mut().find_map(|known| match known {
+                Caveat::IdleFault { entry: at, fault: what, points, idle, .. }
+                    if *at == entry && *what == fault =>
+                {
+                    Some((points, idle))
+                }
+                _ => None,
+            });
+            if let Some((points, most)) = known {
+                *points += 1;
+                *most = idle.max(*most);
+            } else {
+                let first = (plan.points.len() > 1).then(|| labels.get(index));
+                all.push(Caveat::IdleFault { entry, fault, first, points: 1, idle, faults });
+            }
+        }
+    }
+    if plan.points.iter().any(has_instant_disks) {
+        all.push(Caveat::InstantDisks);
+    }
+    all
+}
+
+fn has_instant_disks(point: &Point) -> bool {
+    let setup = point.simulation.setup();
+    let crashes =
+        |spec: &FaultSpec| matches!(spec.fault, Fault::Crash { .. } | Fault::Churn { .. });
+    point.entry.records.iter().any(|record| *record != "nothing")
+        && setup.disk.sync.is_zero()
+        && setup.disk.kinds.is_empty()
+        && setup.faults.iter().any(crashes)
+}
+
+/// Guarantees that the runs hardly tested.
+pub(crate) fn of_guarantees(aggregates: &[Aggregate]) -> Vec<Caveat> {
+    let mut all = Vec::new();
+    if aggregates.iter().all(|it| it.exceeded == it.runs) && aggregates.iter().any(|it| it.runs > 0)
+    {
+        all.push(Caveat::OutsideAssumptions);
+    }
+    for (property, tested) in properties(aggregates) {
+        let checked = tested.kept + tested.broken;
+        let runs = checked + tested.not_judged;
+        if tested.promised && checked * 10 < runs * 9 {
+            all.push(Caveat::RarelyChecked { property, checked, runs });
+        }
+    }
+    all
+}
+
+/// That even the lowest and the highest estimate of a metric may differ by chance alone.
+pub(super) fn of_differences(estimates: &[Estimate], aggregates: &[Aggregate]) -> Option<Caveat> {
+    let by_value =
+        |one: &&Estimate, other: &&Estimate| one.middle.value.total_cmp(&other.middle.value);
+    let (lowest, highest) =
+        (estimates.iter().min_by(by_value)?, estimates.iter().max_by(by_value)?);
+    // Nobody reads a ranking into rows that are nearly equal.
+    let seems_different = highest.middle.value > 1.1 * lowest.middle.value;
+    let overlap = highest.interval(aggregates)?[0] <= lowest.interval(aggregates)?[1];
+    (lowest.point != highest.point && seems_different && overlap)
+        .then_some(Caveat::MayBeChance { metric: lowest.metric })
+}

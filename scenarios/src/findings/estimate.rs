@@ -1,0 +1,170 @@
+//! What the runs of one point measured: the median run beside the worst one.
+
+use records::outage::{OUTAGE, UNAVAILABLE};
+use reports::stats::{CensoredSample, Interval, Median, Observation, is_share, metric_mean};
+use sim_core::meaning::Better;
+use sim_core::outcome::Metrics;
+use sim_core::places::of_place;
+
+use crate::aggregate::Aggregate;
+use crate::capacity::is_overloaded;
+use crate::expect::Claim;
+use crate::plan::Plan;
+use crate::point::Point;
+use crate::question::{expected, is_latency, usual};
+use crate::registry::meaning;
+
+/// One metric at one point.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Estimate {
+    pub(crate) metric: &'static str,
+    pub(crate) point: usize,
+    /// The median, or the mean of a share.
+    pub(crate) middle: Observation,
+    pub(crate) worst: Observation,
+    /// The number of the worst run, if each run has a value.
+    pub(crate) run: Option<u64>,
+    /// How many runs have a value.
+    pub(crate) count: usize,
+}
+
+/// A key that grows as a value gets worse. A time that did not end is worse than any that did.
+fn badness(metric: &str) -> impl Fn(Observation) -> (bool, f64) {
+    let better = meaning(metric).better;
+    move |seen| match better {
+        Better::More => (!seen.censored, -seen.value),
+        _ => (seen.censored, seen.value),
+    }
+}
+
+/// Whether clients of a service could reach no working server until the end.
+pub(super) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
+    point.entry.about.is_service && aggregate.unjudged.contains_key("cut_off")
+}
+
+/// Whether a metric only measures the length of the run at this point.
+fn is_meaningless(metric: &str, point: &Point, aggregate: &Aggregate) -> bool {
+    // After the last request, only clients that are cut off still wait.
+    let has_regions = !point.simulation.setup().network.regions.is_empty();
+    let is_global = metric == UNAVAILABLE || metric == OUTAGE && !has_regions;
+    is_global && is_cut_off(point, aggregate)
+        || is_latency(metric) && is_overloaded(point, aggregate)
+}
+
+impl Estimate {
+    /// The estimate; `None` if no run has a meaningful value.
+    pub(crate) fn of(
+        plan: &Plan,
+        aggregates: &[Aggregate],
+        point: usize,
+        metric: &'static str,
+    ) -> Option<Self> {
+        let aggregate = &aggregates[point];
+        if is_meaningless(metric, &plan.points[point], aggregate) {
+            return None;
+        }
+        let sample = aggregate.samples.get(metric)?;
+        let badness = badness(metric);
+        let worse = |worst: (usize, Observation), next: (usize, Observation)| {
+            if badness(next.1) > badness(worst.1) { next } else { worst }
+        };
+        let (place, worst) = sample.iter().copied().enumerate().reduce(worse)?;
+        let middle = if is_share(metric) {
+            let sum: f64 = sample.iter().map(|seen| seen.value).sum();
+            Observation { value: sum / sample.len() as f64, censored: false }
+        } else {
+            CensoredSample::new(sample.iter().copied()).median()?
+        };
+        let is_complete = sample.len() as u64 == aggregate.runs;
+        let run = is_complete.then(|| (place * aggregates.len() + point) as u64);
+        Some(Self { metric, point, middle, worst, run, count: sample.len() })
+    }
+
+    /// The 95 % confidence interval of `middle`, if the runs give both its ends.
+    pub(crate) fn interval(&self, aggregates: &[Aggregate]) -> Option<[f64; 2]> {
+        let sample = aggregates[self.point].samples.get(self.metric)?;
+        let Interval { lo, hi } = if is_share(self.metric) {
+            let values: Vec<f64> = sample.iter().map(|seen| seen.value).collect();
+            metric_mean(self.metric, &values)?.interval
+        } else {
+            CensoredSample::new(sample.iter().copied()).quantile_interval(0.5)
+        };
+        Some([lo?, hi?])
+    }
+
+    /// Orders estimates of one metric from best to worst.
+    pub(super) fn rank(&self) -> [(bool, f64); 2] {
+        [self.worst, self.middle].map(badness(self.metric))
+    }
+}
+
+/// The middle of a metric in a sweep that is too large to keep its values, from a histogram.
+pub(crate) fn approximate(aggregate: &Aggregate, metric: &str) -> Option<Observation> {
+    if aggregate.samples.contains_key(metric) {
+        return None;
+    }
+    let headline = aggregate.headlines.get(metric)?;
+    if is_share(metric) {
+        return headline.shares.mean().map(|value| Observation { value, censored: false });
+    }
+    match headline.values.median() {
+        Median::Is(value) => Some(Observation { value, censored: false }),
+        Median::AtLeast(value) => Some(Observation { value, censored: true }),
+        Median::Unknown => None,
+    }
+}
+
+/// The metrics that a sweep asks for and has measured, the most important first.
+pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str> {
+    let expectations = || plan.scenarios.iter().map(|scenario| &scenario.expectations);
+    let mut wanted: Vec<&str> =
+        expectations().flat_map(|all| expected(all)).map(|it| it.metric.name).collect();
+    let limited = expectations().flatten().filter_map(|expectation| match expectation.claim {
+        Claim::Metric { metric, .. } => Some(metric.name),
+        _ => None,
+    });
+    let usual: Vec<&str> = usual(&plan.points).iter().map(|it| it.metric.name).collect();
+    let is_special = |name: &&str| of_place(name).is_none() && !name.starts_with("decide_");
+    wanted.extend(limited.chain(usual.iter().copied()).filter(is_special));
+    let is_faulty_service =
+        |point: &Point| point.entry.about.is_service && !point.simulation.setup().faults.is_empty();
+    if plan.points.iter().any(is_faulty_service) {
+        wanted.extend([OUTAGE, Metrics::LATENCY]);
+    }
+    wanted.extend(usual);
+
+    let mut names = Vec::new();
+    for name in wanted {
+        let name = if name == UNAVAILABLE { OUTAGE } else { name };
+        let has_values = |it: &Aggregate| it.samples.get(name).is_some_and(|all| !all.is_empty());
+        if !names.contains(&name) && aggregates.iter().any(has_values) {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// The first metric at each point. If it is that of a region, those of the other regions compete with it.
+pub(super) fn leading(
+    plan: &Plan,
+    aggregates: &[Aggregate],
+    metrics: &[&'static str],
+) -> Vec<Estimate> {
+    let Some(&first) = metrics.first() else { return Vec::new() };
+    let kind = |metric: &str| of_place(metric).map(|it| it.what);
+    let mut all = Vec::new();
+    for &metric in metrics {
+        if metric == first || kind(first).is_some() && kind(first) == kind(metric) {
+            let at = |point| Estimate::of(plan, aggregates, point, metric);
+            all.extend((0..aggregates.len()).filter_map(at));
+        }
+    }
+    all
+}
+
+/// The median of some runs, each a value and a seed, with the seed of a run that has it.
+#[cfg(feature = "charts")]
+pub(crate) fn median_run(runs: &[(Observation, u64)]) -> Option<(Observation, u64)> {
+    let median = CensoredSample::new(runs.iter().map(|(seen, _)| *seen)).median()?;
+    runs.iter().copied().find(|(seen, _)| seen.value == median.value)
+}

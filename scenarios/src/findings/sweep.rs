@@ -1,0 +1,364 @@
+//! What a sweep showed. It is computed once, and every output only formats it.
+
+use reports::stats::Proportion;
+use sim_core::outcome::Verdict;
+
+use super::caveat::{self, Caveat};
+use super::estimate::{self, Estimate, is_cut_off};
+use super::failure::Failure;
+use super::judged::properties;
+use crate::aggregate::{Aggregate, Requests};
+use crate::capacity::is_overloaded;
+use crate::diagnostic::clean;
+use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
+use crate::expect::{Claim, Share};
+use crate::label::Labels;
+use crate::plan::Plan;
+
+/// The findings of a sweep.
+pub(crate) struct Findings<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) aggregates: &'a [Aggregate],
+    pub(crate) labels: Labels<'a>,
+    /// The expectations of each scenario, evaluated.
+    pub(crate) evaluations: Vec<Vec<Evaluation>>,
+    /// The data behind each cell of `evaluations`.
+    pub(crate) details: Vec<Vec<Vec<Found>>>,
+    /// Each written expectation at the point that decides it: broken ones first, then open ones.
+    pub(crate) checks: Vec<Check<'a>>,
+    /// The worst answer at each point.
+    pub(crate) answers: Vec<Answer>,
+    pub(crate) conclusion: Conclusion,
+    /// The runs that failed, worst verdict first.
+    pub(crate) failed: Vec<Failed>,
+    /// The metrics of the table, most important first.
+    pub(crate) metrics: Vec<&'static str>,
+    /// The first metric where it is worst; `None` where a failure says all.
+    pub(crate) headline: Option<Estimate>,
+    pub(crate) caveats: Vec<Caveat>,
+    /// The exit code.
+    pub(crate) code: u8,
+}
+
+/// The answer to the question of a sweep.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Conclusion {
+    Pass,
+    /// All expectations hold, but some clients were not served.
+    Partial(Unserved),
+    /// Runs failed or could not be checked, and the scenario expects that.
+    ExpectedFailure,
+    /// The failure that the scenario calls `known` is still there.
+    KnownFailure(String),
+    KnownFailureGone(String),
+    /// Runs failed.
+    Fail,
+    /// The first check is broken.
+    Unmet,
+    /// The first check is open.
+    Undecided,
+    /// Not all runs were made.
+    Interrupted,
+    /// Nothing failed, but fewer than half of the runs could check a guarantee of liveness.
+    LivenessUndecided {
+        property: &'static str,
+        checked: u64,
+        runs: u64,
+    },
+}
+
+/// Who was not served although every run passed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Unserved {
+    CutOff { point: usize },
+    NoDecision { runs: u64 },
+    Refused { point: usize, refused: u64, answered: u64 },
+    Overloaded { point: usize },
+}
+
+/// How many runs ended in a verdict.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Failed {
+    pub(crate) verdict: Verdict,
+    pub(crate) count: u64,
+    /// The runs of `point`, or of all points.
+    pub(crate) runs: u64,
+    /// The point, if it is the only one with this verdict.
+    pub(crate) point: Option<usize>,
+}
+
+/// An expectation at the point that decides its answer.
+#[derive(Clone, Debug)]
+pub(crate) struct Check<'a> {
+    pub(crate) claim: &'a Claim,
+    /// The answer for the scenario.
+    pub(crate) answer: Answer,
+    pub(crate) point: usize,
+    /// How many points the expectation is about.
+    pub(crate) points: usize,
+    pub(crate) found: Found,
+}
+
+impl Check<'_> {
+    /// Whether it says no more than that no guarantee is violated.
+    pub(crate) fn is_usual(&self) -> bool {
+        matches!(
+            self.claim,
+            Claim::Sound { .. }
+                | Claim::Promises { .. }
+                | Claim::Property { holds: true, .. }
+                | Claim::Verdict { verdict: Verdict::Pass, share: Share::All }
+        )
+    }
+
+    const fn is_broken(&self) -> bool {
+        matches!(self.answer, Answer::Broken(_))
+    }
+}
+
+/// A key that grows with the value that was found, if the claim has only an upper limit.
+fn excess(claim: &Claim, found: &Found) -> u64 {
+    match (claim, found.value) {
+        (Claim::Metric { min: None, .. }, Some(value)) => value.max(0.0).to_bits(),
+        _ => 0,
+    }
+}
+
+/// The lower end of the 95 % confidence interval of the pass rate, if `runs` of `runs` pass.
+pub(crate) fn least_pass_rate(runs: u64) -> f64 {
+    Proportion { hits: runs, total: runs }.ends().0
+}
+
+/// The exit code under `--no-fail`, where expectations do not count.
+pub(crate) const fn forgiven(code: u8, no_fail: bool) -> u8 {
+    if no_fail && matches!(code, 10 | 11 | 12 | 20) { 0 } else { code }
+}
+
+impl<'a> Findings<'a> {
+    /// Evaluates the runs of a plan, given one aggregate for each point.
+    pub(crate) fn of(plan: &'a Plan, aggregates: &'a [Aggregate], no_fail: bool) -> Self {
+        let (mut evaluations, mut details) = (Vec::new(), Vec::new());
+        for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
+            let own: Vec<&Aggregate> = aggregates[range.clone()].iter().collect();
+            let (evaluated, found): (Vec<_>, Vec<_>) =
+                scenario.expectations.iter().map(|it| evaluate_in_detail(it, &own)).unzip();
+            evaluations.push(evaluated);
+            details.push(found);
+        }
+        let code = evaluate::exit_code(evaluations.iter().flatten(), aggregates);
+        let mut findings = Self {
+            plan,
+            aggregates,
+            labels: Labels::of(&plan.points),
+            checks: checks(plan, &evaluations, &details),
+            answers: answers(plan, &evaluations),
+            evaluations,
+            details,
+            conclusion: Conclusion::Pass,
+            failed: failed(aggregates),
+            metrics: estimate::metrics(plan, aggregates),
+            headline: None,
+            caveats: Vec::new(),
+            code: forgiven(code, no_fail),
+        };
+        if findings.runs() < plan.runs() {
+            // What an interrupted sweep leaves open is open because it was interrupted.
+            findings.code = if findings.code == 20 { 5 } else { worst([findings.code, 5]) };
+        }
+        findings.conclusion = findings.conclude();
+        let leading = estimate::leading(plan, aggregates, &findings.metrics);
+        let has_limit = |check: &Check<'_>| matches!(check.claim, Claim::Metric { .. });
+        if findings.failed.is_empty() || findings.checks.iter().any(has_limit) {
+            let worse = |worst: Estimate, next: Estimate| {
+                if next.rank() > worst.rank() { next } else { worst }
+            };
+            findings.headline = leading.iter().copied().reduce(worse);
+        }
+        findings.caveats = findings.find_caveats(&leading);
+        findings
+    }
+
+    /// The number of runs that were made.
+    pub(crate) fn runs(&self) -> u64 {
+        self.aggregates.iter().map(|aggregate| aggregate.runs).sum()
+    }
+
+    /// The number of runs with this verdict.
+    pub(crate) fn count(&self, verdict: Verdict) -> u64 {
+        self.aggregates.iter().map(|aggregate| aggregate.count(verdict)).sum()
+    }
+
+    /// The number of passed runs at the point that has the fewest.
+    pub(crate) fn least_passed(&self) -> u64 {
+        self.aggregates.iter().map(|aggregate| aggregate.count(Verdict::Pass)).min().unwrap_or(0)
+    }
+
+    pub(crate) fn estimate(&self, point: usize, metric: &'static str) -> Option<Estimate> {
+        Estimate::of(self.plan, self.aggregates, point, metric)
+    }
+
+    pub(crate) fn is_overloaded(&self, point: usize) -> bool {
+        is_overloaded(&self.plan.points[point], &self.aggregates[point])
+    }
+
+    pub(crate) fn is_cut_off(&self, point: usize) -> bool {
+        is_cut_off(&self.plan.points[point], &self.aggregates[point])
+    }
+
+    /// Whether no point has a fault.
+    pub(crate) fn is_fault_free(&self) -> bool {
+        self.plan.points.iter().all(|point| point.simulation.setup().faults.is_empty())
+    }
+
+    /// The first check, unless it holds.
+    pub(crate) fn unmet(&self) -> Option<&Check<'a>> {
+        self.checks.first().filter(|check| check.answer != Answer::Holds)
+    }
+
+    /// The failure to explain: an unexpected one before an expected one, a bug before a fault outside the model.
+    pub(crate) fn cause<'f>(&self, failures: &'f [Failure]) -> Option<&'f Failure> {
+        failures.iter().rev().max_by_key(|failure| {
+            let is_bug = failure.shown.as_ref().is_some_and(|shown| shown.assumptions_held);
+            (self.answers[failure.point] != Answer::Holds, is_bug, failure.verdict)
+        })
+    }
+
+    fn conclude(&self) -> Conclusion {
+        let known = self.plan.scenarios.iter().zip(&self.evaluations);
+        let known = known
+            .filter_map(|(scenario, all)| Some((scenario.known.as_ref()?, all.first()?.answer)))
+            .min_by_key(|(_, answer)| *answer == Answer::Holds);
+        match (known, self.unmet()) {
+            (Some((text, Answer::Broken(_))), _) => {
+                return Conclusion::KnownFailureGone(clean(text));
+            }
+            (Some((text, _)), None) => return Conclusion::KnownFailure(clean(text)),
+            _ => {}
+        }
+        let is_violated = self.unmet().is_some_and(|check| check.is_broken() && check.is_usual());
+        if is_violated && !self.failed.is_empty()
+            || matches!(self.code, 30 | 70) && !self.failed.is_empty()
+        {
+            return Conclusion::Fail;
+        }
+        if let Some(check) = self.unmet() {
+            return if check.is_broken() { Conclusion::Unmet } else { Conclusion::Undecided };
+        }
+        if self.runs() < self.plan.runs() {
+            return Conclusion::Interrupted;
+        }
+        if !self.failed.is_empty() || self.count(Verdict::Pass) == 0 {
+            return Conclusion::ExpectedFailure;
+        }
+        let partial = self.unserved().map(Conclusion::Partial);
+        partial.or_else(|| self.undecided_liveness()).unwrap_or(Conclusion::Pass)
+    }
+
+    fn unserved(&self) -> Option<Unserved> {
+        let points = || 0..self.aggregates.len();
+        if let Some(point) = points().find(|point| self.is_cut_off(*point)) {
+            return Some(Unserved::CutOff { point });
+        }
+        let runs: u64 = self.aggregates.iter().map(|it| it.requests.undecided_runs).sum();
+        if runs > 0 {
+            return Some(Unserved::NoDecision { runs });
+        }
+        let point = points().find(|point| self.is_overloaded(*point))?;
+        let Requests { refused, answered, .. } = self.aggregates[point].requests;
+        if refused * 40 > answered {
+            return Some(Unserved::Refused { point, refused, answered });
+        }
+        Some(Unserved::Overloaded { point })
+    }
+
+    fn undecided_liveness(&self) -> Option<Conclusion> {
+        let checking = self.aggregates.iter().filter(|aggregate| aggregate.checks_liveness);
+        properties(checking).into_iter().find_map(|(property, tested)| {
+            let checked = tested.kept + tested.broken;
+            let runs = checked + tested.not_judged;
+            let is_open = tested.promised && tested.is_liveness && checked * 2 < runs;
+            is_open.then_some(Conclusion::LivenessUndecided { property, checked, runs })
+        })
+    }
+
+    fn find_caveats(&self, leading: &[Estimate]) -> Vec<Caveat> {
+        let Self { plan, aggregates, .. } = *self;
+        let mut all = Vec::new();
+        if aggregates.iter().all(|aggregate| !aggregate.checks_liveness) {
+            all.push(Caveat::LivenessUnchecked);
+        }
+        all.extend(caveat::of_settings(&plan.points));
+        // These only qualify a pass.
+        if self.failed.is_empty() {
+            all.extend(caveat::unanswered(aggregates));
+            all.extend(caveat::of_faults(plan, aggregates, false));
+            all.extend(caveat::of_guarantees(aggregates));
+            all.extend(caveat::of_differences(leading, aggregates));
+        }
+        if let Conclusion::LivenessUndecided { property: named, .. } = self.conclusion {
+            all.retain(
+                |it| !matches!(it, Caveat::RarelyChecked { property, .. } if *property == named),
+            );
+        }
+        all
+    }
+}
+
+fn checks<'a>(
+    plan: &'a Plan,
+    evaluations: &[Vec<Evaluation>],
+    details: &[Vec<Vec<Found>>],
+) -> Vec<Check<'a>> {
+    let severity = |check: &Check<'_>| {
+        (check.is_broken(), check.answer == Answer::Open, excess(check.claim, &check.found))
+    };
+    let mut all: Vec<Check<'a>> = Vec::new();
+    for (index, scenario) in plan.scenarios.iter().enumerate() {
+        for (at, expectation) in scenario.expectations.iter().enumerate() {
+            let (claim, answer) = (&expectation.claim, evaluations[index][at].answer);
+            let cells = expectation.points.iter().zip(&details[index][at]).rev();
+            let deciding =
+                cells.max_by_key(|(_, found)| (found.answer == answer, excess(claim, found)));
+            let Some((point, found)) = deciding else { continue };
+            let (point, points) = (plan.ranges[index].start + point, expectation.points.len());
+            let check = Check { claim, answer, point, points, found: found.clone() };
+            // The one line `outage` stands for several expectations, of which the worst is kept.
+            let is_part = at > 0 && scenario.expectations[at - 1].is_part_with(expectation);
+            match all.last_mut() {
+                Some(last) if is_part && severity(&check) > severity(last) => *last = check,
+                Some(_) if is_part => {}
+                _ => all.push(check),
+            }
+        }
+    }
+    all.sort_by_key(|check| (!check.is_broken(), check.answer == Answer::Holds, !check.is_usual()));
+    all
+}
+
+fn answers(plan: &Plan, evaluations: &[Vec<Evaluation>]) -> Vec<Answer> {
+    let mut answers = vec![Answer::Holds; plan.points.len()];
+    for (all, range) in evaluations.iter().zip(&plan.ranges) {
+        for cell in all.iter().filter(|it| it.answer != Answer::Holds).flat_map(|it| &it.cells) {
+            let known = &mut answers[range.start + cell.point];
+            if *known == Answer::Holds || matches!(cell.answer, Answer::Broken(_)) {
+                *known = cell.answer;
+            }
+        }
+    }
+    answers
+}
+
+fn failed(aggregates: &[Aggregate]) -> Vec<Failed> {
+    let mut all = Vec::new();
+    for verdict in [Verdict::Nondeterministic, Verdict::Panicked, Verdict::Unsafe, Verdict::Stalled]
+    {
+        let mut points = (0..aggregates.len()).filter(|at| aggregates[*at].count(verdict) > 0);
+        let Some(first) = points.next() else { continue };
+        let point = points.next().is_none().then_some(first);
+        let counted = if point.is_some() { &aggregates[first..=first] } else { aggregates };
+        let count = counted.iter().map(|aggregate| aggregate.count(verdict)).sum();
+        let runs = counted.iter().map(|aggregate| aggregate.runs).sum();
+        all.push(Failed { verdict, count, runs, point });
+    }
+    all
+}

@@ -1,0 +1,158 @@
+//! The label of a configuration, as a user would type it: `raft crash=frankfurt loss=5%`.
+//!
+//! Every output names a point by this label. [`Point::label`] has the full paths, and is a key for programs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value as Json;
+use sim_core::settings::{Settings, Value};
+
+use crate::defaults::schemas;
+use crate::diagnostic::{clean, clipped};
+use crate::document::text_of;
+use crate::form;
+use crate::point::Point;
+use crate::setting_names::{is_reserved, short_setting};
+use crate::values::{plain, text};
+
+/// The most characters of one value.
+const LONGEST_VALUE: usize = 32;
+
+/// The name of a point's protocol, with its planted bug if it has one.
+pub fn protocol_name(point: &Point) -> String {
+    match &point.simulation.setup().mutant {
+        Some(mutant) => format!("{}+{mutant}", point.entry.name),
+        None => point.entry.name.to_owned(),
+    }
+}
+
+/// All swept settings of a point: `loss=1% nodes=5`.
+pub fn label(point: &Point) -> String {
+    settings(point, |_| true).join(" ")
+}
+
+/// The protocol of a point, and its swept settings whose paths do not begin with `except`.
+pub(crate) fn with_protocol(point: &Point, except: Option<&str>) -> String {
+    let is_named = |path: &str| {
+        path != "protocol.kind" && except.is_none_or(|except| !path.starts_with(except))
+    };
+    let mut words = settings(point, is_named);
+    words.insert(0, protocol_name(point));
+    words.join(" ")
+}
+
+fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
+    let named = point.params.iter().filter(|(path, _)| is_named(path));
+    named.filter_map(|(path, _)| setting(point, path)).collect()
+}
+
+/// One swept setting of a point; `None` if the point does not sweep it.
+pub(crate) fn setting(point: &Point, path: &str) -> Option<String> {
+    let (_, written) = point.params.iter().find(|(known, _)| known == path)?;
+    Some(format!("{}={}", key(point, path), value(point, path, written)))
+}
+
+/// The shortest word that sets `path` on the command line.
+pub(crate) fn key(point: &Point, path: &str) -> String {
+    let name = match path.split_once('.') {
+        _ if short_setting(path) != path => short_setting(path),
+        Some((fault, key)) if fault.starts_with("fault[") => {
+            let document = point.document();
+            let kind = document.at(fault).and_then(|it| it.get("kind")).and_then(text_of);
+            let is_main = |kind: &&str| form::kind(kind).and_then(form::main_key) == Some(key);
+            return clean(kind.filter(is_main).unwrap_or(key));
+        }
+        Some((_, key)) if key.contains(['.', '[']) || is_reserved(key) => path,
+        Some(("protocol", "kind")) => "protocol",
+        Some(("protocol", key)) => key,
+        Some(("workload", key)) if !schemas(point.entry).contains_key(key) => key,
+        _ => path,
+    };
+    clean(name)
+}
+
+/// A value as it was written; a schedule of faults by what they do.
+fn value(point: &Point, path: &str, written: &Settings) -> String {
+    let setup = point.simulation.setup();
+    if path == "fault" && matches!(written.value, Value::List(_)) {
+        let mut faults: Vec<String> = setup.faults.iter().map(|it| it.fault.to_string()).collect();
+        faults.dedup();
+        let all = if faults.is_empty() { "none".to_owned() } else { faults.join(" + ") };
+        return clipped(&all, LONGEST_VALUE);
+    }
+    let item = |value: &Json| {
+        let text = text(value);
+        match text.strip_prefix("zone ") {
+            Some(region) if setup.network.regions.contains_key(region) => region.to_owned(),
+            _ => text,
+        }
+    };
+    let is_scalar = |value: &Json| !value.is_array() && !value.is_object();
+    let value = match plain(written) {
+        Json::Array(items) if !items.is_empty() && items.iter().all(is_scalar) => {
+            items.iter().map(item).collect::<Vec<_>>().join(",")
+        }
+        value => item(&value),
+    };
+    let value = clipped(&value, LONGEST_VALUE);
+    if value.contains(' ') { format!("'{value}'") } else { value }
+}
+
+/// Labels the points of a sweep by what differs between them.
+pub(crate) struct Labels<'a> {
+    points: &'a [Point],
+    has_several_protocols: bool,
+    /// What differs within each scenario.
+    varied: BTreeMap<&'a str, Varied<'a>>,
+}
+
+struct Varied<'a> {
+    first: &'a Point,
+    protocol: bool,
+    paths: BTreeSet<&'a str>,
+}
+
+impl<'a> Labels<'a> {
+    pub(crate) fn of(points: &'a [Point]) -> Self {
+        let mut varied: BTreeMap<&str, Varied<'_>> = BTreeMap::new();
+        let mut has_several_protocols = false;
+        for point in points {
+            let new = Varied { first: point, protocol: false, paths: BTreeSet::new() };
+            let own = varied.entry(&point.scenario).or_insert(new);
+            own.protocol |= protocol_name(point) != protocol_name(own.first);
+            has_several_protocols |= protocol_name(point) != protocol_name(&points[0]);
+            for (path, _) in point.params.iter().chain(&own.first.params) {
+                if !own.paths.contains(path.as_str()) && point.param(path) != own.first.param(path)
+                {
+                    own.paths.insert(path);
+                }
+            }
+        }
+        Self { points, has_several_protocols, varied }
+    }
+
+    /// The label of a point; the name of its protocol if nothing differs.
+    pub(crate) fn get(&self, index: usize) -> String {
+        let point = &self.points[index];
+        let varied = &self.varied[point.scenario.as_str()];
+        let mut words = settings(point, |path| {
+            !["protocol.kind", "protocol.mutant"].contains(&path) && varied.paths.contains(path)
+        });
+        let names_scenario = self.varied.len() > 1 && point.scenario != point.entry.name;
+        if varied.protocol || !names_scenario && (self.has_several_protocols || words.is_empty()) {
+            words.insert(0, protocol_name(point));
+        }
+        if names_scenario {
+            words.insert(0, clean(&point.scenario));
+        }
+        words.join(" ")
+    }
+
+    /// The label in brackets after a space, or nothing if there is only one point.
+    pub(crate) fn at(&self, index: usize) -> String {
+        if self.points.len() < 2 {
+            return String::new();
+        }
+        format!(" ({})", clipped(&self.get(index), 48))
+    }
+}

@@ -1,0 +1,91 @@
+//! The sentence of each caveat.
+
+use std::fmt;
+
+use serde_json::{Value as Json, json};
+
+use crate::findings::caveat::{self, Caveat};
+use crate::point::Point;
+use crate::question::plain_words;
+use crate::terminal::painted;
+
+impl fmt::Display for Caveat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UnsafeSetting { scenario, setting } => {
+                write!(f, "{scenario}: unsafe, allowed by allow_unsafe: {setting}")
+            }
+            Self::PlantedBug { scenario, bug } => write!(f, "{scenario}: planted bug: {bug}"),
+            Self::LivenessUnchecked => write!(f, "Liveness was not judged, as `gst` is \"never\"."),
+            Self::Unanswered { answered, unanswered, silent_runs: 0, .. } => {
+                // Rounded down, since not all were.
+                let share = (answered * 10_000 / (answered + unanswered)) as f64 / 100.0;
+                write!(f, "{share} % of the requests were answered.")
+            }
+            Self::Unanswered { silent_runs, runs, .. } => {
+                write!(f, "No request was answered in {silent_runs} of {runs} runs.")
+            }
+            Self::IdleFault { entry, fault, first, points, idle, faults } => {
+                write!(f, "fault[{entry}] ({fault}) ")?;
+                if *faults > 1 {
+                    let most = if *points > 1 { "up to " } else { "" };
+                    write!(f, "{most}{idle} of its {faults} entries ")?;
+                }
+                write!(f, "had no effect in any run")?;
+                match (first, points) {
+                    (None, _) => Ok(()),
+                    (Some(first), 1) => write!(f, " ({first})"),
+                    (Some(first), _) => write!(f, " ({first} and {} more)", points - 1),
+                }
+            }
+            Self::InstantDisks => write!(
+                f,
+                "nodes crash, but their syncs take no time, so answers that come before the write is durable \
+                 go unnoticed: set disk.sync, such as \"2ms\""
+            ),
+            Self::OutsideAssumptions => {
+                write!(f, "no run stayed within the assumptions of its protocol")
+            }
+            Self::RarelyChecked { property, checked, runs } => {
+                write!(f, "{property} could be judged in {checked} of {runs} runs")
+            }
+            Self::MayBeChance { metric } => write!(
+                f,
+                "The rows may differ in {} by chance alone: their 95 % intervals overlap.",
+                plain_words(metric)
+            ),
+            Self::UnlikeAnswers { sides: [one, other], answers: [first, second] } => {
+                write!(
+                    f,
+                    "Latencies are not compared: {one} is about {first}, {other} about {second}."
+                )
+            }
+            Self::UnlikeClients { remote, local } => write!(
+                f,
+                "This includes the way of the clients: those of {remote} reach it over the network, those of \
+                 {local} sit at its nodes."
+            ),
+            Self::Overloaded { sides } => write!(f, "Overloaded: {}.", sides.join(", ")),
+        }
+    }
+}
+
+/// A caveat as a line in the terminal.
+pub(crate) fn line(caveat: &Caveat) -> String {
+    format!("{} {caveat}", painted("!"))
+}
+
+/// The lines that every result of a point must have: its unsafe settings and its planted bug.
+pub(crate) fn stamps(point: &Point) -> Vec<String> {
+    caveat::of_settings([point]).iter().map(line).collect()
+}
+
+/// Caveats for programs: the kind, the data and the sentence of each.
+pub(crate) fn json(caveats: &[Caveat]) -> Json {
+    let object = |caveat: &Caveat| {
+        let mut object = json!(caveat);
+        object["text"] = json!(caveat.to_string());
+        object
+    };
+    caveats.iter().map(object).collect()
+}

@@ -1,0 +1,74 @@
+//! Expectations in the words in which people write them.
+
+use records::outage::{OUTAGE, UNAVAILABLE};
+use sim_core::outcome::Metrics;
+use sim_core::places::{Place, of_place};
+
+use crate::evaluate::{Answer, Found};
+use crate::expect::{Claim, Expectation, limits};
+use crate::label;
+use crate::numbers::amount;
+use crate::phrase::{LATENCY, short_name};
+use crate::point::Point;
+use crate::values::text;
+
+/// What a metric is called above a column or before a limit.
+pub(super) fn name(metric: &str) -> String {
+    match (metric, of_place(metric)) {
+        (UNAVAILABLE, _) => "cluster-wide outage".to_owned(),
+        (Metrics::OUTAGE, _) => "period of missed deadlines".to_owned(),
+        (Metrics::LATENCY, _) => LATENCY.to_owned(),
+        (_, Some(it)) if it.what == Place::Outage => format!("outage in {}", it.region),
+        (_, Some(it)) if it.what == Place::Latency => format!("latency in {}", it.region),
+        _ => short_name(metric).to_owned(),
+    }
+}
+
+/// A claim about a point: `max outage < 100 ms`.
+pub(crate) fn claim(claim: &Claim, point: &Point) -> String {
+    let Claim::Metric { metric, stat, min, max } = claim else { return claim.to_string() };
+    let [lower, upper] =
+        [[*min, None], [None, *max]].map(|end| limits(end, |limit| amount(metric.name, limit)));
+    let and = if min.is_some() && max.is_some() { " and" } else { "" };
+    let (stat, ends) = (stat.word(), format!("{lower}{and}{upper}"));
+    // Without regions, the outage has no other part.
+    let is_whole =
+        metric.name == UNAVAILABLE && point.simulation.setup().network.regions.is_empty();
+    match metric.name.strip_prefix("decide_").and_then(|rest| rest.strip_suffix("_ms")) {
+        Some(of) if ["max", "min"].contains(&stat) => format!("{of} latency{ends} in each run"),
+        Some(of) => format!("{stat} over runs of the {of} latency{ends}"),
+        None if is_whole => format!("{stat} {OUTAGE}{ends}"),
+        None => format!("{stat} {}{ends}", name(metric.name)),
+    }
+}
+
+/// What was found of a claim: `521 ms`.
+pub(super) fn found(claim: &Claim, found: &Found) -> String {
+    match (claim, found.value) {
+        (Claim::Metric { metric, .. }, Some(value)) => amount(metric.name, value) + &found.note,
+        _ => found.note.clone(),
+    }
+}
+
+/// Both together: `max outage < 100 ms, but it is 521 ms`.
+pub(crate) fn sentence(expected: &Claim, point: &Point, result: &Found) -> String {
+    let link = match (result.value, result.answer) {
+        (None, _) => ";",
+        (Some(_), Answer::Broken(_)) => ", but it is",
+        (Some(_), _) => "; it is",
+    };
+    format!("{}{link} {}", claim(expected, point), found(expected, result))
+}
+
+/// An expectation with its condition, given the points of its scenario.
+pub(crate) fn expectation(expectation: &Expectation, points: &[Point]) -> String {
+    let Some(first) = expectation.points.first().and_then(|at| points.get(*at)) else {
+        return expectation.to_string();
+    };
+    let mut words = claim(&expectation.claim, first);
+    for (place, (path, value)) in expectation.condition.iter().enumerate() {
+        let link = if place == 0 { " where" } else { "" };
+        words += &format!("{link} {}={}", label::key(first, path), text(value));
+    }
+    words
+}

@@ -1,0 +1,90 @@
+//! The first screen of `synod test`.
+
+use super::Screen;
+use crate::diagnostic::clean;
+use crate::evaluate::Answer;
+use crate::suite::{self, Case, Suite, Worded, Wording, junit};
+use crate::terminal::{aligned, painted, plural};
+
+/// The most failing cases of a scenario that `-v` lists.
+const CASES: usize = 5;
+
+/// The marks of conclusions, worst first.
+const MARKS: [&str; 4] = ["✗", "?", "!", "✓"];
+
+/// The answer, the conclusion of each scenario that did not simply pass, and a row for each.
+pub(crate) fn screen(
+    suites: &[Suite],
+    wordings: &[Wording],
+    planned: usize,
+    is_verbose: bool,
+) -> Screen {
+    let (mut screen, all) = (Screen::default(), Worded::all(suites, wordings));
+    let worst = MARKS.into_iter().find(|mark| all.iter().any(|worded| worded.mark() == *mark));
+    screen.say(worst.unwrap_or("✓"), &suite::answer(suites, wordings, planned));
+    let mut caveats = Vec::new();
+    for (worded, Wording { summary, .. }) in all.iter().zip(wordings) {
+        let name = clean(&worded.suite.name);
+        if summary.mark != "✓" {
+            screen.say(summary.mark, &format!("{name}: {}", summary.text));
+        }
+        let first = worded.failing().find(|(case, _)| case.answer == worded.suite.answer());
+        if let Some((case, _)) = first {
+            if case.place.as_ref().is_some_and(|place| !place.file.starts_with("--")) {
+                screen.say(" ", &format!("Expected at {}.", place(worded.suite, case)));
+            }
+            if let Some(witness) = &case.witness {
+                screen.say(" ", witness);
+            }
+        }
+        let owner = if all.len() > 1 { format!("{name}: ") } else { String::new() };
+        caveats.extend(summary.caveats.iter().map(|caveat| format!("{owner}{caveat}")));
+    }
+    if is_verbose {
+        screen.block(all.iter().flat_map(|worded| details(*worded)).collect());
+        return screen;
+    }
+    screen.caveats(caveats);
+    let row = |worded: &Worded<'_>| {
+        let Suite { name, runs, .. } = worded.suite;
+        vec![
+            format!("  {} {}", painted(worded.mark()), clean(name)),
+            format!("{runs} run{}", plural(*runs)),
+        ]
+    };
+    screen.block(aligned(&all.iter().map(row).collect::<Vec<_>>()));
+    screen
+}
+
+fn place(suite: &Suite, case: &Case) -> String {
+    let place = case.place.as_ref().map(|place| format!("{}:{}", place.file, place.line));
+    place.unwrap_or_else(|| suite.shown.clone())
+}
+
+/// What `-v` shows of a scenario.
+fn details(worded: Worded<'_>) -> Vec<String> {
+    let Suite { name, points, seeds, seconds, cases, .. } = worded.suite;
+    let (mark, name, ending) = (painted(worded.mark()), clean(name), plural(*points as u64));
+    let mut lines =
+        vec![format!("{mark} {name}  {points} point{ending} × seeds {seeds}  {seconds:.1} s")];
+    if let Some(summary) = worded.summary() {
+        lines.extend(summary.headline.iter().map(|headline| format!("    {headline}")));
+        lines.extend(
+            summary.caveats.iter().map(|it| format!("    {}", crate::output::caveat::line(it))),
+        );
+    }
+    for (case, message) in worded.failing().take(CASES) {
+        let mark = painted(case.answer.mark());
+        lines.push(format!("    {mark} {}  {message}", place(worded.suite, case)));
+        lines.extend(case.witness.iter().map(|witness| format!("        {witness}")));
+        if let Some(repro) = &case.repro {
+            let ending = plural(case.seeds.len() as u64);
+            lines.push(format!("        seed{ending} {}  {repro}", junit::seeds(case)));
+        }
+    }
+    let failing = cases.iter().filter(|case| case.answer != Answer::Holds).count();
+    if failing > CASES {
+        lines.push(format!("    … and {} more", failing - CASES));
+    }
+    lines
+}

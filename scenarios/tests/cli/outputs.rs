@@ -1,0 +1,197 @@
+//! All outputs of a sweep give the same answer, in the same words.
+
+use serde_json::Value as Json;
+
+use crate::driver::Desk;
+
+const CLUSTER: &str = r#"protocol = "raft"
+regions = ["frankfurt", "dallas", "tokyo"]
+fault = [{ kind = "crash", target = "each region" }]
+"#;
+
+/// A text on one line, without the breaks of the terminal.
+pub(crate) fn flat(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn unescaped(html: &str) -> String {
+    let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&#39;", "'"), ("&amp;", "&")];
+    entities.iter().fold(flat(html), |text, (entity, letter)| text.replace(entity, letter))
+}
+
+fn text(value: &Json) -> String {
+    flat(value.as_str().expect("a text"))
+}
+
+fn caveats(manifest: &Json) -> Vec<String> {
+    manifest["caveats"].as_array().expect("caveats").iter().map(|it| text(&it["text"])).collect()
+}
+
+/// Checks the screen and the page of the latest sweep in `out` against its manifest, and returns that.
+pub(crate) fn agree(desk: &Desk, out: &str, screen: &str) -> Json {
+    let manifest = desk.text(&format!("{out}/latest/manifest.json"));
+    let manifest: Json = serde_json::from_str(&manifest).expect("JSON");
+    let (screen, answer) = (flat(screen), text(&manifest["answer"]));
+    let conclusion = text(&manifest["conclusion"]["text"]);
+    assert!(answer.starts_with(&conclusion), "{answer}");
+    assert!(
+        screen.split_once(' ').is_some_and(|it| it.1.starts_with(&conclusion)),
+        "{conclusion}\n{screen}"
+    );
+    for sentence in
+        answer.split(". ").map(str::to_owned).chain(caveats(&manifest).into_iter().take(3))
+    {
+        assert!(screen.contains(&sentence), "{sentence}\n{screen}");
+    }
+    let page = format!("{out}/latest/report.html");
+    if desk.path(&page).exists() {
+        let page = unescaped(&desk.text(&page));
+        for sentence in caveats(&manifest).iter().chain([&answer]) {
+            assert!(page.contains(sentence), "{out}: the page lacks {sentence}");
+        }
+    }
+    manifest
+}
+
+/// Checks `synod test` of the same scenario against the manifest of its sweep. Returns its screen and JUnit file.
+pub(crate) fn agree_with_junit(desk: &Desk, manifest: &Json, words: &[&str]) -> (String, String) {
+    let file = format!("{}.xml", words[0].replace('/', "-"));
+    let said = desk.synod(&[&["test"], words, &["--junit", &file]].concat());
+    assert_eq!(manifest["exit_code"], said.code, "{}", said.err);
+    let xml = desk.text(&file);
+    let document = roxmltree::Document::parse(&xml).expect("XML");
+    let property = |name: &str| -> Vec<String> {
+        let named = document.descendants().filter(|node| node.attribute("name") == Some(name));
+        named.filter_map(|node| node.attribute("value")).map(flat).collect()
+    };
+    assert_eq!(property("conclusion"), [text(&manifest["conclusion"]["kind"])]);
+    assert_eq!(property("caveat"), caveats(manifest));
+    // Only a sweep searches for the highest load.
+    let answer = text(&manifest["answer"]);
+    let common = answer.split(" Highest load").next().expect("a text");
+    assert!(property("answer")[0].starts_with(common), "{answer}\n{xml}");
+    (flat(&said.out), xml)
+}
+
+/// Runs a sweep and a test; returns the manifest and the screens of both.
+fn everywhere(desk: &Desk, words: &[&str], code: i32) -> (Json, String, String) {
+    let screen = desk.synod(&[&["sweep"], words].concat()).exits(code).out;
+    let manifest = agree(desk, "results", &screen);
+    let json = desk.synod(&[&["sweep"], words, &["--format", "json", "--no-figures"]].concat());
+    let json: Json = serde_json::from_str(&json.out).expect("JSON");
+    for key in ["answer", "conclusion", "caveats"] {
+        assert_eq!(json[key], manifest[key], "{key}");
+    }
+    let (tested, _) = agree_with_junit(desk, &manifest, words);
+    (manifest, flat(&screen), tested)
+}
+
+#[test]
+fn outage_is_one_number_under_one_label() {
+    let desk = Desk::new("one_outage");
+    desk.put("cluster.toml", CLUSTER);
+    let (manifest, screen, _) = everywhere(&desk, &["cluster.toml", "--seeds", "0..12"], 0);
+    let headline = &manifest["conclusion"]["headline"];
+    assert_eq!([&headline["metric"], &headline["label"]], ["outage", "crash=frankfurt"]);
+    let [median, worst] = ["value", "worst"]
+        .map(|key| records::numbers::amount("outage", headline[key].as_f64().expect("a number")));
+    assert!(
+        screen.contains(&format!("median {median}, worst of 12 runs {worst} (crash=frankfurt)")),
+        "{screen}"
+    );
+    assert!(screen.contains(&format!("crash=frankfurt ✓ {median} ({worst})")), "{screen}");
+
+    let chart = desk.text("results/latest/figures/fig-answer.csv");
+    let row = chart.lines().find(|row| row.contains("p0,")).expect("a row");
+    let is_median = |cell: &str| {
+        cell.parse::<f64>()
+            .is_ok_and(|it| (it - headline["value"].as_f64().expect("a number")).abs() < 1e-3)
+    };
+    assert!(row.split(',').any(is_median), "{headline}\n{chart}");
+    let picture = desk.text("results/latest/figures/fig-answer.svg");
+    assert!(picture.contains("Longest outage by crash") && picture.contains("frankfurt"));
+    let page = unescaped(&desk.text("results/latest/report.html"));
+    assert!(page.contains("<th scope=\"row\">crash=frankfurt</th>"));
+    for other in ["target zone", "target=frankfurt", "fault[0]"] {
+        assert!(!page.contains(other) && !picture.contains(other), "{other}");
+    }
+}
+
+#[test]
+fn liveness_checked_in_few_runs_is_undecided() {
+    let desk = Desk::new("undecided_liveness");
+    let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 0);
+    assert_eq!(manifest["conclusion"]["kind"], "undecided");
+    assert!(screen.starts_with("? Liveness is undecided: termination"), "{screen}");
+    assert!(tested.starts_with('?') && tested.contains("undecided: termination"), "{tested}");
+}
+
+#[test]
+fn partial_service_is_partial_everywhere() {
+    let desk = Desk::new("partial_everywhere");
+    let words = ["voting", "loss=100%", "gst=0s", "--seeds", "0..5"];
+    let (manifest, _, tested) = everywhere(&desk, &words, 0);
+    assert_eq!(manifest["conclusion"]["kind"], "partial");
+    assert!(tested.starts_with('!') && tested.contains("Only in part: no decision"), "{tested}");
+}
+
+#[test]
+fn known_failure_is_named_everywhere() {
+    let desk = Desk::new("known_everywhere");
+    desk.put(
+        "known.toml",
+        "protocol = \"raft\"\nknown = \"ticket 12\"\nfault = [{ kind = \"crash\", target = 3 }]\n",
+    );
+    let (manifest, _, tested) = everywhere(&desk, &["known.toml", "--seeds", "0..3"], 0);
+    assert_eq!(manifest["conclusion"]["kind"], "known_failure");
+    assert!(text(&manifest["answer"]).contains("ticket 12") && tested.contains("ticket 12"));
+}
+
+#[test]
+fn few_runs_have_a_median_and_caveats_everywhere() {
+    let desk = Desk::new("few_everywhere");
+    let (manifest, ..) = everywhere(&desk, &["raft", "duration=2s", "seeds=0..3"], 0);
+    assert!(text(&manifest["answer"]).contains("median"));
+    assert!(!caveats(&manifest).is_empty());
+}
+
+#[test]
+fn censored_median_is_the_same_on_screen_and_page() {
+    let desk = Desk::new("censored_everywhere");
+    let screen =
+        desk.synod(&["raft", "pbft", "lie=leader", "outage=max<1h", "--quick", "--no-fail"]).out;
+    agree(&desk, "results", &screen);
+    let details =
+        desk.synod(&["sweep", "--resume", "results/latest", "-v", "--no-figures", "--no-fail"]).out;
+    let cell = |line: &str| line.split("  ").find(|cell| cell.contains("ms")).map(str::to_owned);
+    let row =
+        screen.lines().find(|line| line.starts_with("  raft ")).and_then(cell).expect("a row");
+    let median = row.split(" (").next().expect("a median").trim();
+    let detail = details.lines().find(|line| line.starts_with("  p0 ")).expect("a row");
+    assert!(detail.contains(median), "{median}\n{details}");
+}
+
+#[test]
+fn junit_words_a_limit_as_the_terminal_does() {
+    let desk = Desk::new("limit_everywhere");
+    let words = ["raft", "crash=leader", "outage=max < 100ms", "--quick"];
+    let (manifest, _, tested) = everywhere(&desk, &words, 12);
+    let conclusion = text(&manifest["conclusion"]["text"]);
+    let limit = conclusion.trim_start_matches("No: expected ").trim_end_matches('.');
+    assert!(
+        limit.starts_with("max outage < 100 ms, but it is ") && tested.contains(limit),
+        "{tested}"
+    );
+    assert!(unescaped(&desk.text("raft.xml")).contains(&format!("<failure message=\"{limit}\"")));
+}
+
+#[test]
+fn comparison_has_one_answer() {
+    let desk = Desk::new("compared_everywhere");
+    let words = ["compare", "raft", "pbft", "crash=leader", "--seeds", "0..20"];
+    let screen = flat(&desk.synod(&words).exits(0).out);
+    let json = desk.synod(&[&words[..], &["--format", "json"]].concat()).out;
+    let json: Json = serde_json::from_str(&json).expect("JSON");
+    assert_eq!(json["conclusion"]["kind"], "ranking");
+    assert!(screen.contains(&text(&json["answer"])), "{screen}\n{json}");
+}
