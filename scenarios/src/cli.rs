@@ -2,9 +2,11 @@
 
 mod words;
 mod arguments;
+pub(crate) mod flags;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
+use self::flags::Flags;
 use crate::registry;
 use crate::results::ENGINE;
 
@@ -158,7 +160,7 @@ pub fn command() -> clap::Command {
         }
         None => command,
     };
-    renamed(Cli::command()).mut_subcommands(renamed).name(program).bin_name(program)
+    renamed(Flags::add_to(Cli::command())).mut_subcommands(renamed).name(program).bin_name(program)
 }
 
 const SWEEP_EXAMPLES: &str = "\

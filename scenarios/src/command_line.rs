@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use clap::FromArgMatches as _;
 use sim_core::simulation::Entry;
 
+use crate::cli::flags::Flags;
 use crate::cli::{Cli, Color, Command, Format};
 use crate::error::Error;
 use crate::terminal::{Terminal, Volume, wrapped};
@@ -45,6 +46,7 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
     let words = match short_form::write_out(&words, &cli::command()) {
         Ok(Some(written)) => {
+            written.notes.iter().for_each(|note| terminal.note(note));
             let asked = written.asked.iter().map(|asked| format!("asked    {asked}"));
             asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
             written.words
@@ -57,13 +59,18 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     };
     let matches = cli::command().get_matches_from(words);
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let code = run(cli);
+    let flags = Flags::of(&matches).unwrap_or_else(|error| error.exit());
+    let code = run_with(cli, &flags);
     command::threads::end_as_interrupted();
     ExitCode::from(code)
 }
 
 /// Does what the command line asks and returns the exit code.
 pub fn run(cli: Cli) -> u8 {
+    run_with(cli, &Flags::default())
+}
+
+fn run_with(cli: Cli, flags: &Flags) -> u8 {
     let volume = match (cli.quiet, cli.verbose) {
         (true, _) => Volume::Quiet,
         (_, true) => Volume::Verbose,
@@ -94,7 +101,9 @@ pub fn run(cli: Cli) -> u8 {
         Command::Trace(args) => command::trace::trace(&args, cli.format, &mut terminal),
         Command::Replay(args) => command::replay::replay(&args, cli.format, &mut terminal),
         Command::Explore(args) => command::explore::explore(&args, cli.format, &mut terminal),
-        Command::Fuzz(args) => command::fuzz::fuzz(&args, cli.format, &mut terminal),
+        Command::Fuzz(args) => {
+            command::fuzz::fuzz_with(&args, &flags.fuzz, cli.format, &mut terminal)
+        }
         Command::Check(args) => command::check::check(&args, cli.format, &mut terminal),
         #[cfg(feature = "charts")]
         Command::Frontier(args) => command::frontier::frontier(&args, cli.format, &mut terminal),

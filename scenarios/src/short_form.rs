@@ -3,32 +3,25 @@
 //! `synod raft loss=0%,5% crash=leader` is written out as `synod sweep raft --over network.loss=0%,5% --set
 //! 'append.fault=[…]'`, which is then read like any other.
 
+mod fault_defaults;
 mod word;
 
+use std::cell::LazyCell;
 use std::ffi::OsString;
+use std::ops::Deref;
 use std::path::Path;
 
 use clap::Command;
 use serde_json::json;
 
 use self::word::{Word, is_varied};
-use crate::catalog::{self, PROTOCOL};
+use crate::catalog::{self, PROTOCOL, Prefer};
 use crate::diagnostic::{clean, nearest};
 use crate::document::items;
 use crate::error::Error;
-use crate::point::inline;
-use crate::registry;
+use crate::point::{self, Point, inline};
 use crate::scenario::{self, Overrides};
-
-/// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-const LISTS: [&str; 6] = [
-    "protocol.environment",
-    "network.regions",
-    "workload.options",
-    "workload.opinions",
-    "adversary.messages",
-    "check",
-];
+use crate::setting_names::LISTS;
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
@@ -41,6 +34,8 @@ const LAST_SWEEP: &str = "results/latest";
 pub(crate) struct WrittenOut {
     /// All words, the program first.
     pub(crate) words: Vec<OsString>,
+    /// Which meaning was taken of each name that has two.
+    pub(crate) notes: Vec<String>,
     /// What was understood, if it is more than a name.
     pub(crate) asked: Option<String>,
 }
@@ -85,12 +80,40 @@ pub(crate) fn write_out(
         _ => None,
     };
     if let Some(missing) = missing.filter(|_| places.is_empty() && !words.contains(&"--".into())) {
-        return Ok(Some(WrittenOut { words: [words, &[missing.into()]].concat(), asked: None }));
+        return Ok(Some(WrittenOut {
+            words: [words, &[missing.into()]].concat(),
+            notes: Vec::new(),
+            asked: None,
+        }));
     }
-    if named.is_some() && meant.is_empty() {
+    let has_words = named.is_none() || !meant.is_empty();
+    let prefers_protocol = has_words || ["fuzz", "compare"].contains(&first);
+    let prefer = if prefers_protocol { Prefer::Protocol } else { Prefer::Scenario };
+    let resolve = |name: &str| match chosen.get_name() {
+        // `explain` describes both meanings, and `--faults` takes protocols only.
+        "explain" if !has_words => (name.to_owned(), None),
+        _ if words.contains(&"--faults".into()) || Path::new(name).exists() => {
+            (name.to_owned(), None)
+        }
+        command => match catalog::resolve(name, prefer) {
+            // For `test`, the name of a protocol is also a folder of the catalogue.
+            (_, None) if command == "test" && has_words && point::entry(name).is_some() => {
+                (format!("{PROTOCOL}{name}"), None)
+            }
+            resolved => resolved,
+        },
+    };
+    let (references, notes): (Vec<String>, Vec<_>) =
+        scenarios.iter().map(|name| resolve(name)).unzip();
+    let notes: Vec<String> = notes.into_iter().flatten().collect();
+    if !has_words && notes.is_empty() {
         return Ok(None);
     }
-    let Overrides { set, over, .. } = options(&meant, &scenarios);
+    let first_point = LazyCell::new(|| first_point(references.first()?));
+    for word in &mut meant {
+        word.find_section(&first_point)?;
+    }
+    let Overrides { set, over, .. } = options(&meant, &first_point);
     if let Some(over) = over.first().filter(|_| !has("over")) {
         let message = format!(
             "`{}` takes one value of a setting, but `{}` has several",
@@ -103,9 +126,7 @@ pub(crate) fn write_out(
     long.extend(named.is_none().then(|| chosen.get_name().into()));
     let rest = words.iter().enumerate().skip(from).filter(|(place, _)| !taken.contains(place));
     long.extend(rest.map(|(place, word)| match word.to_str() {
-        Some(name) if places.contains(&place) && !words.contains(&"--faults".into()) => {
-            reference(name, chosen.get_name() == "test").into()
-        }
+        Some(name) if places.contains(&place) => resolve(name).0.into(),
         _ => word.clone(),
     }));
     for (flag, values) in [("--over", &over), ("--set", &set)] {
@@ -113,7 +134,7 @@ pub(crate) fn write_out(
     }
     let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
     let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
-    Ok(Some(WrittenOut { words: long, asked }))
+    Ok(Some(WrittenOut { words: long, notes, asked }))
 }
 
 /// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.
@@ -162,26 +183,19 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
         && catalog::find(word, None).is_err()
 }
 
-/// What a name stands for: a protocol, also if a scenario or a folder of the catalogue is called so.
-fn reference(name: &str, takes_folders: bool) -> String {
-    let is_protocol =
-        !Path::new(name).exists() && registry::entries().iter().any(|it| it.name == name);
-    let is_hidden = is_protocol
-        && (takes_folders
-            || catalog::find(name, None).is_ok_and(|it| !it.shown.starts_with(PROTOCOL)));
-    format!("{}{name}", if is_hidden { PROTOCOL } else { "" })
-}
-
-/// How many faults a scenario has before words add theirs. What is wrong with it is told when it is run.
-fn own_faults(name: &str) -> Option<usize> {
-    let name = (name != "-").then(|| reference(name, false))?;
-    let (read, _) = scenario::load(&[name], &Overrides::default(), false).ok()?;
-    Some(items(read.first()?.points.first()?.document().get("fault")?).len())
+/// The first point of a scenario before words change it. Its errors are reported when it is run.
+fn first_point(reference: &str) -> Option<Point> {
+    if reference == "-" {
+        return None;
+    }
+    let (mut read, _) =
+        scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?;
+    read.pop()?.points.into_iter().next()
 }
 
 /// The options that the words stand for.
-fn options(words: &[Word], scenarios: &[&str]) -> Overrides {
-    let (mut laid, mut faults) = (Overrides::default(), 0);
+fn options(words: &[Word], first: &impl Deref<Target = Option<Point>>) -> Overrides {
+    let (mut overrides, mut faults) = (Overrides::default(), 0);
     for word in words {
         match word {
             Word::Setting { path, value }
@@ -195,29 +209,33 @@ fn options(words: &[Word], scenarios: &[&str]) -> Overrides {
                     .split_terminator(';')
                     .map(|it| inline(&it.split(',').map(item).collect()))
                     .collect();
-                let chosen = if lists.len() > 1 { &mut laid.over } else { &mut laid.set };
+                let chosen = if lists.len() > 1 { &mut overrides.over } else { &mut overrides.set };
                 chosen.push(format!("{path}={}", lists.join(",")));
             }
             Word::Setting { path, value } => {
                 let is_axis =
                     is_varied(value) && path != "sweep.seeds" || path == crate::grid::TOLERATES;
-                if is_axis { &mut laid.over } else { &mut laid.set }
+                if is_axis { &mut overrides.over } else { &mut overrides.set }
                     .push(format!("{path}={value}"));
             }
+            Word::Key { .. } => {}
             Word::Expectation { name, phrase } => {
-                laid.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
+                overrides.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
             }
             Word::Fault { keys, varied } => {
-                laid.set.push(format!("append.fault={}", inline(&json!([keys]))));
+                overrides.set.push(format!("append.fault={}", inline(&json!([keys]))));
                 for (key, values) in varied {
-                    let own = scenarios.first().and_then(|name| own_faults(name)).unwrap_or(0);
-                    laid.over.push(format!("fault[{}].{key}={values}", own + faults));
+                    let own = first
+                        .as_ref()
+                        .and_then(|it| Some(items(it.document().get("fault")?).len()));
+                    let own = own.unwrap_or(0);
+                    overrides.over.push(format!("fault[{}].{key}={values}", own + faults));
                 }
                 faults += 1;
             }
         }
     }
-    laid
+    overrides
 }
 
 #[cfg(test)]

@@ -113,7 +113,9 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
     })?;
     let marks = from.list(|from| Some((interned(&from.text()?), from.number()?)))?;
     let measured = from.list(Reader::measure)?;
-    let gauges: Vec<&Metric> = gauges.iter().chain(place_metrics(setup)).collect();
+    let places = place_metrics(setup);
+    let own = if measured.len() < gauges.len() + places.len() { released(gauges) } else { gauges };
+    let gauges: Vec<&Metric> = own.iter().chain(places).collect();
     if measured.len() > gauges.len() {
         return None;
     }
@@ -564,4 +566,21 @@ pub fn slice_ns(setup: &Setup) -> u64 {
 /// The slice in which an instant lies; the last one takes what the division left over.
 pub fn slice_at(at: Time, slice_ns: u64) -> usize {
     ((at.as_nanos() / slice_ns) as usize).min(Outcome::BUCKETS - 1)
+}
+
+/// The metrics of a problem that the third release had. Those of the regions follow them in a stored run, so
+/// a later metric must not take their place.
+fn released(metrics: &'static [Metric]) -> &'static [Metric] {
+    const LAST: [&str; 8] = [
+        "write_latency_at_local_quorum_p50_ms",
+        "kalai_smorodinsky_distance_ratio",
+        "truth_error_units",
+        "regret_ratio",
+        "redundant_ratio",
+        "slowest_rumour_ms",
+        "views_unequal_ms",
+        "jury_pool_hostile_count",
+    ];
+    let last = metrics.iter().rposition(|metric| LAST.contains(&metric.name));
+    last.map_or(metrics, |last| &metrics[..=last])
 }

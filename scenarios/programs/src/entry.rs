@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use problems::problem::kv::Kv;
 use problems::problem::rumour::Rumour;
 use sim_core::coverage::CoverageMark;
+use sim_core::edition::Edition;
 use sim_core::gauge::{Measure, Metric};
 use sim_core::outcome::Outcome;
 use sim_core::protocol::{Contract, Premises};
@@ -165,6 +166,14 @@ impl Simulation for Program {
 
     fn setup(&self) -> &Setup {
         self.inner.setup()
+    }
+
+    fn edition(&self) -> Edition {
+        self.inner.edition()
+    }
+
+    fn set_edition(&mut self, edition: Edition) {
+        self.inner.set_edition(edition);
     }
 
     fn liveness(&self) -> Vec<&'static str> {

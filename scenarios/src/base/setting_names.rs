@@ -157,7 +157,7 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 34] = [
+pub(crate) const KEYS: [&str; 35] = [
     "adversary",
     "allow_unsafe",
     "append",
@@ -170,6 +170,7 @@ pub(crate) const KEYS: [&str; 34] = [
     "defaults",
     "delta",
     "disk",
+    "edition",
     "expect",
     "extends",
     "fault",
@@ -202,6 +203,23 @@ pub(crate) fn is_reserved(word: &str) -> bool {
         || stored(word) != word
         || ["at", "for", "every", "until", "lie", "tolerates"].contains(&word)
         || sim_core::fault::FaultKind::ALL.iter().any(|info| info.name == word)
+}
+
+/// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
+#[cfg(feature = "command-line")]
+pub(crate) const LISTS: [&str; 6] = [
+    "protocol.environment",
+    "network.regions",
+    "workload.options",
+    "workload.opinions",
+    "adversary.messages",
+    "check",
+];
+
+/// The first key of a path.
+#[cfg(feature = "command-line")]
+pub(crate) fn first_step(path: &str) -> &str {
+    path.split(['.', '[']).next().unwrap_or(path)
 }
 
 #[cfg(test)]

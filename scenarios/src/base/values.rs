@@ -1,7 +1,9 @@
 //! Conversions between settings, JSON and TOML text.
 
+use crate::diagnostic::Diagnostic;
 use std::collections::BTreeMap;
 
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
 use sim_core::settings::{Field, Origin, Settings, Value};
 
@@ -84,4 +86,32 @@ pub(crate) fn settings_at(value: &Json, origin: Origin) -> Settings {
 pub fn pretty(document: &Json) -> String {
     // A tree that was just built has nothing in it that could fail.
     serde_json::to_string_pretty(document).unwrap_or_default()
+}
+
+/// Reads a value, or notes why it cannot be read.
+pub fn read<T: DeserializeOwned>(
+    settings: &Settings,
+    path: &str,
+    root: &Settings,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<T> {
+    let mut error = match settings.read() {
+        Ok(value) => return Some(value),
+        Err(error) => error.under(path),
+    };
+    // What a table says of itself as a whole has no place of its own.
+    if error.origin == Origin(0) {
+        error.origin = settings.origin;
+    }
+    errors.push(Diagnostic::of_settings(&error, root));
+    None
+}
+
+/// Reads the entry `key` of the document, if it is there.
+pub(crate) fn section<T: DeserializeOwned>(
+    root: &Settings,
+    key: &str,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<T> {
+    read(root.get(key)?, key, root, errors)
 }

@@ -74,7 +74,7 @@ pub fn conclude(
         judgements: &findings.evaluations,
         code: Some(code),
     };
-    let manifest = Manifest::of_findings(&findings, &summary, &ending, jobs);
+    let manifest = Manifest::with(plan, &ending, Some(&findings), jobs);
     let cause = findings.cause(&result.failures.first);
     let (written, screen) = pool(jobs)?.join(
         || manifest.write(folder),
@@ -129,72 +129,62 @@ impl Judged {
         self
     }
 
-    /// Ends the document, if there is one; returns the exit code.
-    ///
-    /// # Errors
-    /// When the output cannot be written.
-    #[cfg(not(feature = "charts"))]
-    pub fn draw(
-        self,
-        _: EndingArgs,
-        folder: &Folder,
-        terminal: &mut Terminal,
-    ) -> Result<u8, Error> {
-        if let Some(mut document) = self.document {
-            document["folder"] = json!(folder.dir());
-            terminal.document(&document)?;
-        }
-        self.next.map_or(Ok(()), |next| screen::next(&next, terminal))?;
-        Ok(self.code)
-    }
-
     /// Draws the charts and says so; returns the exit code. This takes all rows into memory, which the sweep
     /// itself never does: by then, nothing but the plan should be there.
     ///
     /// # Errors
     /// When the charts cannot be drawn.
-    #[cfg(feature = "charts")]
     pub fn draw(
-        self,
+        mut self,
         args: EndingArgs,
         folder: &Folder,
         terminal: &mut Terminal,
     ) -> Result<u8, Error> {
-        let drawn = (!args.no_figures)
-            .then(|| super::report::write(folder.dir(), self.planned, &[], self.jobs));
-        let (rendered, page) = match &drawn {
-            Some(Ok((rendered, page))) => (Some(rendered), page.as_ref()),
-            _ => (None, None),
-        };
-        if let Some(document) = self.document {
-            let mut document = json_of(document, folder, rendered);
-            document["page"] = json!(page);
+        let drawn = self.charts(args, folder, terminal);
+        if let Some(mut document) = self.document {
+            document["folder"] = json!(folder.dir());
             terminal.document(&document)?;
-        } else if let Some(rendered) = rendered {
-            if terminal.is_verbose() {
-                terminal.exact(super::report::drawn(rendered, folder.dir()).trim_start())?;
-            }
-            if let Some(page) = page {
-                terminal.exact(&format!("report   {}", page.display()))?;
-            }
-            rendered.warnings.iter().for_each(|warning| terminal.detail(warning));
-        } else if terminal.is_verbose() {
-            let dir = super::quoted(&folder.dir().to_string_lossy());
-            let program = crate::registry::program();
-            terminal.exact(&format!("charts   {program} report {dir}"))?;
         }
-        drawn.transpose()?;
+        drawn?;
         self.next.map_or(Ok(()), |next| screen::next(&next, terminal))?;
         Ok(self.code)
     }
-}
 
-#[cfg(feature = "charts")]
-fn json_of(mut document: Json, folder: &Folder, rendered: Option<&reports::Rendered>) -> Json {
-    document["folder"] = json!(folder.dir());
-    let figures = rendered.iter().flat_map(|rendered| &rendered.figures);
-    document["figures"] = figures.map(|figure| json!(figure.svg)).collect();
-    document
+    #[cfg(not(feature = "charts"))]
+    fn charts(&mut self, _: EndingArgs, _: &Folder, _: &mut Terminal) -> Result<(), Error> {
+        Ok(())
+    }
+
+    #[cfg(feature = "charts")]
+    fn charts(
+        &mut self,
+        args: EndingArgs,
+        folder: &Folder,
+        terminal: &mut Terminal,
+    ) -> Result<(), Error> {
+        let dir = folder.dir();
+        if let Some(document) = &mut self.document {
+            (document["figures"], document["page"]) = (json!([]), Json::Null);
+        } else if args.no_figures && terminal.is_verbose() {
+            let (program, dir) =
+                (crate::registry::program(), super::quoted(&dir.to_string_lossy()));
+            terminal.exact(&format!("charts   {program} report {dir}"))?;
+        }
+        if args.no_figures {
+            return Ok(());
+        }
+        let (rendered, page) = super::report::write(dir, self.planned.take(), &[], self.jobs)?;
+        if let Some(document) = &mut self.document {
+            document["figures"] = rendered.figures.iter().map(|figure| json!(figure.svg)).collect();
+            document["page"] = json!(page);
+            return Ok(());
+        }
+        if terminal.is_verbose() {
+            terminal.exact(super::report::drawn(&rendered, dir).trim_start())?;
+        }
+        rendered.warnings.iter().for_each(|warning| terminal.detail(warning));
+        page.map_or(Ok(()), |page| terminal.exact(&format!("report   {}", page.display())))
+    }
 }
 
 /// The details that `-v` adds.
@@ -206,7 +196,7 @@ fn lines(
 ) -> Vec<String> {
     let Finished { plan, recipe, folder, gathered: result, .. } = *finished;
     let Overrides { set, profile, .. } = recipe.overrides.clone();
-    let laid = OverArgs { set, profile };
+    let overrides = OverArgs { set, profile };
     let mut lines = vec![String::new(), title(plan)];
     let wrap = |lines: Vec<String>| -> Vec<String> {
         lines.iter().flat_map(|line| wrapped(line, "      ", width)).collect()
@@ -227,7 +217,7 @@ fn lines(
         wrap(super::judged::untested(plan, &result.folds)),
         wrap(super::marks::lines(&result.folds)),
         result.adaptive.as_ref().map_or_else(Vec::new, |adaptive| adapted(plan, adaptive)),
-        failures::lines(&result.failures, kept, plan, folder, &laid),
+        failures::lines(&result.failures, kept, plan, folder, &overrides),
     ];
     for section in sections.into_iter().filter(|section| !section.is_empty()) {
         lines.push(String::new());
@@ -235,8 +225,7 @@ fn lines(
     }
     if result.verified > 0 {
         let fresh = result.made - result.kept;
-        let told = summary::verified(result.verified, fresh, &result.folds);
-        lines.push(format!("\n  {told}"));
+        lines.push(format!("\n  {}", summary::verified(result.verified, fresh, &result.folds)));
     }
     lines
 }
@@ -268,11 +257,10 @@ fn comparison(plan: &Plan, recipe: &PlanFile) -> Option<String> {
 
 fn adapted(plan: &Plan, adaptive: &Adaptive) -> Vec<String> {
     let (until, most, seeds) = (&adaptive.until, adaptive.most, plan.seeds.len());
-    let reached = match adaptive.reached {
-        true => {
-            format!("  {until} was reached at every point after {seeds} of at most {most} seeds")
-        }
-        false => format!("  ! {until} was not reached at every point in {seeds} seeds"),
+    let reached = if adaptive.reached {
+        format!("  {until} was reached at every point after {seeds} of at most {most} seeds")
+    } else {
+        format!("  ! {until} was not reached at every point in {seeds} seeds")
     };
     const POINTS: usize = 6;
     let found = adaptive.found.iter().enumerate().take(POINTS).map(|(point, found)| match found {

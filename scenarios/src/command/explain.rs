@@ -20,10 +20,13 @@ use crate::results;
 use crate::scenario::{self, Overrides, Scenario, alone, written};
 use crate::setting_names::stored;
 use crate::sources::Sources;
-use crate::terminal::{Terminal, aligned};
+use crate::terminal::Terminal;
 
 /// What `explain` is asked if it is asked nothing.
 pub(crate) const OVERVIEW: &str = "words";
+
+/// The most columns before the comment of a setting, unless the setting itself is longer.
+const COMMENT_COLUMN: usize = 48;
 
 /// Shows the scenario as it would be run.
 ///
@@ -94,7 +97,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
             crate::label::label(first)
         ))?;
     }
-    let rows: Vec<Vec<String>> = settings
+    let rows: Vec<(String, String)> = settings
         .iter()
         .map(|(path, value)| {
             let derived = first.derived.assumed.iter().find(|it| it.path == *path);
@@ -107,10 +110,15 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
             let path = names
                 .find(|(_, stored)| stored == path)
                 .map_or(path.as_str(), |(current, _)| current);
-            vec![format!("{path} = {}", inline(value)), format!("# {from}")]
+            (format!("{path} = {}", inline(value)), from)
         })
         .collect();
-    aligned(&rows).iter().try_for_each(|line| terminal.exact(line))?;
+    // One long value must not move all comments.
+    let widths = rows.iter().map(|(setting, _)| setting.chars().count());
+    let width = widths.filter(|width| *width <= COMMENT_COLUMN).max().unwrap_or(0);
+    for (setting, from) in &rows {
+        terminal.exact(&format!("{setting:width$}  # {from}"))?;
+    }
     if args.section.is_none() {
         about(&plan, scenario, first, &sources).lines().try_for_each(|line| terminal.line(line))?;
     }

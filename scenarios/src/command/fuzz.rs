@@ -8,6 +8,7 @@ use serde_json::json;
 use sim_core::outcome::Outcome;
 
 use super::screen::{self, Screen};
+use crate::cli::flags::FuzzFlags;
 use crate::cli::{Format, FuzzArgs, OverArgs};
 use crate::diagnostic::clean;
 use crate::error::Error;
@@ -56,10 +57,19 @@ struct Effort {
 /// # Errors
 /// When the scenario is wrong, or the file cannot be written.
 pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    fuzz_with(args, &FuzzFlags::default(), format, terminal)
+}
+
+pub(crate) fn fuzz_with(
+    args: &FuzzArgs,
+    flags: &FuzzFlags,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let threads = crate::pool::pool(jobs)?;
     let mut effort = Effort::default();
-    let found = threads.install(|| search(args, &mut effort, terminal))?;
+    let found = threads.install(|| search(args, flags.seed, &mut effort, terminal))?;
     let Effort { runs, events } = effort;
     let Some(found) = found else {
         let said = format!(
@@ -123,6 +133,7 @@ pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<
 /// Tries each way with an equal share of the events, and stops at the first failure.
 fn search(
     args: &FuzzArgs,
+    first_seed: u64,
     effort: &mut Effort,
     terminal: &Terminal,
 ) -> Result<Option<Found>, Error> {
@@ -149,7 +160,7 @@ fn search(
             continue;
         };
         let before = effort.events;
-        let found = one_way(&scenario, share, effort);
+        let found = one_way(&scenario, first_seed, share, effort);
         terminal.note(&format!("  {way}: {} events", effort.events - before));
         if let Some((point, seed, outcome)) = found {
             return Ok(Some(Found { way, scenario, point, seed, outcome }));
@@ -159,12 +170,17 @@ fn search(
 }
 
 /// The first run that breaks a promise within its assumptions: its point, its seed, and what it showed.
-fn one_way(scenario: &Scenario, share: u64, effort: &mut Effort) -> Option<(usize, u64, Outcome)> {
+fn one_way(
+    scenario: &Scenario,
+    first_seed: u64,
+    share: u64,
+    effort: &mut Effort,
+) -> Option<(usize, u64, Outcome)> {
     let (points, most) = (scenario.points.len() as u64, effort.events + share);
     let mut next = 0;
     while effort.events < most {
         let runs = (next..next + AT_ONCE).into_par_iter().map(|run| {
-            let (point, seed) = ((run % points) as usize, run / points);
+            let (point, seed) = ((run % points) as usize, first_seed.wrapping_add(run / points));
             (point, seed, guarded(scenario.points[point].simulation.as_ref(), seed))
         });
         let runs: Vec<_> = runs.collect();

@@ -40,7 +40,6 @@ pub use crate::output::{answer, manifest, summary};
 #[cfg(feature = "charts")]
 use crate::output::{charts, figure};
 use crate::point::Point;
-use crate::registry;
 pub use crate::runs::tables;
 use crate::scenario::{self, Scenario};
 use crate::terminal::{Terminal, quoted};
@@ -69,18 +68,15 @@ fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenari
     Ok((scenario, point))
 }
 
-/// Says which scenario a name stands for, and what else people should know before it is run.
+/// Says what people should know of a scenario before it is run.
 fn announce(scenario: &Scenario, terminal: &Terminal) {
     let Scenario { reference, shown, .. } = scenario;
     if shown != reference && !shown.starts_with(PROTOCOL) {
-        let is_protocol = registry::entries().iter().any(|entry| entry.name == reference);
-        let other = format!("  (for the protocol with its defaults: {PROTOCOL}{reference})");
-        match is_protocol {
-            true => terminal.note(&format!("scenario {reference}: {shown}{other}")),
-            false => terminal.detail(&format!("scenario {reference}: {shown}")),
-        }
+        terminal.detail(&format!("scenario {reference}: {shown}"));
     }
-    scenario.notes.iter().for_each(|note| terminal.note(note));
+    for note in &scenario.notes {
+        terminal.note(note);
+    }
 }
 
 /// The seed that was asked for, or else the first one of the scenario.

@@ -235,12 +235,7 @@ fn one(
             judgements: evaluated,
             code: Some(code),
         };
-        folder.write_manifest(&json!(Manifest::of_findings(
-            &findings,
-            &wording.summary,
-            &ending,
-            jobs
-        )))?;
+        folder.write_manifest(&json!(Manifest::with(plan, &ending, Some(&findings), jobs)))?;
     }
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
     let (folds, evidence) = (&folds[..], &evidence[..]);

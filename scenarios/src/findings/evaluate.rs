@@ -140,21 +140,22 @@ pub fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
 /// The exit code of judgements; panics and nondeterminism count whatever was expected, unless
 /// that is what was expected.
 pub fn exit_code<'a>(
-    judgements: impl IntoIterator<Item = &'a Evaluation>,
-    folds: impl IntoIterator<Item = &'a Aggregate>,
+    evaluations: impl IntoIterator<Item = &'a Evaluation>,
+    aggregates: impl IntoIterator<Item = &'a Aggregate>,
 ) -> u8 {
-    let judgements: Vec<&Evaluation> = judgements.into_iter().collect();
+    let evaluations: Vec<&Evaluation> = evaluations.into_iter().collect();
     let expected = |wanted: Verdict| {
-        judgements.iter().any(|evaluation| {
+        evaluations.iter().any(|evaluation| {
             matches!(&evaluation.expectation.claim, Claim::Verdict { verdict, .. } if *verdict == wanted)
         })
     };
     let (mut panicked, mut unstable) = (0, 0);
-    for aggregate in folds {
+    for aggregate in aggregates {
         panicked += aggregate.count(Verdict::Panicked);
         unstable += aggregate.count(Verdict::Nondeterministic);
     }
-    let mut codes: Vec<u8> = judgements.iter().map(|evaluation| evaluation.answer.code()).collect();
+    let mut codes: Vec<u8> =
+        evaluations.iter().map(|evaluation| evaluation.answer.code()).collect();
     if panicked > 0 && !expected(Verdict::Panicked) {
         codes.push(70);
     }
@@ -165,18 +166,18 @@ pub fn exit_code<'a>(
 }
 
 /// Judges an expectation on the points of its scenario, one fold each.
-pub fn evaluate(expectation: &Expectation, folds: &[&Aggregate]) -> Evaluation {
-    evaluate_in_detail(expectation, folds).0
+pub fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
+    evaluate_in_detail(expectation, aggregates).0
 }
 
 /// The same, with the data behind each cell.
 pub(crate) fn evaluate_in_detail(
     expectation: &Expectation,
-    folds: &[&Aggregate],
+    aggregates: &[&Aggregate],
 ) -> (Evaluation, Vec<Found>) {
     let (mut cells, mut details) = (Vec::new(), Vec::new());
     for &point in &expectation.points {
-        let found = at_point(&expectation.claim, folds[point]);
+        let found = at_point(&expectation.claim, aggregates[point]);
         cells.push(Cell { point, answer: found.answer, found: found.text() });
         details.push(found);
     }
@@ -185,7 +186,7 @@ pub(crate) fn evaluate_in_detail(
         let held = cells.iter().any(|cell| cell.answer == Answer::Holds);
         if held { Answer::Holds } else { cells.first().map_or(Answer::Open, |cell| cell.answer) }
     } else if let Claim::Promises { protocols } = &expectation.claim {
-        answer_of(worst([worst_broken(&cells), unjudged_protocols(protocols, &cells, folds)]))
+        answer_of(worst([worst_broken(&cells), unjudged_protocols(protocols, &cells, aggregates)]))
     } else {
         answer_of(worst(cells.iter().map(|cell| cell.answer.code())))
     };
@@ -198,10 +199,11 @@ fn worst_broken(cells: &[Cell]) -> u8 {
 }
 
 /// 20 if a protocol has fewer runs that were judged than others, over all its points.
-fn unjudged_protocols(protocols: &[usize], cells: &[Cell], folds: &[&Aggregate]) -> u8 {
+fn unjudged_protocols(protocols: &[usize], cells: &[Cell], aggregates: &[&Aggregate]) -> u8 {
     let is_unjudged = |first: &usize| {
         let of_it = cells.iter().zip(protocols).filter(|(_, known)| *known == first);
-        let counts = of_it.map(|(cell, _)| (judged(folds[cell.point]), folds[cell.point].runs));
+        let counts =
+            of_it.map(|(cell, _)| (judged(aggregates[cell.point]), aggregates[cell.point].runs));
         let [known, all] = counts.fold([0, 0], |sum, it| [sum[0] + it.0, sum[1] + it.1]);
         known * 2 < all || all == 0
     };
@@ -443,12 +445,12 @@ mod tests {
         aggregate
     }
 
-    fn code(claim: Claim, folds: &[&Aggregate]) -> u8 {
+    fn code(claim: Claim, aggregates: &[&Aggregate]) -> u8 {
         let points = (0..folds.len()).collect();
         let condition = Vec::new();
         let expectation = Expectation { claim, condition, points, margin: None, origin: Origin(0) };
-        let evaluation = evaluate(&expectation, folds);
-        exit_code([&evaluation], folds.iter().copied())
+        let evaluation = evaluate(&expectation, aggregates);
+        exit_code([&evaluation], aggregates.iter().copied())
     }
 
     fn at_point(claim: &Claim, aggregate: &Aggregate) -> (Answer, String) {

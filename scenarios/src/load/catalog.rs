@@ -2,7 +2,7 @@
 //!
 //! A scenario of the catalogue is one TOML file under `catalog/`, and is known by its path without
 //! the ending, or by its last step where that is enough. The name of a protocol stands for a small
-//! scenario of it, unless the catalogue has a scenario of that name.
+//! scenario of it. Where a name is both, `resolve` decides.
 
 use std::fs;
 use std::io::{self, Read};
@@ -140,6 +140,40 @@ fn by_name(reference: &str) -> Option<Found> {
 
 /// What [`Found::shown`] begins with where a protocol was named.
 pub const PROTOCOL: &str = "protocol:";
+
+/// The name that means the role in every command, although a protocol has it too.
+#[cfg(feature = "command-line")]
+const ROLE: &str = "consensus-builder";
+
+/// What a command takes a name for that is both a protocol and a built-in scenario.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[cfg(feature = "command-line")]
+pub(crate) enum Prefer {
+    Scenario,
+    Protocol,
+}
+
+/// The reference that a typed name stands for. Where the name has two meanings, the note says which was taken
+/// and how to name the other.
+#[cfg(feature = "command-line")]
+pub(crate) fn resolve(name: &str, prefer: Prefer) -> (String, Option<String>) {
+    let is_protocol = registry::entries().iter().any(|entry| entry.name == name);
+    let scenario = if is_protocol && !Path::new(name).is_file() { by_name(name) } else { None };
+    let Some(Found { shown: scenario, .. }) = scenario else { return (name.to_owned(), None) };
+    let protocol = format!("{PROTOCOL}{name}");
+    if prefer == Prefer::Protocol && name != ROLE {
+        let note = format!("{name} is the protocol; the scenario is {scenario}");
+        return (protocol, Some(note));
+    }
+    let note = format!("{name} is the scenario {scenario}; the protocol is {protocol}");
+    (if name == ROLE { name.to_owned() } else { scenario }, Some(note))
+}
+
+/// The shortest name for a reference in a command that prefers protocols.
+#[cfg(feature = "command-line")]
+pub(crate) fn shortest(reference: &str) -> &str {
+    reference.strip_prefix(PROTOCOL).filter(|name| *name != ROLE).unwrap_or(reference)
+}
 
 /// The default scenario of the protocol of this name.
 fn by_protocol(reference: &str) -> Option<Found> {

@@ -48,7 +48,7 @@ const PARTS: [(&str, &str); 3] = [("eu", "frankfurt"), ("us", "washington"), ("a
 const USUAL: &str = "assumed";
 
 /// A document whose open settings are being filled in.
-struct Draft<'a> {
+struct Derivation<'a> {
     root: &'a mut Settings,
     entry: &'a Entry,
     assumed: Vec<Assumed>,
@@ -56,13 +56,13 @@ struct Draft<'a> {
 
 /// Fills in what a document leaves open. Mistakes in what it says are left to the readers of its sections.
 pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagnostic>) -> Derived {
-    let mut draft = Draft { root, entry, assumed: Vec::new() };
-    draft.nodes();
-    wrong.extend(draft.distances().err());
-    draft.machines();
-    draft.timeouts();
-    let timing = draft.times();
-    Derived { assumed: draft.assumed, timing }
+    let mut derivation = Derivation { root, entry, assumed: Vec::new() };
+    derivation.nodes();
+    wrong.extend(derivation.distances().err());
+    derivation.machines();
+    derivation.timeouts();
+    let timing = derivation.times();
+    Derived { assumed: derivation.assumed, timing }
 }
 
 /// Fills in nothing but the moments of faults, which have no earlier default.
@@ -76,7 +76,7 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
         && root.get("fault").is_some_and(|it| items(it).iter().any(is_open))
     {
         let mut copy = root.clone();
-        Draft { root: &mut copy, entry, assumed: Vec::new() }.times();
+        Derivation { root: &mut copy, entry, assumed: Vec::new() }.times();
         if let Some(faults) = crate::document::take(&mut copy, "fault") {
             let _ = splice(root, "fault", faults.key, faults.settings);
         }
@@ -85,10 +85,10 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
 
 /// The usual number of nodes of a protocol with default settings.
 pub(crate) fn usual_nodes(entry: &Entry) -> u32 {
-    Draft { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
+    Derivation { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
 }
 
-impl Draft<'_> {
+impl Derivation<'_> {
     fn has(&self, path: &str) -> bool {
         self.root.at(path).is_some()
     }

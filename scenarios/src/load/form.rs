@@ -44,7 +44,7 @@ fn is_names(settings: &Settings) -> bool {
 }
 
 /// Writes one file out. Settings of a protocol that the file inherits stay at the top until [`hand_down`].
-pub(crate) fn write_out(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic>) {
+pub(crate) fn expand(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic>) {
     if let Some(protocol) = entry_mut(root, "protocol").filter(|it| is_names(it)) {
         let named = |name: &mut Settings| *name = table(name.origin, [("kind", name.clone())]);
         match &mut protocol.value {
@@ -67,7 +67,7 @@ pub(crate) fn write_out(root: &mut Settings, sources: &mut Sources, wrong: &mut 
     as_list(entry_mut(root, "expect"));
     as_list(entry_mut(root, "append").and_then(|added| entry_mut(added, "expect")));
     if let Some(Value::Table(profiles)) = entry_mut(root, "profile").map(|it| &mut it.value) {
-        profiles.values_mut().for_each(|it| write_out(&mut it.settings, sources, wrong));
+        profiles.values_mut().for_each(|it| expand(&mut it.settings, sources, wrong));
     }
 }
 

@@ -12,7 +12,7 @@ use crate::diagnostic::{clean, clipped};
 use crate::document::text_of;
 use crate::form;
 use crate::point::Point;
-use crate::setting_names::{is_reserved, short_setting};
+use crate::setting_names::{LISTS, first_step, is_reserved, short_setting};
 use crate::values::{plain, text};
 
 /// The most characters of one value.
@@ -62,10 +62,11 @@ pub(crate) fn key(point: &Point, path: &str) -> String {
             let is_main = |kind: &&str| form::kind(kind).and_then(form::main_key) == Some(key);
             return clean(kind.filter(is_main).unwrap_or(key));
         }
-        Some((_, key)) if key.contains(['.', '[']) || is_reserved(key) => path,
+        Some((_, key)) if is_reserved(first_step(key)) => path,
+        Some(("adversary", "strategy")) => "strategy",
         Some(("protocol", "kind")) => "protocol",
         Some(("protocol", key)) => key,
-        Some(("workload", key)) if !schemas(point.entry).contains_key(key) => key,
+        Some(("workload", key)) if !schemas(point.entry).contains_key(first_step(key)) => key,
         _ => path,
     };
     clean(name)
@@ -90,7 +91,9 @@ fn value(point: &Point, path: &str, written: &Settings) -> String {
     let is_scalar = |value: &Json| !value.is_array() && !value.is_object();
     let value = match plain(written) {
         Json::Array(items) if !items.is_empty() && items.iter().all(is_scalar) => {
-            items.iter().map(item).collect::<Vec<_>>().join(",")
+            let items = items.iter().map(item).collect::<Vec<_>>().join(",");
+            // Elsewhere, plain commas stand between the values of an axis.
+            if LISTS.contains(&path) { items } else { format!("[{items}]") }
         }
         value => item(&value),
     };

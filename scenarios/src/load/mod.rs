@@ -7,12 +7,13 @@ pub(crate) mod defaults;
 pub(crate) mod form;
 pub(crate) mod phrase;
 pub(crate) mod rewrite;
-pub mod layers;
 pub mod grid;
 pub(crate) mod regions;
 pub(crate) mod presets;
 pub(crate) mod pace;
 pub(crate) mod derived;
+pub(crate) mod draft;
+pub mod layers;
 pub mod tolerance;
 pub mod point;
 #[cfg(feature = "command-line")]

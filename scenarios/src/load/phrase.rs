@@ -91,7 +91,7 @@ pub(crate) fn with_colons(text: &str) -> String {
 }
 
 /// Writes each line of `[expect]` as a table of the long form, in the order of the file.
-pub(crate) fn write_out(root: &mut Settings, sources: &Sources, wrong: &mut Vec<Diagnostic>) {
+pub(crate) fn expand(root: &mut Settings, sources: &Sources, wrong: &mut Vec<Diagnostic>) {
     let Some(Value::List(entries)) = entry_mut(root, "expect").map(|it| &mut it.value) else {
         return;
     };

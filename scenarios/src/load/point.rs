@@ -9,9 +9,9 @@ use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
 
-use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 use sim_core::adversary::AttackSpec;
+use sim_core::edition::Edition;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec};
 use sim_core::latency::Latency;
 use sim_core::rng::Ratio;
@@ -22,15 +22,19 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::data::DRAWN;
 pub use crate::defaults::DEFAULTS;
-use crate::defaults::{Change, Defaults, NEWEST, schemas};
-use crate::derived::{self, Derived, Timing};
+use crate::defaults::{Change, Defaults};
+use crate::derived::Derived;
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
+use crate::draft::Draft;
+use crate::draft::point::{Context, prepare};
 use crate::grid::{Axis, combination};
-use crate::program::{self, PROGRAM};
+use crate::program::PROGRAM;
+pub use crate::program::protocol_of;
 use crate::tolerance::Tolerance;
-pub use crate::values::{argument, at, inline, plain, settings, text};
-use crate::{form, presets, regions, registry};
+use crate::values::section;
+pub use crate::values::{argument, at, inline, plain, read, settings, text};
+use crate::{presets, regions, registry};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -57,6 +61,7 @@ pub struct Point {
     /// Which `[[fault]]` of the document each entry of the schedule comes from: a profile stands for
     /// many.
     pub places: Vec<usize>,
+    defaults: Defaults,
     /// What the scenario left open.
     pub(crate) derived: Derived,
 }
@@ -132,8 +137,8 @@ impl Point {
     }
 
     /// The version of its defaults.
-    pub fn defaults(&self) -> u32 {
-        self.document().get("defaults").and_then(|it| it.read().ok()).unwrap_or(DEFAULTS)
+    pub const fn defaults(&self) -> u32 {
+        self.defaults.0
     }
 
     /// The kind of its faults, if they are all of one.
@@ -173,65 +178,6 @@ pub fn entry(kind: &str) -> Option<&'static Entry> {
     registry::entries().iter().find(|entry| entry.name == kind)
 }
 
-/// Reads a value, or notes why it cannot be read.
-pub fn read<T: DeserializeOwned>(
-    settings: &Settings,
-    path: &str,
-    root: &Settings,
-    wrong: &mut Vec<Diagnostic>,
-) -> Option<T> {
-    let mut error = match settings.read() {
-        Ok(value) => return Some(value),
-        Err(error) => error.under(path),
-    };
-    // What a table says of itself as a whole has no place of its own.
-    if error.origin == Origin(0) {
-        error.origin = settings.origin;
-    }
-    wrong.push(Diagnostic::of_settings(&error, root));
-    None
-}
-
-/// Reads the entry `key` of the document, if it is there.
-fn section<T: DeserializeOwned>(
-    root: &Settings,
-    key: &str,
-    wrong: &mut Vec<Diagnostic>,
-) -> Option<T> {
-    read(root.get(key)?, key, root, wrong)
-}
-
-/// The protocol of a document, or what is wrong with its `kind`.
-///
-/// # Errors
-/// That there is no `[protocol]`, no `kind`, or no such kind.
-pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
-    let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
-    let table = root.get("protocol").ok_or_else(|| {
-        Diagnostic::new("E0109", "the key `protocol` is missing", root.origin)
-            .label("write protocol = \"raft\"")
-            .help("synod list protocols")
-    })?;
-    if !matches!(table.value, Value::Table(_)) {
-        let error = Diagnostic::new("E0110", "`protocol` must be a table", table.origin);
-        let label = "write protocol.kind=raft, or [protocol] with `kind` and `nodes`";
-        return Err(error.label(label).help("synod list protocols"));
-    }
-    let kind = table.get("kind").ok_or_else(|| {
-        Diagnostic::new("E0109", "the key `kind` is missing in [protocol]", table.origin)
-            .label(format!("one of: {}", names.join(", ")))
-    })?;
-    let Value::Text(word) = &kind.value else {
-        return Err(Diagnostic::new("E0110", "wrong value for `protocol.kind`", kind.origin)
-            .label("the name of a protocol, in quotes"));
-    };
-    let program = || program::entry(table).filter(|_| word == PROGRAM);
-    entry(word).or_else(program).ok_or_else(|| {
-        let title = format!("unknown protocol `{}`", crate::diagnostic::clean(word));
-        Diagnostic::unknown("E0108", title, kind.origin, word, &names).help("synod list protocols")
-    })
-}
-
 /// Reads the document of one point.
 ///
 /// # Errors
@@ -241,80 +187,48 @@ pub fn build(
     document: Settings,
     params: Vec<(String, Settings)>,
 ) -> Result<Point, Vec<Diagnostic>> {
-    let mut document = document;
-    let mut wrong = Vec::new();
-    let defaults = section::<u32>(&document, "defaults", &mut wrong).unwrap_or(DEFAULTS);
-    if !(1..=NEWEST).contains(&defaults) {
-        let origin = document.get("defaults").map_or(Origin(0), |written| written.origin);
-        let error = Diagnostic::new("E0302", "invalid value for `defaults`", origin);
-        let label = format!("a version of the defaults, from 1 to {NEWEST}");
-        wrong.push(error.label(label).help("a later version needs a later release of synod"));
-    }
-    let defaults = Defaults(defaults);
-    let is_first_format = !defaults.has(Change::ClientsApart);
-    if is_first_format {
-        fill_in_first_defaults(&mut document);
-    }
-    regions::all_alike(&mut document);
-    regions::deal_out(&mut document);
-    form::faults(&mut document);
-    let entry = protocol_of(&document).map_err(|error| wrong.push(error)).ok();
-    wrong.extend(entry.and_then(|entry| presets::write_out(&mut document, entry, defaults).err()));
-    let own = entry.map(schemas);
-    for (key, schema) in own.iter().flat_map(|own| own.iter()) {
-        let path = format!("protocol.{key}");
-        if let Some(value) = defaults.value(schema).filter(|_| document.at(&path).is_none()) {
-            // A path that cannot be written is an error of its own, found where it is read.
-            let _ = splice(&mut document, &path, Origin(0), settings(value));
-        }
-    }
-    section::<Timing>(&document, Timing::KEY, &mut wrong);
-    let derives = entry.filter(|_| defaults.has(Change::Derives));
-    let derived = derives.map(|entry| derived::fill_in(&mut document, entry, &mut wrong));
-    // Without a protocol nothing follows, and all of it would be called missing.
-    if derived.is_none() && defaults.has(Change::Derives) {
-        return Err(wrong);
-    }
-    entry.into_iter().for_each(|entry| derived::fill_in_moments(&mut document, entry));
+    let Draft { root: document, mut errors, context } = prepare(document)?;
+    let Context { defaults, edition, entry, derived } = context;
     let root = &document;
-    let (setup, places) = setup(root, defaults, &mut wrong).unzip();
+    let (setup, places) = setup(root, defaults, &mut errors).unzip();
     let places = places.unwrap_or_default();
-    let allow_unsafe = section(root, "allow_unsafe", &mut wrong).unwrap_or(false);
+    let allow_unsafe = section(root, "allow_unsafe", &mut errors).unwrap_or(false);
     let Some(entry) = entry else {
-        return Err(wrong);
+        return Err(errors);
     };
     let empty = Settings::empty();
     let (_, protocol) = root.get("protocol").unwrap_or(&empty).split(&["kind", "nodes", "mutant"]);
     let workload = root.get("workload").unwrap_or(&empty);
     // With the others left at their defaults, a mistake in each is found apart.
     let stand_in = || setup.clone().unwrap_or_else(|| Setup::new(3, Duration::from_secs(1)));
-    let simulation = match construct(entry, &protocol, workload, stand_in(), root) {
+    let mut simulation = match construct(entry, &protocol, workload, stand_in(), root) {
         Ok(simulation) => simulation,
         Err(error) => {
             let other = construct(entry, &empty, workload, stand_in(), root).err();
-            wrong.push(error);
-            wrong.extend(other);
-            return Err(wrong);
+            errors.push(error);
+            errors.extend(other);
+            return Err(errors);
         }
     };
-    if setup.is_none() || !wrong.is_empty() {
-        return Err(wrong);
+    if setup.is_none() || !errors.is_empty() {
+        return Err(errors);
     }
+    simulation.set_edition(edition);
     let mut allowed = Vec::new();
     for mut error in simulation.config_errors() {
         error.path = at_home(&error.path, &places);
         if error.runnable && allow_unsafe {
             allowed.push(format!("{}: {}", error.path, error.reason));
         } else {
-            wrong.push(Diagnostic::of_config_error(&error, root));
+            errors.push(Diagnostic::of_config_error(&error, root));
         }
     }
     // The first release took `network.latency` for what the regions do not say.
-    if wrong.is_empty() && !is_first_format {
-        wrong.extend(regions::missing(simulation.setup(), root));
+    if errors.is_empty() && defaults.has(Change::ClientsApart) {
+        errors.extend(regions::missing(simulation.setup(), root));
     }
-    if !wrong.is_empty() {
-        return Err(wrong);
+    if !errors.is_empty() {
+        return Err(errors);
     }
     let resolved = resolve(entry, simulation.as_ref(), allow_unsafe);
     let document = Document::Whole(Arc::new(document));
@@ -330,24 +244,9 @@ pub fn build(
         allow_unsafe,
         allowed,
         places,
-        derived: derived.unwrap_or_default(),
+        defaults,
+        derived,
     })
-}
-
-/// Writes what the first release took for granted where a scenario does not say it.
-fn fill_in_first_defaults(document: &mut Settings) {
-    let kind = document.at("protocol.kind").map(|kind| kind.value.clone());
-    let votes = matches!(kind, Some(Value::Text(kind)) if ["voting", "consensus-builder"].contains(&&*kind));
-    let listed = votes.then_some(("protocol.equal", "listed"));
-    for (path, value) in
-        [("linger", "0s"), ("workload.clients_at", "node")].into_iter().chain(listed)
-    {
-        if document.at(path).is_none() {
-            let settings = Settings { value: Value::Text(value.to_owned()), origin: Origin(0) };
-            // A path that cannot be written is an error of its own, found where it is read.
-            let _ = splice(document, path, Origin(0), settings);
-        }
-    }
 }
 
 fn construct(
@@ -388,7 +287,7 @@ pub fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<u32>, S
     let Ok(entry) = protocol_of(root) else { return Ok(None) };
     let root = &mut root.clone();
     // What is wrong with it, [`build`] tells.
-    let _ = presets::write_out(root, entry, Defaults(DEFAULTS));
+    let _ = presets::apply(root, entry, Defaults(DEFAULTS));
     let wanted = wanted as u32;
     let empty = Settings::empty();
     let (_, protocol) = root.get("protocol").unwrap_or(&empty).split(&["kind", "nodes", "mutant"]);
@@ -415,45 +314,45 @@ pub fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<u32>, S
 fn setup(
     root: &Settings,
     defaults: Defaults,
-    wrong: &mut Vec<Diagnostic>,
+    errors: &mut Vec<Diagnostic>,
 ) -> Option<(Setup, Vec<usize>)> {
-    let before = wrong.len();
-    let nodes = nodes(root, wrong);
+    let before = errors.len();
+    let nodes = nodes(root, errors);
     let horizon = match root.get("horizon") {
-        Some(settings) => read(settings, "horizon", root, wrong),
+        Some(settings) => read(settings, "horizon", root, errors),
         None => {
             let title = "the key `horizon` is missing at the top";
             let error = Diagnostic::new("E0109", title, root.origin);
-            wrong.push(error.label("write duration = \"30s\""));
+            errors.push(error.label("write duration = \"30s\""));
             None
         }
     };
     let mut setup = Setup::new(nodes.unwrap_or(1), horizon.unwrap_or(Duration::ZERO));
-    if let Some(gst) = section(root, "gst", wrong) {
+    if let Some(gst) = section(root, "gst", errors) {
         setup.gst = gst;
     }
-    setup.recovery = section(root, "recovery", wrong).unwrap_or_default();
-    setup.delta = section(root, "delta", wrong);
-    setup.patience = section(root, "patience", wrong);
-    setup.linger = section(root, "linger", wrong).unwrap_or(LINGER);
-    setup.order = section(root, "order", wrong);
-    if let Some(corrections) = section(root, "corrections", wrong) {
+    setup.recovery = section(root, "recovery", errors).unwrap_or_default();
+    setup.delta = section(root, "delta", errors);
+    setup.patience = section(root, "patience", errors);
+    setup.linger = section(root, "linger", errors).unwrap_or(LINGER);
+    setup.order = section(root, "order", errors);
+    if let Some(corrections) = section(root, "corrections", errors) {
         setup.corrections = corrections;
     }
-    setup.check = checked(root, &setup, wrong);
-    (setup.budget, setup.excess) = budget(root, wrong);
-    setup.network = section(root, "network", wrong).unwrap_or_default();
-    setup.disk = section(root, "disk", wrong).unwrap_or_default();
-    setup.clock = section(root, "clock", wrong).unwrap_or_default();
-    setup.cost = section(root, "cost", wrong).unwrap_or_default();
-    setup.adversary = section(root, "adversary", wrong).unwrap_or_default();
-    setup.limits = section(root, "limits", wrong).unwrap_or_default();
+    setup.check = checked(root, &setup, errors);
+    (setup.budget, setup.excess) = budget(root, errors);
+    setup.network = section(root, "network", errors).unwrap_or_default();
+    setup.disk = section(root, "disk", errors).unwrap_or_default();
+    setup.clock = section(root, "clock", errors).unwrap_or_default();
+    setup.cost = section(root, "cost", errors).unwrap_or_default();
+    setup.adversary = section(root, "adversary", errors).unwrap_or_default();
+    setup.limits = section(root, "limits", errors).unwrap_or_default();
     let mut places = Vec::new();
-    for (index, fault) in list(root, "fault", wrong).iter().enumerate() {
+    for (index, fault) in list(root, "fault", errors).iter().enumerate() {
         let path = format!("fault[{index}]");
         let faults = match fault.get("profile") {
-            None => read::<FaultSpec>(fault, &path, root, wrong).into_iter().collect(),
-            Some(_) => match read::<ProfileSpec>(fault, &path, root, wrong) {
+            None => read::<FaultSpec>(fault, &path, root, errors).into_iter().collect(),
+            Some(_) => match read::<ProfileSpec>(fault, &path, root, errors) {
                 Some(profile) => of_profile(profile, defaults, root, &mut setup),
                 None => Vec::new(),
             },
@@ -462,14 +361,14 @@ fn setup(
         setup.faults.extend(faults);
     }
     let mutant = root.get("protocol").and_then(|protocol| protocol.get("mutant"));
-    setup.mutant = mutant.and_then(|mutant| read(mutant, "protocol.mutant", root, wrong));
-    (wrong.len() == before).then_some((setup, places))
+    setup.mutant = mutant.and_then(|mutant| read(mutant, "protocol.mutant", root, errors));
+    (errors.len() == before).then_some((setup, places))
 }
 
 /// The properties that are checked whether the protocol promises them or not: those in `check`, and those of
 /// which something is expected. Earlier releases checked no others than were promised.
-fn checked(root: &Settings, setup: &Setup, wrong: &mut Vec<Diagnostic>) -> Vec<String> {
-    let mut names: Vec<String> = section(root, "check", wrong).unwrap_or_default();
+fn checked(root: &Settings, setup: &Setup, errors: &mut Vec<Diagnostic>) -> Vec<String> {
+    let mut names: Vec<String> = section(root, "check", errors).unwrap_or_default();
     if setup.corrections.is_empty() {
         return names;
     }
@@ -491,14 +390,14 @@ fn checked(root: &Settings, setup: &Setup, wrong: &mut Vec<Diagnostic>) -> Vec<S
 }
 
 /// The number of nodes that may be down or corrupt, or how many more than the protocol tolerates.
-fn budget(root: &Settings, wrong: &mut Vec<Diagnostic>) -> (Option<u32>, u32) {
+fn budget(root: &Settings, errors: &mut Vec<Diagnostic>) -> (Option<u32>, u32) {
     let Some(settings) = root.get("budget") else { return (None, 0) };
-    let Value::Text(text) = &settings.value else { return (section(root, "budget", wrong), 0) };
+    let Value::Text(text) = &settings.value else { return (section(root, "budget", errors), 0) };
     let excess = text.strip_prefix('+').and_then(|digits| digits.parse().ok());
     if excess.is_none() {
         let title = format!("wrong value for `budget`: `{}`", crate::diagnostic::clean(text));
         let label = "a number of nodes, or \"+1\" for one more than the protocol tolerates";
-        wrong.push(Diagnostic::new("E0110", title, settings.origin).label(label));
+        errors.push(Diagnostic::new("E0110", title, settings.origin).label(label));
     }
     (None, excess.unwrap_or(0))
 }
@@ -553,7 +452,7 @@ fn at_home(path: &str, places: &[usize]) -> String {
     place.unwrap_or_else(|| path.to_owned())
 }
 
-fn nodes(root: &Settings, wrong: &mut Vec<Diagnostic>) -> Option<u32> {
+fn nodes(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<u32> {
     let protocol = root.get("protocol").filter(|it| matches!(it.value, Value::Table(_)))?;
     let too_many = format!("there can be at most {MAX_NODES} nodes");
     let (origin, label) = match protocol.get("nodes") {
@@ -565,20 +464,20 @@ fn nodes(root: &Settings, wrong: &mut Vec<Diagnostic>) -> Option<u32> {
             _ => (settings.origin, "a whole number of nodes, at least 1"),
         },
     };
-    wrong.push(
+    errors.push(
         Diagnostic::new("E0110", "`protocol.nodes` must be a number of nodes", origin).label(label),
     );
     None
 }
 
 /// The tables of `[[key]]`.
-pub fn list<'a>(root: &'a Settings, key: &str, wrong: &mut Vec<Diagnostic>) -> &'a [Settings] {
+pub fn list<'a>(root: &'a Settings, key: &str, errors: &mut Vec<Diagnostic>) -> &'a [Settings] {
     match root.get(key).map(|settings| (&settings.value, settings.origin)) {
         None => &[],
         Some((Value::List(items), _)) => items,
         Some((_, origin)) => {
             let title = format!("`{key}` must be a list of tables");
-            wrong.push(Diagnostic::new("E0110", title, origin).label(format!("write [[{key}]]")));
+            errors.push(Diagnostic::new("E0110", title, origin).label(format!("write [[{key}]]")));
             &[]
         }
     }
@@ -620,6 +519,10 @@ fn resolve(entry: &Entry, simulation: &dyn Simulation, allow_unsafe: bool) -> Js
         "limits": setup.limits,
         "workload": workload,
     });
+    // Texts of the third edition stay as that release wrote them, and so do the names of its folders.
+    if simulation.edition() > Edition::V3 {
+        root["edition"] = json!(simulation.edition());
+    }
     if let Some(order) = &setup.order {
         root["order"] = json!(order);
     }

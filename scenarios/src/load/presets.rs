@@ -15,7 +15,7 @@ const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
 ///
 /// # Errors
 /// That there is no such preset.
-pub(crate) fn write_out(
+pub(crate) fn apply(
     document: &mut Settings,
     entry: &Entry,
     defaults: Defaults,

@@ -7,7 +7,9 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 
+use crate::diagnostic::Diagnostic;
 use crate::error::Error;
+use crate::registry;
 
 /// The `kind` of a protocol that is a program.
 pub(crate) const PROGRAM: &str = "program";
@@ -78,4 +80,35 @@ pub(crate) fn kept_in(file: &Path, text: &str) -> String {
         Some(root.to_string())
     };
     moved().unwrap_or_else(|| text.to_owned())
+}
+
+/// The protocol of a document, or what is wrong with its `kind`.
+///
+/// # Errors
+/// That there is no `[protocol]`, no `kind`, or no such kind.
+pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
+    let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
+    let table = root.get("protocol").ok_or_else(|| {
+        Diagnostic::new("E0109", "the key `protocol` is missing", root.origin)
+            .label("write protocol = \"raft\"")
+            .help("synod list protocols")
+    })?;
+    if !matches!(table.value, Value::Table(_)) {
+        let error = Diagnostic::new("E0110", "`protocol` must be a table", table.origin);
+        let label = "write protocol.kind=raft, or [protocol] with `kind` and `nodes`";
+        return Err(error.label(label).help("synod list protocols"));
+    }
+    let kind = table.get("kind").ok_or_else(|| {
+        Diagnostic::new("E0109", "the key `kind` is missing in [protocol]", table.origin)
+            .label(format!("one of: {}", names.join(", ")))
+    })?;
+    let Value::Text(word) = &kind.value else {
+        return Err(Diagnostic::new("E0110", "wrong value for `protocol.kind`", kind.origin)
+            .label("the name of a protocol, in quotes"));
+    };
+    let program = || if word == PROGRAM { entry(table) } else { None };
+    registry::entries().iter().find(|entry| entry.name == word).or_else(program).ok_or_else(|| {
+        let title = format!("unknown protocol `{}`", crate::diagnostic::clean(word));
+        Diagnostic::unknown("E0108", title, kind.origin, word, &names).help("synod list protocols")
+    })
 }

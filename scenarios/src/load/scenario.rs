@@ -15,16 +15,16 @@ use sim_core::settings::{Origin, Settings, Value};
 use crate::catalog::{self, Found};
 #[cfg(feature = "charts")]
 use crate::chart::{self, Chart};
-use crate::defaults::NEWEST;
-use crate::derived::{Timing, usual_nodes};
+use crate::derived::Timing;
 use crate::diagnostic::{Diagnostic, draw, nearest};
 use crate::document::text_of;
+use crate::draft::scenario::{Context, prepare};
 use crate::draw::MOST_DRAWS;
 use crate::error::Error;
 use crate::exclude::{self, Exclusion};
 use crate::expect::{self, Expectation};
 use crate::grid::{self, Axis};
-use crate::layers::{Chain, LayerError, apply_profile, apply_set, extended, key_of};
+use crate::layers::{Chain, LayerError, extended, key_of};
 use crate::point::{self, Point, plain};
 use crate::seeds::Seeds;
 use crate::setting_names::{KEYS, SHORT};
@@ -167,14 +167,14 @@ fn load_with<'a>(
     coloured: bool,
 ) -> Result<(Vec<Scenario>, Sources), Error> {
     let mut sources = Sources::default();
-    let (mut scenarios, mut wrong) = (Vec::new(), Vec::new());
+    let (mut scenarios, mut errors) = (Vec::new(), Vec::new());
     for (reference, kept) in references {
         match read(reference, kept, overrides, profiles, &mut sources) {
             Ok(scenario) => scenarios.push(scenario),
             Err(LayerError::Error(error)) => return Err(error),
             Err(LayerError::Wrong(mistakes)) => {
                 let shown = crate::diagnostic::clean(reference);
-                wrong.extend(
+                errors.extend(
                     mistakes.into_iter().map(|error| {
                         error.or_help(&format!("after the fix: synod explain {shown}"))
                     }),
@@ -182,8 +182,8 @@ fn load_with<'a>(
             }
         }
     }
-    if !wrong.is_empty() {
-        return Err(Error::Invalid(draw(wrong, &sources, coloured)));
+    if !errors.is_empty() {
+        return Err(Error::Invalid(draw(errors, &sources, coloured)));
     }
     // The scenarios of a suite have nothing to do with each other.
     let together = if profiles == Profiles::WhereTheyAre { 1 } else { scenarios.len().max(1) };
@@ -195,7 +195,7 @@ fn load_with<'a>(
         };
         share_timing(group, again).map_err(|error| match error {
             LayerError::Error(error) => error,
-            LayerError::Wrong(wrong) => Error::Invalid(draw(wrong, &sources, coloured)),
+            LayerError::Wrong(errors) => Error::Invalid(draw(errors, &sources, coloured)),
         })?;
     }
     Ok((scenarios, sources))
@@ -231,7 +231,7 @@ pub fn of_text(shown: &str, text: &str) -> Result<Scenario, Error> {
     let mut sources = Sources::default();
     of_source(shown, text, &mut sources).map_err(|trouble| match trouble {
         LayerError::Error(error) => error,
-        LayerError::Wrong(wrong) => Error::Invalid(draw(wrong, &sources, false)),
+        LayerError::Wrong(errors) => Error::Invalid(draw(errors, &sources, false)),
     })
 }
 
@@ -254,9 +254,9 @@ pub fn known(text: &str) -> (String, Vec<String>) {
     let (mut text, mut unknown) = (text.to_owned(), Vec::new());
     loop {
         let mut sources = Sources::default();
-        let Err(LayerError::Wrong(wrong)) = of_source("", &text, &mut sources) else { break };
+        let Err(LayerError::Wrong(errors)) = of_source("", &text, &mut sources) else { break };
         let start = |origin| sources.find(origin).map(|(_, span)| span.start);
-        let starts: Vec<_> = wrong.iter().filter_map(Diagnostic::unknown_key).map(start).collect();
+        let starts: Vec<_> = errors.iter().filter_map(Diagnostic::unknown_key).map(start).collect();
         let mut sources = Sources::default();
         let source = sources.add("", &*text);
         let Ok(mut root) = sources.parse(source) else { break };
@@ -330,35 +330,33 @@ fn read(
     let corrections = overrides.set.iter().rev().find_map(|it| it.strip_prefix("corrections="));
     sources.reads_as_stored = corrections.is_some_and(|it| !it.contains("whole-files"));
     let folder = found.folder.clone();
-    let mut root = extended(found, sources, &mut chain, &mut find)?;
-    let mut wrong = Vec::new();
-    let is_there = |name: &&str| root.get("profile").is_some_and(|has| has.get(name).is_some());
-    let lenient = profiles == Profiles::WhereTheyAre;
-    let is_quick = overrides.profile.as_deref() == Some(QUICK) && !is_there(&QUICK);
-    let profile =
-        overrides.profile.as_deref().filter(|name| !lenient || is_quick || is_there(name));
-    apply_profile(&mut root, profile.filter(|_| !is_quick), sources, &mut wrong);
-    crate::data::read_later(&mut root, folder.as_deref(), &mut find, sources)?;
-    for argument in &overrides.set {
-        apply_set(&mut root, argument, sources, &mut wrong);
-    }
-    crate::data::read_later(&mut root, None, &mut find, sources)?;
+    let root = extended(found, sources, &mut chain, &mut find)?;
+    let has_profile = |name: &str| root.get("profile").is_some_and(|all| all.get(name).is_some());
+    let (profile, is_quick) = match overrides.profile.as_deref() {
+        Some(QUICK) if !has_profile(QUICK) => (Some(QUICK), true),
+        Some(name) if profiles == Profiles::WhereTheyAre && !has_profile(name) => (None, false),
+        profile => (profile, false),
+    };
+    let context = Context {
+        profile: if is_quick { None } else { profile },
+        set: &overrides.set,
+        folder: folder.as_deref(),
+        is_of_protocol: chain.files.last().is_some_and(|file| file.starts_with(catalog::PROTOCOL)),
+        sources,
+        find: &mut find,
+    };
+    let (root, mut errors) = prepare(root, context)?;
     chain.notes.append(&mut sources.notes);
-    if chain.files.last().is_some_and(|file| file.starts_with(catalog::PROTOCOL)) {
-        earlier_default_scenario(&mut root);
-    }
-    form::each_region(&mut root, &mut wrong);
-    phrase::write_out(&mut root, sources, &mut wrong);
     let mut read_text = |key: &str| {
-        root.get(key).and_then(|value| point::read::<String>(value, key, &root, &mut wrong))
+        root.get(key).and_then(|value| point::read::<String>(value, key, &root, &mut errors))
     };
     let name = read_text("name").unwrap_or(stem);
     let (title, failure) = (read_text("title"), read_text("known"));
-    wrong.extend(unknown_keys(&root));
-    let (mut axes, exclusions, seeds) = sweep(&root, &mut wrong);
+    errors.extend(unknown_keys(&root));
+    let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
     let seeds = if is_quick { seeds.tenth() } else { seeds };
-    let draws = draws(&root, &mut wrong);
-    axes.splice(0..0, protocol_axis(&root, &mut wrong));
+    let draws = draws(&root, &mut errors);
+    axes.splice(0..0, protocol_axis(&root, &mut errors));
     // Who sets a key means that value, even where the file sweeps over it.
     let decides = |path: &str, axis: &Axis| {
         path == axis.path || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
@@ -372,12 +370,12 @@ fn read(
     axes.retain(|axis| !fixed.contains(&axis.path));
     let corrections: Option<Vec<Correction>> = root
         .get("corrections")
-        .and_then(|value| point::read(value, "corrections", &root, &mut wrong));
+        .and_then(|value| point::read(value, "corrections", &root, &mut errors));
     if corrections.is_none_or(|all| all.contains(&Correction::OwnValues)) {
-        for (path, told) in std::mem::take(&mut chain.ended) {
+        for (path, note) in std::mem::take(&mut chain.ended) {
             if axes.iter().any(|axis| axis.path == path) {
                 axes.retain(|axis| axis.path != path);
-                chain.notes.push(told);
+                chain.notes.push(note);
                 fixed.push(path);
             }
         }
@@ -388,27 +386,27 @@ fn read(
                 axes.retain(|known| !decides(&axis.path, known) && !decides(&known.path, &axis));
                 axes.push(axis);
             }
-            Err(errors) => wrong.extend(errors),
+            Err(more) => errors.extend(more),
         }
     }
     let sweeps = |path: &str| axes.iter().find(|axis| axis.path == path);
     if let (Some(_), Some(axis)) = (sweeps("protocol.nodes"), sweeps(grid::TOLERATES)) {
         let title = "`tolerates` and `protocol.nodes` both set the number of nodes";
-        wrong.push(Diagnostic::new("E0301", title, axis.origin).label("remove one of them"));
+        errors.push(Diagnostic::new("E0301", title, axis.origin).label("remove one of them"));
     }
     let grid = Grid { name: &name, root: &root, axes: &axes, exclusions: &exclusions, draws };
-    let known = wrong.len();
-    let Points { points, excluded, counts } = grid.points(sources, &mut wrong);
+    let known = errors.len();
+    let Points { points, excluded, counts } = grid.points(sources, &mut errors);
     // What speaks of points that could not be built is not wrong for that.
-    let lacks_points = wrong.len() > known;
+    let lacks_points = errors.len() > known;
     // The command line may choose among the values that are spoken of.
     let is_whole = profile.is_none()
         && overrides.set.is_empty()
         && overrides.over.is_empty()
         && fixed.is_empty();
-    if is_whole && wrong.is_empty() {
+    if is_whole && errors.is_empty() {
         let idle = exclusions.iter().zip(&counts).filter(|(_, count)| **count == 0);
-        wrong.extend(idle.map(|(exclusion, _)| exclusion.without_effect()));
+        errors.extend(idle.map(|(exclusion, _)| exclusion.without_effect()));
     }
     let mut notes = chain.notes;
     if !excluded.is_empty() {
@@ -419,7 +417,7 @@ fn read(
     let mut expectations = Vec::new();
     // A profile may sweep over fewer values than are spoken of.
     let written: &[Axis] = if profile.is_some() { &[] } else { &axes };
-    for (index, settings) in point::list(&root, "expect", &mut wrong).iter().enumerate() {
+    for (index, settings) in point::list(&root, "expect", &mut errors).iter().enumerate() {
         if lacks_points && settings.get("where").is_some() {
             continue;
         }
@@ -428,15 +426,13 @@ fn read(
                 expectations.extend(expectation.of_all_outages(&points));
             }
             Ok(expectation) => expectations.push(expectation),
-            Err(error) => wrong.push(error),
+            Err(error) => errors.push(error),
         }
     }
     #[cfg(feature = "charts")]
-    let charts = match lacks_points {
-        true => Vec::new(),
-        false => chart::all(&root, &points, &fixed, &mut wrong),
-    };
-    let per_year = per_year(&root, if lacks_points { &[] } else { &points }, &mut wrong);
+    let charts =
+        if lacks_points { Vec::new() } else { chart::all(&root, &points, &fixed, &mut errors) };
+    let per_year = per_year(&root, if lacks_points { &[] } else { &points }, &mut errors);
     // Where a swept setting was given another value, what is expected of the others is void.
     expectations.retain(|expectation| !expectation.points.is_empty());
     if failure.is_some() {
@@ -445,8 +441,8 @@ fn read(
     let is_liveness =
         |point: usize, name: &str| points[point].simulation.liveness().contains(&name);
     expectations.extend(expect::sound_but(&expectations, points.len(), &is_liveness));
-    if !wrong.is_empty() {
-        return Err(LayerError::Wrong(wrong));
+    if !errors.is_empty() {
+        return Err(LayerError::Wrong(errors));
     }
     let reference = reference.to_owned();
     let profile = profile.map(str::to_owned);
@@ -474,16 +470,16 @@ fn read(
 fn per_year(
     root: &Settings,
     points: &[Point],
-    wrong: &mut Vec<Diagnostic>,
+    errors: &mut Vec<Diagnostic>,
 ) -> Vec<(FaultKind, f64)> {
     let Some(written) = root.get("per_year") else { return Vec::new() };
-    let found = point::read::<BTreeMap<FaultKind, f64>>(written, "per_year", root, wrong);
+    let found = point::read::<BTreeMap<FaultKind, f64>>(written, "per_year", root, errors);
     let found: Vec<(FaultKind, f64)> = found.into_iter().flatten().collect();
     for (kind, times) in &found {
         let origin = written.get(kind.name()).map_or(written.origin, |it| it.origin);
         if !(times.is_finite() && *times >= 0.0) {
             let title = format!("`per_year.{}` is no number of faults", kind.name());
-            wrong.push(
+            errors.push(
                 Diagnostic::new("E0302", title, origin).label("0 or more, such as 12 or 0.5"),
             );
         }
@@ -492,20 +488,10 @@ fn per_year(
             let title = format!("no point has only faults of the kind `{}`", kind.name());
             let label = "vary the fault, so that what it costs can be told from the others";
             let help = "over.fault = [[{ … kind = \"crash\" }], [{ … kind = \"partition\" }]] under [sweep]";
-            wrong.push(Diagnostic::new("E0302", title, origin).label(label).help(help));
+            errors.push(Diagnostic::new("E0302", title, origin).label(label).help(help));
         }
     }
     found
-}
-
-/// Fills in what the name of a protocol stood for before these settings were derived.
-fn earlier_default_scenario(root: &mut Settings) {
-    let defaults = root.get("defaults").and_then(|it| it.read::<u32>().ok());
-    let entry = point::protocol_of(root).ok().filter(|_| defaults.is_some_and(|it| it < NEWEST));
-    let Some(entry) = entry else { return };
-    let earlier =
-        json!({ "horizon": "30s", "patience": "10s", "protocol": { "nodes": usual_nodes(entry) } });
-    *root = crate::document::merge(point::settings(&earlier), root.clone());
 }
 
 fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
@@ -528,7 +514,7 @@ fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
 }
 
 /// The keys of `[sweep]`.
-fn sweep(root: &Settings, wrong: &mut Vec<Diagnostic>) -> (Vec<Axis>, Vec<Exclusion>, Seeds) {
+fn sweep(root: &Settings, errors: &mut Vec<Diagnostic>) -> (Vec<Axis>, Vec<Exclusion>, Seeds) {
     const SWEEP_KEYS: [&str; 4] = ["draw", "exclude", "over", "seeds"];
     let Some(sweep) = root.get("sweep") else {
         return (Vec::new(), Vec::new(), DEFAULT_SEEDS);
@@ -536,14 +522,14 @@ fn sweep(root: &Settings, wrong: &mut Vec<Diagnostic>) -> (Vec<Axis>, Vec<Exclus
     if let Value::Table(fields) = &sweep.value {
         for (key, field) in fields.iter().filter(|(key, _)| !SWEEP_KEYS.contains(&key.as_str())) {
             let title = format!("unknown key `{}` in [sweep]", crate::diagnostic::clean(key));
-            wrong.push(Diagnostic::unknown("E0107", title, field.key, key, &SWEEP_KEYS));
+            errors.push(Diagnostic::unknown("E0107", title, field.key, key, &SWEEP_KEYS));
         }
     }
     let excluded = sweep.get("exclude");
-    let exclusions = excluded.map_or_else(Vec::new, |excluded| exclude::read(excluded, wrong));
+    let exclusions = excluded.map_or_else(Vec::new, |excluded| exclude::read(excluded, errors));
     let mut axes = Vec::new();
     if let Some(over) = sweep.get("over") {
-        axes = grid::axes(over, wrong);
+        axes = grid::axes(over, errors);
     }
     let seeds = sweep.get("seeds").map(|seeds| {
         let Value::Text(text) = &seeds.value else {
@@ -564,7 +550,7 @@ fn sweep(root: &Settings, wrong: &mut Vec<Diagnostic>) -> (Vec<Axis>, Vec<Exclus
         None => (axes, exclusions, DEFAULT_SEEDS),
         Some(Ok(seeds)) => (axes, exclusions, seeds),
         Some(Err((origin, reason))) => {
-            wrong.push(
+            errors.push(
                 Diagnostic::new("E0302", "invalid value for `sweep.seeds`", origin).label(reason),
             );
             (axes, exclusions, DEFAULT_SEEDS)
@@ -573,20 +559,20 @@ fn sweep(root: &Settings, wrong: &mut Vec<Diagnostic>) -> (Vec<Axis>, Vec<Exclus
 }
 
 /// How many points are drawn for each combination of the axes.
-fn draws(root: &Settings, wrong: &mut Vec<Diagnostic>) -> usize {
+fn draws(root: &Settings, errors: &mut Vec<Diagnostic>) -> usize {
     let Some(settings) = root.at("sweep.draw") else { return 0 };
     match settings.value {
         Value::Integer(count) if (0..=MOST_DRAWS as i64).contains(&count) => count as usize,
         _ => {
             let error = Diagnostic::new("E0302", "invalid value for `sweep.draw`", settings.origin);
-            wrong.push(error.label(format!("a number of points, from 0 to {MOST_DRAWS}")));
+            errors.push(error.label(format!("a number of points, from 0 to {MOST_DRAWS}")));
             0
         }
     }
 }
 
 /// Several `[[protocol]]` tables are an axis; it turns slowest.
-fn protocol_axis(root: &Settings, wrong: &mut Vec<Diagnostic>) -> Option<Axis> {
+fn protocol_axis(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<Axis> {
     let field = root.field("protocol")?;
     let Value::List(tables) = &field.settings.value else { return None };
     let mut kinds = Vec::new();
@@ -595,7 +581,7 @@ fn protocol_axis(root: &Settings, wrong: &mut Vec<Diagnostic>) -> Option<Axis> {
         if kinds.contains(&kind) {
             let title = "two [[protocol]] tables have the same `kind`";
             let error = Diagnostic::new("E0303", title, table.origin);
-            wrong.push(error.label("sweep over its keys with `over` instead"));
+            errors.push(error.label("sweep over its keys with `over` instead"));
         }
         kinds.push(kind);
     }

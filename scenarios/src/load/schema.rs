@@ -325,6 +325,10 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             generator.subschema_for::<Vec<Correction>>(),
             "Corrections of how runs go that hold; all by default. Stored runs name those of the release that made them.",
         ),
+        "edition": section(
+            generator.subschema_for::<sim_core::edition::Edition>(),
+            "The release under whose rules runs are made; the latest by default, or 3 where `corrections` is written. Kept files name theirs.",
+        ),
         "linger": said(
             &time,
             "Longest time for which a run is watched after its measurements; 1s by default.",

@@ -1,5 +1,7 @@
 //! JSON summary of a sweep: `manifest.json`, and `--format json`.
 
+use std::collections::BTreeSet;
+
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
@@ -64,13 +66,22 @@ pub struct Manifest<'a> {
     head: Json,
     plan: &'a Plan,
     aggregates: &'a [Aggregate],
-    /// The label of each point.
-    labels: Vec<String>,
-    /// The expectations of each scenario.
-    expectations: Vec<Vec<Expected>>,
+    labels: Labels<'a>,
+    scenarios: Vec<Scenario<'a>>,
 }
 
-/// An evaluated expectation. Its fields are in alphabetical order, as the keys of all objects are.
+/// The fields of this and the next types are in alphabetical order, as the keys of all objects are.
+#[derive(serde::Serialize)]
+struct Scenario<'a> {
+    expectations: Vec<Expected>,
+    from: &'a str,
+    mutants: BTreeSet<&'a String>,
+    name: &'a str,
+    points: usize,
+    title: Option<&'a str>,
+    unsafe_and_allowed: BTreeSet<&'a String>,
+}
+
 #[derive(serde::Serialize)]
 struct Expected {
     answer: &'static str,
@@ -113,43 +124,44 @@ fn expectations(findings: &Findings<'_>, scenario: usize) -> Vec<Expected> {
 impl<'a> Manifest<'a> {
     /// The manifest of a sweep.
     pub fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
-        if ending.code.is_some() && !ending.judgements.is_empty() {
-            let findings = Findings::of(plan, ending.folds, false);
-            return Self::of_findings(&findings, &Summary::of(&findings), ending, jobs);
-        }
-        let labels = Labels::of(&plan.points);
-        Self {
-            head: head(plan, ending, jobs),
-            plan,
-            aggregates: ending.folds,
-            labels: (0..plan.points.len()).map(|point| labels.get(point)).collect(),
-            expectations: Vec::new(),
-        }
+        let is_evaluated = ending.code.is_some() && !ending.judgements.is_empty();
+        let findings = is_evaluated.then(|| Findings::of(plan, ending.folds, false));
+        Self::with(plan, ending, findings.as_ref(), jobs)
     }
 
-    /// The manifest of a sweep that was evaluated.
-    pub(crate) fn of_findings(
-        findings: &Findings<'a>,
-        summary: &Summary,
-        ending: &Ending<'_>,
+    /// The same, given its findings if it has come so far.
+    pub(crate) fn with(
+        plan: &'a Plan,
+        ending: &Ending<'a>,
+        findings: Option<&Findings<'_>>,
         jobs: usize,
     ) -> Self {
-        let Findings { plan, aggregates, .. } = *findings;
         let mut head = head(plan, ending, jobs);
-        head["answer"] = json!(summary.answer());
-        summary.add_to(&mut head);
-        Self {
-            head,
-            plan,
-            aggregates,
-            labels: (0..plan.points.len()).map(|point| findings.labels.get(point)).collect(),
-            expectations: (0..plan.scenarios.len()).map(|at| expectations(findings, at)).collect(),
+        if let Some(summary) = findings.map(Summary::of) {
+            head["answer"] = json!(summary.answer());
+            summary.add_to(&mut head);
         }
+        let scenario = |index: usize| {
+            let (scenario, points) =
+                (&plan.scenarios[index], &plan.points[plan.ranges[index].clone()]);
+            Scenario {
+                expectations: findings.map(|it| expectations(it, index)).unwrap_or_default(),
+                from: &scenario.shown,
+                mutants: points.iter().flat_map(|it| &it.simulation.setup().mutant).collect(),
+                name: &scenario.name,
+                points: points.len(),
+                title: scenario.title.as_deref(),
+                unsafe_and_allowed: points.iter().flat_map(|it| &it.allowed).collect(),
+            }
+        };
+        let (scenarios, labels) =
+            ((0..plan.scenarios.len()).map(scenario).collect(), Labels::of(&plan.points));
+        Self { head, plan, aggregates: ending.folds, labels, scenarios }
     }
 
     fn point(&self, index: usize) -> Json {
         let mut point = about(index, &self.plan.points[index], &self.aggregates[index]);
-        point["label"] = json!(self.labels[index]);
+        point["label"] = json!(self.labels.get(index));
         point
     }
 
@@ -188,30 +200,7 @@ impl Serialize for Document<'_> {
         for (key, value) in self.0.head.as_object().into_iter().flatten() {
             match key.as_str() {
                 "points" => map.serialize_entry(key, &Points(self.0, self.1))?,
-                "scenarios" => {
-                    let heads = value.as_array().into_iter().flatten().enumerate();
-                    let expected =
-                        |at: usize| self.0.expectations.get(at).map_or(&[][..], Vec::as_slice);
-                    let all: Vec<_> =
-                        heads.map(|(at, head)| Scenario(head, expected(at))).collect();
-                    map.serialize_entry(key, &all)?;
-                }
-                _ => map.serialize_entry(key, value)?,
-            }
-        }
-        map.end()
-    }
-}
-
-/// A scenario with its evaluated expectations.
-struct Scenario<'a>(&'a Json, &'a [Expected]);
-
-impl Serialize for Scenario<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(None)?;
-        for (key, value) in self.0.as_object().into_iter().flatten() {
-            match key.as_str() {
-                "expectations" => map.serialize_entry(key, self.1)?,
+                "scenarios" => map.serialize_entry(key, &self.0.scenarios)?,
                 _ => map.serialize_entry(key, value)?,
             }
         }
@@ -229,33 +218,6 @@ impl Serialize for Points<'_> {
 
 /// The manifest without its points.
 fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
-    let scenarios: Vec<Json> = plan
-        .scenarios
-        .iter()
-        .zip(&plan.ranges)
-        .map(|(scenario, range)| {
-            let points = &plan.points[range.clone()];
-            let mut allowed: Vec<&String> =
-                points.iter().flat_map(|point| &point.allowed).collect();
-            allowed.sort();
-            allowed.dedup();
-            let mut mutants: Vec<_> = points
-                .iter()
-                .filter_map(|point| point.simulation.setup().mutant.as_deref())
-                .collect();
-            mutants.sort_unstable();
-            mutants.dedup();
-            json!({
-                "name": scenario.name,
-                "title": scenario.title,
-                "from": scenario.shown,
-                "points": range.len(),
-                "unsafe_and_allowed": allowed,
-                "mutants": mutants,
-                "expectations": [],
-            })
-        })
-        .collect();
     let adaptive = ending.adaptive.map(|adaptive| {
         json!({
             "until": adaptive.until.to_string(),
@@ -283,7 +245,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
         "looks": ending.recipe.until.as_ref().map(|_| Precision::looks(ending.recipe.seeds.len())),
         "recipe": ending.recipe.json(),
         "runs": { "planned": plan.runs(), "made": ending.made },
-        "scenarios": scenarios,
+        "scenarios": [],
         "points": [],
         "answer": null,
         "conclusion": null,

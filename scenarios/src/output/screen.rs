@@ -7,7 +7,7 @@ pub(crate) mod table;
 pub(crate) mod sweep;
 pub(crate) mod suite;
 
-use crate::catalog::PROTOCOL;
+use crate::catalog::shortest;
 use crate::error::Error;
 use crate::registry;
 use crate::scenario::Overrides;
@@ -70,7 +70,7 @@ pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
         }
         _ => format!("{flag} {}", crate::terminal::quoted(argument)),
     };
-    let names = references.map(|name| crate::terminal::quoted(name.trim_start_matches(PROTOCOL)));
+    let names = references.map(|name| crate::terminal::quoted(shortest(name)));
     let words = names
         .chain(laid.set.iter().map(|it| word("--set", it)))
         .chain(laid.over.iter().map(|it| word("--over", it)))

@@ -11,6 +11,7 @@ use std::path::Path;
 use serde_json::{Value as Json, json};
 use sim_core::corrections::Correction;
 use sim_core::digest::Digest;
+use sim_core::edition::Edition;
 
 use crate::catalog::{Found, stored_name};
 use crate::defaults::DEFAULTS;
@@ -90,11 +91,11 @@ impl PlanFile {
         format!("{:016x}", Digest::of(&(texts, set, over, profile)))
     }
 
-    /// Whether an earlier release planned the same with fewer corrections.
+    /// Whether an earlier release planned the same under its own rules.
     pub fn is_earlier_form_of(&self, today: &Self) -> bool {
-        let (corrections, set): (Vec<_>, Vec<_>) =
-            self.overrides.set.iter().cloned().partition(|set| set.starts_with("corrections="));
-        !corrections.is_empty() && self.digest_with(&set) == today.digest()
+        let (rules, set): (Vec<_>, Vec<_>) =
+            self.overrides.set.iter().cloned().partition(|set| pins_rules(set));
+        !rules.is_empty() && self.digest_with(&set) == today.digest()
     }
 
     /// Takes in which builds made more of the runs.
@@ -166,6 +167,7 @@ impl PlanFile {
             "digest": self.digest(),
             "defaults": DEFAULTS,
             "corrections": Correction::ALL,
+            "edition": Edition::LATEST,
         })
     }
 }
@@ -287,7 +289,19 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
                     recipe.overrides.set.insert(0, format!("corrections={names}"));
                 }
             }
+            let edition = serde_json::from_value(json["edition"].clone()).unwrap_or(Edition::V3);
+            if let Some(recipe) = &mut recipe
+                && edition < Edition::LATEST
+                && !recipe.overrides.set.iter().any(|set| pins_rules(set))
+            {
+                recipe.overrides.set.insert(0, format!("edition={edition}"));
+            }
             Ok(recipe)
         }
     }
+}
+
+/// Whether a `--set` names the rules of a release.
+fn pins_rules(set: &str) -> bool {
+    set.starts_with("corrections=") || set.starts_with("edition=")
 }

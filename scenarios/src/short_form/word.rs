@@ -1,23 +1,33 @@
 //! One plain word of a command line: a setting, a fault or an expectation.
 
 use std::fmt;
+use std::ops::Deref;
 use std::path::Path;
 
+use schemars::{Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::{FaultKind, KindInfo, Profile};
+use sim_core::simulation::Entry;
+use sim_core::workload::Pace;
 
+use super::fault_defaults::defaults;
 use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
-use crate::form::LIE;
-use crate::point::text;
+use crate::form::{kind, main_key};
+use crate::point::{Point, inline, text};
 use crate::setting_names::KEYS;
-use crate::setting_names::{SHORT, short_setting, stored};
+use crate::setting_names::{SHORT, first_step, short_setting, stored};
 
 /// What a word means that is no scenario.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Word {
     Setting {
         path: String,
+        value: String,
+    },
+    /// A key of the protocol or the workload, until [`Word::find_section`] makes it a setting.
+    Key {
+        key: String,
         value: String,
     },
     Expectation {
@@ -29,11 +39,6 @@ pub(super) enum Word {
         keys: Map<String, Json>,
         varied: Vec<(String, String)>,
     },
-}
-
-fn kind(name: &str) -> Option<&'static KindInfo> {
-    let name = if name == LIE { FaultKind::Corrupt.name() } else { name };
-    FaultKind::ALL.iter().find(|info| info.name == name)
 }
 
 /// Whether a value stands for several.
@@ -58,18 +63,33 @@ pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result
     if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
         return Ok(false);
     }
+    let value = &with_quoted_items(value);
     let key = if key == "protocol" && !value.starts_with('{') { "protocol.kind" } else { key };
-    let is_setting = key.contains('.') || KEYS.contains(&key) || key == crate::grid::TOLERATES;
+    let is_setting = KEYS.contains(&first_step(key)) || key == crate::grid::TOLERATES;
     if !is_setting && value.contains(['<', '>', '≤', '≥']) {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
     } else if is_setting || stored(key) != key {
         before.push(Word::Setting { path: stored(key).to_owned(), value: value.to_owned() });
     } else if let Some(fault) = before.last_mut().filter(|it| it.takes(key)) {
         fault.set(key, value);
+    } else if let Some(info) = kind(key) {
+        before.push(Word::fault(key, info, Some(value)));
     } else {
-        before.push(Word::fault(key, kind(key).ok_or_else(|| unknown(key, value))?, Some(value)));
+        before.push(Word::Key { key: key.to_owned(), value: value.to_owned() });
     }
     Ok(true)
+}
+
+/// A list of plain words such as `[n2,n3]` as TOML; any other value as it is.
+fn with_quoted_items(value: &str) -> String {
+    match value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        Some(items)
+            if !items.contains(['"', '[', '{']) && toml::de::DeValue::parse(value).is_err() =>
+        {
+            inline(&items.split(',').map(str::trim).collect())
+        }
+        _ => value.to_owned(),
+    }
 }
 
 fn unknown(key: &str, value: &str) -> Error {
@@ -90,23 +110,47 @@ fn unknown(key: &str, value: &str) -> Error {
     Error::Usage { message, next }
 }
 
+/// The section of a key that is written without one.
+fn section_of(key: &str, entry: &Entry) -> Option<&'static str> {
+    let [protocol, load] = (entry.keys)(&mut SchemaGenerator::default());
+    let has =
+        |schema: &Schema| schema.get("properties").is_some_and(|keys| keys.get(key).is_some());
+    if key == "mutant" || has(&protocol) {
+        return Some("protocol");
+    }
+    if key == "strategy" {
+        return Some("adversary");
+    }
+    (has(&load) || Pace::KEYS.contains(&key)).then_some("workload")
+}
+
 impl Word {
-    /// The example of a kind of fault, with this value for its target or else for its first key.
+    /// A fault with its default keys, and with this value for its main key.
     fn fault(name: &str, info: &KindInfo, value: Option<&str>) -> Self {
-        let example: Json =
-            toml::from_str(&format!("it = {{ {} }}", info.example)).unwrap_or_default();
-        let mut keys = example["it"].as_object().cloned().unwrap_or_default();
+        let mut keys = defaults(info.kind).as_object().cloned().unwrap_or_default();
         keys.insert("kind".to_owned(), json!(name));
-        keys.retain(|key, _| !["at", "set"].contains(&key.as_str()));
-        // An end that nobody asked for would turn a no into a yes.
-        let stays =
-            [FaultKind::Crash, FaultKind::Partition, FaultKind::OneWay].contains(&info.kind);
-        let lasts = keys.remove("restart_after").or_else(|| keys.remove("for"));
-        keys.extend(lasts.filter(|_| !stays).map(|lasts| ("for".to_owned(), lasts)));
-        let aim = info.knobs.iter().find(|it| **it == "target").or(info.knobs.first());
         let mut fault = Self::Fault { keys, varied: Vec::new() };
-        value.into_iter().for_each(|value| fault.set(aim.unwrap_or(&"at"), value));
+        if let Some(value) = value {
+            fault.set(main_key(info).unwrap_or("at"), value);
+        }
         fault
+    }
+
+    /// Makes a setting of a plain key, if the protocol of the scenario has it, or else its workload.
+    pub(super) fn find_section(
+        &mut self,
+        first: &impl Deref<Target = Option<Point>>,
+    ) -> Result<(), Error> {
+        let Self::Key { key, value } = self else { return Ok(()) };
+        let section = first.as_ref().and_then(|point| section_of(first_step(key), point.entry));
+        let path = match section {
+            Some(section) => format!("{section}.{key}"),
+            // The error about a path has its place and suggestions.
+            None if key.contains('.') => key.clone(),
+            None => return Err(unknown(key, value)),
+        };
+        *self = Self::Setting { path, value: value.clone() };
+        Ok(())
     }
 
     /// Whether it is a fault with this key.
@@ -130,6 +174,7 @@ impl fmt::Display for Word {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Setting { path, value } => write!(f, "{} {}", short_setting(path), clean(value)),
+            Self::Key { key, value } => write!(f, "{} {}", clean(key), clean(value)),
             Self::Expectation { name, phrase } => write!(f, "expect {name} {}", clean(phrase)),
             Self::Fault { keys, varied } => {
                 let value = |key: &str| match (varied.iter().find(|it| it.0 == key), keys.get(key)?)

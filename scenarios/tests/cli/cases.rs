@@ -115,7 +115,10 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
         let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");
         row.split("  ").map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
     };
-    let outage = cells("  outage in eu").swap_remove(1);
+    let eu =
+        cells("  median (worst)").iter().position(|name| name == "outage in eu").expect("a region");
+    // The heading has no cell above the mark.
+    let outage = cells("  raft-kv").swap_remove(eu + 1);
     let seconds: f64 = outage.split_once(" s").and_then(|it| it.0.parse().ok()).expect("seconds");
     assert!((29.0..33.0).contains(&seconds), "{}", said.out);
 }

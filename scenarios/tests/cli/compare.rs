@@ -160,7 +160,7 @@ fn the_values_of_an_axis_are_sides() {
     let answer = answer(&said);
     assert!(answer.starts_with("→ Right decisions: plurality is better than approval"), "{answer}");
     assert!(answer.contains(" % against "), "{answer}");
-    assert!(said.out.contains("settings that differ: rule=approval"), "{}", said.out);
+    assert!(said.out.contains("approval: rule=approval"), "{}", said.out);
     // What the command line sweeps over is compared without another word.
     let over = ["compare", "rules.toml", "--over", "protocol.rule=plurality,approval"];
     assert!(desk.verbose(&[&over[..], &seeds[..]].concat()).exits(0).out.starts_with(&said.out));
@@ -200,8 +200,8 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
     assert_eq!(sizes, ["raft 1 3 1", "raft 2 5 2", "pbft 1 4 1", "pbft 2 7 2"]);
     let said = desk.verbose(&["compare", "both.toml", "--seeds", "0..3"]).exits(0);
     for told in [
-        "raft  3 nodes survive 1 crashed node, no Byzantine node; 5 nodes survive 2 crashed",
-        "pbft  4 nodes survive 1 faulty node, Byzantine or crashed; 7 nodes survive 2 faulty",
+        "raft: 3 nodes survive 1 crashed node, no Byzantine node; 5 nodes survive 2 crashed",
+        "pbft: 4 nodes survive 1 faulty node, Byzantine or crashed; 7 nodes survive 2 faulty",
     ] {
         assert!(said.out.contains(told), "{told}\n{}", said.out);
     }

@@ -44,7 +44,7 @@ pub(crate) fn agree(desk: &Desk, out: &str, screen: &str) -> Json {
         assert!(screen.contains(&sentence), "{sentence}\n{screen}");
     }
     let page = format!("{out}/latest/report.html");
-    if desk.path(&page).exists() {
+    if screen.contains("report.html") {
         let page = unescaped(&desk.text(&page));
         for sentence in caveats(&manifest).iter().chain([&answer]) {
             assert!(page.contains(sentence), "{out}: the page lacks {sentence}");
@@ -112,7 +112,7 @@ fn outage_is_one_number_under_one_label() {
     assert!(picture.contains("Longest outage by crash") && picture.contains("frankfurt"));
     let page = unescaped(&desk.text("results/latest/report.html"));
     assert!(page.contains("<th scope=\"row\">crash=frankfurt</th>"));
-    for other in ["target zone", "target=frankfurt", "fault[0]"] {
+    for other in ["target zone", "target=frankfurt:", "[\"zone", "ault[0] target"] {
         assert!(!page.contains(other) && !picture.contains(other), "{other}");
     }
 }

@@ -109,7 +109,7 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
     );
     let (test, mended) =
         ("test store-regularity.toml", "protocol.read_quorum=2 protocol.write_quorum=2");
-    has(&answer(&ask(&desk, test).exits(10)), &["expected regularity holds"]);
+    has(&answer(&ask(&desk, test).exits(10)), &["(unsafe)", "Expected at store-regularity.toml:"]);
     ask(&desk, &format!("{test} {mended}")).exits(0);
     has(
         &ask(&desk, &format!("{test} known=stale")).exits(0).out,
@@ -137,7 +137,7 @@ fn no_protocol_needs_a_setting_to_be_judged() {
                 run["reason"]
             );
         }
-        answer(&ask(&desk, &format!("{} --seeds 0..2 --no-figures", entry.name)).exits(0));
+        answer(&ask(&desk, &format!("protocol:{} --seeds 0..2 --no-figures", entry.name)).exits(0));
     }
 }
 

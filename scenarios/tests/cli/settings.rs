@@ -23,7 +23,7 @@ fn the_name_of_a_protocol_stands_for_a_scenario_of_it() {
 fn a_scenario_and_a_file_come_before_a_protocol_of_the_same_name() {
     let desk = Desk::new("protocol_name_taken");
     let said = desk.verbose(&["run", "abd"]).exits(0);
-    assert!(said.err.contains("scenario abd: catalog:register/abd"), "{}", said.err);
+    assert!(said.err.contains("abd is the scenario catalog:register/abd"), "{}", said.err);
     desk.put("raft", VOTE);
     assert!(desk.verbose(&["run", "raft"]).exits(0).out.contains("vote  voting"));
 }

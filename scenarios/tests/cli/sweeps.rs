@@ -248,7 +248,7 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
     };
     for point in ["unanimity", "plurality"] {
         let cell = cells(point);
-        assert!(cell.contains('–') && cell.ends_with(" %)"), "{point}: {cell}");
+        assert!(cell.contains(" to ") && cell.ends_with(" %)"), "{point}: {cell}");
     }
     assert_ne!(cells("unanimity"), cells("plurality"));
     // The page of what is no terminal has a hundred columns.

@@ -20,6 +20,7 @@ use crate::interface::problem::{
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
+use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::{ChaCha, Stream, Streams};
 use crate::values::time::Time;
@@ -187,7 +188,7 @@ impl Digests {
 impl<Pr: Problem> ProblemApplication<Pr> {
     /// An application whose promise is checked if `promise` names one, with the properties in `added`.
     pub(crate) fn new(
-        load: &Pr::Load,
+        (load, extras): (&Pr::Load, &Extras),
         cluster: Cluster,
         workload: &Workload,
         (promise, added): (Option<&Promise>, &[String]),
@@ -215,7 +216,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             None => Self::of_checkers(Vec::new()),
         };
         application.clients = Clients(clients.collect());
-        application.gauge = Pr::gauge(load, cluster);
+        application.gauge = Pr::gauge_with(load, cluster, extras);
         application.history = keeps_history.then(Vec::new);
         application
     }

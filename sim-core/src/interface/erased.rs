@@ -16,6 +16,7 @@ use crate::interface::problem::{Answer, Span};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::values::clock::{Clock, Sway};
 use crate::values::corrections::Corrections;
+use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
 use crate::values::time::{Duration, Time};
@@ -122,6 +123,7 @@ pub(crate) struct Common<'a> {
     pub(crate) regions: &'a BTreeMap<String, Vec<NodeId>>,
     /// What this run has repaired.
     pub(crate) corrections: Corrections,
+    pub(crate) extras: &'a Extras,
 }
 
 /// One call of a handler, as the kernel sees it: what the node can read, and where its actions go.

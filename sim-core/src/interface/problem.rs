@@ -18,6 +18,7 @@ use crate::checking::history::Entry;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::interface::workload::{GivenOperation, Workload};
+use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::rng::{ChaCha, Key};
 
@@ -72,6 +73,27 @@ pub trait Problem: Sized + Send + 'static {
     }
     /// Whether given operations can have a consistency level.
     const HAS_LEVELS: bool = false;
+
+    /// Keys of `[workload]` that came after [`Load`](Self::Load) was released.
+    const EXTRA_KEYS: Option<ExtraKeys> = None;
+
+    /// The same as [`load_error`](Self::load_error), for problems that have [`EXTRA_KEYS`](Self::EXTRA_KEYS).
+    fn load_error_with(
+        load: &Self::Load,
+        cluster: Cluster,
+        _extras: &Extras,
+    ) -> Option<(&'static str, String)> {
+        Self::load_error(load, cluster)
+    }
+
+    /// The same as [`gauge`](Self::gauge), for measurements that depend on the edition or on additional keys.
+    fn gauge_with(
+        load: &Self::Load,
+        cluster: Cluster,
+        _extras: &Extras,
+    ) -> Option<ProblemGauge<Self>> {
+        Self::gauge(load, cluster)
+    }
     /// Over which time a run is measured.
     const SPAN: Span = Span::Requests;
     /// Returns what clients ask at the end of a run, when no fault strikes any more, so that a loss shows:

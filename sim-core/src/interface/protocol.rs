@@ -23,6 +23,7 @@ use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::rising::{Readings, RisingNumber};
 #[expect(deprecated, reason = "programs may name it here")]
 pub use crate::renamed::Objection;
+use crate::values::extras::ExtraKeys;
 use crate::values::id::{Cluster, NodeId, OpId};
 use crate::values::rng::Ratio;
 pub use crate::values::settings::ConfigError;
@@ -61,6 +62,9 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     const RISING: &'static [RisingNumber] = &[];
     /// The most nodes whose states fit into a few gigabytes; a larger cluster is refused.
     const MOST_NODES: u32 = u32::MAX;
+    /// Keys of `[protocol]` that came after [`Config`](Self::Config) was released. A node reads them with
+    /// [`Context::extras`].
+    const EXTRA_KEYS: Option<ExtraKeys> = None;
     /// The problem that the protocol solves.
     type Problem: Problem;
     /// The protocol's keys in the `[protocol]` of a scenario.

@@ -24,6 +24,7 @@ use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::rising::RisingWatch;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
+use crate::values::extras::Extras;
 use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
 use crate::values::rng::{Stream, Streams};
 
@@ -82,6 +83,7 @@ pub(crate) trait ErasedExperiment {
     fn host(
         &self,
         promise: &Promise,
+        extras: &Extras,
         seed: u64,
         keeps_history: bool,
         run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
@@ -98,11 +100,12 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
     fn host(
         &self,
         promise: &Promise,
+        extras: &Extras,
         seed: u64,
         keeps_history: bool,
         run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
     ) -> Vec<Section> {
-        let mut host = ProtocolHost::new(self, promise, seed, keeps_history);
+        let mut host = ProtocolHost::new(self, promise, extras, seed, keeps_history);
         let Some(corrupt) = run(&mut host) else { return Vec::new() };
         let (cluster, mut survivors) = (self.setup.cluster(), Vec::new());
         for node in cluster.nodes() {
@@ -123,13 +126,14 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
 fn application<Pr: Problem>(
     (setup, workload, load): (&Setup, &Workload, &Pr::Load),
     promise: &Promise,
+    extras: &Extras,
     seed: u64,
     keeps_history: bool,
 ) -> ProblemApplication<Pr> {
     let (cluster, streams) = (setup.cluster(), Streams::new(seed));
     let load = &*Pr::drawn(load, cluster, streams.key(Stream::Load));
     let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
-    ProblemApplication::new(load, cluster, workload, promise, &streams, keeps_history)
+    ProblemApplication::new((load, extras), cluster, workload, promise, &streams, keeps_history)
 }
 
 impl<'a, P: Protocol> ProtocolHost<'a, P> {
@@ -137,11 +141,13 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
     pub(crate) fn new(
         experiment: &'a Experiment<P>,
         promise: &Promise,
+        extras: &Extras,
         seed: u64,
         keeps_history: bool,
     ) -> Self {
         let Experiment { config, workload, load, setup } = experiment;
-        let application = application((setup, workload, load), promise, seed, keeps_history);
+        let application =
+            application((setup, workload, load), promise, extras, seed, keeps_history);
         let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, setup.cluster()));
         let mut host = Self::with(Cow::Borrowed(config), application, monitor);
         deployments(config, &setup.faults, &mut |fault, settings| {

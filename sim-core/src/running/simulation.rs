@@ -24,10 +24,13 @@ use crate::results::trace::{NodeState, Trace};
 use crate::values::bounds;
 use crate::values::corrections::Correction;
 use crate::values::digest::Digest;
+use crate::values::edition::Edition;
+use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
 use crate::values::settings::{ConfigError, Settings, SettingsError, SettingsErrorKind};
 use crate::values::time::Duration;
 use serde::Deserialize as _;
+use serde_json::{Map, Value as Json};
 use std::ops::Range;
 
 /// The most errors of given operations that are shown at once.
@@ -98,6 +101,15 @@ pub trait Simulation: Send + Sync {
 
     /// Returns the set-up: network, faults, disks, clocks and limits.
     fn setup(&self) -> &Setup;
+    /// Returns under which release's rules its runs are made.
+    fn edition(&self) -> Edition {
+        Extras::of(&self.setup().corrections).edition()
+    }
+
+    /// Makes its runs under the rules of this release. Only what [`Entry::build`] returns can do so; for anything
+    /// else the edition follows from [`Setup::corrections`].
+    fn set_edition(&mut self, _edition: Edition) {}
+
     /// Returns the properties of the problem that are about liveness.
     fn liveness(&self) -> Vec<&'static str> {
         Vec::new()
@@ -204,9 +216,11 @@ impl Entry {
             marks: P::MARKS,
             clients_on_network: P::CLIENTS_ON_NETWORK,
             keys: |generator| {
+                let config = P::Config::json_schema(generator);
+                let load = <P::Problem as Problem>::Load::json_schema(generator);
                 [
-                    P::Config::json_schema(generator),
-                    <P::Problem as Problem>::Load::json_schema(generator),
+                    ExtraKeys::describe(P::EXTRA_KEYS, config, generator),
+                    ExtraKeys::describe(<P::Problem as Problem>::EXTRA_KEYS, load, generator),
                 ]
             },
             build: build::<P>,
@@ -214,83 +228,42 @@ impl Entry {
     }
 }
 
-impl<P: Protocol> Simulation for Experiment<P> {
-    fn run(&self, seed: u64) -> Outcome {
-        runs::run(self, seed)
+/// An experiment that was built from settings: with its edition and its additional keys.
+struct Configured<P: Protocol> {
+    experiment: Experiment<P>,
+    extras: Extras,
+    /// All keys of the protocol and of the problem's load, where there are additional ones.
+    config: Option<Json>,
+    load: Option<Json>,
+}
+
+impl<P: Protocol> Configured<P> {
+    const fn experiment(&self) -> &Experiment<P> {
+        &self.experiment
     }
 
-    fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        runs::trace(self, seed)
+    fn extras(&self) -> Extras {
+        self.extras.clone()
+    }
+}
+
+impl<P: Protocol> Experiment<P> {
+    const fn experiment(&self) -> &Self {
+        self
     }
 
-    fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
-        runs::states(self, seed, events)
-    }
-
-    fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
-        Some(runs::explore(self, (seed, order, bounds)))
-    }
-
-    fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
-        runs::words_of_order(self, (seed, order, bounds))
-    }
-
-    fn horizon_needed(&self, seed: u64) -> Option<Duration> {
-        runs::horizon_needed(self, seed)
-    }
-
-    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        runs::run_with_contents(self, seed)
-    }
-
-    fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        runs::report(self, seed)
-    }
-
-    fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
-        runs::sections(self, seed)
-    }
-
-    fn record(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        self.report(seed)
-    }
-
-    fn config(&self) -> &dyn erased_serde::Serialize {
-        &self.config
-    }
-
-    fn workload(&self) -> &Workload {
-        &self.workload
-    }
-
-    fn load(&self) -> &dyn erased_serde::Serialize {
-        &self.load
-    }
-
-    fn contract(&self) -> Contract {
-        Self::contract(self)
-    }
-
-    fn premises(&self) -> Premises {
-        P::premises(&self.config)
-    }
-
-    fn setup(&self) -> &Setup {
-        &self.setup
-    }
-
-    fn liveness(&self) -> Vec<&'static str> {
-        liveness::<P::Problem>(&self.setup)
+    fn extras(&self) -> Extras {
+        Extras::of(&self.setup.corrections)
     }
 
     // Crates that name a built-in protocol then share one copy.
     #[inline(never)]
-    fn config_errors(&self) -> Vec<ConfigError> {
+    fn errors(&self, extras: &Extras) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
         if cluster.n > P::MOST_NODES && cluster.n <= crate::environment::setup::MAX_NODES {
             return too_many(cluster.n, P::MOST_NODES, P::NAME);
         }
-        let wrong_load = P::Problem::load_error(&self.load, cluster)
+        let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
             .or_else(|| P::load_error(&self.config, &self.load));
         let known = Known {
             protocol: P::NAME,
@@ -310,9 +283,110 @@ impl<P: Protocol> Simulation for Experiment<P> {
         });
         errors
     }
+}
 
-    fn complaints(&self) -> Vec<ConfigError> {
-        self.config_errors()
+/// The methods of [`Simulation`] that follow from `self.experiment()` and `self.extras()`.
+macro_rules! simulate {
+    () => {
+        fn run(&self, seed: u64) -> Outcome {
+            runs::run((self.experiment(), &self.extras()), seed)
+        }
+
+        fn trace(&self, seed: u64) -> (Outcome, Trace) {
+            runs::trace((self.experiment(), &self.extras()), seed)
+        }
+
+        fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
+            runs::states((self.experiment(), &self.extras()), seed, events)
+        }
+
+        fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
+            Some(runs::explore((self.experiment(), &self.extras()), (seed, order, bounds)))
+        }
+
+        fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
+            runs::words_of_order((self.experiment(), &self.extras()), (seed, order, bounds))
+        }
+
+        fn horizon_needed(&self, seed: u64) -> Option<Duration> {
+            runs::horizon_needed((self.experiment(), &self.extras()), seed)
+        }
+
+        fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
+            runs::run_with_contents((self.experiment(), &self.extras()), seed)
+        }
+
+        fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
+            runs::report((self.experiment(), &self.extras()), seed)
+        }
+
+        fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
+            runs::sections((self.experiment(), &self.extras()), seed)
+        }
+
+        fn record(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
+            self.report(seed)
+        }
+
+        fn workload(&self) -> &Workload {
+            &self.experiment().workload
+        }
+
+        fn contract(&self) -> Contract {
+            Experiment::contract(self.experiment())
+        }
+
+        fn premises(&self) -> Premises {
+            P::premises(&self.experiment().config)
+        }
+
+        fn setup(&self) -> &Setup {
+            &self.experiment().setup
+        }
+
+        fn edition(&self) -> Edition {
+            self.extras().edition()
+        }
+
+        fn liveness(&self) -> Vec<&'static str> {
+            liveness::<P::Problem>(self.setup())
+        }
+
+        fn config_errors(&self) -> Vec<ConfigError> {
+            self.experiment().errors(&self.extras())
+        }
+
+        fn complaints(&self) -> Vec<ConfigError> {
+            self.config_errors()
+        }
+    };
+}
+
+impl<P: Protocol> Simulation for Experiment<P> {
+    simulate!();
+
+    fn config(&self) -> &dyn erased_serde::Serialize {
+        &self.config
+    }
+
+    fn load(&self) -> &dyn erased_serde::Serialize {
+        &self.load
+    }
+}
+
+impl<P: Protocol> Simulation for Configured<P> {
+    simulate!();
+
+    fn config(&self) -> &dyn erased_serde::Serialize {
+        self.config.as_ref().map_or(&self.experiment.config, |all| all)
+    }
+
+    fn load(&self) -> &dyn erased_serde::Serialize {
+        self.load.as_ref().map_or(&self.experiment.load, |all| all)
+    }
+
+    fn set_edition(&mut self, edition: Edition) {
+        self.extras.set_edition(edition);
     }
 }
 
@@ -447,13 +521,32 @@ fn build<P: Protocol>(
     workload: &Settings,
     setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
-    let config = protocol.read::<P::Config>().map_err(|error| error.under("protocol"))?;
-    let mut experiment = Box::new(Experiment::<P>::new(config, setup));
-    let Experiment { workload: general, load, setup, .. } = &mut *experiment;
+    let (mut extras, load_keys) =
+        (Extras::of(&setup.corrections), <P::Problem as Problem>::EXTRA_KEYS);
+    let in_protocol = |error| ExtraKeys::suggest(P::EXTRA_KEYS, error).under("protocol");
+    let (protocol, more_config) = extras.take(P::EXTRA_KEYS, protocol).map_err(in_protocol)?;
+    let mut experiment = Experiment::<P>::new(protocol.read().map_err(in_protocol)?, setup);
+    let Experiment { workload: general, load, setup, .. } = &mut experiment;
+    let mut more_load = Map::new();
     read_workload(workload, setup, P::CLIENTS_ON_NETWORK, general, &mut |own| {
-        own.read().map(|read| *load = read)
+        let (own, more) = extras.take(load_keys, own)?;
+        more_load = more;
+        *load = own.read().map_err(|error| ExtraKeys::suggest(load_keys, error))?;
+        Ok(())
     })?;
-    Ok(experiment)
+    let (config, load) =
+        (merged(&experiment.config, more_config), merged(&experiment.load, more_load));
+    Ok(Box::new(Configured { experiment, extras, config, load }))
+}
+
+/// Settings together with additional ones; `None` if there are none.
+fn merged(settings: &dyn erased_serde::Serialize, more: Map<String, Json>) -> Option<Json> {
+    if more.is_empty() {
+        return None;
+    }
+    let mut all = serde_json::to_value(settings).ok()?;
+    all.as_object_mut()?.extend(more);
+    Some(all)
 }
 
 /// Reads the general keys of `[workload]` over their defaults, and has the others read.

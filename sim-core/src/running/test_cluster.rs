@@ -23,6 +23,7 @@ use crate::interface::protocol::{
 use crate::kernel::host::ProtocolHost;
 use crate::values::clock::Clock;
 use crate::values::corrections::{Correction, Corrections};
+use crate::values::extras::Extras;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Draw, Stream, Streams};
 use crate::values::time::{Duration, Time};
@@ -119,6 +120,7 @@ impl<P: Protocol> TestCluster<P> {
                 mutant,
                 regions: &NO_REGIONS,
                 corrections: Corrections::of(&Correction::ALL),
+                extras: &LATEST,
             },
             now: Time::ZERO,
             nodes: nodes.collect(),
@@ -469,3 +471,6 @@ impl<P: Protocol> TestCluster<P> {
         writeln!(self.transcript, "{line}").expect("a string takes every line");
     }
 }
+
+/// A test runs under the latest rules.
+static LATEST: Extras = Extras::LATEST;

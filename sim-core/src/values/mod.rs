@@ -11,5 +11,7 @@ pub mod rng;
 pub(crate) mod clock;
 pub mod signature;
 pub mod corrections;
+pub mod edition;
+pub mod extras;
 pub mod map;
 pub mod order;

@@ -27,6 +27,8 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::edition::Edition;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Meaning};
@@ -240,6 +242,15 @@ impl Load {
     }
 }
 
+/// The keys of `[workload]` that came after [`Load`] was released.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+struct ExtraLoad {
+    /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
+    /// the outcome.
+    default: Option<String>,
+}
+
 /// A client that asks for what its agent says, again and again.
 struct Speaker {
     says: Opinion,
@@ -296,10 +307,28 @@ impl Problem for Decision {
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
 
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<ExtraLoad>(&["default"]));
+
+    fn load_error_with(
+        load: &Load,
+        cluster: Cluster,
+        extras: &Extras,
+    ) -> Option<(&'static str, String)> {
+        let unknown =
+            extras.settings::<ExtraLoad>().default.filter(|name| !load.options.contains(name));
+        let unknown = unknown.map(|name| {
+            ("default", format!("`{name}` is none of the options: {}", load.options.join(", ")))
+        });
+        load.error(cluster).or(unknown)
+    }
+
     fn gauge(load: &Load, _cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        let case = load.case.clone()?;
-        let valued = if load.worth.is_empty() { 0 } else { load.count() };
-        Some(Box::new(gauge::Worth::of(case, valued)))
+        Some(Box::new(gauge::Worth::of(load, Edition::LATEST, None)?))
+    }
+
+    fn gauge_with(load: &Load, _cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+        let default = extras.settings::<ExtraLoad>().default.map(|name| load.choice(&name));
+        Some(Box::new(gauge::Worth::of(load, extras.edition(), default)?))
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

@@ -5,7 +5,7 @@ use std::path::Path;
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
-use crate::catalog::{self, PROTOCOL};
+use crate::catalog::{self, Prefer};
 use crate::cli::CompareArgs;
 use crate::comparison::{About, Run, Runs, Side};
 use crate::diagnostic::{clean, did_you_mean};
@@ -186,21 +186,13 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
     Ok(sides)
 }
 
-/// The references as they are meant. Some protocols share their name with a scenario: beside one that does
-/// not, the protocol is meant. A folder of results may have any name.
+/// The references of the sides. With `--faults` they are plain names of protocols.
 pub(super) fn meant(args: &CompareArgs) -> Vec<String> {
-    let is_protocol = |side: &String| {
-        registry::entries().iter().any(|it| it.name == *side) && !Path::new(side).exists()
+    let resolve = |side: &String| {
+        let is_plain = args.faults.is_some() || Path::new(side).exists();
+        if is_plain { side.clone() } else { catalog::resolve(side, Prefer::Protocol).0 }
     };
-    let is_no_scenario =
-        |side: &String| catalog::find(side, None).is_ok_and(|it| it.shown.starts_with(PROTOCOL));
-    let sides = &args.sides;
-    match args.faults {
-        None if sides.iter().all(is_protocol) && sides.iter().any(is_no_scenario) => {
-            sides.iter().map(|side| format!("{PROTOCOL}{side}")).collect()
-        }
-        _ => sides.clone(),
-    }
+    args.sides.iter().map(resolve).collect()
 }
 
 /// Refuses sides of different seeds, unless all are told theirs.

@@ -147,6 +147,9 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
     }
     if root["corrections"].is_null() {
         root["corrections"] = json!(Correction::ALL);
+        if root["edition"].is_null() {
+            root["edition"] = json!(sim_core::edition::Edition::LATEST);
+        }
     }
     let mut text: String = comments.iter().map(|words| format!("# {words}\n")).collect();
     // A plain value after a table would belong to that table.
@@ -166,10 +169,11 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
 }
 
 /// The keys of a scenario in the order in which people write them.
-const ORDER: [&str; 25] = [
+const ORDER: [&str; 26] = [
     "name",
     "known",
     "defaults",
+    "edition",
     "corrections",
     "horizon",
     "linger",

@@ -12,7 +12,7 @@ use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::Workload;
 
-use super::{Draft, spoken};
+use super::{Derivation, spoken};
 use crate::document::{items, text_of};
 use crate::pace;
 use crate::program::PROGRAM;
@@ -67,7 +67,7 @@ fn rounded_up(time: Duration, step: Duration) -> Duration {
     times(step, time.as_nanos().div_ceil(step.as_nanos()))
 }
 
-impl Draft<'_> {
+impl Derivation<'_> {
     /// Fills in the times; `None` if the protocol or the workload cannot be read.
     pub(super) fn times(&mut self) -> Option<Timing> {
         let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes));

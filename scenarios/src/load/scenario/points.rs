@@ -5,7 +5,6 @@ use std::sync::Arc;
 use serde_json::Value as Json;
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::defaults::DEFAULTS;
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
 use crate::draw::Draw;
@@ -110,14 +109,6 @@ impl Grid<'_> {
         Combination { points, covered, wrong }
     }
 
-    /// The version of the defaults that the scenario was written for.
-    fn defaults(&self) -> u32 {
-        match self.root.get("defaults").map(|it| &it.value) {
-            Some(Value::Integer(version)) => u32::try_from(*version).unwrap_or(DEFAULTS),
-            _ => DEFAULTS,
-        }
-    }
-
     /// Adds points with drawn settings to the last one, which has those of the scenario. Settings that the
     /// protocol refuses are drawn again.
     fn draw(
@@ -128,7 +119,7 @@ impl Grid<'_> {
     ) {
         let Some(first) = points.pop() else { return };
         let is_set = |path: &str| document.at(path).is_some();
-        let draw = Draw::around(first.entry, &first.resolved(), self.defaults(), is_set);
+        let draw = Draw::around(first.entry, &first.resolved(), first.defaults(), is_set);
         let build = |settings: Vec<(String, Json)>| {
             let (mut document, mut params) = (document.clone(), params.clone());
             for (path, value) in settings {

@@ -308,70 +308,47 @@ impl Scale {
     }
 }
 
-/// What each side survives with its nodes, and where its settings are others.
-pub(crate) fn facts(sides: &[Side]) -> Vec<String> {
-    let known: Vec<(&str, &About)> =
-        sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect();
-    let settings: Vec<BTreeMap<String, String>> =
-        known.iter().map(|(_, about)| leaves(&about.settings)).collect();
-    let differs =
-        |path: &String| settings.iter().any(|other| other.get(path) != settings[0].get(path));
-    let mut lines = Vec::new();
-    for ((label, about), own) in known.iter().zip(&settings) {
-        let survives = about.survives.iter().take(NAMED).map(|(nodes, tolerance)| {
-            format!("{nodes} node{} survive {tolerance}", plural(u64::from(*nodes)))
-        });
-        let place = if about.clients_on_network { "on the network" } else { "at its nodes" };
-        let survives = survives.collect::<Vec<_>>().join("; ");
-        lines.push(format!("  {label}  {survives}; clients {place}"));
-        let others = own.iter().filter(|(path, value)| differs(path) && *value != "[]");
-        let others = others.map(|(path, value)| {
-            format!("{}={value}", path.strip_prefix("protocol.").unwrap_or(path))
-        });
-        let others: Vec<String> = others.collect();
-        if !others.is_empty() {
-            lines.push(format!("    settings that differ: {}", others.join(", ")));
-        }
-    }
-    lines
-}
-
-/// What differs between the sides in more than their protocols: what they survive, and settings that several have.
-pub(crate) fn unequal(sides: &[Side]) -> Vec<String> {
+/// What differs between the sides beyond their protocols: what they survive, and settings that several have.
+/// With `is_whole`, also what they have in common of the first, and where their clients are.
+pub(crate) fn unequal(sides: &[Side], is_whole: bool) -> Vec<String> {
     let known: Vec<(&str, &About)> =
         sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect();
     let settings: Vec<_> = known.iter().map(|(_, about)| leaves(&about.settings)).collect();
-    let is_alike = known.iter().all(|(_, about)| about.survives == known[0].1.survives);
-    let lines = known.iter().zip(&settings).filter_map(|((label, about), own)| {
-        let survives = about.survives.iter().take(NAMED).filter(|_| !is_alike);
-        let survives = survives.map(|(nodes, tolerance)| {
-            format!("{nodes} node{} survive {tolerance}", plural(u64::from(*nodes)))
-        });
-        let differs = |(path, value): &(&String, &String)| {
-            known.iter().zip(&settings).any(|((_, other), theirs)| match theirs.get(*path) {
-                Some(theirs) => theirs != *value,
-                None => {
-                    !path.starts_with("protocol.")
-                        || other.settings["protocol"]["kind"] == about.settings["protocol"]["kind"]
-                }
-            })
-        };
-        let others = own
-            .iter()
-            .filter(differs)
-            .map(|(path, value)| format!("{}={value}", path.trim_start_matches("protocol.")));
-        let told: Vec<String> = survives.chain(others).chain(caveat(about)).collect();
-        (!told.is_empty()).then(|| format!("  {label}: {}", told.join("; ")))
-    });
-    lines.collect()
-}
-
-/// What no setting can make equal, which a protocol states as `x-caveat` in the schema of its settings.
-fn caveat(about: &About) -> Option<String> {
-    let entry = crate::registry::entries()
-        .iter()
-        .find(|it| about.settings["protocol"]["kind"] == it.name)?;
-    crate::registry::caveat(entry)
+    let mut lines = Vec::new();
+    for ((label, about), own) in known.iter().zip(&settings) {
+        let kind = &about.settings["protocol"]["kind"];
+        let mut clauses = Vec::new();
+        if is_whole || known.iter().any(|(_, other)| other.survives != about.survives) {
+            clauses.extend(about.survives.iter().take(NAMED).map(|(nodes, tolerance)| {
+                format!("{nodes} node{} survive {tolerance}", plural(u64::from(*nodes)))
+            }));
+        }
+        if is_whole {
+            let place = if about.clients_on_network { "on the network" } else { "at its nodes" };
+            clauses.push(format!("clients {place}"));
+        }
+        for (path, value) in own {
+            let differs =
+                known.iter().zip(&settings).any(|((_, other), theirs)| match theirs.get(path) {
+                    Some(theirs) => theirs != value,
+                    None if is_whole => value != "[]",
+                    None => {
+                        !path.starts_with("protocol.")
+                            || other.settings["protocol"]["kind"] == *kind
+                    }
+                });
+            if differs {
+                clauses.push(format!("{}={value}", path.trim_start_matches("protocol.")));
+            }
+        }
+        // What no setting can make equal.
+        clauses
+            .extend(kind.as_str().and_then(crate::point::entry).and_then(crate::registry::caveat));
+        if !clauses.is_empty() {
+            lines.push(format!("  {label}: {}", clauses.join("; ")));
+        }
+    }
+    lines
 }
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.

@@ -64,7 +64,10 @@ pub(crate) fn screen(compared: &Compared<'_>) -> (Screen, Topic) {
     let Some(headline) = compared.headline else { return (screen, Topic::Other) };
     screen.block(table(compared, headline));
     screen.block(
-        unequal(compared.sides).iter().flat_map(|line| wrapped(line, "    ", WIDTH)).collect(),
+        unequal(compared.sides, false)
+            .iter()
+            .flat_map(|line| wrapped(line, "    ", WIDTH))
+            .collect(),
     );
     let topic = match &headline.metric {
         _ if compared.has_overload() => Topic::Overload,

@@ -8,6 +8,7 @@ use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::stores::{MessageStore, RecordStore, Store, TimerNames};
 use crate::interface::workload;
 use crate::values::corrections::Correction;
+use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
 use crate::values::signature::Signer;
@@ -71,6 +72,12 @@ impl<P: Protocol> Context<'_, P> {
     #[inline]
     pub const fn client(&self) -> Option<ClientId> {
         self.call.common.cluster.client_at(self.call.me)
+    }
+
+    /// Returns the edition of this run, and the settings of [`Protocol::EXTRA_KEYS`].
+    #[inline]
+    pub fn extras(&self) -> &Extras {
+        self.call.common.extras
     }
 
     /// Returns whether this run has a repair that changes what the protocol does.

@@ -11,26 +11,30 @@ use crate::kernel::host::{ErasedExperiment, ProtocolHost};
 use crate::results::exploration::{Bounds, Position};
 use crate::results::outcome::Outcome;
 use crate::results::trace::{NodeState, Trace};
+use crate::values::extras::Extras;
 use crate::values::id::NodeSet;
 use crate::values::time::{Duration, Time};
 
+/// An experiment with its edition and additional settings.
+pub(crate) type Runnable<'a> = (&'a dyn ErasedExperiment, &'a Extras);
+
 /// Hands the world of a seed to `run`. If that returns the corrupt nodes, the run is reported.
 fn with_world(
-    experiment: &dyn ErasedExperiment,
+    (experiment, extras): Runnable<'_>,
     seed: u64,
     keep: Keep,
     run: &mut dyn FnMut(World<'_>) -> Option<NodeSet>,
 ) -> Vec<Section> {
     let (setup, workload, contract) = experiment.parts();
     let keeps_history = matches!(keep, Keep::Trace | Keep::History);
-    experiment.host(&contract.promise, seed, keeps_history, &mut |host| {
-        run(World::new(host, setup, workload, &contract, seed, keep))
+    experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
+        run(World::new(host, (setup, extras), workload, &contract, seed, keep))
     })
 }
 
 /// Runs one seed to its end. A panic, of the protocol or of a checker, is a verdict.
 fn complete(
-    experiment: &dyn ErasedExperiment,
+    experiment: Runnable<'_>,
     seed: u64,
     keep: Keep,
     is_reported: bool,
@@ -64,55 +68,48 @@ impl Ended {
 }
 
 /// Keeps the outcome alone.
-pub(crate) fn run(experiment: &dyn ErasedExperiment, seed: u64) -> Outcome {
+pub(crate) fn run(experiment: Runnable<'_>, seed: u64) -> Outcome {
     complete(experiment, seed, Keep::Nothing, false).0.outcome
 }
 
 /// Returns the horizon from which on liveness can be judged.
-pub(crate) fn horizon_needed(experiment: &dyn ErasedExperiment, seed: u64) -> Option<Duration> {
+pub(crate) fn horizon_needed(experiment: Runnable<'_>, seed: u64) -> Option<Duration> {
     let (Ended { judged_from, .. }, _) = complete(experiment, seed, Keep::Nothing, false);
     judged_from.map(|from| from.since(Time::ZERO))
 }
 
 /// Keeps the digest of all steps.
-pub(crate) fn run_with_contents(experiment: &dyn ErasedExperiment, seed: u64) -> (Outcome, u64) {
+pub(crate) fn run_with_contents(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
     let (Ended { outcome, contents, .. }, _) = complete(experiment, seed, Keep::Contents, false);
     (outcome, contents)
 }
 
 /// Keeps everything that happened.
-pub(crate) fn trace(experiment: &dyn ErasedExperiment, seed: u64) -> (Outcome, Trace) {
+pub(crate) fn trace(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace) {
     let (Ended { outcome, trace, .. }, _) = complete(experiment, seed, Keep::Trace, false);
     (outcome, trace)
 }
 
 /// Keeps the states of the nodes that took part in these events.
-pub(crate) fn states(
-    experiment: &dyn ErasedExperiment,
-    seed: u64,
-    events: Range<u64>,
-) -> Vec<NodeState> {
+pub(crate) fn states(experiment: Runnable<'_>, seed: u64, events: Range<u64>) -> Vec<NodeState> {
     complete(experiment, seed, Keep::States(events.start, events.end), false).0.states
 }
 
 /// Keeps the report and the trace.
-pub(crate) fn report(
-    experiment: &dyn ErasedExperiment,
-    seed: u64,
-) -> (Outcome, Trace, Vec<Section>) {
+pub(crate) fn report(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace, Vec<Section>) {
     let (Ended { outcome, trace, .. }, sections) = complete(experiment, seed, Keep::Trace, true);
     (outcome, trace, sections)
 }
 
 /// Keeps the report.
-pub(crate) fn sections(experiment: &dyn ErasedExperiment, seed: u64) -> (Outcome, Vec<Section>) {
+pub(crate) fn sections(experiment: Runnable<'_>, seed: u64) -> (Outcome, Vec<Section>) {
     let (Ended { outcome, .. }, sections) = complete(experiment, seed, Keep::History, true);
     (outcome, sections)
 }
 
 /// Follows an order of choices, and says what may come after it.
 pub(crate) fn explore(
-    experiment: &dyn ErasedExperiment,
+    experiment: Runnable<'_>,
     (seed, order, bounds): (u64, &[u16], Bounds),
 ) -> Position {
     let explored = catch_unwind(AssertUnwindSafe(|| {
@@ -129,7 +126,7 @@ pub(crate) fn explore(
 
 /// The words of an order of choices, as a scenario has them.
 pub(crate) fn words_of_order(
-    experiment: &dyn ErasedExperiment,
+    experiment: Runnable<'_>,
     (seed, order, bounds): (u64, &[u16], Bounds),
 ) -> Vec<String> {
     let mut words = Vec::new();
@@ -143,10 +140,11 @@ pub(crate) fn words_of_order(
 /// Keeps what the checkers were shown, which has the types of the protocol.
 pub(crate) fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Outcome, History<P>) {
     let (setup, workload, contract) = experiment.parts();
-    let mut host = None;
+    let (mut host, extras) = (None, &Extras::of(&setup.corrections));
     let outcome = catch_unwind(AssertUnwindSafe(|| {
-        let host = host.insert(ProtocolHost::new(experiment, &contract.promise, seed, true));
-        World::new(host, setup, workload, &contract, seed, Keep::History).run().outcome
+        let host =
+            host.insert(ProtocolHost::new(experiment, &contract.promise, extras, seed, true));
+        World::new(host, (setup, extras), workload, &contract, seed, Keep::History).run().outcome
     }));
     (
         outcome.unwrap_or_else(|payload| Outcome::panicked(seed, message_of(payload))),

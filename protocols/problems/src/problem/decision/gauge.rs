@@ -1,6 +1,7 @@
 //! Metrics of decisions: whether the decision was correct, and its worth to the agents.
 
 use sim_core::checker::End;
+use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
@@ -11,7 +12,7 @@ use super::super::measures::{LOAD, amount, measure, point};
 use super::agents::Agent;
 use super::behavior::AgentBehavior;
 use super::opinion::WORTH_MAX;
-use super::{Case, Choice, Conclusion, Propose};
+use super::{Case, Choice, Conclusion, Load, Propose};
 
 /// The measurements, in the order of [`Worth::measures`].
 const ALL: &[Described] = &[
@@ -59,6 +60,12 @@ const ALL: &[Described] = &[
         "worth lost by the decision",
         "mean worth of the best option minus that of the decided one, for the sincere agents",
     ),
+    amount(
+        "condorcet_ratio",
+        More,
+        "Condorcet winners elected",
+        "1 if the option was decided that the sincere agents prefer to each other one by a majority, else 0; empty if there is no such option",
+    ),
 ];
 
 /// The metrics.
@@ -103,14 +110,30 @@ pub(super) struct Worth {
     case: Case,
     /// How many options have a stated worth: all or none.
     valued: u8,
+    edition: Edition,
+    /// The option that holds if no agent decides.
+    default: Option<Choice>,
     corrupt: NodeSet,
     /// What the nodes that decided did, in order.
     decided: Vec<(NodeId, Choice)>,
 }
 
 impl Worth {
-    pub(super) const fn of(case: Case, valued: u8) -> Self {
-        Self { case, valued, corrupt: NodeSet::EMPTY, decided: Vec::new() }
+    /// The gauge of a load that was drawn; `None` if it has no case.
+    pub(super) fn of(load: &Load, edition: Edition, default: Option<Choice>) -> Option<Self> {
+        let valued = if load.worth.is_empty() { 0 } else { load.count() };
+        let case = load.case.clone()?;
+        Some(Self { case, valued, edition, default, corrupt: NodeSet::EMPTY, decided: Vec::new() })
+    }
+
+    /// Whether more sincere agents prefer `one` to `other` than the reverse.
+    fn beats(&self, one: Choice, other: Choice) -> bool {
+        let prefer = |first, second| {
+            self.sincere()
+                .filter(|agent| agent.thinks.worth(first) > agent.thinks.worth(second))
+                .count()
+        };
+        prefer(one, other) > prefer(other, one)
     }
 
     /// The agents whose good counts.
@@ -172,7 +195,7 @@ impl Worth {
     }
 
     fn measures(&self) -> Vec<Measure> {
-        let decided = self.decisions().next();
+        let decided = self.decisions().next().or(self.default);
         let of_decided = |of: &dyn Fn(Choice) -> Option<f64>| measure(decided.and_then(of));
         let truth = self.case.truth;
         let share = |hit: bool| if hit { 1.0 } else { 0.0 };
@@ -185,6 +208,9 @@ impl Worth {
         let sybils = self.case.agents.iter().filter(is_sybil).count();
         let thought = self.case.agents.iter().map(|agent| Some(agent.thinks.favourite()));
         let right_opinions = thought.filter(|favourite| *favourite == truth).count() as f64;
+        let beats_all = |one: &Choice| all().all(|other| other == *one || self.beats(*one, other));
+        let condorcet_winner =
+            if self.edition >= Edition::V4 { all().find(beats_all) } else { None };
         vec![
             measure(truth.map(|_| share(decided == truth))),
             measure(truth.map(|_| share(decided.is_some() && decided != truth))),
@@ -201,6 +227,7 @@ impl Worth {
                 let best = all().filter_map(|option| self.welfare(option)).fold(0.0, f64::max);
                 Some(best - self.welfare(decided)?)
             }),
+            measure(condorcet_winner.map(|winner| share(decided == Some(winner)))),
         ]
     }
 }

@@ -1,0 +1,135 @@
+//! The passes over one point of a scenario.
+
+use serde_json::json;
+use sim_core::edition::Edition;
+use sim_core::settings::{Origin, Settings};
+use sim_core::simulation::Entry;
+
+use super::{Draft, LayerError, POINT, Step};
+use crate::defaults::{Change, DEFAULTS, Defaults, NEWEST, schemas};
+use crate::derived::{self, Assumed, Derived, Timing};
+use crate::diagnostic::Diagnostic;
+use crate::document::text_of;
+use crate::values::section;
+use crate::{form, presets, program, regions};
+
+/// What the passes over a point find out.
+pub(crate) struct Context {
+    /// What missing keys mean.
+    pub(crate) defaults: Defaults,
+    /// Under which release's rules it runs.
+    pub(crate) edition: Edition,
+    /// Its protocol, unless that is among the errors.
+    pub(crate) entry: Option<&'static Entry>,
+    pub(crate) derived: Derived,
+}
+
+/// Runs the passes.
+pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
+    let (defaults, edition) = (Defaults(DEFAULTS), Edition::LATEST);
+    let context = Context { defaults, edition, entry: None, derived: Derived::default() };
+    Draft::run(root, context, POINT).map_err(|error| match error {
+        LayerError::Wrong(errors) => errors,
+        LayerError::Error(error) => vec![Diagnostic::new("E0900", error.to_string(), Origin(0))],
+    })
+}
+
+/// Chooses the version of the defaults and the edition.
+pub(super) fn choose_rules(draft: &mut Draft<Context>) -> Step {
+    let Draft { root, errors, context } = draft;
+    // Only the releases up to the third wrote `corrections` without `edition`.
+    let is_stored = root.get("corrections").is_some();
+    let unnamed = if is_stored { Edition::V3 } else { Edition::LATEST };
+    context.edition = section(root, "edition", errors).unwrap_or(unnamed);
+
+    // The earlier defaults need both keys, so a file that lacks one was not written for them.
+    let is_complete = root.get("horizon").is_some() && root.at("protocol.nodes").is_some();
+    let written = section(root, "defaults", errors);
+    let version = written.unwrap_or(if is_complete || is_stored { DEFAULTS } else { NEWEST });
+    context.defaults = Defaults(version);
+    if !(1..=NEWEST).contains(&version) {
+        let origin = root.get("defaults").map_or(Origin(0), |written| written.origin);
+        let error = Diagnostic::new("E0302", "invalid value for `defaults`", origin);
+        errors.push(error.label(format!("a version of the defaults, from 1 to {NEWEST}")));
+    }
+    if written.is_none() && is_complete && !is_stored {
+        let words = format!(
+            "defaults = {DEFAULTS}, since `nodes` stands under [protocol]; defaults = {NEWEST} adds varying \
+             delays, CPU time and fsync"
+        );
+        let assumed =
+            Assumed { path: "defaults".to_owned(), words, reason: "from the form of the file" };
+        context.derived.assumed.push(assumed);
+    }
+    Ok(())
+}
+
+/// Writes what the first release took for granted.
+pub(super) fn apply_first_defaults(draft: &mut Draft<Context>) -> Step {
+    if draft.context.defaults.has(Change::ClientsApart) {
+        return Ok(());
+    }
+    draft.set_default("linger", &json!("0s"));
+    draft.set_default("workload.clients_at", &json!("node"));
+    if let Some("voting" | "consensus-builder") = draft.root.at("protocol.kind").and_then(text_of) {
+        draft.set_default("protocol.equal", &json!("listed"));
+    }
+    Ok(())
+}
+
+pub(super) fn assign_regions(draft: &mut Draft<Context>) -> Step {
+    regions::all_alike(&mut draft.root);
+    regions::deal_out(&mut draft.root);
+    Ok(())
+}
+
+pub(super) fn expand_faults(draft: &mut Draft<Context>) -> Step {
+    form::faults(&mut draft.root);
+    Ok(())
+}
+
+pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
+    match program::protocol_of(&draft.root) {
+        Ok(entry) => draft.context.entry = Some(entry),
+        Err(error) => draft.errors.push(error),
+    }
+    Ok(())
+}
+
+pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
+    if let Some(entry) = draft.context.entry {
+        draft.errors.extend(presets::apply(&mut draft.root, entry, draft.context.defaults).err());
+    }
+    Ok(())
+}
+
+/// Sets the keys of the protocol whose default in this version is not that of its `Config`.
+pub(super) fn apply_protocol_defaults(draft: &mut Draft<Context>) -> Step {
+    let Some(entry) = draft.context.entry else { return Ok(()) };
+    for (key, schema) in schemas(entry).iter() {
+        if let Some(value) = draft.context.defaults.value(schema) {
+            draft.set_default(&format!("protocol.{key}"), value);
+        }
+    }
+    Ok(())
+}
+
+/// Derives nodes, distances, costs, timeouts and times from what the scenario says.
+pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
+    section::<Timing>(&draft.root, Timing::KEY, &mut draft.errors);
+    if !draft.context.defaults.has(Change::Derives) {
+        return Ok(());
+    }
+    // Without a protocol nothing follows, and all of it would be reported as missing.
+    let Some(entry) = draft.context.entry else { return draft.stop_at_errors() };
+    draft.context.derived = derived::fill_in(&mut draft.root, entry, &mut draft.errors);
+    Ok(())
+}
+
+/// Gives a time to each fault that has none.
+pub(super) fn schedule_faults(draft: &mut Draft<Context>) -> Step {
+    if let Some(entry) = draft.context.entry {
+        derived::fill_in_moments(&mut draft.root, entry);
+    }
+    Ok(())
+}

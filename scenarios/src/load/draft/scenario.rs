@@ -1,0 +1,191 @@
+//! The passes over the merged files of a scenario.
+
+use std::path::Path;
+
+use serde_json::json;
+use sim_core::settings::{Settings, Value};
+use sim_core::simulation::Entry;
+
+use super::file::{append, unify_names};
+use super::{Draft, LayerError, SCENARIO, Step};
+use crate::catalog::Find;
+use crate::defaults::NEWEST;
+use crate::derived::usual_nodes;
+use crate::diagnostic::{Diagnostic, clean};
+use crate::document::{merge, splice};
+use crate::setting_names::stored;
+use crate::sources::Sources;
+use crate::{data, form, phrase, program, registry};
+
+/// What the passes over a scenario know.
+pub(crate) struct Context<'a> {
+    pub(crate) profile: Option<&'a str>,
+    /// The arguments of `--set`.
+    pub(crate) set: &'a [String],
+    /// The folder of its file.
+    pub(crate) folder: Option<&'a Path>,
+    /// Whether it is, or extends, the default scenario of a protocol.
+    pub(crate) is_of_protocol: bool,
+    pub(crate) sources: &'a mut Sources,
+    pub(crate) find: Find<'a>,
+}
+
+/// Runs the passes. Returns the tree, and the errors that did not stop them.
+pub(crate) fn prepare(
+    root: Settings,
+    context: Context<'_>,
+) -> Result<(Settings, Vec<Diagnostic>), LayerError> {
+    let Draft { root, errors, .. } = Draft::run(root, context, SCENARIO)?;
+    Ok((root, errors))
+}
+
+pub(super) fn merge_profile(draft: &mut Draft<Context<'_>>) -> Step {
+    let Context { profile, folder, sources, find, .. } = &mut draft.context;
+    apply_profile(&mut draft.root, *profile, sources, &mut draft.errors);
+    Ok(data::read_later(&mut draft.root, *folder, find, sources)?)
+}
+
+pub(super) fn merge_command_line(draft: &mut Draft<Context<'_>>) -> Step {
+    let Context { set, sources, find, .. } = &mut draft.context;
+    for argument in *set {
+        apply_set(&mut draft.root, argument, sources, &mut draft.errors);
+    }
+    Ok(data::read_later(&mut draft.root, None, find, sources)?)
+}
+
+/// Fills in what the name of a protocol stood for before these settings were derived.
+pub(super) fn restore_earlier_default_scenario(draft: &mut Draft<Context<'_>>) -> Step {
+    let defaults = draft.root.get("defaults").and_then(|it| it.read::<u32>().ok());
+    if draft.context.is_of_protocol
+        && defaults.is_some_and(|version| version < NEWEST)
+        && let Ok(entry) = program::protocol_of(&draft.root)
+    {
+        draft.set_default("horizon", &json!("30s"));
+        draft.set_default("patience", &json!("10s"));
+        draft.set_default("protocol.nodes", &json!(usual_nodes(entry)));
+    }
+    Ok(())
+}
+
+pub(super) fn expand_each_region(draft: &mut Draft<Context<'_>>) -> Step {
+    form::each_region(&mut draft.root, &mut draft.errors);
+    Ok(())
+}
+
+/// Replaces lines such as `outage = "max < 1s"` by tables.
+pub(super) fn expand_limits(draft: &mut Draft<Context<'_>>) -> Step {
+    phrase::expand(&mut draft.root, draft.context.sources, &mut draft.errors);
+    Ok(())
+}
+
+/// Lays the profile of this name over the document.
+pub fn apply_profile(
+    root: &mut Settings,
+    wanted: Option<&str>,
+    sources: &mut Sources,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let Value::Table(fields) = &mut root.value else { return };
+    let profiles = fields.remove("profile").map_or_else(Settings::empty, |field| field.settings);
+    let Some(wanted) = wanted else { return };
+    let Some(profile) = profiles.get(wanted) else {
+        let names: Vec<&str> = match &profiles.value {
+            Value::Table(names) => names.keys().map(String::as_str).collect(),
+            _ => Vec::new(),
+        };
+        let source = sources.add("--profile", wanted);
+        let origin = sources.place(source, 0..wanted.len());
+        let error = if names.is_empty() {
+            Diagnostic::new("E0104", "the scenario has no profiles", origin).label(format!(
+                "leave out --profile, or add [profile.{}] to the scenario",
+                clean(wanted)
+            ))
+        } else {
+            let title = format!("the scenario has no profile `{}`", clean(wanted));
+            Diagnostic::unknown("E0104", title, origin, wanted, &names)
+        };
+        errors.push(error);
+        return;
+    };
+    let mut profile = profile.clone();
+    sources.stamp(&mut profile, wanted);
+    *root = merge(std::mem::replace(root, Settings::empty()), profile);
+    form::hand_down(root);
+    append(root, errors);
+}
+
+/// Lays a `--set key=value` over the document.
+pub fn apply_set(
+    root: &mut Settings,
+    argument: &str,
+    sources: &mut Sources,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let source = sources.add("--set", argument);
+    let Some((path, _)) = argument.split_once('=') else {
+        let origin = sources.place(source, 0..argument.len());
+        let error = Diagnostic::new("E0105", "`--set` needs a key and a value", origin);
+        errors.push(error.label("write network.loss=5%"));
+        return;
+    };
+    let key = sources.place(source, 0..path.len());
+    let value = argument[path.len() + 1..].trim().trim_matches('"');
+    match stored(path.trim()) {
+        "protocol.kind" => narrow_protocols(root, &|kind| kind == value),
+        // A planted bug belongs to one protocol or a few.
+        "protocol.mutant" => {
+            let has_it = |entry: &&Entry| entry.mutants.iter().any(|mutant| mutant.id == value);
+            let kinds: Vec<&str> =
+                registry::entries().iter().filter(has_it).map(|it| it.name).collect();
+            narrow_protocols(root, &|kind| kinds.contains(&kind));
+        }
+        _ => {}
+    }
+    let result = match sources.parse_value(source, path.len() + 1..argument.len()) {
+        Ok(value) => splice(root, stored(path.trim()), key, value),
+        Err(more) => return errors.extend(more),
+    };
+    if let Err(reason) = result {
+        let error = Diagnostic::new("E0105", "invalid path of a setting", key);
+        errors.push(error.label(clean(&reason)));
+    }
+    unify_names(root, sources, errors);
+    append(root, errors);
+}
+
+/// The path that a `--set key=value` sets.
+pub fn key_of(argument: &str) -> &str {
+    stored(argument.split_once('=').map_or(argument, |(key, _)| key).trim())
+}
+
+/// Of several protocols, leaves those of some kinds: of `[[protocol]]` tables, and of an axis over
+/// `protocol.kind`. If none is left, all stay, and the error names them.
+fn narrow_protocols(root: &mut Settings, is_wanted: &dyn Fn(&str) -> bool) {
+    let narrow = |settings: &mut Settings, kind_of: &dyn Fn(&Settings) -> Option<Value>| {
+        let Value::List(all) = &mut settings.value else { return };
+        let is_left =
+            |item: &Settings| matches!(kind_of(item), Some(Value::Text(kind)) if is_wanted(&kind));
+        if all.iter().any(is_left) {
+            all.retain(is_left);
+        }
+    };
+    let Value::Table(fields) = &mut root.value else { return };
+    if let Some(field) = fields.get_mut("protocol") {
+        narrow(&mut field.settings, &|table| table.get("kind").map(|kind| kind.value.clone()));
+        if let Value::List(tables) = &field.settings.value
+            && let [only] = &tables[..]
+        {
+            field.settings = only.clone();
+        }
+    }
+    let axis = fields.get_mut("sweep").and_then(|sweep| match &mut sweep.settings.value {
+        Value::Table(sweep) => match &mut sweep.get_mut("over")?.settings.value {
+            Value::Table(over) => over.get_mut("protocol.kind"),
+            _ => None,
+        },
+        _ => None,
+    });
+    if let Some(axis) = axis {
+        narrow(&mut axis.settings, &|kind| Some(kind.value.clone()));
+    }
+}

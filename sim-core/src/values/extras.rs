@@ -1,0 +1,118 @@
+//! What an experiment has beyond the released types, which cannot get a field.
+//!
+//! A setting that is added to a released `Config` or `Load` is a field of a private struct, which the protocol or
+//! the problem names in its `EXTRA_KEYS`. Scenario files, the schema and `explain` show it like any other.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value as Json};
+
+use super::corrections::Correction;
+use super::edition::Edition;
+use super::settings::{Settings, SettingsError, SettingsErrorKind};
+
+type Typed = Arc<dyn Any + Send + Sync>;
+
+/// The edition of a run and its additional settings.
+#[derive(Clone, Debug)]
+pub struct Extras {
+    edition: Edition,
+    settings: Vec<Typed>,
+}
+
+impl Extras {
+    /// Those of a new run without additional settings.
+    pub(crate) const LATEST: Self = Self { edition: Edition::LATEST, settings: Vec::new() };
+
+    /// Those of an experiment that a program builds: the latest edition, unless it lacks a correction.
+    pub(crate) fn of(corrections: &[Correction]) -> Self {
+        let has_all = Correction::ALL.iter().all(|it| corrections.contains(it));
+        Self { edition: if has_all { Edition::LATEST } else { Edition::V3 }, ..Self::LATEST }
+    }
+
+    /// Returns under which release's rules the run is made.
+    #[inline]
+    pub const fn edition(&self) -> Edition {
+        self.edition
+    }
+
+    pub(crate) const fn set_edition(&mut self, edition: Edition) {
+        self.edition = edition;
+    }
+
+    /// Returns the additional settings of type `T`; their defaults if the experiment was built without them.
+    pub fn settings<T: Any + Clone + Default>(&self) -> T {
+        self.settings.iter().find_map(|it| it.downcast_ref()).cloned().unwrap_or_default()
+    }
+
+    /// Reads the additional keys of a section. Returns the other keys, and the additional ones with their defaults.
+    pub(crate) fn take(
+        &mut self,
+        keys: Option<ExtraKeys>,
+        section: &Settings,
+    ) -> Result<(Settings, Map<String, Json>), SettingsError> {
+        let Some(keys) = keys else { return Ok((section.clone(), Map::new())) };
+        let (own, others) = section.split(keys.names);
+        let (typed, resolved) = (keys.read)(&own)?;
+        self.settings.push(typed);
+        Ok((others, resolved))
+    }
+}
+
+type Read = fn(&Settings) -> Result<(Typed, Map<String, Json>), SettingsError>;
+
+/// The additional keys of `[protocol]` or `[workload]`.
+#[derive(Clone, Copy, Debug)]
+pub struct ExtraKeys {
+    names: &'static [&'static str],
+    read: Read,
+    schema: fn(&mut SchemaGenerator) -> Schema,
+}
+
+impl ExtraKeys {
+    /// The keys `names`, which are the fields of `T`.
+    pub const fn of<T>(names: &'static [&'static str]) -> Self
+    where
+        T: Any + Send + Sync + DeserializeOwned + Serialize + JsonSchema,
+    {
+        let read: Read = |settings| {
+            let typed: T = settings.read()?;
+            let resolved = serde_json::to_value(&typed).unwrap_or_default();
+            Ok((Arc::new(typed), resolved.as_object().cloned().unwrap_or_default()))
+        };
+        Self { names, read, schema: T::json_schema }
+    }
+
+    /// Adds the keys to the schema of their section.
+    pub(crate) fn describe(
+        keys: Option<Self>,
+        mut section: Schema,
+        generator: &mut SchemaGenerator,
+    ) -> Schema {
+        if let Some(keys) = keys
+            && let Some(Json::Object(own)) = (keys.schema)(generator).remove("properties")
+            && let Some(all) = section
+                .ensure_object()
+                .entry("properties")
+                .or_insert(Map::new().into())
+                .as_object_mut()
+        {
+            all.extend(own);
+        }
+        section
+    }
+
+    /// Adds the keys to those that an error about an unknown key of their section suggests.
+    pub(crate) fn suggest(keys: Option<Self>, mut error: SettingsError) -> SettingsError {
+        if let (Some(keys), SettingsErrorKind::UnknownKey { expected, .. }) =
+            (keys, &mut error.fault)
+        {
+            expected.extend(keys.names);
+        }
+        error
+    }
+}
