@@ -47,7 +47,8 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let words = match short_form::write_out(&words, &cli::command()) {
         Ok(Some(written)) => {
             written.notes.iter().for_each(|note| terminal.note(note));
-            let asked = written.asked.iter().map(|asked| format!("asked    {asked}"));
+            let heads = ["asked"].into_iter().chain(std::iter::repeat(""));
+            let asked = heads.zip(&written.asked).map(|(head, asked)| format!("{head:9}{asked}"));
             asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
             written.words
         }
@@ -104,10 +105,13 @@ fn run_with(cli: Cli, flags: &Flags) -> u8 {
         Command::Fuzz(args) => {
             command::fuzz::fuzz_with(&args, &flags.fuzz, cli.format, &mut terminal)
         }
-        Command::Check(args) => command::check::check(&args, cli.format, &mut terminal),
+        Command::Check(args) => match &flags.check {
+            Some(flags) => command::check::check_as(&args, flags.object, cli.format, &mut terminal),
+            None => command::check::check(&args, cli.format, &mut terminal),
+        },
         #[cfg(feature = "charts")]
         Command::Frontier(args) => command::frontier::frontier(&args, cli.format, &mut terminal),
-        Command::Fmt(args) => command::fmt::fmt(&args, &mut terminal),
+        Command::Fmt(args) => command::fmt::fmt_as(&args, cli.format, &mut terminal),
         Command::List(args) => command::list::list(&args, cli.format, &mut terminal),
         Command::Explain(args) => command::explain::explain(&args, cli.format, &mut terminal),
         #[cfg(feature = "charts")]

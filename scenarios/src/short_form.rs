@@ -5,23 +5,26 @@
 
 mod fault_defaults;
 mod word;
+mod inherited;
 
-use std::cell::LazyCell;
 use std::ffi::OsString;
-use std::ops::Deref;
 use std::path::Path;
 
 use clap::Command;
 use serde_json::json;
 
+use self::inherited::Inherited;
 use self::word::{Word, is_varied};
 use crate::catalog::{self, PROTOCOL, Prefer};
 use crate::diagnostic::{clean, nearest};
-use crate::document::items;
 use crate::error::Error;
-use crate::point::{self, Point, inline};
-use crate::scenario::{self, Overrides};
+use crate::layers::key_of;
+use crate::point::{self, inline};
+use crate::scenario::{self, Overrides, Scenario};
 use crate::setting_names::LISTS;
+
+/// What liars do, unless their fault says it.
+const STRATEGY: &str = "adversary.strategy";
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
@@ -36,8 +39,8 @@ pub(crate) struct WrittenOut {
     pub(crate) words: Vec<OsString>,
     /// Which meaning was taken of each name that has two.
     pub(crate) notes: Vec<String>,
-    /// What was understood, if it is more than a name.
-    pub(crate) asked: Option<String>,
+    /// What was understood, if it is more than a name, and what follows from it.
+    pub(crate) asked: Vec<String>,
 }
 
 /// Writes a command line out; `None` if it has no short form in it.
@@ -83,7 +86,7 @@ pub(crate) fn write_out(
         return Ok(Some(WrittenOut {
             words: [words, &[missing.into()]].concat(),
             notes: Vec::new(),
-            asked: None,
+            asked: Vec::new(),
         }));
     }
     let has_words = named.is_none() || !meant.is_empty();
@@ -106,14 +109,35 @@ pub(crate) fn write_out(
     let (references, notes): (Vec<String>, Vec<_>) =
         scenarios.iter().map(|name| resolve(name)).unzip();
     let notes: Vec<String> = notes.into_iter().flatten().collect();
-    if !has_words && notes.is_empty() {
+    // Other commands look for failures, or work on the one that there is.
+    let is_judged = ["sweep", "run", "test"].contains(&chosen.get_name());
+    let flagged = if is_judged { flagged_paths(words) } else { Vec::new() };
+    if !has_words && notes.is_empty() && flagged.is_empty() {
         return Ok(None);
     }
-    let first_point = LazyCell::new(|| first_point(references.first()?));
+    let is_changed = !(meant.is_empty() && flagged.is_empty());
+    let scenario = if is_changed { references.first().and_then(|it| unchanged(it)) } else { None };
     for word in &mut meant {
-        word.find_section(&first_point)?;
+        word.find_section(scenario.as_ref().and_then(|scenario| scenario.points.first()))?;
     }
-    let Overrides { set, over, .. } = options(&meant, &first_point);
+    let is_strategy = |word: &Word| matches!(word, Word::Setting { path, .. } if path == STRATEGY);
+    let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    let has_strategy =
+        references.len() == 1 && first.is_some_and(|point| point.document().at(STRATEGY).is_some());
+    if !has_strategy && !meant.iter().any(is_strategy) {
+        meant.iter_mut().for_each(Word::arm);
+    }
+    let mut inherited = Inherited::of(scenario.as_ref(), references.len());
+    let long = meant.iter().map(Word::written_out).collect::<Result<Vec<_>, _>>()?;
+    let mut overrides = options(&long.concat(), &mut inherited);
+    let paths = overrides.set.iter().chain(&overrides.over).map(|it| key_of(it).to_owned());
+    let paths: Vec<String> = paths.chain(flagged).collect();
+    inherited.lift(&paths, &mut overrides);
+    // Seeds that are named are all run.
+    if paths.iter().any(|path| path == "sweep.seeds") {
+        taken.extend(words.iter().position(|word| word == "--quick"));
+    }
+    let Overrides { set, over, .. } = overrides;
     if let Some(over) = over.first().filter(|_| !has("over")) {
         let message = format!(
             "`{}` takes one value of a setting, but `{}` has several",
@@ -134,6 +158,7 @@ pub(crate) fn write_out(
     }
     let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
     let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
+    let asked = asked.into_iter().chain(inherited.notes).collect();
     Ok(Some(WrittenOut { words: long, notes, asked }))
 }
 
@@ -183,19 +208,28 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
         && catalog::find(word, None).is_err()
 }
 
-/// The first point of a scenario before words change it. Its errors are reported when it is run.
-fn first_point(reference: &str) -> Option<Point> {
+/// A scenario before the command line changes it. Its errors are reported when it is run.
+fn unchanged(reference: &str) -> Option<Scenario> {
     if reference == "-" {
         return None;
     }
-    let (mut read, _) =
-        scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?;
-    read.pop()?.points.into_iter().next()
+    scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?.0.pop()
+}
+
+/// The paths of nodes and faults that `--set` and `--over` change, and of what follows from them.
+fn flagged_paths(words: &[OsString]) -> Vec<String> {
+    let arguments = words.windows(2).filter(|pair| pair[0] == "--set" || pair[0] == "--over");
+    let paths = arguments.filter_map(|pair| pair[1].to_str()).map(key_of);
+    let named = ["protocol.nodes", "tolerates", "append.fault", "budget", "expect_failure"];
+    paths
+        .filter(|path| path.starts_with("fault") || named.contains(path))
+        .map(str::to_owned)
+        .collect()
 }
 
 /// The options that the words stand for.
-fn options(words: &[Word], first: &impl Deref<Target = Option<Point>>) -> Overrides {
-    let (mut overrides, mut faults) = (Overrides::default(), 0);
+fn options(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
+    let (mut overrides, mut faults) = (Overrides::default(), Vec::new());
     for word in words {
         match word {
             Word::Setting { path, value }
@@ -222,18 +256,18 @@ fn options(words: &[Word], first: &impl Deref<Target = Option<Point>>) -> Overri
             Word::Expectation { name, phrase } => {
                 overrides.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
             }
-            Word::Fault { keys, varied } => {
-                overrides.set.push(format!("append.fault={}", inline(&json!([keys]))));
-                for (key, values) in varied {
-                    let own = first
-                        .as_ref()
-                        .and_then(|it| Some(items(it.document().get("fault")?).len()));
-                    let own = own.unwrap_or(0);
-                    overrides.over.push(format!("fault[{}].{key}={values}", own + faults));
-                }
-                faults += 1;
-            }
+            Word::Fault { keys, varied } => faults.push((keys, varied)),
         }
+    }
+    // Before the other settings, which may change a key of a fault.
+    let settings = std::mem::take(&mut overrides.set);
+    let places =
+        inherited.place(&faults.iter().map(|(keys, _)| *keys).collect::<Vec<_>>(), &mut overrides);
+    overrides.set.extend(settings);
+    for (place, (_, varied)) in places.into_iter().zip(faults) {
+        overrides
+            .over
+            .extend(varied.iter().map(|(key, values)| format!("fault[{place}].{key}={values}")));
     }
     overrides
 }
@@ -274,7 +308,7 @@ mod tests {
         let expected = "synod sweep voting/tie -o out --over workload.rate=1/s,2/s --set network.loss=5% --set \
                         protocol.timeout=1s";
         assert_eq!(told, expected);
-        let crash = r#"--over fault[1].for=1s,2s --set append.fault=[{ for = "1s", kind = "crash", target = "n1" }]"#;
+        let crash = r#"--over fault[0].for=1s,2s --set fault[0]={ for = "1s", kind = "crash", target = "n1" }"#;
         assert_eq!(
             long("synod raft/leader-crash crash=n1 for=1s,2s"),
             format!("synod sweep raft/leader-crash {crash}")

@@ -102,14 +102,14 @@ fn an_update_is_everywhere_after_one_delay_of_its_broadcast() {
 }
 
 #[test]
-fn a_replica_that_is_down_for_good_is_waited_for_in_vain_and_the_time_is_censored() {
+fn a_replica_that_stays_down_is_not_waited_for() {
     let mut cut = crdt(3, Type::GSet, Sync::Delta);
     let crash = Fault::crash(Target::Node(NodeId(2)));
     cut.setup.faults = vec![FaultSpec::at(Duration::from_secs(1), crash)];
     let run = cut.run(0);
     assert_ne!(run.verdict, Verdict::Unsafe, "{run:?}");
-    assert!(matches!(run.metrics.converged_ms, Measure::Censored(_)), "{:?}", run.metrics);
-    assert!(matches!(gauge(&run, "convergence_ms"), Measure::Censored(_)), "{:?}", run.gauges);
+    assert!(matches!(run.metrics.converged_ms, Measure::Value(_)), "{:?}", run.metrics);
+    assert!(matches!(gauge(&run, "convergence_ms"), Measure::Value(_)), "{:?}", run.gauges);
 }
 
 /// What the problem measured.

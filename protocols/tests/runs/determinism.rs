@@ -68,7 +68,7 @@ fn one_node_more_leaves_the_draws_of_the_others_alone() {
 #[test]
 fn the_fingerprint_of_raft_is_golden() {
     let raft = Experiment::<Raft>::new(Default::default(), stormy(5));
-    expect_test::expect!["01788f657adecf50 7fcce45d14caa69d e69ebe816942974a"]
+    expect_test::expect!["ed62863ac6df6f27 b0d6faf03a49b25c e69ebe816942974a"]
         .assert_eq(&prints(&raft));
 }
 
@@ -108,7 +108,7 @@ fn the_fingerprint_of_the_server_is_golden() {
 fn the_fingerprint_of_oral_messages_is_golden() {
     let config = Oral { m: Some(1), ..Oral::default() };
     let oral = Experiment::<OralMessages>::new(config, stormy(5));
-    expect_test::expect!["f5e9a3d33ae9c315 5023e55b5df312a3 d7e2f5e21d1c4f90"]
+    expect_test::expect!["76646d26dd976d2a 5023e55b5df312a3 d7e2f5e21d1c4f90"]
         .assert_eq(&prints(&oral));
 }
 

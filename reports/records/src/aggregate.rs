@@ -265,9 +265,20 @@ impl Aggregate {
             reached.times += count;
         }
         self.add_judgements(outcome);
-        self.add_measures(outcome);
+        // Times of unsafe runs stand only as long as there is no other run.
+        let sound = self.runs - self.verdicts[Verdict::Unsafe as usize];
+        let is_unsafe = outcome.verdict == Verdict::Unsafe;
+        if !is_unsafe && sound == 1 && self.runs > 1 {
+            self.forget_times();
+        }
+        let has_times = !is_unsafe || sound == 0;
+        self.add_measures(outcome, has_times);
         self.has_leader |= outcome.has_leader;
-        self.timeline.add(outcome, &mut self.latencies);
+        if has_times {
+            self.timeline.add(outcome, &mut self.latencies);
+        } else {
+            self.timeline.add(outcome, &mut Histogram::default());
+        }
         self.service.add(outcome, self.slice_ns);
     }
 
@@ -328,7 +339,17 @@ impl Aggregate {
         }
     }
 
-    fn add_measures(&mut self, outcome: &Outcome) {
+    fn forget_times(&mut self) {
+        let headlines = self.headlines.iter_mut().filter(|(name, _)| is_time(name));
+        headlines.for_each(|(_, headline)| *headline = Headline::default());
+        self.samples
+            .iter_mut()
+            .filter(|(name, _)| is_time(name))
+            .for_each(|(_, sample)| sample.clear());
+        self.latencies = Histogram::default();
+    }
+
+    fn add_measures(&mut self, outcome: &Outcome, has_times: bool) {
         let complete = |measure: Measure| match measure {
             Measure::Value(value) => Some(value),
             _ => None,
@@ -339,6 +360,7 @@ impl Aggregate {
         for (metric, measure) in outcome.measures() {
             let (value, censored) = match measure {
                 Measure::None => continue,
+                _ if !has_times && is_time(metric.name) => continue,
                 Measure::Value(value) => (value, false),
                 Measure::Censored(value) => (value, true),
             };
@@ -382,6 +404,12 @@ impl Aggregate {
     pub fn timeline(&self) -> impl Iterator<Item = Slice> {
         self.timeline.slices()
     }
+}
+
+/// Whether a metric is a time. Those of unsafe runs are not pooled with those of other runs: a wrong answer can
+/// be fast.
+pub fn is_time(metric: &str) -> bool {
+    metric.ends_with("_ms") || metric == OUTAGE
 }
 
 /// The horizon at which liveness is checked in a run with these faults, if the scenario says how

@@ -13,6 +13,7 @@ use super::sheet::{Size, Told};
 use super::{Drawing, Picture, Undrawn};
 use crate::cell::{Cell, CsvText};
 use crate::error::Error;
+use crate::row::Verdict;
 use crate::row::{Point, Run, Runs, VERDICTS};
 use crate::size::{Fit, Frame};
 use crate::stats::{
@@ -531,7 +532,10 @@ fn sample(runs: &Runs, point: &Point, metric: &str) -> Vec<Observation> {
         let slowest = is_unanswered.then_some(Observation { value: f64::INFINITY, censored: true });
         read(run).or(slowest)
     };
-    point.runs.iter().filter_map(value).collect()
+    // As in the tables, times of unsafe runs stand only where there is no other run.
+    let is_sound = |run: &Run| run.verdict != Verdict::Unsafe;
+    let takes_all = !metric.ends_with("_ms") || !point.runs.iter().any(is_sound);
+    point.runs.iter().filter(|run| takes_all || is_sound(run)).filter_map(value).collect()
 }
 
 impl Statistic {

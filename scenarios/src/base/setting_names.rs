@@ -157,7 +157,7 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 35] = [
+pub(crate) const KEYS: [&str; 36] = [
     "adversary",
     "allow_unsafe",
     "append",
@@ -172,6 +172,7 @@ pub(crate) const KEYS: [&str; 35] = [
     "disk",
     "edition",
     "expect",
+    "expect_failure",
     "extends",
     "fault",
     "gst",

@@ -7,8 +7,9 @@ use sim_core::transactions;
 use crate::cli::{CheckArgs, Format};
 use crate::diagnostic::clean;
 use crate::error::Error;
+use crate::history::choice::{Object, is_observed};
 use crate::history::events::{Exchange, exchanges};
-use crate::history::model::Verb;
+use crate::history::model::{Model, Verb};
 use crate::history::value::Value;
 use crate::history::{self, Found, Recorded, Wrong};
 use crate::input::{self, Input};
@@ -23,6 +24,16 @@ const WIDTH: usize = 40;
 /// # Errors
 /// When the file cannot be read or understood.
 pub fn check(args: &CheckArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    check_as(args, Some(Object::of_model(args.model)), format, terminal)
+}
+
+/// The same for this object, or for the one that follows from the operations.
+pub(crate) fn check_as(
+    args: &CheckArgs,
+    named: Option<Object>,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
     let shown = args.history.display().to_string();
     if !args.history.exists() {
         let message = format!("there is no file {shown}");
@@ -43,17 +54,26 @@ pub fn check(args: &CheckArgs, format: Format, terminal: &mut Terminal) -> Resul
         });
     }
     let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
-    let found =
-        if are_transactions { isolation(&all, args) } else { linearizability(&all, args, &input) };
-    let mut found = found.map_err(wrong)?;
+    let (mut found, model) = if are_transactions {
+        (isolation(&all, args).map_err(wrong)?, None)
+    } else {
+        let layout = named.and_then(Object::model).unwrap_or(Model::Register);
+        let history = history::operations(&all, layout, args.dialect, &input).map_err(wrong)?;
+        let object = object(&history, named, &shown)?;
+        let found = object.map(|object| linearizability(&all, &history, object, args.states));
+        (found.unwrap_or_else(Finding::nothing), object.map(Object::name))
+    };
     if found.code == 0 && !all.iter().any(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
-        input.note(0, "no operation succeeded, so this history shows nothing");
+        found = Finding::nothing();
+    }
+    if let (Some(model), None) = (&model, named) {
+        terminal.note(&format!("model    {model}, from the operations; --model names another"));
     }
     input.notes(&shown).iter().for_each(|note| terminal.note(note));
     if format == Format::Json {
         let operation = |Row { of, words, because }: Row<'_>| json!({ "process": of.process.to_string(), "operation": words, "lines": [of.lines.0, of.lines.1], "because": because });
         terminal.document(&json!({
-            "schema": "synod.check/1", "answer": found.answer, "exit_code": found.code, "operations": all.len(),
+            "schema": "synod.check/1", "answer": found.answer, "exit_code": found.code, "operations": all.len(), "model": model,
             "part": found.part.drain(..).map(operation).collect::<Vec<_>>(), "notes": input.notes(&shown),
         }))?;
         return Ok(found.code);
@@ -86,6 +106,11 @@ impl Finding<'_> {
         Self { code: 0, answer, part: Vec::new() }
     }
 
+    fn nothing() -> Self {
+        let answer = "Nothing to check: no operation that succeeded observes the state.".to_owned();
+        Self { code: 20, answer, part: Vec::new() }
+    }
+
     fn open(why: &str) -> Self {
         Self {
             code: 20,
@@ -95,22 +120,45 @@ impl Finding<'_> {
     }
 }
 
+/// The object that a history is checked against; `None` if nothing in it observes one.
+fn object(
+    history: &[Recorded],
+    named: Option<Object>,
+    shown: &str,
+) -> Result<Option<Object>, Error> {
+    let refuse = |message: String| {
+        let next = format!(
+            "synod check {} --model register|kv|queue|set|log|counter",
+            super::quoted(shown)
+        );
+        Error::Usage { message, next }
+    };
+    if named.is_none() && !is_observed(history) {
+        return Ok(None);
+    }
+    let object = named.or_else(|| Object::of_history(history));
+    let object = object.ok_or_else(|| {
+        refuse(format!("{shown}: the operations do not tell the model; name it with --model"))
+    })?;
+    match object.misfit(history) {
+        Some(misfit) => Err(refuse(input::at(shown, misfit))),
+        None => Ok(is_observed(history).then_some(object)),
+    }
+}
+
 fn linearizability<'a>(
     all: &'a [Exchange],
-    args: &CheckArgs,
-    input: &Input<'_>,
-) -> Result<Finding<'a>, Wrong> {
-    let history = history::operations(all, args.model, args.dialect, input)?;
-    let model = clap::ValueEnum::to_possible_value(&args.model);
-    let model = model.map_or_else(String::new, |model| model.get_name().to_owned());
+    history: &[Recorded],
+    object: Object,
+    states: usize,
+) -> Finding<'a> {
+    let model = object.name();
     let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
-    Ok(match history::judge(&history, args.model, args.states) {
+    match object.judge(history, states) {
         Found::Linearizable => Finding::holds(format!(
             "Linearizable: a {model} could have given all answers to {count}."
         )),
-        Found::Inconclusive => {
-            Finding::open(&format!("the search ended after {} states", args.states))
-        }
+        Found::Inconclusive => Finding::open(&format!("the search ended after {states} states")),
         Found::Violation(part) => Finding {
             code: 10,
             answer: format!(
@@ -123,7 +171,7 @@ fn linearizability<'a>(
                 .map(|at| Row { of: &all[*at], words: words(&history[*at]), because: None })
                 .collect(),
         },
-    })
+    }
 }
 
 fn isolation<'a>(all: &'a [Exchange], args: &CheckArgs) -> Result<Finding<'a>, Wrong> {

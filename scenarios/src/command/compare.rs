@@ -45,8 +45,9 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     let (sides, plan) = running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
-    let code = worst(limits);
     let compared = Compared::of(&sides, &rows, labels);
+    let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
+    let code = worst(limits.chain(is_unsafe.then_some(10)));
     if format == Format::Json {
         let mut document = json!({
             "schema": "synod.compare/1",

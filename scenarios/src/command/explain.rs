@@ -52,6 +52,11 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         } else {
             glossary::meanings(&references[0])
         };
+        if !lines.is_empty() && format == Format::Json {
+            let document =
+                json!({ "schema": "synod.meaning/1", "word": references[0], "lines": lines });
+            return terminal.document(&document).map(|()| 0);
+        }
         if !lines.is_empty() {
             return lines.iter().try_for_each(|line| terminal.line(line)).map(|()| 0);
         }

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use crate::cli::FmtArgs;
+use serde_json::json;
+
+use crate::cli::{FmtArgs, Format};
 use crate::defaults::NEWEST;
 use crate::error::Error;
 use crate::expect::{Claim, Share};
@@ -15,7 +17,11 @@ use crate::terminal::Terminal;
 /// # Errors
 /// When a file is no valid scenario, or cannot be written.
 pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
-    let mut code = 0;
+    fmt_as(args, Format::Human, terminal)
+}
+
+pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    let (mut code, mut files) = (0, Vec::new());
     for file in super::test::references(&args.paths, &[])? {
         let shown = super::quoted(&file);
         if !Path::new(&file).is_file() {
@@ -38,21 +44,24 @@ pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
         if before.contains("\r\n") {
             new.files[0].text = new.files[0].text.replace("\r\n", "\n").replace('\n', "\r\n");
         }
-        if meaning(&new) != meaning(&old) {
-            terminal.line(&format!(
-                "{shown}: left as it is, since the short form would run differently"
-            ))?;
+        let (result, words) = if meaning(&new) != meaning(&old) {
+            ("kept", "left as it is, since the short form would run differently".to_owned())
         } else if args.check {
-            terminal.line(&format!("{shown}: not in the short form"))?;
             code = 12;
+            ("differs", "not in the short form".to_owned())
         } else {
             crate::text_file::write(file.as_ref(), &new.files[0].text)?;
             let kept = format!("; defaults = {defaults} keeps its results");
-            terminal.line(&format!(
-                "{shown}: rewritten{}",
-                if defaults < NEWEST { &kept } else { "" }
-            ))?;
+            ("rewritten", format!("rewritten{}", if defaults < NEWEST { &kept } else { "" }))
+        };
+        if format != Format::Json {
+            terminal.line(&format!("{shown}: {words}"))?;
         }
+        files.push(json!({ "file": file, "result": result }));
+    }
+    if format == Format::Json {
+        terminal
+            .document(&json!({ "schema": "synod.fmt/1", "files": files, "exit_code": code }))?;
     }
     Ok(code)
 }

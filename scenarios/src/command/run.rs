@@ -7,13 +7,15 @@ use sim_core::report::Block;
 use crate::aggregate::Aggregate;
 use crate::cli::{Format, RunArgs};
 use crate::error::Error;
-use crate::evaluate::{self, Answer, Evaluation};
-use crate::expect::{Claim, Expectation, Share};
+use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
+use crate::expect::{Claim, Expectation, Share, Stat};
 use crate::guard::{guarded, shielded};
+use crate::output::check;
 use crate::point::Point;
 use crate::scenario::Scenario;
 use crate::table::{assumptions, class_word};
 use crate::terminal::{Terminal, aligned, painted, wrapped};
+use sim_core::edition::Edition;
 
 pub use super::outcome::verdict_mark;
 use super::outcome::{broken, concluded};
@@ -28,8 +30,10 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let (scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
     let outcome = guarded(point.simulation.as_ref(), seed);
-    let (judgements, code) = alone(&scenario, &point, &outcome);
+    let (checks, code) = alone(&scenario, &point, &outcome);
     if format == Format::Json {
+        let judgements: Vec<Evaluation> =
+            checks.into_iter().map(|(evaluation, _)| evaluation).collect();
         let mut document = document(&scenario.name, &point, &outcome, &judgements, code);
         if let Some((title, text)) = decided(&point, seed) {
             document[title] = json!(text);
@@ -38,6 +42,19 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
         return Ok(code);
     }
     let decided = decided(&point, seed);
+    if let Some((evaluation, found)) =
+        checks.iter().find(|(it, _)| code == 12 && it.answer == Answer::Broken(12))
+    {
+        let mut first = screen::Screen::default();
+        first.say(
+            "✗",
+            &format!(
+                "No: expected {}.",
+                check::sentence(&evaluation.expectation.claim, &point, found)
+            ),
+        );
+        first.print(terminal)?;
+    }
     screen::run::screen(&point, &outcome, decided.clone()).print(terminal)?;
     if terminal.is_verbose() {
         terminal.line("")?;
@@ -45,20 +62,30 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
             .iter()
             .try_for_each(|line| terminal.line(line))?;
     }
-    for Evaluation { answer, expectation, cells } in &judgements {
-        let (mark, claim) = (painted(answer.mark()), &expectation.claim);
+    let mut lines = Vec::new();
+    for (Evaluation { answer, expectation: Expectation { claim, .. }, .. }, found) in &checks {
+        let has_detail = *answer == Answer::Open || found.value.is_some();
+        let text =
+            if has_detail { check::sentence(claim, &point, found) } else { claim.to_string() };
         if terminal.is_verbose() {
-            terminal.line(&format!("expected  {mark} {claim}"))?;
-        } else if *answer == Answer::Open || !matches!(claim, Claim::Sound { .. }) {
-            let found = cells
-                .first()
-                .filter(|_| *answer == Answer::Open)
-                .map(|it| format!("; {}", it.found));
-            let line = format!("expected {mark} {claim}{}", found.unwrap_or_default());
-            wrapped(&line, "           ", screen::WIDTH)
-                .iter()
-                .try_for_each(|line| terminal.line(line))?;
+            lines.push(format!("expected  {} {text}", painted(answer.mark())));
+        } else if has_detail || !matches!(claim, Claim::Sound { .. }) {
+            lines.push(format!("expected {} {text}", painted(answer.mark())));
         }
+    }
+    let limits =
+        scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
+    let open =
+        limits.filter(|it| matches!(it, Claim::Metric { .. }) && !is_of_each_run(it, &point));
+    let open: Vec<String> = open.map(|claim| check::claim(claim, &point)).collect();
+    if !open.is_empty() {
+        lines.push(format!(
+            "expected ? not checked, as one run cannot decide it: {}",
+            open.join("; ")
+        ));
+    }
+    for line in lines.iter().flat_map(|line| wrapped(line, "           ", screen::WIDTH)) {
+        terminal.line(&line)?;
     }
     terminal.exact(&format!(
         "next     {}",
@@ -67,43 +94,48 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     Ok(code)
 }
 
-/// What one run, of the first point, says of the expectations that are about runs one by one, and
-/// the exit code that follows.
-pub(super) fn alone(
-    scenario: &Scenario,
-    point: &Point,
-    outcome: &Outcome,
-) -> (Vec<Evaluation>, u8) {
+/// What one run of the first point says of the expectations that one run can decide, and the exit code.
+pub(super) fn alone(scenario: &Scenario, point: &Point, outcome: &Outcome) -> (Vec<Check>, u8) {
+    let own = || scenario.expectations.iter().filter(|it| it.points.contains(&0));
+    let metrics = own().filter_map(|expectation| match expectation.claim {
+        Claim::Metric { metric, .. } => Some(metric.name),
+        _ => None,
+    });
     let setup = point.simulation.setup();
-    let mut aggregate = Aggregate::new(setup, &[], []);
+    let mut aggregate = Aggregate::new(setup, &[], metrics);
     aggregate.add(outcome, setup);
     aggregate.learn_horizon(point.simulation.as_ref(), outcome.seed);
-    let judgements = of_one_run(&scenario.expectations, &aggregate);
-    let code = evaluate::exit_code(&judgements, [&aggregate]);
-    (judgements, code)
-}
-
-/// That it breaks nothing which some run is to break, is no answer.
-fn of_one_run(expectations: &[Expectation], aggregate: &Aggregate) -> Vec<Evaluation> {
-    let told = expectations.iter().filter(|expectation| {
-        let of_many = matches!(
-            expectation.claim,
-            Claim::Metric { .. }
-                | Claim::Bites { .. }
-                | Claim::Reaches { .. }
-                | Claim::Verdict { share: Share::Between(..), .. }
-        );
-        !of_many && expectation.points.contains(&0)
-    });
-    let evaluated = told.map(|expectation| {
+    let mut checks = Vec::new();
+    for expectation in own().filter(|it| is_of_each_run(&it.claim, point)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
-        let mut evaluation = evaluate::evaluate(&of_the_run, &[aggregate]);
+        let (mut evaluation, mut found) = evaluate_in_detail(&of_the_run, &[&aggregate]);
+        // That this run violates nothing says little if some run is to.
         if expectation.claim.is_control() && evaluation.answer != Answer::Holds {
             evaluation.answer = Answer::Open;
         }
-        evaluation
-    });
-    evaluated.collect()
+        // A metric that this run lacks is within any limit.
+        let is_limit = matches!(expectation.claim, Claim::Metric { .. });
+        checks.extend(
+            found.pop().filter(|it| !is_limit || it.value.is_some()).map(|it| (evaluation, it)),
+        );
+    }
+    let code = evaluate::exit_code(checks.iter().map(|(evaluation, _)| evaluation), [&aggregate]);
+    (checks, code)
+}
+
+type Check = (Evaluation, Found);
+
+/// Whether one run can contradict a claim. Stored runs of the third edition were not held to limits.
+fn is_of_each_run(claim: &Claim, point: &Point) -> bool {
+    match claim {
+        Claim::Metric { stat: Stat::Max, min: None, .. }
+        | Claim::Metric { stat: Stat::Min, max: None, .. } => {
+            point.simulation.edition() >= Edition::V4
+        }
+        Claim::Metric { .. } | Claim::Bites { .. } | Claim::Reaches { .. } => false,
+        Claim::Verdict { share, .. } => !matches!(share, Share::Between(..)),
+        _ => true,
+    }
 }
 
 /// Nodes up to which a run is made a second time, for the states of its replicas.

@@ -11,7 +11,7 @@ use crate::catalog::PROTOCOL;
 use crate::defaults::NEWEST;
 use crate::document::{splice, take};
 use crate::error::Error;
-use crate::grid::axis_argument;
+use crate::grid::{Axis, axis_argument};
 use crate::layers::{apply_set, key_of};
 use crate::point::{inline, plain, settings};
 use crate::program::seen_from;
@@ -54,7 +54,20 @@ pub(super) fn save(
         }
     });
     let (mut sources, mut wrong, mut added) = (Sources::default(), Vec::new(), Settings::empty());
-    for argument in &laid.set {
+    // A part of an inherited list can only be changed by writing all of it, with its axes.
+    let first = &scenarios[0];
+    let sets_part = names.is_none() && laid.set.iter().any(|it| key_of(it).starts_with("fault["));
+    let is_kept = |axis: &&Axis| {
+        sets_part
+            && axis.path.starts_with("fault[")
+            && laid.over.iter().all(|it| key_of(it) != axis.path)
+    };
+    let kept: Vec<Axis> = first.axes.iter().filter(is_kept).cloned().collect();
+    if sets_part && let Some(faults) = first.points[0].document().get("fault") {
+        let _ = splice(&mut root, "fault", Origin(0), faults.clone());
+    }
+    let is_written = |argument: &&String| sets_part && key_of(argument) == "append.fault";
+    for argument in laid.set.iter().filter(|argument| !is_written(argument)) {
         let is_added = names.is_none() && key_of(argument).starts_with("append.");
         apply_set(
             if is_added { &mut added } else { &mut root },
@@ -81,8 +94,12 @@ pub(super) fn save(
     root["append"] = plain(&added);
     seeds.into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
     let mut text = text(&root);
-    for (place, axis) in
-        laid.over.iter().filter_map(|it| axis_argument(it, &mut sources).ok()).enumerate()
+    for (place, axis) in laid
+        .over
+        .iter()
+        .filter_map(|it| axis_argument(it, &mut sources).ok())
+        .chain(kept)
+        .enumerate()
     {
         let key = toml_edit::Key::new(short_setting(&axis.path));
         let values = inline(&axis.values.iter().map(plain).collect());

@@ -125,8 +125,8 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     }
     let (scenarios, _) = scenario::load(&args.scenarios, &overrides, Terminal::colours_errors())?;
     scenarios.iter().for_each(|scenario| super::announce(scenario, terminal));
-    let seeds = args.seeds.clone().or_else(|| Some(scenarios.first()?.seeds.clone()));
-    let seeds = if args.quick { seeds.map(|seeds| seeds.tenth()) } else { args.seeds.clone() };
+    let quick = if args.quick { scenarios.first().map(|first| first.seeds.tenth()) } else { None };
+    let seeds = args.seeds.clone().or(quick);
     let plan = Plan::new(scenarios, seeds)?;
     let plan = Plan { verify: args.verify, ..plan };
     let recipe = PlanFile::of(&plan, overrides, args.until_ci.clone());

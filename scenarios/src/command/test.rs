@@ -49,9 +49,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
     scenarios.iter().flat_map(|one| &one.notes).for_each(|note| terminal.note(note));
     let plans = scenarios.into_iter().map(|one| {
-        let seeds = args.seeds.clone();
-        let quick = || seeds.clone().unwrap_or_else(|| one.seeds.clone()).tenth();
-        let seeds = if args.quick { Some(quick()) } else { seeds };
+        let seeds = args.seeds.clone().or_else(|| args.quick.then(|| one.seeds.tenth()));
         Plan::new(vec![one], seeds)
     });
     let plans = plans.collect::<Result<Vec<_>, _>>()?;

@@ -3,8 +3,8 @@
 use sim_core::protocol::Assumptions;
 use sim_core::simulation::Simulation;
 
-/// Assumptions in words.
-pub(crate) fn assumed(assumptions: &Assumptions) -> String {
+/// Assumptions in words. Without a fixed tolerance they name no number of faulty nodes.
+fn assumed(assumptions: &Assumptions, has_fixed_tolerance: bool) -> String {
     let most = |count: u32, what: &str| match count {
         u32::MAX => format!("any number of {what}"),
         0 => format!("no {what}"),
@@ -16,8 +16,13 @@ pub(crate) fn assumed(assumptions: &Assumptions) -> String {
         true => most(byzantine, "Byzantine or amnesiac"),
         false => format!("{}, {}", most(byzantine, "Byzantine"), most(forgetful, "amnesiac")),
     };
-    let mut words =
-        format!("with {untrusted}, {} nodes", most(assumptions.faulty, "permanently faulty"));
+    let mut words = if has_fixed_tolerance {
+        format!("with {untrusted}, {} nodes", most(assumptions.faulty, "permanently faulty"))
+    } else {
+        format!(
+            "with {untrusted} nodes, and a quorum of the current voters or of each region's replicas"
+        )
+    };
     if let Some(drift) = assumptions.clock_drift {
         words += &format!(", clock rates at most {drift} apart");
     }
@@ -30,7 +35,7 @@ pub(crate) fn assumed(assumptions: &Assumptions) -> String {
 /// What safety assumes, in words.
 pub(crate) fn safe(simulation: &dyn Simulation) -> String {
     let limits = simulation.premises();
-    let mut words = assumed(&simulation.contract().safety);
+    let mut words = assumed(&simulation.contract().safety, true);
     if let Some(most) = limits.clock_offset {
         words += &format!(", wall clocks at most {most} apart");
     }
@@ -45,7 +50,7 @@ pub(crate) fn safe(simulation: &dyn Simulation) -> String {
 /// What liveness assumes, in words.
 pub(crate) fn live(simulation: &dyn Simulation) -> String {
     let limits = simulation.premises();
-    let mut words = assumed(&simulation.contract().liveness);
+    let mut words = assumed(&simulation.contract().liveness, simulation.has_fixed_tolerance());
     for (is_assumed, what) in [
         (limits.all_asked, ", a request at each node"),
         (limits.reliable, ", neither lost messages nor crashes"),

@@ -2,6 +2,8 @@
 //!
 //! A new kind of caveat is a variant here and a sentence in `output/caveat.rs`. Every output then shows it.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use sim_core::fault::{Fault, FaultSpec};
 
@@ -26,6 +28,14 @@ pub(crate) enum Caveat {
         scenario: String,
         bug: String,
     },
+    /// The settings give up a guarantee, which was checked all the same.
+    NotGuaranteed {
+        property: &'static str,
+        violated: u64,
+        runs: u64,
+    },
+    /// A load has too few requests to tell whether it is sustained.
+    LoadTooShort,
     /// `gst` is "never".
     LivenessUnchecked,
     /// More than one request in a hundred got no answer.
@@ -93,6 +103,23 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         }
     }
     all
+}
+
+/// The properties that were checked where they are not guaranteed.
+pub(super) fn not_guaranteed(aggregates: &[Aggregate]) -> Vec<Caveat> {
+    let mut counts: BTreeMap<&'static str, (u64, u64)> = BTreeMap::new();
+    for (property, tested) in
+        aggregates.iter().flat_map(|it| &it.properties).filter(|it| !it.1.promised)
+    {
+        let (violated, runs) = counts.entry(property).or_default();
+        *violated += tested.broken;
+        *runs += tested.broken + tested.kept;
+    }
+    let mut all: Vec<_> = counts.into_iter().filter(|(_, (_, runs))| *runs > 0).collect();
+    all.sort_by_key(|(_, (violated, _))| *violated == 0);
+    all.into_iter()
+        .map(|(property, (violated, runs))| Caveat::NotGuaranteed { property, violated, runs })
+        .collect()
 }
 
 /// That many requests got no answer, where this is not simply a vote without a decision.

@@ -6,7 +6,8 @@ use sim_core::outcome::{Metrics, Verdict};
 
 use super::caveat::Caveat;
 use crate::capacity::is_carried;
-use crate::comparison::{Meaning, Row, Side};
+use crate::comparison::{About, Meaning, Row, Side};
+use crate::point::{Point, build, settings};
 use crate::question::is_latency;
 use crate::registry::{kind_of_answer, meaning};
 
@@ -24,6 +25,8 @@ pub(crate) struct Compared<'a> {
     pub(crate) figures: Vec<Vec<Figure>>,
     /// Where a side differs significantly from the first.
     pub(crate) wins: Vec<Win>,
+    /// What must be said of each side wherever it is ranked.
+    pub(crate) standings: Vec<Standing>,
     pub(crate) caveats: Vec<Caveat>,
 }
 
@@ -32,6 +35,8 @@ pub(crate) struct Compared<'a> {
 pub(crate) enum Figure {
     Missing,
     Overloaded,
+    /// Runs violated safety, so that their figures say nothing.
+    Unsafe,
     /// So many runs did not finish.
     Unfinished(usize),
     Value {
@@ -40,6 +45,33 @@ pub(crate) enum Figure {
     },
     /// The lowest and the highest value, where the pairs give no statistic.
     Range(f64, f64),
+}
+
+/// What qualifies the figures of a side.
+pub(crate) struct Standing {
+    /// It violated a safety property that it guarantees, and so is not ranked.
+    pub(crate) is_unsafe: bool,
+    pub(crate) stalled: Proportion,
+    /// The guarantees that its settings give up.
+    pub(crate) given_up: Vec<String>,
+}
+
+fn first_point(side: &Side) -> Option<Point> {
+    build("", settings(&side.about.as_ref()?.settings), Vec::new()).ok()
+}
+
+impl Standing {
+    fn of(side: &Side) -> Self {
+        let given_up = first_point(side).map(|point| {
+            let (mut checked, promise) =
+                (point.simulation.setup().check.clone(), point.simulation.contract().promise);
+            checked.retain(|property| !promise.includes(property));
+            checked
+        });
+        let (is_unsafe, stalled) =
+            (rate(side, Verdict::Unsafe).hits > 0, rate(side, Verdict::Stalled));
+        Self { is_unsafe, stalled, given_up: given_up.unwrap_or_default() }
+    }
 }
 
 /// That one side is better than another.
@@ -101,17 +133,22 @@ fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
 
 /// Whether requests pile up without any fault.
 fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
-    let is_fault_free = side
-        .about
-        .as_ref()
-        .is_some_and(|it| it.settings["fault"].as_array().is_none_or(Vec::is_empty));
-
+    let Some(About { settings, .. }) = &side.about else { return false };
+    // Lost messages also make a leader back off.
+    let is_lossless = settings["network"]["loss"] == "0%" && !side.points[point].0.contains("loss");
+    let is_fault_free = settings["fault"].as_array().is_none_or(Vec::is_empty)
+        && (is_lossless || side.points[point].0.contains("rate"));
+    let requests = CensoredSample::new(sample(side, point, "ops_count")).median();
+    let requests = requests.map_or(0.0, |median| median.value);
     // Retries can turn an overload into a stall, which another rate does not have.
     let rest = |label: &'a str| label.split(' ').filter(|it| !it.contains("rate="));
     let alike = side.points.iter().filter(|it| rest(&it.0).eq(rest(&side.points[point].0)));
     is_fault_free
         && alike.flat_map(|it| it.1.values()).any(|run| run.verdict != "stalled")
-        && is_carried(sample(side, point, Metrics::CARRIED).into_iter()) == Some(false)
+        && first_point(side).is_some_and(|first| {
+            is_carried(&first, sample(side, point, Metrics::CARRIED).into_iter(), requests)
+                == Some(false)
+        })
 }
 
 impl<'a> Compared<'a> {
@@ -124,8 +161,18 @@ impl<'a> Compared<'a> {
             }
         }
         let (figures, wins, caveats) = Default::default();
-        let mut compared =
-            Self { sides, rows, labels, failed, headline: headline(rows), figures, wins, caveats };
+        let standings = sides.iter().map(Standing::of).collect();
+        let mut compared = Self {
+            sides,
+            rows,
+            labels,
+            failed,
+            headline: headline(rows),
+            figures,
+            wins,
+            standings,
+            caveats,
+        };
         if let Some(headline) = compared.headline {
             for point in 0..sides[0].points.len() {
                 let figures = (0..sides.len()).map(|side| compared.figure(headline, point, side));
@@ -158,6 +205,13 @@ impl<'a> Compared<'a> {
     }
 
     fn figure(&self, Row { metric, .. }: &Row, point: usize, side: usize) -> Figure {
+        if self.sides[side].points[point]
+            .1
+            .values()
+            .any(|run| run.verdict == Verdict::Unsafe.word())
+        {
+            return Figure::Unsafe;
+        }
         if is_latency(metric) && is_overloaded(&self.sides[side], point) {
             return Figure::Overloaded;
         }
@@ -179,6 +233,9 @@ impl<'a> Compared<'a> {
 
     /// Whether `better` beats `worse` anywhere; one of them is the first side.
     fn win(&self, better: usize, worse: usize) -> Option<Win> {
+        if self.standings[better].is_unsafe || self.standings[worse].is_unsafe {
+            return None;
+        }
         let wanted = if worse == 0 { Meaning::Better } else { Meaning::Worse };
         let mut wins: Vec<(usize, Option<(f64, f64)>)> = Vec::new();
         for (point, figures) in self.figures.iter().enumerate() {

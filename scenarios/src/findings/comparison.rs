@@ -60,7 +60,7 @@ impl About {
             return None;
         }
         let mut survives = Vec::new();
-        for point in points {
+        for point in points.filter(|point| point.simulation.has_fixed_tolerance()) {
             let tolerance = Tolerance::of(&point.simulation.contract());
             let known = (point.simulation.setup().nodes, tolerance);
             if !survives.contains(&known) {

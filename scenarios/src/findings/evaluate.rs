@@ -446,7 +446,7 @@ mod tests {
     }
 
     fn code(claim: Claim, aggregates: &[&Aggregate]) -> u8 {
-        let points = (0..folds.len()).collect();
+        let points = (0..aggregates.len()).collect();
         let condition = Vec::new();
         let expectation = Expectation { claim, condition, points, margin: None, origin: Origin(0) };
         let evaluation = evaluate(&expectation, aggregates);

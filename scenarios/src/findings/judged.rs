@@ -72,7 +72,7 @@ pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
     } else {
         survives.faulty
     };
-    (out.nodes > survives).then(|| {
+    (out.nodes > survives && point.simulation.has_fixed_tolerance()).then(|| {
         let are = if out.nodes == 1 { "is" } else { "are" };
         format!(
             "{} of {nodes} servers {are} {what}, and {} survives {}",

@@ -8,7 +8,7 @@ use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::judged::properties;
 use crate::aggregate::{Aggregate, Requests};
-use crate::capacity::is_overloaded;
+use crate::capacity::{is_overloaded, keeps_up};
 use crate::diagnostic::clean;
 use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
 use crate::expect::{Claim, Share};
@@ -287,7 +287,11 @@ impl<'a> Findings<'a> {
         if aggregates.iter().all(|aggregate| !aggregate.checks_liveness) {
             all.push(Caveat::LivenessUnchecked);
         }
+        all.extend(caveat::not_guaranteed(aggregates));
         all.extend(caveat::of_settings(&plan.points));
+        if plan.points.iter().zip(aggregates).any(|(point, it)| keeps_up(point, it) == Some(None)) {
+            all.push(Caveat::LoadTooShort);
+        }
         // These only qualify a pass.
         if self.failed.is_empty() {
             all.extend(caveat::unanswered(aggregates));

@@ -7,6 +7,8 @@ pub(crate) mod events;
 #[cfg(feature = "command-line")]
 pub(crate) mod transactions;
 mod witness;
+#[cfg(feature = "command-line")]
+pub(crate) mod choice;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,15 @@
 //! Versions of the defaults: what a key that is missing means in a file of an earlier release.
 //!
-//! Each value that a version changed stands here, and readers ask for it by its name. What a later release
-//! adds is of the next version, so that files without the key keep their meaning.
+//! Each value that a version changed stands here, and readers ask for it by its name. There will be no further
+//! version: later fixes hold for every file, and stored runs name their edition.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json};
+use sim_core::edition::Edition;
+use sim_core::settings::Settings;
 use sim_core::simulation::Entry;
 
 /// The version that holds where a scenario in the long form names none.
@@ -118,4 +120,10 @@ impl Defaults {
     pub(crate) fn presets(self, key: &str) -> bool {
         !PRESET.iter().any(|(known, since)| *known == key && self.0 < *since)
     }
+}
+
+/// The edition that a scenario names. Only the releases up to the third wrote `corrections` without it.
+pub(crate) fn edition(root: &Settings) -> Option<Edition> {
+    let written = root.get("edition").and_then(|written| written.read().ok());
+    written.or_else(|| root.get("corrections").map(|_| Edition::V3))
 }

@@ -135,6 +135,20 @@ impl Stat {
     }
 }
 
+impl Claim {
+    /// Whether it expects runs to fail.
+    pub(crate) fn is_failure(&self) -> bool {
+        let fails = matches!(
+            self,
+            Self::Verdict {
+                verdict: Verdict::Unsafe | Verdict::Stalled,
+                share: Share::All | Share::Between(Some(_), _)
+            }
+        );
+        fails || self.is_control()
+    }
+}
+
 impl Expectation {
     /// The limits that one on `outage` stands for: on the time in which nobody is answered, and on the time in
     /// which the answers in any region are late.

@@ -206,6 +206,10 @@ pub(crate) fn faults(root: &mut Settings) {
             as_zone(target, &regions);
             items_mut(target).iter_mut().for_each(|one| as_zone(one, &regions));
         }
+        for group in entry_mut(fault, "groups").map(items_mut).unwrap_or_default() {
+            as_zone(group, &regions);
+            items_mut(group).iter_mut().for_each(|one| as_zone(one, &regions));
+        }
     }
 }
 

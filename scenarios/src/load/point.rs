@@ -29,6 +29,7 @@ use crate::document::splice;
 use crate::draft::Draft;
 use crate::draft::point::{Context, prepare};
 use crate::grid::{Axis, combination};
+use crate::guard::shielded;
 use crate::program::PROGRAM;
 pub use crate::program::protocol_of;
 use crate::tolerance::Tolerance;
@@ -61,7 +62,7 @@ pub struct Point {
     /// Which `[[fault]]` of the document each entry of the schedule comes from: a profile stands for
     /// many.
     pub places: Vec<usize>,
-    defaults: Defaults,
+    pub(crate) defaults: Defaults,
     /// What the scenario left open.
     pub(crate) derived: Derived,
 }
@@ -213,6 +214,18 @@ pub fn build(
     if setup.is_none() || !errors.is_empty() {
         return Err(errors);
     }
+    let given_up = if edition >= Edition::V4 {
+        given_up(entry, simulation.as_ref(), workload)
+    } else {
+        Vec::new()
+    };
+    if !given_up.is_empty() {
+        let mut setup = simulation.setup().clone();
+        setup.check.extend(given_up);
+        setup.check.sort();
+        simulation =
+            construct(entry, &protocol, workload, setup, root).map_err(|error| vec![error])?;
+    }
     simulation.set_edition(edition);
     let mut allowed = Vec::new();
     for mut error in simulation.config_errors() {
@@ -247,6 +260,30 @@ pub fn build(
         defaults,
         derived,
     })
+}
+
+/// The safety properties that the protocol guarantees with its default settings and workload, but not with these,
+/// and that are not checked yet.
+fn given_up(entry: &Entry, simulation: &dyn Simulation, workload: &Settings) -> Vec<String> {
+    let (setup, empty) = (simulation.setup(), Settings::empty());
+    let promise = |workload: &Settings| {
+        let usual = || {
+            (entry.build)(&empty, workload, Setup::new(setup.nodes, setup.horizon))
+                .map(|it| it.contract())
+        };
+        shielded(usual).ok()?.ok().map(|contract| contract.promise.0)
+    };
+    let Ok(own) = shielded(|| simulation.contract().promise) else { return Vec::new() };
+    let mut names: Vec<&str> =
+        promise(workload).into_iter().chain(promise(&empty)).flatten().collect();
+    names.retain(|name| !own.includes(name) && !setup.check.iter().any(|known| known == name));
+    if !names.is_empty() {
+        let liveness = simulation.liveness();
+        names.retain(|name| !liveness.contains(name));
+    }
+    names.sort_unstable();
+    names.dedup();
+    names.into_iter().map(str::to_owned).collect()
 }
 
 fn construct(
@@ -393,6 +430,9 @@ fn checked(root: &Settings, setup: &Setup, errors: &mut Vec<Diagnostic>) -> Vec<
 fn budget(root: &Settings, errors: &mut Vec<Diagnostic>) -> (Option<u32>, u32) {
     let Some(settings) = root.get("budget") else { return (None, 0) };
     let Value::Text(text) = &settings.value else { return (section(root, "budget", errors), 0) };
+    if text == "none" {
+        return (None, 0);
+    }
     let excess = text.strip_prefix('+').and_then(|digits| digits.parse().ok());
     if excess.is_none() {
         let title = format!("wrong value for `budget`: `{}`", crate::diagnostic::clean(text));

@@ -15,21 +15,24 @@ use sim_core::settings::{Origin, Settings, Value};
 use crate::catalog::{self, Found};
 #[cfg(feature = "charts")]
 use crate::chart::{self, Chart};
+use crate::defaults::edition;
 use crate::derived::Timing;
 use crate::diagnostic::{Diagnostic, draw, nearest};
-use crate::document::text_of;
+use crate::document::{table, take, text_of};
 use crate::draft::scenario::{Context, prepare};
 use crate::draw::MOST_DRAWS;
 use crate::error::Error;
 use crate::exclude::{self, Exclusion};
 use crate::expect::{self, Expectation};
 use crate::grid::{self, Axis};
-use crate::layers::{Chain, LayerError, extended, key_of};
+use crate::layers::{Chain, LayerError, apply_set, extended, key_of};
 use crate::point::{self, Point, plain};
 use crate::seeds::Seeds;
 use crate::setting_names::{KEYS, SHORT};
 use crate::sources::Sources;
+use crate::values::section;
 use crate::{form, phrase};
+use sim_core::edition::Edition;
 
 use points::{Grid, Points};
 
@@ -356,10 +359,17 @@ fn read(
     let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
     let seeds = if is_quick { seeds.tenth() } else { seeds };
     let draws = draws(&root, &mut errors);
+    if edition(&root).is_none_or(|edition| edition >= Edition::V4) {
+        add_to_fault_axis(&mut axes, &overrides.set, sources);
+    }
     axes.splice(0..0, protocol_axis(&root, &mut errors));
     // Who sets a key means that value, even where the file sweeps over it.
+    let ends_parts = edition(&root).is_none_or(|edition| edition >= Edition::V4);
     let decides = |path: &str, axis: &Axis| {
-        path == axis.path || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
+        let part = axis.path.strip_prefix(path).filter(|rest| rest.starts_with(['.', '[']));
+        path == axis.path
+            || ends_parts && path.starts_with("fault") && part.is_some()
+            || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
     };
     let is_fixed = |axis: &Axis| {
         let mut set = overrides.set.iter().filter(|it| !it.contains(form::EACH_REGION));
@@ -383,7 +393,10 @@ fn read(
     for argument in &overrides.over {
         match grid::axis_argument(argument, sources) {
             Ok(axis) => {
-                axes.retain(|known| !decides(&axis.path, known) && !decides(&known.path, &axis));
+                axes.retain(|known| {
+                    !decides(&axis.path, known)
+                        && (known.path == "fault" || !decides(&known.path, &axis))
+                });
                 axes.push(axis);
             }
             Err(more) => errors.extend(more),
@@ -435,6 +448,9 @@ fn read(
     let per_year = per_year(&root, if lacks_points { &[] } else { &points }, &mut errors);
     // Where a swept setting was given another value, what is expected of the others is void.
     expectations.retain(|expectation| !expectation.points.is_empty());
+    if section(&root, "expect_failure", &mut errors) == Some(false) {
+        expectations.retain(|expectation| !expectation.claim.is_failure());
+    }
     if failure.is_some() {
         expect::turn_round(&mut expectations, points.len());
     }
@@ -464,6 +480,22 @@ fn read(
         excluded,
         notes,
     })
+}
+
+/// Adds the faults that the command line appends to each list of an axis over `fault`, which would replace them.
+fn add_to_fault_axis(axes: &mut [Axis], set: &[String], sources: &mut Sources) {
+    let lists =
+        axes.iter_mut().filter(|axis| axis.path == "fault").flat_map(|axis| &mut axis.values);
+    for list in lists {
+        let mut root = table(list.origin, [("fault", list.clone())]);
+        for argument in set.iter().filter(|argument| key_of(argument) == "append.fault") {
+            // Its errors were reported when it was applied to the scenario.
+            apply_set(&mut root, argument, sources, &mut Vec::new());
+        }
+        if let Some(field) = take(&mut root, "fault") {
+            *list = field.settings;
+        }
+    }
 }
 
 /// How often each kind of fault happens in a year. Each is to be alone at some point, where its cost can be seen.

@@ -336,8 +336,12 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "liveness_timeout": timeout,
         "patience": deprecated(&timeout, "liveness_timeout"),
         "budget": {
-            "anyOf": [{ "type": "integer", "minimum": 0 }, { "type": "string", "pattern": "^\\+[0-9]+$" }],
-            "description": "Maximum of nodes down or corrupt at once; what the protocol tolerates by default, or so many more: \"+1\".",
+            "anyOf": [{ "type": "integer", "minimum": 0 }, { "type": "string", "pattern": "^(\\+[0-9]+|none)$" }],
+            "description": "Maximum of nodes down or corrupt at once; what the protocol tolerates by default, or so many more: \"+1\". \"none\" lifts an inherited one.",
+        },
+        "expect_failure": {
+            "type": "boolean",
+            "description": "With false, inherited expectations that runs fail are dropped.",
         },
         "network": section(generator.subschema_for::<NetworkSpec>(), "Network links."),
         "disk": section(generator.subschema_for::<DiskSpec>(), "Disks of the nodes."),
@@ -442,7 +446,7 @@ fn sweep() -> Json {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario;
+    use crate::setting_names;
 
     #[test]
     fn the_schema_has_the_keys_that_are_read() {

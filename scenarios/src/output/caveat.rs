@@ -16,6 +16,15 @@ impl fmt::Display for Caveat {
                 write!(f, "{scenario}: unsafe, allowed by allow_unsafe: {setting}")
             }
             Self::PlantedBug { scenario, bug } => write!(f, "{scenario}: planted bug: {bug}"),
+            Self::NotGuaranteed { property, violated, runs } => {
+                write!(f, "{property} is not guaranteed, violated in {violated} of {runs} runs.")
+            }
+            Self::LoadTooShort => {
+                write!(
+                    f,
+                    "The load is too short to tell whether it is sustained: raise workload.until."
+                )
+            }
             Self::LivenessUnchecked => write!(f, "Liveness was not judged, as `gst` is \"never\"."),
             Self::Unanswered { answered, unanswered, silent_runs: 0, .. } => {
                 // Rounded down, since not all were.

@@ -9,11 +9,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::prelude::*;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::json;
+#[cfg(feature = "command-line")]
+use sim_core::outcome::Verdict;
 use sim_core::outcome::{Measure, Metrics};
 
 use crate::aggregate::{Aggregate, Capacity};
 use crate::error::Error;
 use crate::guard::guarded;
+use crate::pace::usual_round_trip;
 use crate::plan::Plan;
 use crate::point::{Point, build, settings};
 use crate::pool::pool;
@@ -25,6 +28,12 @@ const RATE: &str = "workload.rate";
 /// The least share of the requests that is answered in the second half of the load while it is carried. What
 /// is under way at both ends moves it by a few per cent.
 const LEAST: f64 = 0.95;
+
+/// From so many requests in the second half of the load on, that share tells.
+const MANY: f64 = 100.0;
+
+/// A shorter load is not steady in its second half: the first answers alone take a few round trips.
+const ROUND_TRIPS: u64 = 10;
 
 /// The search ends when the lowest rate that is too high is so many times the highest that is carried.
 const CLOSE: f64 = 1.1;
@@ -38,23 +47,57 @@ pub(crate) fn is_loaded(point: &Point) -> bool {
     point.param(RATE).is_some() && point.entry.about.is_service && setup.faults.is_empty()
 }
 
-/// Whether a service carries the load of a point; `None` where this was not asked, or not measured.
-pub(crate) fn carries(point: &Point, fold: &Aggregate) -> Option<bool> {
-    let sample = fold.samples.get(Metrics::CARRIED).filter(|_| is_loaded(point))?;
-    is_carried(sample.iter().copied())
+/// Whether a service carries the load of a point; `None` where this was not asked, or cannot be told.
+fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
+    if !is_loaded(point) {
+        return None;
+    }
+    is_carried(point, aggregate.samples.get(Metrics::CARRIED)?.iter().copied(), requests(aggregate))
 }
 
-/// Whether requests pile up at a point without faults, whatever was varied.
+/// The mean number of requests of a run.
+fn requests(aggregate: &Aggregate) -> f64 {
+    (aggregate.requests.answered + aggregate.requests.unanswered) as f64
+        / aggregate.runs.max(1) as f64
+}
+
+/// Whether a point without faults keeps up with its load, whatever was varied: `Some(None)` if the load is too
+/// short to tell. Lost messages also make a leader back off, so there only an axis over the rate asks this.
 #[cfg(feature = "command-line")]
-pub(crate) fn is_overloaded(point: &Point, fold: &Aggregate) -> bool {
-    let is_calm = point.entry.about.is_service && point.simulation.setup().faults.is_empty();
-    let sample = fold.samples.get(Metrics::CARRIED).filter(|_| is_calm && fold.broken.is_empty());
-    sample.and_then(|sample| is_carried(sample.iter().copied())) == Some(false)
+pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bool>> {
+    let setup = point.simulation.setup();
+    let is_fault_free =
+        setup.faults.is_empty() && (setup.network.loss.is_never() || is_loaded(point));
+    let has_failed = aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled) > 0;
+    let sample = aggregate.samples.get(Metrics::CARRIED)?;
+    let is_asked =
+        point.entry.about.is_service && is_fault_free && !has_failed && !sample.is_empty();
+    is_asked.then(|| is_carried(point, sample.iter().copied(), requests(aggregate)))
 }
 
-/// Whether the median run keeps up with its load.
-pub(crate) fn is_carried(sample: impl Iterator<Item = Observation>) -> Option<bool> {
-    CensoredSample::new(sample).median().map(|median| median.value >= LEAST)
+/// Whether requests pile up at a point without faults.
+#[cfg(feature = "command-line")]
+pub(crate) fn is_overloaded(point: &Point, aggregate: &Aggregate) -> bool {
+    keeps_up(point, aggregate) == Some(Some(false))
+}
+
+/// Whether the median run keeps up with a load of so many requests; `None` if it is too short to tell.
+///
+/// The requests under way at the two ends of the second half differ by chance, at most by about the root of the
+/// number of requests. Among few, only a shortfall of twice that is a backlog.
+pub(crate) fn is_carried(
+    point: &Point,
+    sample: impl Iterator<Item = Observation>,
+    requests: f64,
+) -> Option<bool> {
+    let (carried, late) = (CensoredSample::new(sample).median()?.value, requests / 2.0);
+    if carried >= LEAST {
+        return Some(true);
+    }
+    let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
+    let lasts = workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start);
+    let is_long = lasts >= usual_round_trip(&setup.network) * ROUND_TRIPS;
+    (is_long && (late >= MANY || (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0)).then_some(false)
 }
 
 /// The points that differ in their rate alone, the lowest first.
@@ -128,9 +171,11 @@ fn of_group(
     stopped: &AtomicBool,
 ) -> Result<Found, Error> {
     let carried = |at: usize| carries(&plan.points[at], &folds[at]);
-    let tried: Option<Vec<(f64, bool)>> =
-        group.iter().map(|(at, rate)| Some((*rate, carried(*at)?))).collect();
-    let Some(tried) = tried else { return Ok(Found::Nothing) };
+    let tried: Vec<(f64, bool)> =
+        group.iter().filter_map(|(at, rate)| Some((*rate, carried(*at)?))).collect();
+    if tried.is_empty() {
+        return Ok(Found::Nothing);
+    }
     let beyond = tried.iter().position(|(_, is_carried)| !is_carried);
     let last = beyond.unwrap_or(tried.len()).checked_sub(1);
     let [carried, beyond] = [last, beyond].map(|at| at.map(|at| tried[at].0));
@@ -171,11 +216,16 @@ fn search(
         if stopped.load(Ordering::Relaxed) {
             return Ok(None);
         }
+        let requests = made.iter().flatten().filter_map(|it| match it.metrics.ops_count {
+            Measure::Value(count) => Some(count),
+            _ => None,
+        });
+        let requests = requests.sum::<f64>() / made.len() as f64;
         let measured = made.into_iter().flatten().filter_map(|it| match it.metrics.carried_ratio {
             Measure::Value(value) => Some(Observation { value, censored: false }),
             _ => None,
         });
-        match is_carried(measured) {
+        match is_carried(&between, measured, requests) {
             Some(true) => from = rate,
             Some(false) => to = rate,
             None => break,

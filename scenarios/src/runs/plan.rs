@@ -148,6 +148,14 @@ fn gauges(points: &[Point]) -> Vec<&'static Metric> {
     gauges
 }
 
+/// The label of a swept setting, given the id of a point and a column of `runs.csv`.
+#[cfg(feature = "command-line")]
+pub(crate) fn setting_of_column(plan: &Plan, id: &str, column: &str) -> Option<String> {
+    let point = plan.points.get(id.strip_prefix('p')?.parse::<usize>().ok()?)?;
+    let parameter = plan.parameters.iter().find(|parameter| parameter.column == column)?;
+    crate::label::setting(point, &parameter.path)
+}
+
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
@@ -168,12 +176,4 @@ pub(crate) mod tests {
         let long = plan(Seeds::Range(5, 50));
         assert!((0..short.runs()).all(|run| short.locate(run) == long.locate(run)));
     }
-}
-
-/// The label of a swept setting, given the id of a point and a column of `runs.csv`.
-#[cfg(feature = "command-line")]
-pub(crate) fn setting_of_column(plan: &Plan, id: &str, column: &str) -> Option<String> {
-    let point = plan.points.get(id.strip_prefix('p')?.parse::<usize>().ok()?)?;
-    let parameter = plan.parameters.iter().find(|parameter| parameter.column == column)?;
-    crate::label::setting(point, &parameter.path)
 }

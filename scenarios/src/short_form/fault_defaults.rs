@@ -42,7 +42,7 @@ pub(super) fn defaults(kind: Kind) -> Json {
         Kind::DiskFull => json!({ "target": "random", "for": "3s" }),
         Kind::DiskLie => json!({ "target": "random", "for": "5s" }),
         Kind::DiskCorrupt => json!({ "target": "random", "records": 1 }),
-        Kind::Corrupt => json!({ "target": "n0", "strategy": "equivocate" }),
+        Kind::Corrupt => json!({ "target": "n0" }),
         Kind::Surge => json!({ "factor": 5, "for": "2s" }),
         Kind::RequestTwice => json!({ "probability": "20%", "for": "5s" }),
         Kind::ClientCrash => json!({ "clients": 2 }),

@@ -1,7 +1,6 @@
 //! One plain word of a command line: a setting, a fault or an expectation.
 
 use std::fmt;
-use std::ops::Deref;
 use std::path::Path;
 
 use schemars::{Schema, SchemaGenerator};
@@ -18,8 +17,11 @@ use crate::point::{Point, inline, text};
 use crate::setting_names::KEYS;
 use crate::setting_names::{SHORT, first_step, short_setting, stored};
 
+/// The word for a link that is cut in both directions: `cut=frankfurt:london`.
+const CUT: &str = "cut";
+
 /// What a word means that is no scenario.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Word {
     Setting {
         path: String,
@@ -72,6 +74,10 @@ pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result
         before.push(Word::Setting { path: stored(key).to_owned(), value: value.to_owned() });
     } else if let Some(fault) = before.last_mut().filter(|it| it.takes(key)) {
         fault.set(key, value);
+    } else if key == CUT {
+        let keys =
+            Map::from_iter([("kind".to_owned(), json!(CUT)), ("target".to_owned(), json!(value))]);
+        before.push(Word::Fault { keys, varied: Vec::new() });
     } else if let Some(info) = kind(key) {
         before.push(Word::fault(key, info, Some(value)));
     } else {
@@ -137,12 +143,9 @@ impl Word {
     }
 
     /// Makes a setting of a plain key, if the protocol of the scenario has it, or else its workload.
-    pub(super) fn find_section(
-        &mut self,
-        first: &impl Deref<Target = Option<Point>>,
-    ) -> Result<(), Error> {
+    pub(super) fn find_section(&mut self, first: Option<&Point>) -> Result<(), Error> {
         let Self::Key { key, value } = self else { return Ok(()) };
-        let section = first.as_ref().and_then(|point| section_of(first_step(key), point.entry));
+        let section = first.and_then(|point| section_of(first_step(key), point.entry));
         let path = match section {
             Some(section) => format!("{section}.{key}"),
             // The error about a path has its place and suggestions.
@@ -151,6 +154,56 @@ impl Word {
         };
         *self = Self::Setting { path, value: value.clone() };
         Ok(())
+    }
+
+    /// Gives liars a strategy if they have none of their own. A strategy on a fault overrides all of `[adversary]`.
+    pub(super) fn arm(&mut self) {
+        if let Self::Fault { keys, .. } = self
+            && keys
+                .get("kind")
+                .and_then(Json::as_str)
+                .and_then(kind)
+                .is_some_and(|info| info.kind == FaultKind::Corrupt)
+        {
+            keys.entry("strategy").or_insert(json!("equivocate"));
+        }
+    }
+
+    /// The words that it stands for: a cut is two one-way faults, and any other is itself.
+    pub(super) fn written_out(&self) -> Result<Vec<Self>, Error> {
+        let (keys, varied) = match self {
+            Self::Fault { keys, varied } if keys.get("kind") == Some(&json!(CUT)) => (keys, varied),
+            other => return Ok(vec![other.clone()]),
+        };
+        let ends = text(&keys["target"]);
+        let refuse = |message: String| Error::Usage {
+            message,
+            next: "write it like cut=frankfurt:london at=5s for=2s".to_owned(),
+        };
+        let Some((one, other)) =
+            ends.split_once(':').filter(|(one, other)| one != other && !ends.contains(','))
+        else {
+            return Err(refuse(format!(
+                "cut is `{}`, but must be two regions or nodes with `:` between them",
+                clean(&ends)
+            )));
+        };
+        if !varied.is_empty() || keys.values().any(|value| text(value).contains("..")) {
+            return Err(refuse(
+                "both directions of a cut need the same times, so it takes no list and no range"
+                    .to_owned(),
+            ));
+        }
+        let direction = |(from, to): (&str, &str)| {
+            let mut keys = keys.clone();
+            keys.remove("target");
+            keys.extend(
+                [("kind", FaultKind::OneWay.name()), ("from", from), ("to", to)]
+                    .map(|(key, value)| (key.to_owned(), json!(value))),
+            );
+            Self::Fault { keys, varied: Vec::new() }
+        };
+        Ok([(one, other), (other, one)].map(direction).into())
     }
 
     /// Whether it is a fault with this key.
@@ -190,8 +243,10 @@ impl fmt::Display for Word {
                 for key in keys.keys().filter(|key| !first.contains(&key.as_str())) {
                     write!(f, ", {key} {}", value(key).unwrap_or_default())?;
                 }
-                let can_end =
-                    self.takes("restart_after") || self.takes("groups") || self.takes("from");
+                let can_end = self.takes("restart_after")
+                    || self.takes("groups")
+                    || self.takes("from")
+                    || keys.get("kind") == Some(&json!(CUT));
                 let ends = keys.contains_key("for") || keys.contains_key("restart_after");
                 f.write_str(if can_end && !ends { ", for good" } else { "" })
             }

@@ -69,7 +69,7 @@ fn a_misspelt_key_at_the_top_is_found() {
             4 | limit = 3
               | ^^^^^ did you mean `limits`?
               |
-              = note: expected one of: adversary, allow_unsafe, append, batch, budget, bug, chart, check, clients, clock, corrections, cost, defaults, delta, disk, duration, edition, expect, extends, fault, gst, horizon, keys, known, latency, like, limits, linger, liveness_timeout, loss, matrix, message_cost, name, network, nodes, order, patience, per_year, profile, protocol, rate, reads, recovery, regions, round_trip, seeds, sweep, sync, timeout, timing, title, workload
+              = note: expected one of: adversary, allow_unsafe, append, batch, budget, bug, chart, check, clients, clock, corrections, cost, defaults, delta, disk, duration, edition, expect, expect_failure, extends, fault, gst, horizon, keys, known, latency, like, limits, linger, liveness_timeout, loss, matrix, message_cost, name, network, nodes, order, patience, per_year, profile, protocol, rate, reads, recovery, regions, round_trip, seeds, sweep, sync, timeout, timing, title, workload
               = help: after the fix: synod explain vote.toml
 
             1 error. Nothing was run.
@@ -135,17 +135,17 @@ fn an_expectation_of_a_property_that_there_is_not_is_an_error() {
         "[network]",
         to,
         expect![[r#"
-        error[E0402]: voting has no property `agrement`
-          --> vote.toml:10:12
-           |
-        10 | property = "agrement"
-           |            ^^^^^^^^^^ did you mean `agreement`?
-           |
-           = note: expected one of: agreement, commander_validity, durability, integrity, one_voter_one_vote, quorum_of_electorate, termination, unanimity, validity
-           = help: synod list protocols -v
+            error[E0402]: voting has no property `agrement`
+              --> vote.toml:10:12
+               |
+            10 | property = "agrement"
+               |            ^^^^^^^^^^ did you mean `agreement`?
+               |
+               = note: expected one of: agreement, commander_validity, durability, integrity, one_voter_one_vote, quorum_of_electorate, termination, unanimity, validity, veto_respected
+               = help: synod list protocols -v
 
-        1 error. Nothing was run.
-    "#]],
+            1 error. Nothing was run.
+        "#]],
     );
 }
 

@@ -55,7 +55,12 @@ fn the_histories_of_knossos_get_its_verdicts() {
     };
     let (good, bad) = (codes("good"), codes("bad"));
     assert!(good.len() > 70 && bad.len() > 3 && bad.iter().all(|it| *it == 10), "{bad:?}");
-    assert!(good.iter().all(|it| *it == 0), "{good:?}");
+    // In these two, no read and no compare-and-set succeeds.
+    let unobserved = ["mongodb-v0-ack-rollback-11.edn", "mongodb-v0-ack-rollback-9.edn"];
+    for (file, code) in files(&folder.join("good")).iter().zip(good) {
+        let expected = if unobserved.iter().any(|name| file.ends_with(name)) { 20 } else { 0 };
+        assert_eq!(code, expected, "{}", file.display());
+    }
 }
 
 #[test]
@@ -64,15 +69,16 @@ fn a_failure_and_a_read_of_nil_mean_what_their_tool_says() {
     for (line, code) in [
         ("cas-fail-error.edn", 0),
         ("cas-fail-error.edn --as porcupine", 0),
-        ("cas-fail-plain.edn", 0),
         ("cas-fail-plain.edn --as porcupine", 10),
         ("nil-read.edn", 10),
-        ("nil-read.edn --as knossos", 0),
         ("knossos-comment-first.edn", 0),
         ("knossos-cas-failure.edn", 10),
     ] {
         desk.says(&format!("check {line}"), code, "inearizable");
     }
+    // In these dialects, the only operation that could observe the state says nothing.
+    desk.says("check cas-fail-plain.edn", 20, "Nothing to check");
+    desk.says("check nil-read.edn --as knossos", 20, "Nothing to check");
 }
 
 #[test]

@@ -1,11 +1,13 @@
 //! The command line, driven from outside: each test is a claim about the program as people use it.
 
+mod as_asked;
 mod cases;
 mod catalogue;
 mod charts;
 mod clients;
 mod codec;
 mod compare;
+mod corrected;
 mod diagnostics;
 mod driver;
 mod durable;

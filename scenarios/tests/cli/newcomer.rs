@@ -343,5 +343,11 @@ fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
     assert!(said.out.contains("a request at each node, neither lost messages"), "{}", said.out);
     assert!(desk.verbose(&["explain", "no-such-word"]).err.contains("neither a file"));
     let said = desk.verbose(&["voting/tie", "--seeds", "0..40", "--quick", "--no-figures"]);
-    assert!(said.out.contains("× 4 seeds"), "{}", said.out);
+    assert!(said.out.contains("× 40 seeds"), "named seeds are all run: {}", said.out);
+    let seeds = |more: &[&str]| -> u64 {
+        let said = desk.verbose(&[&["voting/tie", "--no-figures"], more].concat()).out;
+        let after = said.split(" × ").nth(1).expect(&said);
+        after.split(' ').next().and_then(|count| count.parse().ok()).expect(&said)
+    };
+    assert_eq!(seeds(&["--quick"]), seeds(&[]) / 10);
 }

@@ -122,7 +122,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
     };
     let said = compare(&[]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
-    assert!(words.join(" ").contains("pbft is"), "{said}");
+    assert!(words.join(" ").contains("raft is better than pbft"), "{said}");
     desk.verbose(&[
         "sweep",
         "both.toml",

@@ -366,7 +366,10 @@ fn broken_by_drawn_settings(kind: &str, nodes: u32, faults: &str) -> Vec<String>
     let read = of_text("drawn settings", &text).unwrap_or_else(|_| panic!("invalid:\n{text}"));
     let broken = read.points.iter().filter_map(|point| {
         let run = point.simulation.run(0);
-        let is_broken = run.breaches.iter().any(|breach| breach.assumptions_held);
+        let is_broken = run
+            .breaches
+            .iter()
+            .any(|breach| breach.assumptions_held && run.is_promised(breach.property));
         is_broken.then(|| format!("{kind}, {:?}: {}", point.params, run.reason))
     });
     broken.collect()

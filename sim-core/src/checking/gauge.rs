@@ -98,6 +98,10 @@ pub trait Gauge<Q, I>: Send {
     /// Reads the next entry of the history.
     fn observe(&mut self, entry: &Entry<Q, I>);
 
+    /// Hears, before the first entry, that the run has a fault schedule. Without one, a gauge need not remember
+    /// what only a crash would make it look up.
+    fn expect_faults(&mut self) {}
+
     /// Receives the network traffic of the run, before `conclude`.
     #[expect(deprecated, reason = "authors may have written the old method")]
     fn record_traffic(&mut self, traffic: Traffic) {

@@ -58,6 +58,7 @@ pub struct Answers {
 #[derive(Debug)]
 pub struct Obligations<'a> {
     end: &'a End,
+    are_disks_intact: bool,
     answers: Option<&'a Answers>,
     fulfilled: u64,
     open: u64,
@@ -72,14 +73,34 @@ impl<'a> Obligations<'a> {
     pub const fn at(end: &'a End) -> Self {
         let (fulfilled, open, late) = (0, 0, 0);
         let (answers, of_requests, next, broken) = (None, false, None, None);
-        Self { end, answers, fulfilled, open, late, of_requests, next, broken }
+        Self {
+            end,
+            are_disks_intact: true,
+            answers,
+            fulfilled,
+            open,
+            late,
+            of_requests,
+            next,
+            broken,
+        }
     }
 
     /// The same, with what is known of the requests.
-    pub(crate) const fn with_answers(end: &'a End, answers: &'a Answers) -> Self {
+    pub(crate) const fn with_answers(
+        end: &'a End,
+        answers: &'a Answers,
+        are_disks_intact: bool,
+    ) -> Self {
         let mut all = Self::at(end);
         all.answers = Some(answers);
+        all.are_disks_intact = are_disks_intact;
         all
+    }
+
+    /// Whether nodes that are down still have all that they made durable. Up to the third edition it is not known.
+    pub const fn are_disks_intact(&self) -> bool {
+        self.are_disks_intact
     }
 
     /// The time of the report.

@@ -1,7 +1,9 @@
 //! Experiment: a protocol with its configuration, workload and set-up; everything but the seed.
 
+use crate::environment::fault::Fault;
 use crate::environment::setup::Setup;
 use crate::interface::problem::Problem;
+use crate::interface::protocol::{ClusterView, QuorumGroup};
 use crate::interface::protocol::{Contract, Protocol};
 use crate::interface::workload::Workload;
 
@@ -28,6 +30,23 @@ impl<P: Protocol> Experiment<P> {
     pub fn contract(&self) -> Contract {
         let given = given::<P::Problem>(&self.load, &self.workload);
         P::contract_for(&self.config, self.setup.cluster(), &self.load, &given)
+    }
+
+    /// Returns the groups that need a quorum, as these nodes know them.
+    pub(crate) fn quorum_groups(&self, nodes: &[&P]) -> Vec<QuorumGroup> {
+        let Self { config, workload, load, setup } = self;
+        P::quorum_groups(&ClusterView {
+            config,
+            cluster: setup.cluster(),
+            regions: &setup.network.regions,
+            changes_members: setup
+                .faults
+                .iter()
+                .any(|spec| matches!(spec.fault, Fault::Members { .. })),
+            load,
+            given: &given::<P::Problem>(load, workload),
+            nodes,
+        })
     }
 }
 

@@ -334,29 +334,26 @@ impl Fault {
         }
     }
 
-    /// The node that a cut names on both of its sides, which cannot be.
-    pub(crate) fn node_on_both_sides(&self) -> Option<NodeId> {
-        let named = |targets: &Targets| {
-            let nodes = targets.0.iter().filter_map(|target| match target {
-                Target::Node(node) => Some(*node),
-                _ => None,
-            });
-            nodes.collect::<NodeSet>()
+    /// The node that a cut has on both of its sides, which cannot be. `nodes` gives those that a target stands for.
+    pub(crate) fn node_on_both_sides(
+        &self,
+        nodes: &mut dyn FnMut(&Target) -> NodeSet,
+    ) -> Option<NodeId> {
+        let mut side = |targets: &Targets| {
+            let mut side = NodeSet::EMPTY;
+            targets.0.iter().for_each(|target| side.extend(nodes(target).iter()));
+            side
         };
         match self {
             Self::Partition { groups } => {
                 let mut seen = NodeSet::EMPTY;
-                for group in groups.iter().map(named) {
-                    for node in group.iter() {
-                        if !seen.insert(node) {
-                            return Some(node);
-                        }
-                    }
-                }
-                None
+                groups.iter().find_map(|group| side(group).iter().find(|node| !seen.insert(*node)))
             }
             Self::OneWay { from, to } if from == to && from.0.len() == 1 => {
-                named(from).iter().next()
+                let side = side(from);
+                side.iter()
+                    .next()
+                    .filter(|_| side.len() == 1 && matches!(from.0[0], Target::Node(_)))
             }
             _ => None,
         }

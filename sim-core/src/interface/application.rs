@@ -20,6 +20,7 @@ use crate::interface::problem::{
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
+use crate::values::edition::Edition;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::{ChaCha, Stream, Streams};
@@ -68,8 +69,9 @@ fn report<'a, Q, I>(
     checker: &dyn Checker<Q, I>,
     end: &'a End,
     answers: &'a Answers,
+    are_disks_intact: bool,
 ) -> Option<Obligations<'a>> {
-    let mut obligations = Obligations::with_answers(end, answers);
+    let mut obligations = Obligations::with_answers(end, answers, are_disks_intact);
     checker.report(&mut obligations).then_some(obligations)
 }
 
@@ -147,6 +149,7 @@ pub(crate) struct ProblemApplication<Pr: Problem> {
     are_tested: bool,
     /// What clients ask at the end, once that is known.
     last: Option<VecDeque<Option<Pr::Request>>>,
+    are_disks_intact: bool,
     gauge: Option<ProblemGauge<Pr>>,
     /// `None` if nobody will read it.
     history: Option<ProblemHistory<Pr>>,
@@ -216,6 +219,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             None => Self::of_checkers(Vec::new()),
         };
         application.clients = Clients(clients.collect());
+        application.are_disks_intact = extras.edition() >= Edition::V4;
         application.gauge = Pr::gauge_with(load, cluster, extras);
         application.history = keeps_history.then(Vec::new);
         application
@@ -237,6 +241,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             are_tested: false,
             last: None,
             gauge: None,
+            are_disks_intact: true,
             history: None,
             digests: None,
         }
@@ -296,7 +301,9 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         let mut next: Option<Time> = None;
         for checked in self.properties.iter_mut().filter(|it| !it.is_broken && is_asked(it.proof)) {
             let checker = self.checkers.checker(checked.number);
-            let Some(obligations) = report(checker, end, answers) else { continue };
+            let Some(obligations) = report(checker, end, answers, self.are_disks_intact) else {
+                continue;
+            };
             next = next.into_iter().chain(obligations.next()).min();
             if let Some(witness) = obligations.broken() {
                 findings.push(checked.broken(witness));
@@ -453,9 +460,13 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         for checked in &mut self.properties {
             let is_judged = checked.class == Class::Safety || end.gst.is_some();
             if checked.proof == Proof::Rest && is_judged {
-                checked.at_rest =
-                    report(self.checkers.checker(checked.number), &at_rest(end), &none)
-                        .map(|it| it.counts());
+                checked.at_rest = report(
+                    self.checkers.checker(checked.number),
+                    &at_rest(end),
+                    &none,
+                    self.are_disks_intact,
+                )
+                .map(|it| it.counts());
             }
         }
         self.look_at((&at_rest(end), &none), |proof| proof == Proof::Rest, findings);
@@ -464,14 +475,16 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn count(&mut self, end: &End, answers: &Answers) {
         for checked in &mut self.properties {
             checked.counts =
-                report(self.checkers.checker(checked.number), end, answers).map(|it| it.counts());
+                report(self.checkers.checker(checked.number), end, answers, self.are_disks_intact)
+                    .map(|it| it.counts());
         }
     }
 
     fn is_open(&self, end: &End) -> bool {
         let none = Answers::default();
         let is_open = |it: &Checked| {
-            report(self.checker(it), end, &none).is_some_and(|it| it.counts().open > 0)
+            report(self.checker(it), end, &none, self.are_disks_intact)
+                .is_some_and(|it| it.counts().open > 0)
         };
         let in_course = |it: &&Checked| it.proof != Proof::Rest;
         self.properties.iter().filter(in_course).any(is_open)
@@ -480,7 +493,7 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn is_restless(&self, end: &End) -> bool {
         let none = Answers::default();
         let is_open = |it: &Checked| {
-            let open = report(self.checker(it), &at_rest(end), &none)
+            let open = report(self.checker(it), &at_rest(end), &none, self.are_disks_intact)
                 .is_some_and(|it| it.counts().open > 0);
             it.proof == Proof::Rest && !it.is_broken && open
         };
@@ -526,6 +539,14 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         let Some(gauge) = &mut self.gauge else { return Reading::default() };
         gauge.record_traffic(traffic);
         gauge.conclude(end)
+    }
+
+    fn lose_data(&mut self) {
+        self.are_disks_intact = false;
+    }
+
+    fn expect_faults(&mut self) {
+        self.gauge.iter_mut().for_each(|gauge| gauge.expect_faults());
     }
 
     fn keep_digests(&mut self) {

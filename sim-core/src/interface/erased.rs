@@ -14,6 +14,7 @@ use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
 use crate::interface::problem::{Answer, Span};
 use crate::interface::protocol_event::ProtocolEvent;
+use crate::interface::quorum_group::QuorumGroup;
 use crate::values::clock::{Clock, Sway};
 use crate::values::corrections::Corrections;
 use crate::values::extras::Extras;
@@ -201,6 +202,8 @@ pub(crate) struct Facts {
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,
+    pub(crate) is_service: bool,
+    pub(crate) has_commit_markers: bool,
 }
 
 /// What is known at the end of a run, for the judgement of each property.
@@ -297,6 +300,11 @@ pub(crate) trait ErasedApplication {
     /// Reads the problem's own measurements.
     fn measure(&mut self, traffic: Traffic, end: &End) -> Reading;
 
+    /// A node has lost durable records.
+    fn lose_data(&mut self);
+    /// The run has a fault schedule.
+    fn expect_faults(&mut self);
+
     /// Has digests made of what checkers see from here on.
     fn keep_digests(&mut self);
     /// A digest of what checkers saw: what clients did in its order, and what each node indicated in its.
@@ -309,6 +317,8 @@ pub(crate) trait ErasedApplication {
 /// inputs to actions.
 pub(crate) trait ErasedProtocol {
     fn facts(&self) -> Facts;
+    /// The groups that need a quorum, as these nodes know them.
+    fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup>;
 
     /// Boots an instance from what its disk holds; the instance may be new.
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>);

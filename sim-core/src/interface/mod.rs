@@ -7,6 +7,7 @@ pub mod message;
 pub mod workload;
 pub mod problem;
 pub(crate) mod premises;
+pub(crate) mod quorum_group;
 pub(crate) mod erased;
 pub(crate) mod stores;
 pub(crate) mod application;

@@ -7,6 +7,7 @@
 
 mod context;
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -33,6 +34,7 @@ pub use self::context::Context;
 pub(crate) use self::context::Stores;
 pub use crate::interface::message::{DiskMark, Stored};
 pub use crate::interface::premises::Premises;
+pub use crate::interface::quorum_group::QuorumGroup;
 
 /// Requests to nodes that run `P`.
 pub type Request<P> = <<P as Protocol>::Problem as Problem>::Request;
@@ -88,6 +90,14 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// [`on_member_change`](Self::on_member_change).
     const CHANGES_MEMBERS: bool = false;
 
+    /// Whether its log format tells a torn record from one that was damaged after its sync.
+    ///
+    /// Such a format writes a commit marker once the record is on the medium, like the persist records of
+    /// Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018). The time of a sync
+    /// stands for both writes. A record without its marker was never acknowledged and is dropped, so every
+    /// [`Stored::Damaged`] that [`boot`](Self::boot) reads had been durable.
+    const HAS_COMMIT_MARKERS: bool = false;
+
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
     /// Returns the contract for a workload, where requests ask for other guarantees than the
@@ -100,6 +110,12 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     ) -> Contract {
         Self::contract(config, cluster)
     }
+    /// Returns the groups that each need a quorum for liveness, where the number in the contract does not
+    /// tell: the current voters, say, or the replicas of a region. Empty if that number holds throughout.
+    fn quorum_groups(_view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
+        Vec::new()
+    }
+
     /// Returns what the guarantees assume of clocks and requests, beside the contract.
     fn premises(_config: &Self::Config) -> Premises {
         Premises::default()
@@ -184,6 +200,25 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     ) -> Vec<Section> {
         Vec::new()
     }
+}
+
+/// What the quorum groups of a protocol follow from.
+#[non_exhaustive]
+pub struct ClusterView<'a, P: Protocol> {
+    /// The configuration.
+    pub config: &'a P::Config,
+    /// All nodes.
+    pub cluster: Cluster,
+    /// The nodes of each region.
+    pub regions: &'a BTreeMap<String, Vec<NodeId>>,
+    /// Whether the fault schedule adds or removes members.
+    pub changes_members: bool,
+    /// The problem's part of the workload.
+    pub load: &'a Load<P>,
+    /// The requests that the workload lists.
+    pub given: &'a [Request<P>],
+    /// The correct nodes that are up; none before a run.
+    pub nodes: &'a [&'a P],
 }
 
 /// An effect that a handler requests.

@@ -81,6 +81,8 @@ impl<S: SimpleProtocol> Protocol for S {
         <S as SimpleProtocol>::contract(cluster)
     }
 
+    const HAS_COMMIT_MARKERS: bool = true;
+
     fn boot(disk: &[Stored<Saved<S>>], _: &mut Context<'_, Self>) -> Self {
         match disk.last() {
             Some(Stored::Intact(Saved(state))) => state.clone(),

@@ -3,7 +3,7 @@
 use crate::checking::gauge::Measure;
 use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload, nearest};
 use crate::results::outcome::RegionRequests;
-use crate::values::id::{ClientId, Cluster, NodeId, OpId};
+use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::{ChaCha, Random as _, Stream, Streams};
 use crate::values::time::{Duration, Time};
 
@@ -60,6 +60,18 @@ pub(crate) struct Settled {
     pub(crate) done: bool,
 }
 
+/// An operation as the metrics see it.
+#[derive(Clone, Copy)]
+pub(crate) struct Measured {
+    pub(crate) asked: Time,
+    /// From when its latency counts.
+    pub(crate) start: Time,
+    /// When its client stopped waiting.
+    pub(crate) ended: Option<Time>,
+    /// Whether it was done or refused; `None` without an answer.
+    pub(crate) is_done: Option<bool>,
+}
+
 /// What clients saw of a service.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Served {
@@ -70,22 +82,30 @@ pub(crate) struct Served {
 }
 
 impl Served {
-    /// From the intended start of each operation that was due, and whether it was answered in time.
-    fn of(mut operations: Vec<(Time, bool)>, end: Time) -> Self {
+    /// From the intended start of each operation that was due, whether it was answered in time, and when it was
+    /// answered late. An outage counts from `first` to `end`.
+    fn of(mut operations: Vec<(Time, bool, Option<Time>)>, [first, end]: [Time; 2]) -> Self {
         operations.sort_unstable();
         if operations.is_empty() {
             return Self::default();
         }
-        let in_time = operations.iter().filter(|(_, in_time)| *in_time).count();
+        let in_time = operations.iter().filter(|(_, in_time, _)| *in_time).count();
         let (mut longest, mut since) = (Duration::ZERO, None);
-        for (started, in_time) in &operations {
+        for (started, in_time, _) in &operations {
             match in_time {
-                false => _ = since.get_or_insert(*started),
+                false => _ = since.get_or_insert(first.max(*started)),
                 true => {
                     let lasted = since.take().map(|since| started.since(since));
                     longest = longest.max(lasted.unwrap_or_default());
                 }
             }
+        }
+        // With no request after them, late answers end an outage too.
+        let last = operations.iter().rev().take_while(|(_, in_time, _)| !in_time);
+        if let Some(over) =
+            last.map(|(.., late)| *late).reduce(|one, other| Some(one?.max(other?))).flatten()
+        {
+            longest = longest.max(since.take().map(|since| over.since(since)).unwrap_or_default());
         }
         let open = since.map(|since| end.since(since)).filter(|open| *open >= longest);
         Self {
@@ -116,6 +136,14 @@ pub(crate) struct Clients {
     never_follow: bool,
     /// Whether requests of clients that left can count as unanswered.
     counts_left: bool,
+    /// Whether late answers to the last requests end an outage, as they do from the fourth edition on.
+    pub(crate) late_ends_outage: bool,
+    /// Whether each client is the agent at its node, and crashes with it.
+    are_agents: bool,
+    /// Whether all got one question at the start, and think before they answer it.
+    have_one_question: bool,
+    /// The agents whose open requests no metric counts.
+    left_out: NodeSet,
 }
 
 /// A request as the judge of the service sees it.
@@ -179,7 +207,56 @@ impl Clients {
             waiting: 0,
             never_follow: false,
             counts_left: false,
+            late_ends_outage: false,
+            are_agents: false,
+            have_one_question: false,
+            left_out: NodeSet::EMPTY,
         }
+    }
+
+    /// The nodes are no servers. If they `decide`, time to think belongs to the decision.
+    pub(crate) fn belong_to_agents(&mut self, decide: bool) {
+        let Workload { ready_after, rate, .. } = self.workload;
+        self.are_agents = self.are_tied();
+        self.have_one_question =
+            decide && ready_after.is_some() && rate.is_none() && !self.are_given;
+    }
+
+    /// Leaves the open requests of these agents out of all metrics. Returns whether there are any.
+    pub(crate) fn leave_out(&mut self, gone: &NodeSet) -> bool {
+        if self.are_agents {
+            self.left_out = gone.clone();
+        }
+        !self.left_out.is_empty() && self.waiting > 0
+    }
+
+    /// The operations of a client that metrics count, with their numbers.
+    fn counted<'a>(&'a self, caller: &'a Caller) -> impl Iterator<Item = (usize, &'a Operation)> {
+        let is_left_out =
+            |it: &Operation| it.stage == Stage::Waiting && self.left_out.contains(it.node);
+        caller.operations.iter().enumerate().filter(move |(_, operation)| !is_left_out(operation))
+    }
+
+    /// From when the latency counts of a client's operation with this number.
+    pub(crate) fn measured_start(&self, sequence: usize, asked: Time) -> Time {
+        if self.have_one_question && sequence == 0 {
+            Time::ZERO + self.workload.start
+        } else {
+            asked
+        }
+    }
+
+    /// All operations that metrics count.
+    pub(crate) fn measured(&self) -> impl Iterator<Item = Measured> {
+        self.callers.iter().flat_map(|caller| self.counted(caller)).map(|(sequence, operation)| {
+            Measured {
+                asked: operation.started,
+                start: self.measured_start(sequence, operation.started),
+                ended: operation.ended,
+                is_done: matches!(operation.stage, Stage::Done | Stage::Refused)
+                    .then_some(operation.stage == Stage::Done),
+            }
+        })
     }
 
     /// All clients, in order.
@@ -242,7 +319,11 @@ impl Clients {
         let sequence = self.callers[client.0 as usize].operations.len() as u32;
         let is_last = match self.are_given {
             true => self.given_due(client, sequence as usize).is_none_or(|due| due > now),
-            false => self.workload.requests.is_some_and(|most| self.made >= most),
+            // An agent that is ready early does not take the turn of another.
+            false => self.workload.requests.is_some_and(|most| {
+                self.made >= most
+                    || self.have_one_question && sequence >= most.div_ceil(self.workload.clients)
+            }),
         };
         if is_last || self.is_gone(client) {
             return None;
@@ -318,20 +399,20 @@ impl Clients {
         self.callers.iter().flat_map(move |caller| self.open_of(caller, now))
     }
 
-    fn open_of(
-        &self,
-        caller: &Caller,
+    fn open_of<'a>(
+        &'a self,
+        caller: &'a Caller,
         now: Time,
     ) -> impl Iterator<Item = (Time, Option<Duration>)> {
-        let is_open = |operation: &&Operation| match operation.stage {
+        let is_open = |(_, operation): &(usize, &Operation)| match operation.stage {
             Stage::Done => false,
             Stage::Abandoned => self.has_waited(operation, self.workload.timeout),
             _ => true,
         };
-        caller.operations.iter().filter(is_open).map(move |operation| {
+        self.counted(caller).filter(is_open).map(move |(sequence, operation)| {
+            let start = self.measured_start(sequence, operation.started);
             let until = operation.ended.unwrap_or(now).min(now);
-            let waits = operation.stage != Stage::Refused;
-            (operation.started, waits.then(|| until.since(operation.started)))
+            (start, (operation.stage != Stage::Refused).then(|| until.since(start)))
         })
     }
 
@@ -343,8 +424,10 @@ impl Clients {
             if self.region_of(ClientId(client as u32)) != Some(region) {
                 continue;
             }
-            let latency = |it: &Operation| it.answered().map(|at| at.since(it.started));
-            answered.extend(caller.operations.iter().filter_map(latency));
+            let latency = |(sequence, it): (usize, &Operation)| {
+                Some(it.answered()?.since(self.measured_start(sequence, it.started)))
+            };
+            answered.extend(self.counted(caller).filter_map(latency));
             let is_due = |started: Time| {
                 started.checked_add(self.workload.timeout).is_some_and(|due| due <= end)
             };
@@ -580,14 +663,14 @@ impl Clients {
         (from < to).then_some([from, to])
     }
 
-    /// What all clients saw until `end`, and then the clients of each region.
-    pub(crate) fn served(&self, end: Time) -> Vec<Served> {
+    /// What all clients saw until `end`, and then the clients of each region. Outages count from `first`.
+    pub(crate) fn served(&self, [first, end]: [Time; 2]) -> Vec<Served> {
         let regions = self.regions.len();
-        let mut places: Vec<Vec<(Time, bool)>> = vec![Vec::new(); 1 + regions];
+        let mut places: Vec<Vec<_>> = vec![Vec::new(); 1 + regions];
         let deadline = self.workload.deadline.unwrap_or(self.workload.timeout);
         for (client, caller) in self.callers.iter().enumerate() {
             let region = self.region_of(ClientId(client as u32));
-            for operation in &caller.operations {
+            for (_, operation) in self.counted(caller) {
                 let is_due = operation.started.checked_add(deadline).is_some_and(|due| due <= end);
                 let is_excused =
                     operation.stage == Stage::Abandoned && !self.has_waited(operation, deadline);
@@ -595,14 +678,21 @@ impl Clients {
                     continue;
                 }
                 let latency = operation.answered().map(|at| at.since(operation.started));
-                let seen = (operation.started, latency.is_some_and(|it| it <= deadline));
+                let late = operation
+                    .ended
+                    .filter(|_| self.late_ends_outage && operation.stage != Stage::Abandoned);
+                let seen = (
+                    operation.started,
+                    latency.is_some_and(|it| it <= deadline),
+                    late.filter(|_| latency.is_some() || self.are_agents),
+                );
                 places[0].push(seen);
                 if let Some(region) = region {
                     places[1 + region].push(seen);
                 }
             }
         }
-        places.into_iter().map(|operations| Served::of(operations, end)).collect()
+        places.into_iter().map(|operations| Served::of(operations, [first, end])).collect()
     }
 
     /// What the clients outside of all regions got, then those of each of these regions.
@@ -620,7 +710,7 @@ impl Clients {
             |it: &&Operation| it.started.checked_add(deadline).is_some_and(|due| due <= watched);
         for (client, caller) in self.ids().zip(&self.callers) {
             let own = &mut all[self.region_of(client).map_or(0, |region| region + 1)];
-            for operation in caller.operations.iter().filter(is_due) {
+            for operation in self.counted(caller).map(|(_, operation)| operation).filter(is_due) {
                 let waited = operation.ended.unwrap_or(end).since(operation.started);
                 let list = match operation.stage {
                     Stage::Done if waited <= deadline => &mut own.in_time,

@@ -21,6 +21,7 @@ use crate::interface::erased::{
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol::{Context, Contract, Protocol, Stores};
+use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::rising::RisingWatch;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
@@ -30,6 +31,8 @@ use crate::values::rng::{Stream, Streams};
 
 /// All nodes of one run of a protocol, and what uses them.
 pub(crate) struct ProtocolHost<'a, P: Protocol> {
+    /// `None` in a test cluster.
+    experiment: Option<&'a Experiment<P>>,
     config: Cow<'a, P::Config>,
     /// The settings that faults deploy, with their places in the schedule.
     deployed: Vec<(usize, P::Config)>,
@@ -150,6 +153,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
             application((setup, workload, load), promise, extras, seed, keeps_history);
         let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, setup.cluster()));
         let mut host = Self::with(Cow::Borrowed(config), application, monitor);
+        host.experiment = Some(experiment);
         deployments(config, &setup.faults, &mut |fault, settings| {
             host.deployed.push((fault, P::Config::deserialize(settings)?));
             Ok(())
@@ -166,6 +170,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         monitor: Option<P::Monitor>,
     ) -> Self {
         Self {
+            experiment: None,
             config,
             deployed: Vec::new(),
             versions: Vec::new(),
@@ -231,7 +236,15 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
+            is_service: P::Problem::ABOUT.is_service,
+            has_commit_markers: P::HAS_COMMIT_MARKERS,
         }
+    }
+
+    fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {
+        let states: Vec<&P> =
+            nodes.iter().filter_map(|node| self.state(InstanceId(node.0))).collect();
+        self.experiment.map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states))
     }
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {

@@ -9,6 +9,7 @@ use crate::checking::gauge::Traffic;
 use crate::environment::setup::Setup;
 use crate::interface::coverage::{CoverageMark, Tally};
 use crate::interface::protocol_event::ProtocolEvent;
+use crate::kernel::clients::Measured;
 use crate::kernel::clients::Served;
 use crate::results::outcome::{Bucket, Measure, Metrics};
 use crate::values::corrections::Correction;
@@ -102,6 +103,25 @@ impl Ledger {
         self.operations.asked(now);
     }
 
+    /// The time until the first answer or the first fault is start-up, and no outage.
+    pub(crate) const fn begin_start_up(&mut self) {
+        self.operations.start_up_ends = None;
+    }
+
+    pub(crate) fn end_start_up(&mut self, now: Time) {
+        self.operations.start_up_ends.get_or_insert(now);
+    }
+
+    /// From when on an outage counts. A service that never starts is out from the beginning.
+    pub(crate) fn start_up_ended(&self) -> Time {
+        self.operations.start_up_ends.unwrap_or(Time::ZERO)
+    }
+
+    /// Counts these operations in place of all.
+    pub(crate) fn recount(&mut self, operations: impl Iterator<Item = Measured>) {
+        self.operations = Operations::of(operations);
+    }
+
     /// The last client that waited left without an answer.
     pub(crate) fn left(&mut self, now: Time) {
         self.operations.left(now);
@@ -184,7 +204,7 @@ impl Ledger {
                 self.undecided.insert(node);
             }
             ProtocolEvent::Updated { state } => {
-                self.agreement.last_update = Some(now);
+                self.agreement.last_update = Some((now, node));
                 self.agreement.changed(now, node, state);
             }
             ProtocolEvent::Merged { state } => self.agreement.changed(now, node, state),
@@ -211,10 +231,11 @@ impl Ledger {
     }
 
     /// Closes the books. `open` are the starts of the operations that were not answered as done,
-    /// with whether they still wait, and `load` is from when to when there were requests.
+    /// with whether they still wait, `load` is from when to when there were requests, and the nodes that are
+    /// `gone` need not converge.
     pub(crate) fn close(
         mut self,
-        end: Time,
+        (end, gone): (Time, &NodeSet),
         patience: Duration,
         open: impl Iterator<Item = (Time, Option<Duration>)>,
         served: Served,
@@ -230,6 +251,7 @@ impl Ledger {
             None => Measure::None,
         };
         let ok = operations.latencies.len() as u64;
+        let [converged_ms, diverged_ms] = agreement.times(end, gone);
         let metrics = Metrics {
             ops_count: count(operations.started),
             ops_ok_count: count(ok),
@@ -257,8 +279,8 @@ impl Ledger {
                 0 => Measure::None,
                 _ => Measure::Value(counts.messages as f64 / ok as f64),
             },
-            converged_ms: agreement.converged(end),
-            diverged_ms: agreement.diverged(end),
+            converged_ms,
+            diverged_ms,
             redundant_bytes: match agreement.last_update {
                 Some(_) => count(agreement.redundant),
                 None => Measure::None,
@@ -322,15 +344,17 @@ mod tests {
     fn states_are_apart_from_their_first_difference_until_all_are_equal() {
         let at = |millis| Time::ZERO + Duration::from_millis(millis);
         let mut states = Agreement::new(Cluster { n: 2 });
-        assert_eq!(states.diverged(at(9)), Measure::None);
-        states.last_update = Some(at(10));
+        assert_eq!(states.times(at(9), &NodeSet::EMPTY), [Measure::None; 2]);
+        states.last_update = Some((at(10), NodeId(0)));
         for (millis, node, state) in [(10, 0, 7), (30, 1, 7), (50, 1, 8)] {
             states.changed(at(millis), NodeId(node), state);
         }
-        let open = (states.diverged(at(100)), states.converged(at(100)));
-        assert_eq!(open, (Measure::Censored(70.0), Measure::Censored(90.0)));
+        let open = states.times(at(100), &NodeSet::EMPTY);
+        assert_eq!(open, [Measure::Censored(90.0), Measure::Censored(70.0)]);
+        let without = |node| states.times(at(100), &[NodeId(node)].into_iter().collect());
+        assert_eq!(without(1), [Measure::Value(0.0); 2]);
         states.changed(at(60), NodeId(0), 8);
-        let over = (states.diverged(at(100)), states.converged(at(100)));
-        assert_eq!(over, (Measure::Value(30.0), Measure::Value(50.0)));
+        let over = states.times(at(100), &NodeSet::EMPTY);
+        assert_eq!(over, [Measure::Value(50.0), Measure::Value(30.0)]);
     }
 }

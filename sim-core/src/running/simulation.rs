@@ -85,6 +85,12 @@ pub trait Simulation: Send + Sync {
     fn load(&self) -> &dyn erased_serde::Serialize;
     /// Returns the guaranteed properties and their assumptions.
     fn contract(&self) -> Contract;
+
+    /// Returns whether the contract's number of faulty nodes tells when liveness holds. Otherwise
+    /// [quorum groups](Protocol::quorum_groups) do.
+    fn has_fixed_tolerance(&self) -> bool {
+        true
+    }
     /// Returns what safety assumes of wall clocks and of the time of requests.
     fn premises(&self) -> Premises {
         Premises::default()
@@ -275,6 +281,9 @@ impl<P: Protocol> Experiment<P> {
         let Self { config, workload, load, setup } = self;
         let protocol = [P::config_errors(config, cluster), bounds::violated(config)];
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
+        if extras.edition() >= Edition::V4 {
+            errors.extend(setup.overlapping_groups());
+        }
         check_deployments(config, setup, &mut errors, &|settings| {
             Ok(P::config_errors(&P::Config::deserialize(settings)?, cluster))
         });
@@ -334,6 +343,10 @@ macro_rules! simulate {
 
         fn contract(&self) -> Contract {
             Experiment::contract(self.experiment())
+        }
+
+        fn has_fixed_tolerance(&self) -> bool {
+            self.experiment().quorum_groups(&[]).is_empty()
         }
 
         fn premises(&self) -> Premises {

@@ -19,8 +19,10 @@ use std::fmt::Write as _;
 use std::ops::Range;
 
 use crate::results::outcome::{Outcome, Verdict};
+use crate::results::trace::Step;
 use crate::results::trace::{StepKind, Trace};
 use crate::running::simulation::Simulation;
+use crate::values::time::Time;
 
 /// Environment variable with the single seed to run.
 pub const SEED_VARIABLE: &str = "SYNOD_SEED";
@@ -144,7 +146,7 @@ impl<'a> Trial<'a> {
         }
         let mut message = format!("seed {seed}: {}\n", outcome.verdict);
         message += &told(&outcome);
-        message += &last_steps(&trace);
+        message += &last_steps(&trace, outcome.first_violation().map(|breach| breach.at));
         Err(message)
     }
 }
@@ -199,14 +201,21 @@ fn told(outcome: &Outcome) -> String {
     text
 }
 
-/// The last steps up to the first violation, or to the end where there is none.
-fn last_steps(trace: &Trace) -> String {
-    let violation = trace.steps.iter().position(|step| step.kind == StepKind::Violation);
-    let end = violation.map_or(trace.steps.len(), |at| at + 1);
-    let start = end.saturating_sub(STEPS_SHOWN);
+/// The last steps up to the first violation, which was `seen` then, or to the end where there is none.
+fn last_steps(trace: &Trace, seen: Option<Time>) -> String {
+    let violation = trace.steps.iter().find(|step| step.kind == StepKind::Violation);
+    let is_before =
+        |step: &&Step| step.kind != StepKind::Violation && seen.is_none_or(|seen| step.at <= seen);
+    let end = trace.steps.iter().take_while(is_before).count();
+    let start = (end + usize::from(violation.is_some())).saturating_sub(STEPS_SHOWN);
     let mut text = format!("  steps {} to {end} of {}:\n", start + 1, trace.steps.len());
     for step in &trace.steps[start..end] {
         let _ = writeln!(text, "    {step}");
+    }
+    // The trace has it at its end, after all that followed.
+    if let Some((violation, last)) = violation.zip(trace.steps[..end].last()) {
+        let (at, event, cause) = (seen.unwrap_or(violation.at), last.event, last.cause);
+        let _ = writeln!(text, "    {}", Step { at, event, cause, ..violation.clone() });
     }
     text
 }

@@ -1,6 +1,10 @@
 //! What the gauges of all problems write alike: metrics, measurements and points of curves.
 
+use sim_core::checker::End;
+use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Measure, Metric};
+use sim_core::history::{Entry, Event};
+use sim_core::id::NodeSet;
 use sim_core::meaning::{Better, Described};
 
 /// A metric that is known at the end of every run.
@@ -40,4 +44,31 @@ pub(super) fn median(mut values: Vec<f64>) -> Option<f64> {
 /// A point that belongs to no node, from one measurement.
 pub(super) const fn point(curve: &Curve, x: f64, y: f64) -> CurvePoint {
     CurvePoint { curve: curve.name, node: None, x, y, weight: 1 }
+}
+
+/// The nodes that have crashed. Metrics of what all nodes should come to know leave out those that stay down.
+#[derive(Clone, Default)]
+pub(super) struct Crashes {
+    down: NodeSet,
+    /// Up to the third edition, all nodes count.
+    is_ignored: bool,
+}
+
+impl Crashes {
+    pub(super) fn new(edition: Edition) -> Self {
+        Self { down: NodeSet::EMPTY, is_ignored: edition < Edition::V4 }
+    }
+
+    pub(super) fn observe<Q, I>(&mut self, entry: &Entry<Q, I>) {
+        match entry.event {
+            Event::Crashed if !self.is_ignored => _ = self.down.insert(entry.node),
+            Event::Booted => _ = self.down.remove(entry.node),
+            _ => {}
+        }
+    }
+
+    /// The nodes that are down at the end, and will not be back.
+    pub(super) fn permanent(&self, end: &End) -> NodeSet {
+        self.down.iter().filter(|node| !end.core.contains(*node)).collect()
+    }
 }

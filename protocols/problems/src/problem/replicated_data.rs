@@ -29,6 +29,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::digest::Digest;
+use sim_core::edition::Edition;
+use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId};
@@ -383,7 +385,11 @@ impl Problem for ReplicatedData {
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Replicas::new(cluster)))
+        Some(Box::new(gauge::Replicas::new(cluster, Edition::LATEST)))
+    }
+
+    fn gauge_with(_: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::Replicas::new(cluster, extras.edition())))
     }
 }
 

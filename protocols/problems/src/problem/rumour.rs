@@ -12,6 +12,8 @@ pub use crate::renamed::rumour::*;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::edition::Edition;
+use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::meaning::{About, Meaning};
@@ -116,6 +118,10 @@ impl Problem for Rumour {
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Epidemic::new(cluster)))
+        Some(Box::new(gauge::Epidemic::new(cluster, Edition::LATEST)))
+    }
+
+    fn gauge_with(_: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::Epidemic::new(cluster, extras.edition())))
     }
 }

@@ -116,6 +116,7 @@ impl Protocol for BenOr {
         },
     ];
     const MOST_NODES: u32 = 1_000_000;
+    const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

@@ -108,6 +108,7 @@ impl Protocol for ConsensusBuilder {
         },
     ];
     const MOST_NODES: u32 = 1_000_000;
+    const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

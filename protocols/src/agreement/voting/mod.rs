@@ -33,7 +33,7 @@ mod returning;
 
 pub use config::{Config, Electorate, Form, Tie};
 pub use message::{Message, Record};
-pub use monitor::{Invariants, ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE};
+pub use monitor::{Invariants, ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE, VETO_RESPECTED};
 pub use record::PIVOT_TRIES;
 pub use vote::{Filling, Vote};
 
@@ -53,6 +53,7 @@ use crate::support::awaited::answer_all;
 use config::Needs;
 use marks::{DUPLICATE_BALLOT, EARLY_FINALISATION, EQUIVOCATION, LATE_BALLOT, MISSING_BALLOT, TIE};
 use reliable::Broadcasts;
+use sim_core::edition::Edition;
 use tally::{Lead, Tally};
 
 /// One agent.
@@ -140,6 +141,7 @@ impl Protocol for Voting {
             breaks: &[AGREEMENT, INTEGRITY],
         },
     ];
+    const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;
     type Message = Message;
@@ -173,7 +175,7 @@ impl Protocol for Voting {
             ballot: None,
             abstains: false,
             needs: ctx.config().needs(ctx.cluster()),
-            tally: Tally::default(),
+            tally: Tally::new(ctx.extras().edition() < Edition::V4),
             heard: SortedMap::new(),
             broadcasts: Broadcasts::default(),
             pushes: 0,

@@ -10,8 +10,8 @@ use sim_core::id::{Cluster, Incarnation, NodeId};
 use sim_core::map::SortedMap;
 
 use super::config::Needs;
-use super::{Basis, Config, Electorate, Settled, Tie, Voting};
-use crate::algorithms::election::Kind;
+use super::{Basis, Config, Electorate, Settled, Tie, Vote, Voting};
+use crate::algorithms::election::{Ballot, Kind, Rule as _};
 use crate::problem::decision::Choice;
 
 /// Every counted ballot is of another voter, and there are no more of them than voters.
@@ -19,6 +19,27 @@ pub const ONE_VOTER_ONE_VOTE: &str = "one_voter_one_vote";
 /// What was decided by counting had its quorum, out of all who may vote (where a majority of the
 /// reachable is the rule: had that).
 pub const QUORUM_OF_ELECTORATE: &str = "quorum_of_electorate";
+/// Nothing is decided against a veto that was counted.
+pub const VETO_RESPECTED: &str = "veto_respected";
+
+fn heeds_vetoes(rule: &Kind) -> bool {
+    match rule {
+        Kind::Veto(_) => true,
+        Kind::Quorum(_, of) => heeds_vetoes(of),
+        _ => false,
+    }
+}
+
+/// Whether a ballot is against an option. It compares pairs, and so shares no code with the rule.
+fn is_against(ballot: Ballot, option: usize, options: usize) -> bool {
+    let prefers = |one: usize, other: usize| match ballot {
+        Ballot::Ranking(ranking) => ranking.prefers(one, other),
+        Ballot::Approval(approved) => approved.contains(one) && !approved.contains(other),
+        Ballot::Scores(scores) => scores.of(one) > scores.of(other),
+    };
+    (0..options).any(|other| prefers(other, option))
+        && !(0..options).any(|other| prefers(option, other))
+}
 
 /// The white-box checker of voting.
 #[derive(Clone, Debug)]
@@ -76,6 +97,27 @@ impl Invariants {
         })
     }
 
+    /// The voter whose counted veto is against what the agent decided by counting, and what that was.
+    fn overruled(&self, state: &Voting) -> Option<(NodeId, Choice)> {
+        let rule = self
+            .config
+            .rule
+            .as_ref()
+            .filter(|rule| heeds_vetoes(rule) && !state.tally.spares_last)?;
+        let choice = state.outcome.filter(|outcome| outcome.basis == Basis::Count)?.decided?;
+        let options = usize::from(choice.of());
+        let is_overruled = |voter: &NodeId| match state.heard.get(voter) {
+            Some(Vote::Ballot { ballot, of, .. })
+                if *of == choice.of() && state.tally.has(*voter) =>
+            {
+                ballot.check(rule.form(), options).is_ok()
+                    && is_against(*ballot, choice.index(), options)
+            }
+            _ => false,
+        };
+        Some((self.config.voters.veto.iter().copied().map(NodeId).find(is_overruled)?, choice))
+    }
+
     /// What is wrong with how the agent came to its outcome.
     fn examine(
         &mut self,
@@ -103,7 +145,8 @@ impl Invariants {
 }
 
 impl Monitor<Voting> for Invariants {
-    const INVARIANTS: &'static [&'static str] = &[ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE];
+    const INVARIANTS: &'static [&'static str] =
+        &[ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE, VETO_RESPECTED];
 
     fn observe(
         &mut self,
@@ -118,6 +161,10 @@ impl Monitor<Voting> for Invariants {
                 property: ONE_VOTER_ONE_VOTE,
                 witness: format!("{node} counted {ballots} ballots of {voters} voters out of {n}"),
             });
+        }
+        if let Some((voter, choice)) = self.overruled(state) {
+            let witness = format!("{node} decided {choice} against the veto of {voter}");
+            return Some(Violation { property: VETO_RESPECTED, witness });
         }
         let protest = self.examine(node, incarnation, state, state.outcome?)?;
         Some(Violation { property: QUORUM_OF_ELECTORATE, witness: format!("{node} {protest}") })

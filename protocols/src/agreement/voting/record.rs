@@ -2,7 +2,6 @@
 //! would have changed the result.
 
 use sim_core::id::{Cluster, NodeId};
-use sim_core::map::SortedMap;
 use sim_core::report::Section;
 
 use super::config::{Config, Tie};
@@ -37,7 +36,7 @@ pub(super) fn sections(
     let ballots = Section::new("Ballots")
         .text(format!("{} of {} ballots, as received by {teller}.", agent.heard.len(), cluster.n))
         .table(["voter", "ballot", "weight"], rows.collect());
-    vec![rule(config, cluster), ballots, alternatives(config, cluster, &agent.heard)]
+    vec![rule(config, cluster), ballots, alternatives(config, cluster, agent)]
 }
 
 fn letter(vote: Vote) -> impl Fn(usize) -> String {
@@ -66,9 +65,9 @@ fn rule(config: &Config, cluster: Cluster) -> Section {
 }
 
 /// What these ballots come to if they are all.
-fn outcome(config: &Config, cluster: Cluster, voters: &[NodeId], cast: &[Vote]) -> Option<Choice> {
-    let mut tally = Tally::default();
-    for (voter, vote) in voters.iter().zip(cast) {
+fn outcome(config: &Config, cluster: Cluster, agent: &Voting, cast: &[Vote]) -> Option<Choice> {
+    let mut tally = Tally::new(agent.tally.spares_last);
+    for (voter, vote) in agent.heard.keys().zip(cast) {
         tally.take(*voter, *vote, config, cluster);
     }
     if config.rule.is_some() {
@@ -84,7 +83,8 @@ fn outcome(config: &Config, cluster: Cluster, voters: &[NodeId], cast: &[Vote]) 
     }
 }
 
-fn alternatives(config: &Config, cluster: Cluster, heard: &SortedMap<NodeId, Vote>) -> Section {
+fn alternatives(config: &Config, cluster: Cluster, agent: &Voting) -> Section {
+    let heard = &agent.heard;
     let section = Section::new("What would have changed the result");
     let voters: Vec<NodeId> = heard.keys().copied().collect();
     let cast: Vec<Vote> = heard.values().copied().collect();
@@ -99,12 +99,12 @@ fn alternatives(config: &Config, cluster: Cluster, heard: &SortedMap<NodeId, Vot
     let word = |outcome: Option<Choice>| {
         outcome.map_or_else(|| "no decision".to_owned(), |choice| choice.to_string())
     };
-    let now = word(outcome(config, cluster, &voters, &cast));
+    let now = word(outcome(config, cluster, agent, &cast));
     let section = section.text(format!("Result of these ballots alone: {now}."));
     // Who votes otherwise is as sure as before.
     let then = |changed: &[Vote]| {
         let held = changed.iter().zip(&cast).map(|(vote, before)| vote.as_sure_as(*before));
-        outcome(config, cluster, &voters, &held.collect::<Vec<_>>())
+        outcome(config, cluster, agent, &held.collect::<Vec<_>>())
     };
     let found = pivot(&cast, &all, then, PIVOT_TRIES);
     section.text(match found {

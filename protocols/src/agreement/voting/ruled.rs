@@ -216,8 +216,8 @@ fn a_ballot_weighs_what_its_voter_does_and_if_asked_for_as_much_as_it_is_sure() 
     assert_eq!(conclusion(&test(Config { voters, ..under("plurality") }), 4), decided(0));
     let voters = Voters { weights: Vec::new(), veto: vec![0] };
     assert_eq!(conclusion(&test(Config { voters, ..under("veto(plurality)") }), 4), {
-        // A full ranking leaves nothing out, so it vetoes nothing.
-        decided(1)
+        // The holder of the veto ranks the winner last.
+        Some(Conclusion::Undecided)
     });
 }
 

@@ -32,6 +32,8 @@ pub(super) struct Tally {
     /// How many ballots the profile was given, and be they void.
     cast: u32,
     voters: NodeSet,
+    /// Whether a veto whose ballot supports every option rejects nothing, as up to the third edition.
+    pub(super) spares_last: bool,
 }
 
 /// What a rule makes of the ballots that are in.
@@ -46,6 +48,11 @@ pub(super) struct Count {
 }
 
 impl Tally {
+    /// No ballots yet.
+    pub(super) fn new(spares_last: bool) -> Self {
+        Self { spares_last, ..Self::default() }
+    }
+
     /// Adds a vote, of whatever form. One that the rule cannot read is void: its voter has voted.
     pub(super) fn take(&mut self, voter: NodeId, vote: Vote, config: &Config, cluster: Cluster) {
         match (&config.rule, vote) {
@@ -58,8 +65,10 @@ impl Tally {
                 }
                 let profile = self.profile.as_mut().filter(|profile| profile.options() == of);
                 if let Some(profile) = profile {
+                    let mut rights = config.rights(voter, confidence);
+                    rights.has_veto &= !(self.spares_last && ballot.supports() == profile.all());
                     // A profile leaves out what is spoilt.
-                    _ = profile.cast(ballot, config.rights(voter, confidence));
+                    _ = profile.cast(ballot, rights);
                 }
                 self.mark(voter);
             }

@@ -34,6 +34,7 @@ impl Protocol for DeGroot {
     const NAME: &'static str = "degroot";
     const SUMMARY: &'static str = "DeGroot's opinion dynamics: repeated weighted means of opinions";
     const MOST_NODES: u32 = 10_000;
+    const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;
     type Message = Message;

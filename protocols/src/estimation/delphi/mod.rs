@@ -69,6 +69,7 @@ impl Protocol for Delphi {
         breaks: &[INTEGRITY, EPSILON_AGREEMENT],
     }];
     const MOST_NODES: u32 = 10_000;
+    const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;
     type Message = Message;

@@ -74,10 +74,12 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Whether this server leads, or heard a leader less than the shortest election timeout ago.
-    /// Who has just begun cannot know what it heard before, and waits as long.
+    /// Who has just begun cannot know what it heard before, and waits as long, unless the
+    /// cluster is new.
     pub(super) fn hears_a_leader(&self, ctx: &Context<'_, M>) -> bool {
         matches!(self.role, Role::Leader(_))
-            || ctx.elapsed().since(self.heard) < ctx.config().election_timeout.min
+            || !self.is_founding
+                && ctx.elapsed().since(self.heard) < ctx.config().election_timeout.min
     }
 
     /// Whether a candidate is to be left without an answer: while a server hears a leader it

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim_core::id::{Cluster, NodeId};
+use sim_core::id::{Cluster, NodeId, NodeSet};
 
 /// The most nodes among which members can change.
 pub const MOST_NODES: u32 = 64;
@@ -54,6 +54,12 @@ impl Members {
     #[must_use]
     pub const fn alone(self) -> Self {
         Self { voters: self.voters, old: 0 }
+    }
+
+    /// Those who vote, and those who still have their say.
+    pub(super) fn groups(self) -> [NodeSet; 2] {
+        [self.voters, self.old]
+            .map(|bits| (0..MOST_NODES).map(NodeId).filter(|node| bits & bit(*node) != 0).collect())
     }
 
     /// Whether anybody is left.

@@ -15,6 +15,9 @@ use super::membership::{Members, Voters};
 use super::message::{Message, Payload};
 use super::{Context, Raft, Role};
 use crate::replication::machine::Machine;
+use sim_core::id::NodeSet;
+use sim_core::protocol::ClusterView;
+use sim_core::protocol::QuorumGroup;
 
 /// How members are changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -149,4 +152,24 @@ impl<M: Machine> Raft<M> {
             }
         }
     }
+}
+
+/// The voters in the most recent log; empty if all nodes vote throughout.
+pub(super) fn quorum_groups<M: Machine>(view: &ClusterView<'_, Raft<M>>) -> Vec<QuorumGroup> {
+    let (servers, n) = (view.nodes, view.cluster.n);
+    let count = view.config.members.map_or(n, |members| members.min(n));
+    if count == n && !view.changes_members {
+        return Vec::new();
+    }
+    let latest = servers
+        .iter()
+        .max_by_key(|server| (server.log.last().term, server.log.last().index, server.commit));
+    // A change that is not committed can be undone, so the members before it count too.
+    let known =
+        latest.map_or([None; 2], |it| [it.members.latest(), it.members.committed(it.commit, true)]);
+    let members =
+        known.map(|known| known.map_or_else(|| Members::first(count), |(_, members)| members));
+    let groups =
+        members.into_iter().flat_map(Members::groups).filter(|nodes: &NodeSet| !nodes.is_empty());
+    groups.map(|nodes| QuorumGroup::majority("voters", nodes)).collect()
 }

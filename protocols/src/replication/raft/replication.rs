@@ -33,6 +33,7 @@ use super::{Context, Raft, Role, Timer, snapshots};
 use crate::problem::log::Command;
 use crate::replication::batching::Due;
 use crate::replication::machine::Machine;
+use sim_core::edition::Edition;
 
 /// The most appends that go to one follower without an answer between them.
 const APPENDS_AT_ONCE: usize = 16;
@@ -452,7 +453,9 @@ impl<M: Machine> Raft<M> {
 /// The follower's part, and what is common to both.
 impl<M: Machine> Raft<M> {
     pub(super) fn on_append(&mut self, leader: NodeId, append: &Append, ctx: &mut Context<'_, M>) {
-        let heartbeat = append.entries.heartbeat();
+        // Rounds count anew in each term: the number of an old one would confirm a round that began later.
+        let is_current = append.term >= self.term || ctx.extras().edition() < Edition::V4;
+        let heartbeat = append.entries.heartbeat().filter(|_| is_current);
         let previous = append.previous;
         let outcome = if append.term < self.term {
             // The reply's term tells the old leader that its time is over.
@@ -465,7 +468,7 @@ impl<M: Machine> Raft<M> {
                 self.follow(append.term, Some(leader), ctx);
             }
             self.arm_election_timer(ctx);
-            self.heard = ctx.elapsed();
+            (self.heard, self.is_founding) = (ctx.elapsed(), false);
             if self.log.has(previous) {
                 self.accept(append, ctx)
             } else if heartbeat.is_some() && ctx.mutant("R09") {

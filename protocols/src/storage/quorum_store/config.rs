@@ -8,10 +8,15 @@ use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Contract};
 use sim_core::time::Duration;
 
+use crate::problem::register::homes;
 use crate::problem::register::{
     CONVERGENCE, LEVEL_REGULARITY, LINEARIZABILITY, Level, NO_LOST_UPDATE, REGULARITY, TERMINATION,
     VALIDITY,
 };
+use sim_core::id::NodeId;
+use sim_core::id::NodeSet;
+use sim_core::protocol::QuorumGroup;
+use std::collections::BTreeMap;
 
 /// How versions of a value are ordered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -230,6 +235,41 @@ impl Config {
         let fewest = levels.iter().map(spare).min().unwrap_or(u32::MAX);
         contract.liveness.faulty = contract.liveness.faulty.min(fewest);
         contract
+    }
+
+    /// The replicas that need a quorum where some of these levels are local; empty if none is.
+    pub(super) fn quorum_groups(
+        &self,
+        cluster: Cluster,
+        regions: &BTreeMap<String, Vec<NodeId>>,
+        levels: &[Level],
+    ) -> Vec<QuorumGroup> {
+        let (local, global): (Vec<Level>, Vec<Level>) =
+            levels.iter().partition(|level| level.is_local());
+        let Some(level) = local.into_iter().max_by_key(|level| level.size(self.copies)) else {
+            return Vec::new();
+        };
+        let mut groups = Vec::new();
+        let regions: Vec<(&String, NodeSet)> =
+            regions.iter().map(|(name, nodes)| (name, nodes.iter().copied().collect())).collect();
+        let spare = self.contract_with(cluster, &global).liveness.faulty;
+        // Keys that are `n` apart have the same replicas.
+        for key in 0..if self.copies < cluster.n { cluster.n } else { 1 } {
+            let replicas: NodeSet = homes(cluster, self.copies, key).collect();
+            for (name, region) in &regions {
+                let quorum = level.quorum(&replicas, region);
+                groups.push(QuorumGroup::new(
+                    format!("replicas for {name}"),
+                    quorum.among,
+                    quorum.size,
+                ));
+            }
+            let needed = self.copies.saturating_sub(spare);
+            let needed =
+                if regions.is_empty() { needed.max(level.size(self.copies)) } else { needed };
+            groups.push(QuorumGroup::new("replicas of a key", replicas, needed));
+        }
+        groups
     }
 
     /// Why requests cannot have a consistency level.

@@ -44,6 +44,8 @@ use crate::problem::register::{
 use client::Client;
 use coordinator::{Coordinator, Ended};
 use replica::Replica;
+use sim_core::protocol::ClusterView;
+use sim_core::protocol::QuorumGroup;
 
 type Context<'a> = protocol::Context<'a, QuorumStore>;
 
@@ -85,6 +87,11 @@ pub enum Timer {
     AntiEntropy,
 }
 
+/// The consistency levels that requests can have.
+fn levels(load: &Load, given: &[Request]) -> Vec<Level> {
+    load.levels().map(|(_, level)| level).chain(given.iter().filter_map(|it| it.level())).collect()
+}
+
 impl Protocol for QuorumStore {
     const NAME: &'static str = "quorum-store";
     const SUMMARY: &'static str = "a Dynamo-like store: N replicas, read quorum R, write quorum W";
@@ -122,9 +129,11 @@ impl Protocol for QuorumStore {
     }
 
     fn contract_for(config: &Config, cluster: Cluster, load: &Load, given: &[Request]) -> Contract {
-        let drawn = load.levels().map(|(_, level)| level);
-        let levels: Vec<Level> = drawn.chain(given.iter().filter_map(|it| it.level())).collect();
-        config.contract_with(cluster, &levels)
+        config.contract_with(cluster, &levels(load, given))
+    }
+
+    fn quorum_groups(view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
+        view.config.quorum_groups(view.cluster, view.regions, &levels(view.load, view.given))
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {

@@ -156,7 +156,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
     })?;
     for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
         let seeds = args.seeds.as_ref().unwrap_or(&scenario.seeds);
-        let seeds = if args.quick { seeds.tenth() } else { seeds.clone() };
+        let seeds = if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds.clone() };
         sides.insert(place, Prepared::Planned(label, Plan::new(vec![scenario], Some(seeds))?));
     }
     for place in 1..sides.len() {

@@ -97,6 +97,7 @@ pub(crate) fn remedy(reason: &str) -> Option<&'static str> {
         "no_last_answer" => {
             "servers that answer once the faults are over, so that a loss would show"
         }
+        "groups_overlap" => "groups of a partition that share no node, whichever node leads",
         "vacuous" => "requests, and faults that have an effect",
         "checker" => "fewer requests at once",
         "unrecoverable" => "fewer nodes that lose their state",

@@ -16,6 +16,8 @@ use super::{Derivation, spoken};
 use crate::document::{items, text_of};
 use crate::pace;
 use crate::program::PROGRAM;
+use crate::values::plain;
+use sim_core::edition::Edition;
 
 /// Least values from which the times of a run follow. All points of a command share the largest, so that they are
 /// compared over the same time.
@@ -65,6 +67,15 @@ fn times(time: Duration, factor: u64) -> Duration {
 
 fn rounded_up(time: Duration, step: Duration) -> Duration {
     times(step, time.as_nanos().div_ceil(step.as_nanos()))
+}
+
+/// Whether two faults are the two directions of one cut.
+fn are_mirrored(one: &Settings, other: &Settings) -> bool {
+    let ends = |fault: &Settings| {
+        let is_one_way = fault.get("kind").and_then(text_of) == Some(FaultKind::OneWay.name());
+        Some((plain(fault.get("from").filter(|_| is_one_way)?), plain(fault.get("to")?)))
+    };
+    ends(one).zip(ends(other)).is_some_and(|((from, to), back)| from != to && back == (to, from))
 }
 
 impl Derivation<'_> {
@@ -143,11 +154,16 @@ impl Derivation<'_> {
             pace::is_timeout(self.entry, key) || (self.entry.name == PROGRAM && *key == "timeout")
         };
         let timeouts = keys().filter(is_timeout).filter_map(time);
+        // What grew with the time that agents think is waited for, however long.
+        let ready: Option<DurationRange> = self.read("workload.ready_after");
+        let is_capped = crate::defaults::edition(self.root).is_some_and(|it| it < Edition::V4);
+        let thinking = if is_capped { None } else { ready.map(|range| times(range.max, 10)) };
+        let longest = LONGEST_PERIOD.max(thinking.unwrap_or_default());
         // The limit of a program is in processor time.
         let periods = keys()
             .filter(|key| *key != "work_limit")
             .filter_map(time)
-            .filter(|time| *time <= LONGEST_PERIOD);
+            .filter(|time| *time <= longest);
         (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
     }
 
@@ -194,8 +210,12 @@ impl Derivation<'_> {
     }
 
     fn moments(&mut self, moment: DurationRange) {
-        for (place, fault) in self.faults().iter().enumerate() {
+        let faults = self.faults();
+        for (place, fault) in faults.iter().enumerate() {
             if fault.get("profile").is_none() && fault.get("on").is_none() {
+                // The two directions of a link fail together.
+                let is_mirrored = faults.iter().any(|other| are_mirrored(fault, other));
+                let moment = if is_mirrored { DurationRange::exactly(moment.min) } else { moment };
                 let lies = fault.get("kind").and_then(text_of) == Some(FaultKind::Corrupt.name());
                 // Only a node that has a role can be chosen by it.
                 let has_role = fault

@@ -4,9 +4,10 @@ use serde_json::json;
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings};
 use sim_core::simulation::Entry;
+use sim_core::time::Duration;
 
 use super::{Draft, LayerError, POINT, Step};
-use crate::defaults::{Change, DEFAULTS, Defaults, NEWEST, schemas};
+use crate::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::derived::{self, Assumed, Derived, Timing};
 use crate::diagnostic::Diagnostic;
 use crate::document::text_of;
@@ -37,10 +38,9 @@ pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>>
 /// Chooses the version of the defaults and the edition.
 pub(super) fn choose_rules(draft: &mut Draft<Context>) -> Step {
     let Draft { root, errors, context } = draft;
-    // Only the releases up to the third wrote `corrections` without `edition`.
     let is_stored = root.get("corrections").is_some();
-    let unnamed = if is_stored { Edition::V3 } else { Edition::LATEST };
-    context.edition = section(root, "edition", errors).unwrap_or(unnamed);
+    section::<Edition>(root, "edition", errors);
+    context.edition = edition(root).unwrap_or(Edition::LATEST);
 
     // The earlier defaults need both keys, so a file that lacks one was not written for them.
     let is_complete = root.get("horizon").is_some() && root.at("protocol.nodes").is_some();
@@ -121,7 +121,10 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
         return Ok(());
     }
     // Without a protocol nothing follows, and all of it would be reported as missing.
-    let Some(entry) = draft.context.entry else { return draft.stop_at_errors() };
+    let Some(entry) = draft.context.entry else {
+        section::<Duration>(&draft.root, "horizon", &mut draft.errors);
+        return draft.stop_at_errors();
+    };
     draft.context.derived = derived::fill_in(&mut draft.root, entry, &mut draft.errors);
     Ok(())
 }

@@ -9,7 +9,7 @@ use sim_core::outcome::Verdict;
 
 use crate::comparison::{About, Meaning, Row, Side};
 use crate::diagnostic::clipped;
-use crate::findings::compared::{Compared, SignTest, Win};
+use crate::findings::compared::{Compared, SignTest, Standing, Win};
 use crate::numbers::{amount, capitalised, short, unit};
 use crate::output::answer::{statistic, what_failed};
 use crate::output::caveat;
@@ -28,6 +28,15 @@ pub(crate) fn sentences(compared: &Compared<'_>) -> Vec<(&'static str, String)> 
         all.push(("?", "The sides have no metric in common that tells them apart.".to_owned()));
         return all;
     };
+    let is_safe = |side: usize| !compared.standings[side].is_unsafe;
+    let violators = (0..compared.sides.len()).filter(|side| !is_safe(*side));
+    let violators: Vec<&str> = violators.map(|side| compared.sides[side].label.as_str()).collect();
+    if !violators.is_empty() {
+        all.push((" ", format!("Not ranked, for violating safety: {}.", violators.join(", "))));
+    }
+    if !is_safe(0) || violators.len() + 1 == compared.sides.len() {
+        return all;
+    }
     if compared.wins.is_empty() {
         if !compared.has_overload() {
             all.push(("→", difference(compared, headline)));
@@ -37,7 +46,7 @@ pub(crate) fn sentences(compared: &Compared<'_>) -> Vec<(&'static str, String)> 
     let wins: Vec<String> = compared.wins.iter().map(|it| win(compared, headline, it)).collect();
     all.push(("→", format!("{}: {}", capitalised(plain_words(&headline.metric)), wins.join(" "))));
     let is_ranked = |side: &usize| compared.wins.iter().any(|it| it.better.max(it.worse) == *side);
-    let unranked = (1..compared.sides.len()).filter(|side| !is_ranked(side));
+    let unranked = (1..compared.sides.len()).filter(|side| !is_ranked(side) && is_safe(*side));
     let unranked: Vec<&str> = unranked.map(|side| compared.sides[side].label.as_str()).collect();
     if !unranked.is_empty() {
         let (base, others) = (&compared.sides[0].label, unranked.join(", "));
@@ -99,16 +108,34 @@ fn win(compared: &Compared<'_>, Row { metric, .. }: &Row, win: &Win) -> String {
     let often =
         if win.points < all { format!(" in {} of {all} cases", win.points) } else { String::new() };
     let place = if all > 1 { format!(" at {}", compared.labels[win.at]) } else { String::new() };
-    let is_unsafe =
-        better.points[win.at].1.values().any(|run| run.verdict == Verdict::Unsafe.word());
-    let is = if is_unsafe { "is unsafe, but measures" } else { "is" };
-    format!("{} {is} better than {}{often}: {values}{place}.", better.label, worse.label)
+    let but = reservations(compared, [win.better, win.worse].into_iter());
+    format!("{} is better than {}{often}: {values}{place}{but}.", better.label, worse.label)
+}
+
+/// The end of a sentence that ranks these sides: which of them stalled, or give up a guarantee.
+fn reservations(compared: &Compared<'_>, sides: impl Iterator<Item = usize>) -> String {
+    let mut clauses = String::new();
+    for side in sides {
+        let (label, Standing { stalled, given_up, .. }) =
+            (&compared.sides[side].label, &compared.standings[side]);
+        if stalled.hits > 0 {
+            clauses += &format!("; {label} stalled in {} of {} runs", stalled.hits, stalled.total);
+        }
+        if !given_up.is_empty() {
+            clauses += &format!("; {label} does not guarantee {}", given_up.join(", "));
+        }
+    }
+    clauses
 }
 
 /// How far the sides are from the first in one metric, where none is better.
 fn difference(compared: &Compared<'_>, first: &Row) -> String {
     let rows = compared.rows;
-    let is_same = |row: &&Row| row.metric == first.metric && row.stat == first.stat;
+    let safe = || (0..compared.sides.len()).filter(|side| !compared.standings[*side].is_unsafe);
+    let is_same = |row: &&Row| {
+        (&row.metric, row.stat) == (&first.metric, first.stat)
+            && safe().any(|side| compared.sides[side].label == row.other)
+    };
     let rows: Vec<&Row> = rows.iter().filter(is_same).collect();
     let mut sides: BTreeMap<usize, Vec<&Row>> = BTreeMap::new();
     let mut names: Vec<&str> = Vec::new();
@@ -129,7 +156,7 @@ fn difference(compared: &Compared<'_>, first: &Row) -> String {
         more => format!("; {more} more side{} below", plural(more as u64)),
     };
     let what = capitalised(&format!("{}, {}", words(&first.metric), statistic(first.stat)));
-    format!("{what}: {told}{more}.")
+    format!("{what}: {told}{more}{}.", reservations(compared, safe()))
 }
 
 fn at_one_point(row: &Row) -> String {
@@ -365,7 +392,7 @@ fn leaves(settings: &Json) -> BTreeMap<String, String> {
     }
     let mut found = BTreeMap::new();
     gather(settings, "", &mut found);
-    found.retain(|path, _| !["protocol.kind", "protocol.nodes"].contains(&path.as_str()));
+    found.retain(|path, _| !["protocol.kind", "protocol.nodes", "check"].contains(&path.as_str()));
     // A request that costs what a message costs is the rule, whether it is one or not.
     if found.get("cost.request") == found.get("cost.receive") {
         found.insert("cost.request".to_owned(), "0ms".to_owned());

@@ -16,6 +16,7 @@ const POINTS: usize = 16;
 fn cell(metric: &str, figure: Figure) -> String {
     match figure {
         Figure::Missing => "·".to_owned(),
+        Figure::Unsafe => "unsafe".to_owned(),
         Figure::Overloaded => "overloaded".to_owned(),
         Figure::Unfinished(runs) => format!("no end in {runs} runs"),
         Figure::Value { value, worst } => {

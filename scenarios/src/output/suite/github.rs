@@ -24,9 +24,13 @@ pub fn annotations(suites: &[Suite]) -> Vec<String> {
 pub(crate) fn worded_annotations(suites: &[Suite], wordings: &[Wording]) -> Vec<String> {
     let mut lines = Vec::new();
     for worded in Worded::all(suites, wordings) {
-        lines.extend(
-            worded.failing().map(|(case, message)| annotation(worded.suite, case, message)),
-        );
+        for (case, mut message) in worded.failing() {
+            // A worded message names its point.
+            if wordings.is_empty() {
+                let _ = write!(message, " ({})", case.point.1);
+            }
+            lines.push(annotation(worded.suite, case, message));
+        }
     }
     if lines.len() > MOST_ANNOTATIONS {
         let more = lines.split_off(MOST_ANNOTATIONS).len();
@@ -161,6 +165,7 @@ fn cell(text: &str) -> String {
 mod tests {
     use super::super::Place;
     use super::*;
+    use crate::evaluate::Answer;
 
     fn suite(name: &str, failures: usize) -> Suite {
         let case = |number: usize| Case {

@@ -7,6 +7,7 @@ use crate::environment::link_fault::MAX_COPIES;
 use crate::environment::target::Target;
 use crate::values::clock::DRIFT_PPM;
 use crate::values::id::NodeId;
+use crate::values::id::NodeSet;
 use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
 
@@ -83,12 +84,32 @@ impl Setup {
             _ => None,
         });
         strangers.for_each(|reason| reject(format!("fault[{at}]"), reason));
-        if let Some(node) = spec.fault.node_on_both_sides() {
+        if let Some(node) = spec.fault.node_on_both_sides(&mut named) {
             reject(
                 format!("fault[{at}]"),
                 format!("node {node} is on both sides of this partition"),
             );
         }
+    }
+
+    /// The partitions whose groups share a node through a region or `all`. Roles are known only in a run.
+    pub(crate) fn overlapping_groups(&self) -> impl Iterator<Item = ConfigError> {
+        let mut fixed = |target: &Target| match target {
+            Target::Zone(zone) => {
+                self.network.regions.get(zone).into_iter().flatten().copied().collect()
+            }
+            Target::All => self.cluster().nodes().collect(),
+            other => named(other),
+        };
+        self.faults.iter().enumerate().filter_map(move |(at, spec)| {
+            let is_told = spec.fault.node_on_both_sides(&mut named).is_some();
+            let node = spec.fault.node_on_both_sides(&mut fixed).filter(|_| !is_told)?;
+            let reason = format!(
+                "node {node} is on both sides of this partition; to cut only the link between two regions, \
+                 write cut=A:B on the command line, or two one-way faults"
+            );
+            Some(ConfigError { path: format!("fault[{at}]"), reason, runnable: false })
+        })
     }
 
     /// A fault strikes before the schedule is over.
@@ -170,5 +191,13 @@ impl Setup {
                 reject(format!("clock.nodes.{node}.drift_ppm"), reason);
             }
         }
+    }
+}
+
+/// The node that a target names, if it names one.
+fn named(target: &Target) -> NodeSet {
+    match target {
+        Target::Node(node) => [*node].into_iter().collect(),
+        _ => NodeSet::EMPTY,
     }
 }

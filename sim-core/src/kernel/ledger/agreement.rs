@@ -1,71 +1,63 @@
 //! Convergence metrics: whether all nodes reflect the same updates.
 
+use std::collections::BTreeMap;
+
 use crate::results::outcome::Measure;
-use crate::values::id::{Cluster, NodeId};
+use crate::values::id::{Cluster, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
-/// Which updates the nodes' states reflect, and since when that differs.
+/// Which updates the nodes' states reflected. Only the end of a run tells which nodes count.
 #[derive(Clone)]
 pub(super) struct Agreement {
     cluster: Cluster,
-    /// The digest of each node's state, equal before any change; empty until there is one.
-    states: Vec<u64>,
-    /// When a client's update last changed a state.
-    pub(super) last_update: Option<Time>,
-    /// Since when not all states are equal, if they are not.
-    apart_since: Option<Time>,
-    /// When they were equal again last.
-    together_since: Time,
-    /// For how long they were not, up to then.
-    apart: Duration,
+    /// Each change of the digest of a node's state, which is 0 at first.
+    changes: Vec<(Time, NodeId, u64)>,
+    /// When a client's update last changed a state, and where.
+    pub(super) last_update: Option<(Time, NodeId)>,
     /// Bytes that told their receiver nothing new.
     pub(super) redundant: u64,
 }
 
 impl Agreement {
-    pub(super) fn new(cluster: Cluster) -> Self {
-        Self {
-            cluster,
-            states: Vec::new(),
-            last_update: None,
-            apart_since: None,
-            together_since: Time::ZERO,
-            apart: Duration::ZERO,
-            redundant: 0,
-        }
+    pub(super) const fn new(cluster: Cluster) -> Self {
+        Self { cluster, changes: Vec::new(), last_update: None, redundant: 0 }
     }
 
     pub(super) fn changed(&mut self, now: Time, node: NodeId, state: u64) {
-        self.states.resize(self.cluster.n as usize, 0);
-        self.states[node.index()] = state;
-        let is_apart = self.states.iter().any(|other| *other != state);
-        match self.apart_since {
-            None if is_apart => self.apart_since = Some(now),
-            Some(since) if !is_apart => {
-                self.apart = self.apart + now.since(since);
-                self.apart_since = None;
-                self.together_since = now;
-            }
-            _ => {}
-        }
+        self.changes.push((now, node, state));
     }
 
-    pub(super) fn converged(&self, end: Time) -> Measure {
-        match (self.last_update, self.apart_since) {
-            (None, _) => Measure::None,
-            (Some(update), Some(_)) => Measure::Censored(end.since(update).as_millis_f64()),
-            (Some(update), None) => {
-                Measure::Value(self.together_since.max(update).since(update).as_millis_f64())
+    /// The time from the last update until the states were equal, and the whole time in which they were not,
+    /// without the nodes that are `gone`.
+    pub(super) fn times(&self, end: Time, gone: &NodeSet) -> [Measure; 2] {
+        let Some((update, origin)) = self.last_update else { return [Measure::None; 2] };
+        let mut states = vec![0; self.cluster.n as usize];
+        let mut sharers = BTreeMap::from([(0, self.cluster.n - gone.len())]);
+        let (mut apart, mut apart_since, mut together_since) = (Duration::ZERO, None, Time::ZERO);
+        let mut last_change = None;
+        for (at, node, state) in self.changes.iter().filter(|(_, node, _)| !gone.contains(*node)) {
+            let before = std::mem::replace(&mut states[node.index()], *state);
+            *sharers.entry(*state).or_default() += 1;
+            if let Some(others @ 2..) = sharers.remove(&before) {
+                sharers.insert(before, others - 1);
             }
+            if sharers.len() > 1 {
+                apart_since.get_or_insert(*at);
+            } else if let Some(since) = apart_since.take() {
+                (apart, together_since) = (apart + at.since(since), *at);
+            }
+            last_change = Some(*at);
         }
-    }
-
-    pub(super) fn diverged(&self, end: Time) -> Measure {
-        let open = self.apart_since.map(|since| self.apart + end.since(since));
-        match (self.last_update, open) {
-            (None, _) => Measure::None,
-            (Some(_), Some(apart)) => Measure::Censored(apart.as_millis_f64()),
-            (Some(_), None) => Measure::Value(self.apart.as_millis_f64()),
+        if let Some(since) = apart_since {
+            let open = [end.since(update), apart + end.since(since)];
+            return open.map(|time| Measure::Censored(time.as_millis_f64()));
         }
+        // An update that reached none of those who are left is lost, not converged.
+        let is_lost = gone.contains(origin) && last_change < Some(update);
+        let converged = together_since.max(update).since(update).as_millis_f64();
+        [
+            if is_lost { Measure::None } else { Measure::Value(converged) },
+            Measure::Value(apart.as_millis_f64()),
+        ]
     }
 }

@@ -1,6 +1,7 @@
 //! Operation metrics: counts and latencies.
 
 use super::timeline::Timeline;
+use crate::kernel::clients::Measured;
 use crate::results::outcome::Measure;
 use crate::values::time::{Duration, Time};
 
@@ -8,7 +9,7 @@ use crate::values::time::{Duration, Time};
 const P99_LEAST: usize = 299;
 
 /// What became of the operations of a run so far.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(super) struct Operations {
     pub(super) started: u64,
     pub(super) refused: u64,
@@ -20,14 +21,61 @@ pub(super) struct Operations {
     /// Since when something has waited without any answer.
     gap_since: Option<Time>,
     gap_longest: Duration,
+    /// From when on a gap counts; `None` during the start-up.
+    pub(super) start_up_ends: Option<Time>,
+}
+
+impl Default for Operations {
+    fn default() -> Self {
+        Self {
+            started: 0,
+            refused: 0,
+            refused_waits: Duration::ZERO,
+            latencies: Vec::new(),
+            first_answer: None,
+            last_answer: None,
+            gap_since: None,
+            gap_longest: Duration::ZERO,
+            start_up_ends: Some(Time::ZERO),
+        }
+    }
 }
 
 impl Operations {
+    /// What these operations alone come to.
+    pub(super) fn of(operations: impl Iterator<Item = Measured>) -> Self {
+        let mut events: Vec<(Time, Option<Measured>)> = Vec::new();
+        for operation in operations {
+            events.push((operation.asked, None));
+            events.extend(operation.ended.map(|at| (at, Some(operation))));
+        }
+        events.sort_by_key(|(at, _)| *at);
+        let (mut all, mut waiting) = (Self::default(), 0);
+        for (at, ended) in events {
+            let Some(Measured { start, is_done, .. }) = ended else {
+                waiting += 1;
+                all.asked(at);
+                continue;
+            };
+            waiting -= 1;
+            match is_done {
+                Some(is_done) => all.settled(at, start, is_done, waiting),
+                None if waiting == 0 => all.left(at),
+                None => {}
+            }
+        }
+        all
+    }
+
+    /// The length of the gap that is open, if one is.
+    fn gap(&self, now: Time) -> Option<Duration> {
+        Some(now.since(self.gap_since?.max(self.start_up_ends.unwrap_or(Time::ZERO))))
+    }
+
     /// The last client that waited left.
     pub(super) fn left(&mut self, now: Time) {
-        if let Some(since) = self.gap_since.take() {
-            self.gap_longest = self.gap_longest.max(now.since(since));
-        }
+        self.gap_longest = self.gap_longest.max(self.gap(now).unwrap_or_default());
+        self.gap_since = None;
     }
 
     pub(super) fn asked(&mut self, now: Time) {
@@ -48,9 +96,8 @@ impl Operations {
         self.latencies.push((started, now.since(started)));
         self.first_answer.get_or_insert(now);
         self.last_answer = Some(now);
-        if let Some(since) = self.gap_since {
-            self.gap_longest = self.gap_longest.max(now.since(since));
-        }
+        self.start_up_ends.get_or_insert(now);
+        self.gap_longest = self.gap_longest.max(self.gap(now).unwrap_or_default());
         self.gap_since = (waiting > 0).then_some(now);
     }
 
@@ -126,7 +173,7 @@ impl Operations {
 
     /// The longest time without an answer while something waited.
     pub(super) fn longest_gap(&self, waits: &Waits, end: Time) -> Measure {
-        let open = self.gap_since.map_or(Duration::ZERO, |since| end.since(since));
+        let open = self.gap(end).unwrap_or_default();
         match (self.started > 0, open > self.gap_longest && waits.pending > 0) {
             (false, _) => Measure::None,
             (true, true) => Measure::Censored(open.as_millis_f64()),

@@ -4,6 +4,7 @@ use super::{Occurrence, World, instance_of};
 use crate::environment::fault::{DiskTrouble, Fault, FaultKind, FaultSpec, Loss};
 use crate::environment::link_fault::LinkFault;
 use crate::environment::setup::{Gst, Recovery};
+use crate::environment::target::Target;
 use crate::environment::target::Targets;
 use crate::interface::message::Kinds;
 use crate::kernel::nemesis::{ClusterState, DrawId, FaultOccurrence, Nemesis};
@@ -11,6 +12,7 @@ use crate::kernel::network::LinkRule;
 use crate::kernel::node::DelayedCrash;
 use crate::results::trace::StepKind;
 use crate::values::corrections::Correction;
+use crate::values::edition::Edition;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
 use crate::values::time::{Duration, Time};
@@ -104,6 +106,7 @@ impl World<'_> {
             self.plan(next);
         }
         if self.nemesis.active_faults.is_empty() {
+            self.ledger.end_start_up(self.now);
             let claims = self.claims(&NodeSet::EMPTY, false);
             self.service.struck(self.now, self.clients.patience(), &claims);
         }
@@ -146,7 +149,14 @@ impl World<'_> {
         match fault {
             Fault::Partition { groups } => {
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
-                let groups = Nemesis::groups(groups, &self.view(), &mut draw);
+                let view = self.view();
+                let groups = Nemesis::groups(groups, &view, &mut draw);
+                // With no candidates, targets that are drawn stand for nobody: they take what is left.
+                let mut nodes = |target: &Target| {
+                    Nemesis::resolve(&target.clone().into(), &view, &NodeSet::EMPTY, &mut draw)
+                };
+                let overlaps = fault.node_on_both_sides(&mut nodes).is_some();
+                self.has_overlap |= overlaps && self.is_at_least(Edition::V4);
                 self.partition(active, groups);
             }
             Fault::Reshape { shape, first } => {

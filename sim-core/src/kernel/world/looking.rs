@@ -8,9 +8,12 @@ use crate::checking::checker::{Class, End};
 use crate::checking::gauge::CurvePoint;
 use crate::environment::setup::Gst;
 use crate::interface::problem::Span;
+use crate::kernel::clients::Served;
 use crate::kernel::ledger::{self, Books};
 use crate::results::outcome::{Measure, Metric, ViolationEvent};
 use crate::results::places::place_metrics;
+use crate::values::edition::Edition;
+use crate::values::id::NodeSet;
 use crate::values::id::{ClientId, NodeId, OpId};
 use crate::values::time::{Duration, Time};
 
@@ -133,7 +136,7 @@ impl World<'_> {
         self.ledger.counts.authenticators = self.protocol.messages().authenticators();
         let reading = self.protocol.application().measure(self.ledger.traffic(), &end);
         let own = self.facts.metrics.iter().zip(reading.measures);
-        let served = self.clients.served(self.now);
+        let (books, served) = self.books(&end);
         // Clients go to the regions in one order, and metrics name them in another.
         let in_turn = self.setup.regions_in_turn();
         let places = || {
@@ -148,10 +151,24 @@ impl World<'_> {
         let late = places().map(|place| place.map_or(Measure::None, latency));
         let of_places = early.chain(late);
         let gauges = own.chain(place_metrics(self.setup).into_iter().zip(of_places)).collect();
-        let (patience, open) = (self.clients.patience(), self.clients.open(self.now));
-        let load = self.clients.load_span(self.now);
-        let books = self.ledger.clone().close(self.now, patience, open, served[0], load);
         self.measured = Some(Measures { books, gauges, curves: reading.points });
+    }
+
+    /// The general metrics until now, with what all clients saw and then those of each region. Nodes that have
+    /// crashed permanently are left out.
+    pub(super) fn books(&mut self, end: &End) -> (Books, Vec<Served>) {
+        let is_gone = |node: &NodeId| !self.up.contains(*node) && !end.core.contains(*node);
+        let mut gone = NodeSet::EMPTY;
+        if self.is_at_least(Edition::V4) {
+            gone.extend(end.cluster.nodes().filter(is_gone));
+        }
+        let mut ledger = self.ledger.clone();
+        if self.clients.leave_out(&gone) {
+            ledger.recount(self.clients.measured());
+        }
+        let served = self.clients.served([ledger.start_up_ended(), end.at]);
+        let (open, load) = (self.clients.open(end.at), self.clients.load_span(end.at));
+        (ledger.close((end.at, &gone), self.clients.patience(), open, served[0], load), served)
     }
 
     /// Lets the run come to rest, without faults and outside of its measured time: clients ask once more for

@@ -114,6 +114,7 @@ impl World<'_> {
 
     /// The durable state of a node was lost: it counts as faulty for good.
     pub(super) fn count_forgetful(&mut self, node: NodeId) {
+        self.protocol.application().lose_data();
         self.forgetful.insert(node);
         self.count_faulty(node);
     }

@@ -14,6 +14,9 @@ use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId};
 use crate::values::map::SortedMap;
 
+/// The bytes of steps that are kept after a safety violation. A protocol may flood the network from then on.
+const AFTERMATH: usize = 32 << 20;
+
 /// A trace in the making.
 #[derive(Default)]
 pub(super) struct Recording {
@@ -27,12 +30,14 @@ pub(super) struct Recording {
     pub(super) states: Vec<NodeState>,
     /// The event that armed each running timer.
     pub(super) armed_by: SortedMap<(InstanceId, TimerId), u64>,
+    /// The bytes of the steps since the first safety violation, if there was one.
+    pub(super) aftermath: Option<usize>,
 }
 
 impl Recording {
     /// Whether steps are kept in words, and not their digest or the states alone.
     fn has_steps(&self) -> bool {
-        self.contents.is_none() && self.pictured.is_empty()
+        self.contents.is_none() && self.pictured.is_empty() && self.aftermath < Some(AFTERMATH)
     }
 }
 
@@ -129,8 +134,35 @@ impl World<'_> {
             }
         }
         if self.recording.has_steps() {
-            let step = Step { at, event, cause, node, kind, ends, value, what };
-            self.recording.trace.steps.push(step);
+            self.recording.aftermath =
+                self.recording.aftermath.map(|bytes| bytes + size_of::<Step>() + what.len());
+            self.recording.trace.steps.push(Step {
+                at,
+                event,
+                cause,
+                node,
+                kind,
+                ends,
+                value,
+                what,
+            });
+            if !self.recording.has_steps() {
+                let what = format!(
+                    "the run goes on; no more than {} MB of steps are kept after a violation",
+                    AFTERMATH >> 20
+                );
+                let last = Step {
+                    at,
+                    event,
+                    cause,
+                    node: None,
+                    kind: StepKind::Fault,
+                    ends: None,
+                    value: 1,
+                    what,
+                };
+                self.recording.trace.steps.push(last);
+            }
         }
     }
 

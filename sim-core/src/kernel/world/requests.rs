@@ -130,7 +130,8 @@ impl World<'_> {
         let Some(settled) = self.clients.settle(op, done, self.now) else { return };
         self.service.answered(settled.started, self.now);
         let waiting = self.clients.waiting();
-        self.ledger.settled(self.now, settled.started, settled.done, waiting);
+        let start = self.clients.measured_start(op.sequence as usize, settled.started);
+        self.ledger.settled(self.now, start, settled.done, waiting);
         if let Some(next) = self.clients.next_closed(self.now) {
             self.later(next, Occurrence::Due { client: op.client });
         }

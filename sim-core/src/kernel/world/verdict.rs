@@ -6,6 +6,7 @@ use super::{Ended, World};
 use crate::checking::checker::{Class, End};
 use crate::environment::setup::Gst;
 use crate::interface::erased::{Closing, Shown};
+use crate::interface::quorum_group::Shortfall;
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
 use crate::results::outcome::{
@@ -13,6 +14,7 @@ use crate::results::outcome::{
 };
 use crate::results::trace::StepKind;
 use crate::values::digest::Digest;
+use crate::values::edition::Edition;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
@@ -40,6 +42,7 @@ pub(super) struct Ending {
     is_vacuous: bool,
     excuses: Excuses,
     out_of_use: OutOfUse,
+    shortfall: Option<Shortfall>,
     strikes: Vec<FaultEvent>,
     events: u64,
     fingerprint: Digest,
@@ -65,9 +68,18 @@ impl World<'_> {
             Class::Safety => !self.safety_exceeded,
             Class::Liveness => {
                 let faulty = self.setup.nodes - sound.len() + self.without_request(sound);
-                self.is_trusted_enough(&liveness) && faulty <= liveness.faulty && !self.has_lost()
+                let has_quorums =
+                    self.shortfalls(sound).map_or(faulty <= liveness.faulty, |all| all.is_empty());
+                self.is_trusted_enough(&liveness) && has_quorums && !self.has_lost()
             }
         }
+    }
+
+    /// The groups that lack their quorum; `None` if the number in the contract tells that.
+    fn shortfalls(&self, sound: &NodeSet) -> Option<Vec<Shortfall>> {
+        let groups = self.protocol.quorum_groups(sound);
+        (!groups.is_empty() && self.is_at_least(Edition::V4))
+            .then(|| groups.into_iter().filter_map(|group| group.shortfall(sound)).collect())
     }
 
     /// Whether the service owes answers: with some settings a protocol promises none.
@@ -89,7 +101,7 @@ impl World<'_> {
         self.watch_premises();
         let held =
             [Class::Safety, Class::Liveness].map(|class| self.assumptions_hold(class, &end.core));
-        let is_cut = panicked || self.limit_hit.is_some() || self.is_unsafe;
+        let is_cut = panicked || self.limit_hit.is_some() || self.is_stopped;
         let claims = self.claims(&end.core, true);
         let (mut answers, mut excuses) =
             Service::count(end.at, end.gst, (end.patience, self.clients.patience()), &claims);
@@ -108,12 +120,7 @@ impl World<'_> {
         // Of liars nothing is promised.
         let nobody = self.corrupt.len() == setup.nodes;
         let is_vacuous = self.ledger.is_blank() || self.nemesis.is_vacuous() || nobody;
-        let books = self.measured.is_some().then(|| {
-            let open = self.clients.open(end.at);
-            let served = self.clients.served(end.at)[0];
-            let load = self.clients.load_span(end.at);
-            self.ledger.clone().close(end.at, self.clients.patience(), open, served, load)
-        });
+        let books = self.measured.is_some().then(|| self.books(&end).0);
         self.take_measures();
         // A panic may come between the sending of a message and its leaving.
         self.ledger.counts.in_flight = self.in_flight();
@@ -136,6 +143,7 @@ impl World<'_> {
             is_vacuous,
             excuses,
             out_of_use: self.out_of_use(&end.core),
+            shortfall: self.shortfalls(&end.core).and_then(|all| all.into_iter().next()),
             strikes: self.nemesis.active_faults.iter().map(|it| it.record.clone()).collect(),
             events: self.event,
             fingerprint: self.fingerprint,
@@ -150,8 +158,8 @@ impl World<'_> {
 
     /// Concludes the run: checkers have their last word, also on what was seen after the measurements.
     pub(super) fn conclude(mut self, ending: Ending, panicked: Option<String>) -> Ended {
-        let was_unsafe = self.is_unsafe && ending.is_final;
-        if panicked.is_none() && self.limit_hit.is_none() && !was_unsafe {
+        let was_stopped = self.is_stopped && ending.is_final;
+        if panicked.is_none() && self.limit_hit.is_none() && !was_stopped {
             self.protocol.application().conclude(&ending.end, &mut self.findings);
             self.keep_findings_as(ending.held);
         }
@@ -161,6 +169,13 @@ impl World<'_> {
             && self.breaches.iter().all(|breach| breach.class != Class::Liveness)
         {
             self.breaches.push(silence);
+        }
+        if let Some(shortfall) = &ending.shortfall {
+            let beyond = self
+                .breaches
+                .iter_mut()
+                .filter(|it| it.class == Class::Liveness && !it.assumptions_held);
+            beyond.for_each(|breach| breach.witness = format!("{}; {shortfall}", breach.witness));
         }
         let closing = Closing {
             end: &ending.end,
@@ -175,7 +190,13 @@ impl World<'_> {
             ending;
         let ending_books = ending.books;
         let breaches = self.breaches.clone();
-        for breach in &breaches {
+        let mut told: Vec<_> = breaches.iter().collect();
+        if self.is_at_least(Edition::V4) {
+            // The story of a trace leads to its first violation step.
+            told.sort_by_key(|breach| breach.property != reason);
+        }
+        self.recording.aftermath = None;
+        for breach in told {
             self.step(StepKind::Violation, None, || {
                 format!("{}: {}", breach.property, breach.witness)
             });
@@ -187,6 +208,9 @@ impl World<'_> {
         let (latencies, timeline, marks, has_leader) = match ending_books {
             Some(ended) => {
                 metrics = metrics.with_operations_of(&ended.metrics);
+                if self.is_at_least(Edition::V4) {
+                    metrics.crashes_count = ended.metrics.crashes_count;
+                }
                 (ended.latencies, ended.timeline, ended.marks, ended.has_leader)
             }
             None => (latencies, timeline, marks, has_leader),
@@ -264,16 +288,21 @@ impl World<'_> {
         shown: &[Shown],
         is_undecided: bool,
     ) -> (Verdict, String) {
-        if let Some(message) = panicked {
-            return (Verdict::Panicked, message);
-        }
         let is_promised = |property: &str| {
             let known = shown.iter().find(|known| known.property == property);
             known.is_none_or(|known| known.promised)
         };
         let broken = || self.breaches.iter().filter(|breach| is_promised(breach.property));
+        // A panic after a violation follows from it.
+        let is_later = broken().next().is_some() && self.is_at_least(Edition::V4);
+        if let Some(message) = panicked.filter(|_| !is_later) {
+            return (Verdict::Panicked, message);
+        }
         if let Some(breach) = broken().find(|breach| breach.class == Class::Safety) {
             return (Verdict::Unsafe, breach.property.to_owned());
+        }
+        if self.has_overlap {
+            return (Verdict::Inconclusive, "groups_overlap".to_owned());
         }
         if let Some(breach) = broken().next() {
             return (Verdict::Stalled, breach.property.to_owned());

@@ -197,6 +197,22 @@ impl Ballot {
         }
     }
 
+    /// What a veto with this ballot rejects of `all`: what it does not support, or else what it puts last, unless
+    /// all are tied.
+    pub(super) fn rejects(self, all: Options) -> Options {
+        let unsupported = all.without(self.supports());
+        let last = match self {
+            _ if !unsupported.is_empty() => return unsupported,
+            Self::Ranking(ranking) => ranking.ranks().last().unwrap_or(all),
+            Self::Approval(_) => all,
+            Self::Scores(scores) => {
+                let least = all.iter().map(|option| scores.of(option)).min();
+                all.iter().filter(|option| Some(scores.of(*option)) == least).collect()
+            }
+        };
+        if last == all { Options::EMPTY } else { last }
+    }
+
     /// What is wrong with the ballot where such are asked for.
     ///
     /// # Errors

@@ -139,7 +139,7 @@ impl Kind {
         ),
         (
             "veto(majority)",
-            "winner of the inner rule, unless a voter with a veto does not support it",
+            "winner of the inner rule, unless a voter with a veto leaves it out or ranks it last",
         ),
     ];
 

@@ -41,7 +41,7 @@ impl Outstanding {
 pub struct Voter {
     /// As how many voters it counts; 0 has a say in nothing but a veto.
     pub weight: u32,
-    /// Whether what its ballot leaves out is thereby rejected, under a rule that heeds vetoes.
+    /// Whether it rejects what its ballot leaves out, or else puts last, under a rule that heeds vetoes.
     pub has_veto: bool,
 }
 
@@ -165,19 +165,18 @@ impl Profile {
             return Err(Spoilt::TooHeavy { weight });
         }
         self.present = weight;
+        if ballot.supports().is_empty() {
+            return Ok(());
+        }
+        if voter.has_veto {
+            self.rejected = self.rejected.with(ballot.rejects(self.all()));
+        }
         let ballot = match ballot {
             Ballot::Ranking(ranking) if self.conventions.equal == Equal::Listed => {
                 Ballot::Ranking(ranking.in_listed_order())
             }
             other => other,
         };
-        let supported = ballot.supports();
-        if supported.is_empty() {
-            return Ok(());
-        }
-        if voter.has_veto {
-            self.rejected = self.rejected.with(self.all().without(supported));
-        }
         if voter.weight > 0 {
             *self.ballots.entry(ballot).or_default() += u64::from(voter.weight);
         }
@@ -209,7 +208,7 @@ impl Profile {
         self.ballots.values().sum()
     }
 
-    /// The options that somebody with a veto did not support.
+    /// The options that somebody with a veto rejected.
     pub const fn rejected(&self) -> Options {
         self.rejected
     }

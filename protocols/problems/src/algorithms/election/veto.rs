@@ -1,4 +1,7 @@
-//! Vetoes: an option cannot win if a voter with a veto does not support it.
+//! Vetoes: an option cannot win if a voter with a veto rejects it.
+//!
+//! A voter rejects what it leaves unranked or unapproved. If it ranks everything, it rejects what is last,
+//! unless all are tied.
 //!
 //! Nobody else moves up: if all winners of the rule beneath are vetoed, nobody wins, as in a council
 //! whose motion fails. Who abstains vetoes nothing. Tsebelis, "Veto Players" (2002), has the theory:

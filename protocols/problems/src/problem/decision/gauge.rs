@@ -34,7 +34,7 @@ const ALL: &[Described] = &[
         "flipped_ratio",
         Less,
         "decisions against a sincere majority",
-        "1 if fewer sincere agents preferred the decided option than another one, else 0",
+        "1 if another option than the decided one was the first choice of more than half of the sincere agents, else 0",
     ),
     amount(
         "supporters_ratio",
@@ -218,7 +218,8 @@ impl Worth {
             measure(truth.map(|_| right_opinions / self.case.agents.len() as f64)),
             of_decided(&|decided| {
                 let most = all().map(|option| self.supporters(option)).max()?;
-                Some(share(self.supporters(decided) < most))
+                let is_majority = 2 * most > self.sincere().count() || self.edition < Edition::V4;
+                Some(share(is_majority && self.supporters(decided) < most))
             }),
             of_decided(&|decided| (count > 0.0).then(|| self.supporters(decided) as f64 / count)),
             of_decided(&|decided| self.welfare(decided)),
@@ -274,7 +275,15 @@ mod tests {
     }
 
     fn observed(valued: u8, events: &[(u32, Event<Propose, Conclusion>)]) -> Worth {
-        let mut gauge = Worth::of(case(), valued);
+        let (corrupt, decided) = Default::default();
+        let mut gauge = Worth {
+            case: case(),
+            valued,
+            edition: Edition::LATEST,
+            default: None,
+            corrupt,
+            decided,
+        };
         for (node, event) in events.iter().cloned() {
             gauge.observe(&Entry { at: Time::ZERO, node: NodeId(node), incarnation: 0, event });
         }
@@ -310,7 +319,7 @@ mod tests {
     fn without_a_decision_nothing_is_right_or_wrong_or_worth_anything() {
         let nothing = measured(&[]);
         assert_eq!(nothing[..2], [Some(0.0); 2]);
-        assert_eq!(nothing[4..], [None; 5]);
+        assert_eq!(nothing[4..], [None, None, None, None, None, Some(0.0)]);
     }
 
     #[test]

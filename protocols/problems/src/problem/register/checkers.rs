@@ -477,6 +477,11 @@ impl Checker<Request, Indication> for NoLostUpdate {
                 obligations.fulfilled(acknowledged as u64);
                 continue;
             };
+            // What is on the disk of a node that stays down is out of reach: neither lost nor shown to be kept.
+            let all = self.copies.cluster.nodes().collect();
+            if obligations.are_disks_intact() && self.gone(key, &all).is_none() {
+                continue;
+            }
             obligations.missing(since, || {
                 format!(
                     "{lost} wrote k{key} and was acknowledged, but at the end {} is kept, and no write \

@@ -2,20 +2,22 @@
 //!
 //! A replica's state is what it showed last: which updates, and what value. One that is down keeps
 //! it, one that comes up has none until it shows one. Replicas that agree have converged only if
-//! they show every update that was made: an update that was lost for ever leaves them censored,
-//! however much alike they are.
+//! they show every update that was made: one that they had and lost leaves them censored,
+//! however much alike they are. Replicas that have crashed permanently need not converge, and an update
+//! that only they had is lost.
 
 use sim_core::checker::End;
 use sim_core::digest::Digest;
+use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Traffic};
 use sim_core::history::Event;
-use sim_core::id::{Cluster, NodeId};
+use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::meaning::Better::{Less, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
 use sim_core::time::Time;
 
-use super::super::measures::{LOAD, amount, point, time};
+use super::super::measures::{Crashes, LOAD, amount, point, time};
 use super::checkers::{Entry, update, view};
 use super::{Dot, Indication, Request, Value, VersionVector};
 
@@ -46,6 +48,12 @@ const ALL: &[Described] = &[
         Neither("`bytes_per_update` has the cost"),
         "redundant bytes",
         "share of the sent bytes that contained nothing new for their receiver",
+    ),
+    amount(
+        "updates_lost_count",
+        Less,
+        "updates lost with crashed replicas",
+        "updates that none of the replicas that are up at the end ever had; empty if all are up",
     ),
 ];
 
@@ -97,11 +105,16 @@ pub(super) struct Replicas {
     /// The number of states from each time on at which it changed.
     steps: Vec<(Time, usize)>,
     traffic: Traffic,
+    crashes: Crashes,
+    /// By node: all that it ever had, and when its state changed last.
+    pasts: Vec<(VersionVector, Time)>,
 }
 
 impl Replicas {
-    pub(super) fn new(cluster: Cluster) -> Self {
+    pub(super) fn new(cluster: Cluster, edition: Edition) -> Self {
         Self {
+            crashes: Crashes::new(edition),
+            pasts: vec![(VersionVector::EMPTY, Time::ZERO); cluster.n as usize],
             states: cluster.nodes().map(|node| (node, State::default())).collect(),
             sharers: SortedMap::from([(0, cluster.n)]),
             made: VersionVector::EMPTY,
@@ -162,11 +175,40 @@ impl Replicas {
         }
     }
 
-    fn convergence(&self, end: &End) -> Measure {
+    /// Takes note of what a replica shows now.
+    fn show(&mut self, node: NodeId, state: State, at: Time) {
+        let is_changed = self.states.get(&node).is_some_and(|before| before.digest != state.digest);
+        if let Some((had, since)) = self.pasts.get_mut(node.index()).filter(|_| is_changed) {
+            had.join(&state.seen);
+            *since = at;
+        }
+        self.replace(node, Some(state));
+    }
+
+    /// Since when the replicas that are not `gone` have shown all that they ever had, and the same; and how many
+    /// updates they never had.
+    fn without(&self, gone: &NodeSet) -> (Option<Time>, u64) {
+        let left = || self.states.iter().filter(|(node, _)| !gone.contains(**node));
+        let (mut had, mut since) = (VersionVector::EMPTY, Time::ZERO);
+        for (node, _) in left() {
+            let (own, changed) = &self.pasts[node.index()];
+            had.join(own);
+            if self.made.of(*node) > 0 {
+                had.advance(Dot { node: *node, sequence: self.made.of(*node) });
+            }
+            since = since.max(*changed);
+        }
+        let first = left().next().map(|(_, state)| state.digest);
+        let are_together =
+            left().all(|(_, state)| Some(state.digest) == first && had.is_within(&state.seen));
+        (are_together.then_some(since), self.made.total().saturating_sub(had.total()))
+    }
+
+    fn convergence(&self, together_since: Option<Time>, end: &End) -> Measure {
         let Some(last_update) = self.last_update else { return Measure::None };
         // Faults that never end have no end to count from.
         let from = end.gst.map_or(last_update, |gst| gst.max(last_update));
-        match self.together_since {
+        match together_since {
             Some(at) => Measure::Value(at.max(from).since(from).as_millis_f64()),
             None => Measure::Censored(end.at.since(from).as_millis_f64()),
         }
@@ -186,13 +228,14 @@ impl Replicas {
 
 impl Gauge<Request, Indication> for Replicas {
     fn observe(&mut self, entry: &Entry) {
+        self.crashes.observe(entry);
         if let Some(updated) = update(entry) {
             self.made(updated.dot, entry.at);
         } else if let Some((seen, value)) = view(entry) {
-            self.replace(entry.node, Some(State::of(seen, value)));
+            self.show(entry.node, State::of(seen, value), entry.at);
         } else {
             match entry.event {
-                Event::Booted => self.replace(entry.node, Some(State::default())),
+                Event::Booted => self.show(entry.node, State::default(), entry.at),
                 Event::Corrupted => self.replace(entry.node, None),
                 _ => return,
             }
@@ -211,12 +254,20 @@ impl Gauge<Request, Indication> for Replicas {
             _ => Measure::Value(amount as f64 / of as f64),
         };
         let states_max = self.steps.iter().map(|(_, states)| *states).max();
+        let gone = self.crashes.permanent(end);
+        let left = (!gone.is_empty()).then(|| self.without(&gone));
+        let lost = left.map(|(_, lost)| lost);
         let measures = vec![
-            self.convergence(end),
+            match left {
+                Some((_, lost)) if lost == updates => Measure::None,
+                Some((together_since, _)) => self.convergence(together_since, end),
+                None => self.convergence(self.together_since, end),
+            },
             states_max.map_or(Measure::None, |states| Measure::Value(states as f64)),
             Measure::Value(updates as f64),
             per(self.traffic.bytes, updates),
             per(self.traffic.redundant, self.traffic.bytes),
+            lost.map_or(Measure::None, |lost| Measure::Value(lost as f64)),
         ];
         Reading { measures, points: self.points(end.at) }
     }
@@ -261,7 +312,7 @@ mod tests {
     }
 
     fn read(history: Vec<Vec<Entry>>, end: u64, gst: Option<u64>) -> Reading {
-        let mut replicas = Replicas::new(CLUSTER);
+        let mut replicas = Replicas::new(CLUSTER, Edition::LATEST);
         history.iter().flatten().for_each(|entry| replicas.observe(entry));
         replicas.record_traffic(Traffic { bytes: 600, redundant: 150 });
         replicas.conclude(&End {
@@ -350,7 +401,7 @@ mod tests {
     fn bytes_are_counted_for_each_update_and_without_any_there_is_nothing_to_measure() {
         let twice = vec![makes(100, 0, [0, 0]), makes(200, 0, [1, 0])];
         let reading = read(twice, 900, Some(0));
-        assert_eq!(reading.measures[2..], [2.0, 300.0, 0.25].map(Measure::Value));
+        assert_eq!(reading.measures[2..5], [2.0, 300.0, 0.25].map(Measure::Value));
         let nothing = read(Vec::new(), 900, Some(0)).measures;
         assert_eq!([nothing[0], nothing[3], nothing[4]], [Measure::None; 3]);
     }

@@ -1,19 +1,20 @@
 //! Metrics of an epidemic: how fast rumours spread, how far, and at what cost.
 //!
-//! Curves and most times are those of the rumour that was told first. Relative message redundancy,
+//! Curves and most times are those of the rumour that was told first, among the nodes that are up at the end. Relative message redundancy,
 //! last delivery hop and reliability are measured for each rumour, as Leitão, Pereira and Rodrigues
 //! do ("Epidemic Broadcast Trees", SRDS 2007).
 
 use sim_core::checker::End;
+use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading};
 use sim_core::history::{Entry, Event};
-use sim_core::id::{Cluster, NodeSet, OpId};
+use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
 use sim_core::meaning::Better::{Less, More};
 use sim_core::meaning::{Better, Described, Meaning, meanings, metrics};
 use sim_core::time::Time;
 
-use super::super::measures::{amount, measure, median, point, time};
+use super::super::measures::{Crashes, amount, measure, median, point, time};
 use super::super::operation::place;
 use super::{RumourState, Tell};
 
@@ -192,54 +193,43 @@ impl Spread {
     }
 }
 
-/// Watches all rumours, and the one that was told first more closely.
-#[derive(Default)]
-pub(super) struct Epidemic {
+/// The course of one rumour among some nodes.
+#[derive(Clone, Default)]
+struct Course {
     n: u64,
-    spreads: SortedMap<OpId, Spread>,
-    first: Option<OpId>,
-    /// How many learned the first rumour in each round from the telling.
+    /// When it was told; `None` if it was not, or is lost.
+    told: Option<Time>,
+    count: u64,
+    last: Time,
+    /// How many learned it in each round from the telling.
     by_round: Vec<u64>,
     /// The time at which so many knew it, at each percent.
     crossings: Vec<(Time, u64)>,
 }
 
-impl Epidemic {
-    pub(super) fn new(cluster: Cluster) -> Self {
-        Self { n: u64::from(cluster.n), ..Self::default() }
-    }
-
+impl Course {
     /// How many nodes make up this share.
     const fn quorum(&self, percent: u64) -> u64 {
         (self.n * percent).div_ceil(100)
     }
 
-    /// The first rumour, once it was told.
-    fn first(&self) -> Option<&Spread> {
-        self.spreads.get(&self.first?)
-    }
-
-    /// A node learned a rumour that it had not known in any life.
-    fn learn(&mut self, rumour: OpId, at: Time, round: u32) {
-        let Some(spread) = self.spreads.get_mut(&rumour) else { return };
-        let round = spread.learn(at, round);
-        if self.first != Some(rumour) {
-            return;
-        }
-        let (count, percent) = (spread.count, |count: u64| count * 100 / self.n);
+    /// One more node learned it.
+    fn learn(&mut self, at: Time, round: u32) {
+        (self.count, self.last) = (self.count + 1, at);
+        let percent = |count: u64| count * 100 / self.n;
         *place(&mut self.by_round, (round as usize).min(ROUNDS_MAX - 1)) += 1;
-        if percent(count) > percent(count - 1) || count == 1 {
-            self.crossings.push((at, count));
+        if percent(self.count) > percent(self.count - 1) || self.count == 1 {
+            self.crossings.push((at, self.count));
         }
     }
 
     /// When so many knew it. Each share is a whole number of percent, so its crossing was kept.
     fn time_of(&self, share: u64, end: Time) -> Measure {
         let needed = self.quorum(share);
-        let Some(first) = self.first() else { return Measure::None };
+        let Some(told) = self.told else { return Measure::None };
         match self.crossings.iter().find(|(_, count)| *count >= needed) {
-            Some((at, _)) => Measure::Value(first.since_told(*at)),
-            None => Measure::Censored(first.since_told(end)),
+            Some((at, _)) => Measure::Value(at.since(told).as_millis_f64()),
+            None => Measure::Censored(end.since(told).as_millis_f64()),
         }
     }
 
@@ -262,6 +252,58 @@ impl Epidemic {
         })
     }
 
+    fn points(&self) -> Vec<CurvePoint> {
+        let share = |count: u64| count as f64 / self.n as f64;
+        let Some(told) = self.told else { return Vec::new() };
+        let by_time = self.crossings.iter();
+        let by_time = by_time
+            .map(|(at, count)| point(&CURVES[0], at.since(told).as_millis_f64(), share(*count)));
+        let by_round = self.cumulative();
+        let by_round = by_round.map(|(round, count)| point(&CURVES[1], round as f64, share(count)));
+        by_time.chain(by_round).collect()
+    }
+}
+
+/// Watches all rumours, and the one that was told first more closely.
+#[derive(Default)]
+pub(super) struct Epidemic {
+    n: u32,
+    spreads: SortedMap<OpId, Spread>,
+    /// The first rumour, and the node that was told it.
+    first: Option<(OpId, NodeId)>,
+    /// Its course among all nodes.
+    among_all: Course,
+    /// Where nodes may crash: when each learned it, and in which round from the telling.
+    learners: Option<Vec<(Time, NodeId, u32)>>,
+    crashes: Crashes,
+}
+
+impl Epidemic {
+    pub(super) fn new(cluster: Cluster, edition: Edition) -> Self {
+        let among_all = Course { n: cluster.n.into(), ..Course::default() };
+        Self { n: cluster.n, among_all, crashes: Crashes::new(edition), ..Self::default() }
+    }
+
+    /// The first rumour, once it was told.
+    fn first(&self) -> Option<&Spread> {
+        self.spreads.get(&self.first?.0)
+    }
+
+    /// The course of the first rumour without the nodes that are `gone`.
+    fn course(&self, gone: &NodeSet) -> Course {
+        let mut course = self.among_all.clone();
+        if let Some(learners) = self.learners.as_ref().filter(|_| !gone.is_empty()) {
+            course = Course { n: u64::from(self.n - gone.len()), ..Course::default() };
+            for (at, _, round) in learners.iter().filter(|(_, node, _)| !gone.contains(*node)) {
+                course.learn(*at, *round);
+            }
+        }
+        let is_lost =
+            course.count == 0 && self.first.is_some_and(|(_, origin)| gone.contains(origin));
+        course.told = self.first().filter(|_| !is_lost).map(|first| first.told);
+        course
+    }
+
     /// What is measured for each rumour that a node learned.
     fn over_all(&self, core: &NodeSet) -> [Measure; 4] {
         let learned = || self.spreads.values().filter(|spread| spread.count > 0);
@@ -275,31 +317,33 @@ impl Epidemic {
         ]
         .map(measure)
     }
-
-    fn points(&self) -> Vec<CurvePoint> {
-        let share = |count: u64| count as f64 / self.n as f64;
-        let Some(first) = self.first() else { return Vec::new() };
-        let by_time = self.crossings.iter();
-        let by_time =
-            by_time.map(|(at, count)| point(&CURVES[0], first.since_told(*at), share(*count)));
-        let by_round = self.cumulative();
-        let by_round = by_round.map(|(round, count)| point(&CURVES[1], round as f64, share(count)));
-        by_time.chain(by_round).collect()
-    }
 }
 
 impl Gauge<Tell, RumourState> for Epidemic {
+    fn expect_faults(&mut self) {
+        self.learners = Some(Vec::new());
+    }
+
     fn observe(&mut self, entry: &Entry<Tell, RumourState>) {
+        self.crashes.observe(entry);
         match entry.event {
             Event::Requested { op, reached: true, .. } => {
-                self.first.get_or_insert(op);
+                self.first.get_or_insert((op, entry.node));
                 let new = || Spread { told: entry.at, ..Spread::default() };
                 self.spreads.entry(op).or_insert_with(new);
             }
             Event::Indicated { indication: RumourState::Learned { rumour, round }, .. } => {
-                let spread = self.spreads.get_mut(&rumour);
-                if spread.is_some_and(|spread| spread.informed.insert(entry.node)) {
-                    self.learn(rumour, entry.at, round);
+                // What a node knew in an earlier life is no news.
+                if let Some(spread) = self.spreads.get_mut(&rumour)
+                    && spread.informed.insert(entry.node)
+                {
+                    let round = spread.learn(entry.at, round);
+                    if self.first.is_some_and(|(first, _)| first == rumour) {
+                        self.among_all.learn(entry.at, round);
+                        self.learners
+                            .iter_mut()
+                            .for_each(|all| all.push((entry.at, entry.node, round)));
+                    }
                 }
             }
             Event::Indicated { indication: RumourState::Removed { rumour, copies }, .. } => {
@@ -312,20 +356,21 @@ impl Gauge<Tell, RumourState> for Epidemic {
     }
 
     fn conclude(&mut self, end: &End) -> Reading {
-        let first = self.first();
-        let learned = first.filter(|first| first.count > 0);
-        let copies = first.and_then(|first| first.copies);
+        let (first, course) = (self.first(), self.course(&self.crashes.permanent(end)));
+        let learned = first.filter(|_| course.count > 0);
         let of_first = [
-            learned.map(|first| first.since_told(first.last)),
-            learned.map(|_| self.by_round.len().saturating_sub(1) as f64),
-            learned.map(|first| (self.n - first.count) as f64 / self.n as f64),
-            copies.map(|copies| copies as f64 / self.n as f64),
+            learned.map(|first| first.since_told(course.last)),
+            learned.map(|_| course.by_round.len().saturating_sub(1) as f64),
+            first
+                .filter(|first| first.count > 0 && course.n > 0)
+                .map(|_| (course.n - course.count) as f64 / course.n as f64),
+            first.and_then(|first| first.copies).map(|copies| copies as f64 / f64::from(self.n)),
         ];
-        let times = SHARES.map(|share| self.time_of(share, end.at));
-        let rounds = SHARES.map(|share| self.round_of(share));
+        let times = SHARES.map(|share| course.time_of(share, end.at));
+        let rounds = SHARES.map(|share| course.round_of(share));
         let rest = of_first.map(measure).into_iter().chain(self.over_all(&end.core));
         let measures = times.into_iter().chain(rounds).chain(rest).collect();
-        Reading { measures, points: self.points() }
+        Reading { measures, points: course.points() }
     }
 }
 
@@ -412,7 +457,7 @@ mod tests {
             tells(2),
             learns(0, 2, 0),
         ];
-        let mut gauge = Epidemic::new(Cluster { n: 5 });
+        let mut gauge = Epidemic::new(Cluster { n: 5 }, Edition::LATEST);
         for (at, (node, incarnation, event)) in (0..).map(second).zip(history) {
             gauge.observe(&Entry { at, node: NodeId(node), incarnation, event });
         }

@@ -1,0 +1,118 @@
+//! What the words of a command line do to the faults, the budget and the expectations of their scenario.
+//!
+//! All of it is written as `--set`, so that a stored sweep, a saved file and `trace` repeat it.
+
+use serde_json::{Map, Value as Json, json};
+use sim_core::fault::FaultKind;
+
+use crate::document::items;
+use crate::form::kind;
+use crate::scenario::{Overrides, Scenario};
+use crate::values::{inline, plain};
+
+/// The scenario that words change.
+pub(super) struct Inherited<'a> {
+    scenario: Option<&'a Scenario>,
+    /// Its faults, as far as words have not replaced them.
+    faults: Vec<Json>,
+    /// Whether all scenarios of the command are built in, so that a fault replaces those of its kind.
+    is_built_in: bool,
+    /// What was done besides what the words say.
+    pub(super) notes: Vec<String>,
+}
+
+fn kind_of(fault: &Json) -> Option<FaultKind> {
+    Some(kind(fault.get("kind")?.as_str()?)?.kind)
+}
+
+impl<'a> Inherited<'a> {
+    /// `scenario` is the first of `count` scenarios, if it can be read.
+    pub(super) fn of(scenario: Option<&'a Scenario>, count: usize) -> Self {
+        let first = scenario.and_then(|scenario| scenario.points.first());
+        let faults = first.and_then(|point| {
+            Some(items(point.document().get("fault")?).iter().map(plain).collect())
+        });
+        let is_built_in = count == 1 && scenario.is_some_and(|it| it.shown.starts_with("catalog:"));
+        Self { scenario, faults: faults.unwrap_or_default(), is_built_in, notes: Vec::new() }
+    }
+
+    /// Sets the faults of the words. Returns the place of each in the list of faults.
+    pub(super) fn place(
+        &mut self,
+        typed: &[&Map<String, Json>],
+        overrides: &mut Overrides,
+    ) -> Vec<usize> {
+        let typed: Vec<Json> = typed.iter().map(|keys| json!(keys)).collect();
+        let is_replaced = |own: &Json| {
+            self.is_built_in
+                && kind_of(own).is_some()
+                && typed.iter().any(|it| kind_of(it) == kind_of(own))
+        };
+        let axis = self.scenario.and_then(|it| it.axes.iter().find(|axis| axis.path == "fault"));
+        let ends_axis = axis.is_some_and(|axis| {
+            axis.values.iter().flat_map(items).any(|it| is_replaced(&plain(it)))
+        });
+        let (replaced, kept): (Vec<usize>, Vec<usize>) =
+            (0..self.faults.len()).partition(|at| is_replaced(&self.faults[*at]));
+        if let [first, ..] = &kept[..]
+            && !typed.is_empty()
+        {
+            let names: Vec<String> = kept.iter().map(|at| describe(&self.faults[*at])).collect();
+            let more = if names.len() > 3 {
+                format!("{} and {} more", describe(&self.faults[*first]), names.len() - 1)
+            } else {
+                names.join(" · ")
+            };
+            self.notes.push(format!("the scenario also has: {more}"));
+        }
+        if ends_axis || !replaced.is_empty() {
+            self.notes.push("this replaces the scenario's faults of the same kind".to_owned());
+        }
+        if let ([place], [fault], false) = (&replaced[..], &typed[..], ends_axis) {
+            overrides.set.push(format!("fault[{place}]={}", inline(fault)));
+            return vec![*place];
+        }
+        if ends_axis || !replaced.is_empty() {
+            let all: Json =
+                kept.iter().map(|at| &self.faults[*at]).chain(&typed).cloned().collect();
+            overrides.set.push(format!("fault={}", inline(&all)));
+        } else {
+            overrides.set.extend(
+                typed.iter().map(|fault| format!("append.fault={}", inline(&json!([fault])))),
+            );
+        }
+        (kept.len()..kept.len() + typed.len()).collect()
+    }
+
+    /// Lifts what was written for other nodes or faults. `paths` are those that the command line sets.
+    pub(super) fn lift(&mut self, paths: &[String], overrides: &mut Overrides) {
+        let Some(scenario) = self.scenario else { return };
+        let sets = |is: &dyn Fn(&str) -> bool| paths.iter().any(|path| is(path));
+        let sets_faults = sets(&|path| path.starts_with("fault") || path == "append.fault");
+        let has_budget =
+            scenario.points.iter().any(|point| point.simulation.setup().budget.is_some());
+        if sets_faults && has_budget && !sets(&|path| path == "budget") {
+            overrides.set.push("budget=none".to_owned());
+            self.notes.push("the scenario's `budget` is lifted".to_owned());
+        }
+        let is_changed =
+            sets_faults || sets(&|path| ["protocol.nodes", "tolerates"].contains(&path));
+        let expects_failure = scenario.expectations.iter().any(|it| it.claim.is_failure());
+        if self.is_built_in
+            && is_changed
+            && expects_failure
+            && !sets(&|path| path == "expect_failure")
+        {
+            overrides.set.push("expect_failure=false".to_owned());
+            self.notes.push(
+                "the scenario expects a failure only with its own nodes and faults".to_owned(),
+            );
+        }
+    }
+}
+
+/// A fault in a few words: `crash leader`.
+fn describe(fault: &Json) -> String {
+    let words = ["profile", "kind", "target"].into_iter().filter_map(|key| fault.get(key));
+    words.map(crate::values::text).collect::<Vec<_>>().join(" ")
+}

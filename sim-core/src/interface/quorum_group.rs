@@ -1,0 +1,50 @@
+//! Quorum groups: fault tolerance that depends on which nodes fail, and not only on how many.
+
+use std::fmt;
+
+use crate::values::id::NodeSet;
+
+/// Nodes of which only so many may be out of use if requests are to be answered.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct QuorumGroup {
+    /// What its nodes are, in the plural: "voters".
+    pub name: String,
+    /// Its nodes.
+    pub nodes: NodeSet,
+    /// How many of them may be out of use.
+    pub spare: u32,
+}
+
+impl QuorumGroup {
+    /// Returns a group that needs a quorum of this size.
+    pub fn new(name: impl Into<String>, nodes: NodeSet, quorum: u32) -> Self {
+        Self { name: name.into(), spare: nodes.len().saturating_sub(quorum), nodes }
+    }
+
+    /// Returns a group that needs a majority.
+    pub fn majority(name: impl Into<String>, nodes: NodeSet) -> Self {
+        let quorum = nodes.len() / 2 + 1;
+        Self::new(name, nodes, quorum)
+    }
+
+    /// Returns what the group lacks if only these nodes are in use; `None` if it has its quorum.
+    pub(crate) fn shortfall(self, in_use: &NodeSet) -> Option<Shortfall> {
+        let out = self.nodes.iter().filter(|node| !in_use.contains(*node)).count() as u32;
+        (out > self.spare).then_some(Shortfall { group: self, out })
+    }
+}
+
+/// A group without its quorum.
+pub(crate) struct Shortfall {
+    group: QuorumGroup,
+    out: u32,
+}
+
+impl fmt::Display for Shortfall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { group: QuorumGroup { name, nodes, spare }, out } = self;
+        let are = if *out == 1 { "is" } else { "are" };
+        write!(f, "{out} of the {} {name} {are} out of use, and they tolerate {spare}", nodes.len())
+    }
+}
