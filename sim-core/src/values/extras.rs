@@ -24,6 +24,9 @@ pub struct Extras {
     settings: Vec<Typed>,
 }
 
+// The settings are plain data that nobody changes, and `Context` was released with this trait.
+impl std::panic::RefUnwindSafe for Extras {}
+
 impl Extras {
     /// Those of a new run without additional settings.
     pub(crate) const LATEST: Self = Self { edition: Edition::LATEST, settings: Vec::new() };
