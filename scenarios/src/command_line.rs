@@ -44,21 +44,28 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let words = if is_full_help { vec![words[0].clone(), "--help".into()] } else { words };
     let quiet = words.iter().any(|word| word == "-q" || word == "--quiet");
     let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
-    let words = match short_form::write_out(&words, &cli::command()) {
-        Ok(Some(written)) => {
-            written.notes.iter().for_each(|note| terminal.note(note));
+    let command = cli::command();
+    let written = short_form::repaired(words, &command)
+        .and_then(|words| Ok((short_form::write_out(&words, &command)?, words)));
+    let words = match written {
+        Ok((Some(written), _)) => {
+            written
+                .notes
+                .iter()
+                .flat_map(|note| wrapped(note, "  ", 80))
+                .for_each(|line| terminal.note(&line));
             let heads = ["asked"].into_iter().chain(std::iter::repeat(""));
             let asked = heads.zip(&written.asked).map(|(head, asked)| format!("{head:9}{asked}"));
             asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
             written.words
         }
-        Ok(None) => words,
+        Ok((None, words)) => words,
         Err(error) => {
             tell(&error, &terminal);
             return ExitCode::from(error.code());
         }
     };
-    let matches = cli::command().get_matches_from(words);
+    let matches = command.get_matches_from(words);
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let flags = Flags::of(&matches).unwrap_or_else(|error| error.exit());
     let code = run_with(cli, &flags);

@@ -6,6 +6,7 @@
 mod fault_defaults;
 mod word;
 mod inherited;
+mod repair;
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -14,6 +15,7 @@ use clap::Command;
 use serde_json::json;
 
 use self::inherited::Inherited;
+pub(crate) use self::repair::repaired;
 use self::word::{Word, is_varied};
 use crate::catalog::{self, PROTOCOL, Prefer};
 use crate::diagnostic::{clean, nearest};
@@ -158,7 +160,11 @@ pub(crate) fn write_out(
     }
     let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
     let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
-    let asked = asked.into_iter().chain(inherited.notes).collect();
+    let clashes = scenario
+        .iter()
+        .flat_map(|it| it.points.first())
+        .flat_map(|point| meant.iter().filter_map(|word| word.clash(point)));
+    let asked = asked.into_iter().chain(clashes).chain(inherited.notes).collect();
     Ok(Some(WrittenOut { words: long, notes, asked }))
 }
 

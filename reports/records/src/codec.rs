@@ -582,5 +582,7 @@ fn released(metrics: &'static [Metric]) -> &'static [Metric] {
         "jury_pool_hostile_count",
     ];
     let last = metrics.iter().rposition(|metric| LAST.contains(&metric.name));
-    last.map_or(metrics, |last| &metrics[..=last])
+    // The directory had none.
+    let is_new = metrics.first().is_some_and(|metric| metric.name == "directory_convergence_ms");
+    last.map_or(if is_new { &[] } else { metrics }, |last| &metrics[..=last])
 }

@@ -36,7 +36,7 @@ fn spec(tables: &Tables) -> Result<ChartSpec, Undrawn> {
         kind: None,
         title: "Latency against message loss".to_owned(),
         y: measured.map(named).collect(),
-        y_name: "Time to an answer (ms)".to_owned(),
+        y_name: "Latency (ms)".to_owned(),
         statistic: Statistic::Quantile(0.5),
         x: LOSS.to_owned(),
         x_name: "message loss (%)".to_owned(),

@@ -176,6 +176,10 @@ impl Simulation for Program {
         self.inner.set_edition(edition);
     }
 
+    fn columns(&self) -> &'static [sim_core::meaning::Column] {
+        self.inner.columns()
+    }
+
     fn liveness(&self) -> Vec<&'static str> {
         [self.inner.liveness(), vec![PROGRESS]].concat()
     }

@@ -32,7 +32,7 @@ class Synod(unittest.TestCase):
     def test_a_sweep_is_a_data_frame_with_types_units_and_a_page(self) -> None:
         runs = self.sweep("one")
         self.assertEqual(len(runs), 80)
-        self.assertIn("all 80 runs passed", runs.answer)
+        self.assertIn("0 of 40 failed for each configuration", runs.answer)
         self.assertEqual(runs.attrs["units"]["decide_p50_ms"], "ms")
         self.assertEqual(str(runs["verdict"].dtype), "category")
         medians = runs.groupby("network_loss_pct")["msgs_count"].median()

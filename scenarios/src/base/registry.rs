@@ -110,11 +110,12 @@ pub fn kind_of_answer(problem: &str) -> &str {
 
 /// In what a metric, the column of a table, is counted; its name ends in that.
 pub fn unit(name: &str) -> Option<&'static str> {
-    const UNITS: [(&str, &str); 11] = [
+    const UNITS: [(&str, &str); 12] = [
         ("_ms", "ms"),
         ("_ratio", "ratio"),
         ("_share", "ratio"),
         ("_count", "count"),
+        ("_index", "place in a list"),
         ("_bytes", "bytes"),
         ("bytes_sent", "bytes"),
         ("bytes_per_update", "bytes per update"),

@@ -196,7 +196,7 @@ pub const fn plural(count: u64) -> &'static str {
 }
 
 /// How many columns a text takes: its characters, without those that only colour it.
-fn columns(text: &str) -> usize {
+pub(crate) fn columns(text: &str) -> usize {
     let mut parts = text.split('\u{1b}');
     let plain = parts.next().unwrap_or_default().chars().count();
     let coloured = parts.map(|part| part.split_once('m').map_or(part, |(_, rest)| rest));

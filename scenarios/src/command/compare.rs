@@ -42,10 +42,12 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
         super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
     }
     let labels = prepared[0].labels();
+    let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
     let (sides, plan) = running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
-    let compared = Compared::of(&sides, &rows, labels);
+    let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
+    let compared = Compared::of(&sides, &rows, labels, &named);
     let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
     let code = worst(limits.chain(is_unsafe.then_some(10)));
     if format == Format::Json {
@@ -59,22 +61,19 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
         answer::add_to(&compared, &mut document);
         terminal.document(&document)?;
     } else {
-        let (mut screen, topic) = brief::screen(&compared);
+        let mut screen = brief::screen(&compared, plan.as_ref());
         screen.block(print::held(&compared, &thresholds));
         if terminal.is_verbose() {
             screen.block(print::human(&compared, terminal.width()));
         }
         let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
-        screen.block(screen::assumed(points.iter(), topic));
+        screen.block(screen::assumed(points.iter()));
         screen.print(terminal)?;
         let is_calm = points.iter().all(|it| it.simulation.setup().faults.is_empty());
         if is_calm && plan.is_some() && args.faults.is_none() && args.by.is_none() {
-            screen::next(
-                &format!("compare {} crash=n0", screen::typed(args.sides.iter(), &laid)),
-                terminal,
-            )?;
+            screen::next(&format!("{} crash=n0", again(args, &laid)), terminal)?;
         } else if !terminal.is_verbose() {
-            terminal.line("next     the same with -v, for intervals and other metrics")?;
+            screen::next(&format!("{} -v", again(args, &laid)), terminal)?;
         }
     }
     if let Some(dir) = &args.out {
@@ -83,6 +82,18 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
         crate::text_file::write(&file, print::table(&rows))?;
     }
     Ok(code)
+}
+
+/// The words of the same comparison.
+fn again(args: &CompareArgs, overrides: &Overrides) -> String {
+    let mut words = format!("compare {}", screen::typed(args.sides.iter(), overrides));
+    let seeds = args.seeds.as_ref().map(ToString::to_string);
+    let options = [("faults", &args.faults), ("by", &args.by), ("seeds", &seeds)];
+    let given = options.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));
+    for (name, value) in given.chain(args.metric.iter().map(|metric| ("metric", metric))) {
+        words += &format!(" --{name} {}", super::quoted(value));
+    }
+    words + if args.quick { " --quick" } else { "" }
 }
 
 fn usage(message: String) -> Error {

@@ -113,7 +113,7 @@ pub fn conclude(
             .flat_map(|it| wrapped(&it, "  ", screen::WIDTH))
             .try_for_each(|line| terminal.line(&line))?;
         if let Some(file) = failures::smallest(&kept) {
-            terminal.exact(&format!("smallest {}", file.display()))?;
+            terminal.exact(&format!("minimal  {}", file.display()))?;
         }
     }
     if terminal.is_verbose() || args.no_figures || !cfg!(feature = "charts") {

@@ -310,7 +310,7 @@ fn answer(found: &Frontier, all: usize) -> String {
             (cells.clone().filter(|cell| cell.worst[kind].broken.hits > 0).count(), cells.count())
         });
         let inside = match inside {
-            (_, 0) => "no cell within what the protocol tolerates was judged".to_owned(),
+            (_, 0) => "no cell within what the protocol tolerates was checked".to_owned(),
             (0, cells) => format!(
                 "it was not seen to break in any of {cells} cells within what the protocol tolerates"
             ),
@@ -321,7 +321,7 @@ fn answer(found: &Frontier, all: usize) -> String {
         let unjudged = cells().filter(|cell| cell.worst[kind].broken.total == 0).count();
         let unjudged = match unjudged {
             0 => String::new(),
-            cells => format!(" In {cells} cells no run could be judged."),
+            cells => format!(" In {cells} cells no run could be checked."),
         };
         format!("{what}: {inside}, and in {} of {} beyond.{unjudged}", outside.0, outside.1)
     };

@@ -110,13 +110,13 @@ pub(crate) fn fuzz_with(
     }
     let ending = plural(runs);
     let mut screen = Screen::default();
-    screen.say("✗", &format!("Found: {reason} is broken ({}; {runs} run{ending}).", found.way));
+    screen.say("✗", &format!("Found: {reason} is violated ({}; {runs} run{ending}).", found.way));
     witness.iter().for_each(|witness| screen.say(" ", witness));
     let (before, after) = (&shrunk.before, &shrunk.after);
     screen.say(
         " ",
         &format!(
-            "Smallest case: {}; {} requests, {} events (of {}).",
+            "Minimal reproduction: {}; {} requests, {} events (of {}).",
             sentence(after),
             after.operations,
             after.events,
@@ -125,7 +125,7 @@ pub(crate) fn fuzz_with(
     );
     screen.print(terminal)?;
     let name = super::quoted(&file.to_string_lossy());
-    terminal.exact(&format!("\nkept     {name}, a test that fails until this is mended"))?;
+    terminal.exact(&format!("\nkept     {name}, a test that fails until this is fixed"))?;
     screen::next(&format!("trace {name}"), terminal)?;
     Ok(code)
 }

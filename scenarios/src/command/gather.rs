@@ -230,6 +230,9 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         let wanted = wanted
             .chain(of_service.into_iter().filter(|_| is_small && point.entry.about.is_service));
         let mut wanted: Vec<&str> = wanted.collect();
+        if is_small {
+            wanted.extend(crate::findings::table::needed(point));
+        }
         if is_small && index < SHOWN {
             wanted.extend(crate::aggregate::headlines(point.entry.metrics));
         }

@@ -7,6 +7,9 @@ use crate::phrase;
 use crate::setting_names::{NAMES, SHORT, stored};
 use crate::terminal::wrapped;
 
+/// The protocol whose defaults are shown for settings that all protocols have.
+const EXAMPLE: &str = "raft-kv";
+
 /// Words of answers that no list has.
 const TERMS: [(&str, &str); 10] = [
     (
@@ -15,7 +18,7 @@ const TERMS: [(&str, &str); 10] = [
     ),
     (
         "inconclusive",
-        "a run that could not be judged, such as one that was too short; exit code 20",
+        "a run that could not be checked, such as one that was too short; exit code 20",
     ),
     (
         "latency",
@@ -29,7 +32,7 @@ const TERMS: [(&str, &str); 10] = [
         "overloaded",
         "less than 95 % of the requests are answered while the load goes on, so they pile up",
     ),
-    ("pass", "a run in which the protocol kept all promises that were put to the test"),
+    ("pass", "a run in which the protocol kept all guarantees that were checked"),
     ("promise", "a property that a protocol guarantees within its assumptions, such as agreement"),
     (
         "seed",
@@ -60,7 +63,7 @@ pub(super) fn overview() -> Vec<String> {
     lines.chain([format!("\nnext       {} explain WORD", crate::registry::program())]).collect()
 }
 
-/// All meanings of a word; none if it is not known.
+/// The best match for a word, and what else it is; nothing if it is not known.
 pub(super) fn meanings(word: &str) -> Vec<String> {
     fn last(path: &str) -> &str {
         path.rsplit('.').next().unwrap_or(path)
@@ -68,10 +71,11 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     let mut lines: Vec<String> =
         TERMS.iter().filter(|it| it.0 == word).map(|it| format!("{word}: {}", it.1)).collect();
     let mut renamed = NAMES.into_iter().chain([("duration", "horizon")]);
+    let is_short = SHORT.iter().any(|(name, path)| *name == word && path.contains('.'));
     let name = if let Some((now, _)) = renamed.find(|(_, old)| [*old, last(old)].contains(&word)) {
         lines.push(format!("{word} is the earlier name of `{now}`; both work"));
         last(now)
-    } else if SHORT.iter().any(|(name, path)| *name == word && path.contains('.')) {
+    } else if is_short {
         lines.push(format!("{word} is short for the setting `{}`", stored(word)));
         last(stored(word))
     } else if word == LIE {
@@ -79,8 +83,19 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     } else {
         last(word)
     };
-    lines.extend(list::meanings(name));
-    lines
-        .extend(phrase::metric(word).filter(|it| *it != name).into_iter().flat_map(list::meanings));
+    let mut all = list::meanings(name);
+    all.extend(phrase::metric(word).filter(|it| *it != name).into_iter().flat_map(list::meanings));
+    if let Some((section, _)) = stored(word).split_once('.') {
+        all.sort_by_key(|(kind, _)| !(kind.starts_with("a key of") && kind.contains(section)));
+    }
+    let mut all = all.into_iter();
+    if let Some((kind, best)) = all.next() {
+        lines.extend(best);
+        let default =
+            list::applying(EXAMPLE, stored(word)).filter(|_| kind.starts_with("a key of"));
+        lines.extend(default.map(|default| format!("  Default, for {EXAMPLE}: {default}")));
+    }
+    let others: Vec<String> = all.map(|(kind, _)| kind).collect();
+    lines.extend((!others.is_empty()).then(|| format!("also {}", others.join("; "))));
     lines.iter().flat_map(|it| it.lines()).flat_map(|line| wrapped(line, "    ", WIDTH)).collect()
 }

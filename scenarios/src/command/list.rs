@@ -66,53 +66,87 @@ pub fn list(args: &ListArgs, format: Format, terminal: &mut Terminal) -> Result<
     Ok(0)
 }
 
-/// What a word means in each topic that has it, as lines: `loss` is a fault, and a key of the network.
-pub(super) fn meanings(word: &str) -> Vec<String> {
-    let in_topic = |topic: &Topic| {
-        let named = |row: &Vec<String>| row.first().is_some_and(|name| name == word);
-        let told = |row: Vec<String>| {
-            let cells =
-                headings(*topic).iter().zip(row).skip(1).filter(|(_, cell)| !cell.is_empty());
-            let cells: Vec<Vec<String>> =
-                cells.map(|(heading, cell)| vec![format!("  {heading}"), cell]).collect();
-            let title = format!("{word} ({})", name(*topic));
-            [vec![title], aligned(&cells)].concat()
+/// What a word can mean, the best match first: each meaning with its kind and its lines.
+pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
+    let mut all = Vec::new();
+    all.extend(
+        kinds()
+            .filter(|it| it.name == word)
+            .map(|it| ("a protocol".to_owned(), protocols::human(it, true))),
+    );
+    for topic in TOPICS
+        .into_iter()
+        .filter(|it| ![Topic::Scenarios, Topic::Protocols, Topic::Keys].contains(it))
+    {
+        let Some(row) = rows(topic)
+            .into_iter()
+            .find(|row| row[0] == word || row[0].starts_with(&format!("{word}(")))
+        else {
+            continue;
         };
-        rows(*topic).into_iter().filter(named).flat_map(told).collect::<Vec<_>>()
-    };
-    let entries = || crate::registry::entries().iter();
-    let protocol = kinds().filter(|it| it.name == word).flat_map(|it| protocols::human(it, true));
-    let mut own: Vec<(Vec<&str>, String)> = Vec::new();
-    for entry in entries() {
-        let all = keys::of_protocol(entry).into_iter().chain(keys::of_workload(entry));
-        let settings = all.map(|key| key.general_row()).filter(|row| row[0] == word);
-        let settings = settings.map(|row| format!("{} Default: {}", row[3], row[2]));
-        let is_checked = entry.properties.contains(&word) || entry.all_invariants().contains(&word);
-        for meaning in
-            settings.chain(is_checked.then(|| "A promise that is checked in each run.".to_owned()))
+        let cells = headings(topic).iter().zip(row).skip(1).filter(|(_, cell)| !cell.is_empty());
+        let cells: Vec<Vec<String>> =
+            cells.map(|(heading, cell)| vec![format!("  {heading}"), cell]).collect();
+        all.push((
+            format!("one of the {}", name(topic)),
+            [vec![format!("{word} ({})", name(topic))], aligned(&cells)].concat(),
+        ));
+    }
+    for (section, keys) in keys::general() {
+        let rows = keys.into_iter().map(|key| key.general_row());
+        for row in rows
+            .filter(|row| row[0] == word && !row[3].is_empty() && !row[3].starts_with("Short for"))
         {
+            all.push((
+                format!("a key of {section}"),
+                vec![format!("{word} (key of {section})"), format!("  {}", row[3])],
+            ));
+        }
+    }
+    // Protocols that give a key the same meaning share its lines.
+    let mut own: Vec<(Vec<&str>, Vec<String>)> = Vec::new();
+    for entry in crate::registry::entries() {
+        let mut meanings = Vec::new();
+        for (section, keys) in
+            [("protocol", keys::of_protocol(entry)), ("workload", keys::of_workload(entry))]
+        {
+            for row in keys.into_iter().map(|key| key.general_row()) {
+                if row[0] == word {
+                    let default = applying(entry.name, &format!("{section}.{word}"))
+                        .unwrap_or_else(|| row[2].clone());
+                    let default = (!default.is_empty()).then(|| format!("  Default: {default}"));
+                    meanings.push([format!("  {}", row[3])].into_iter().chain(default).collect());
+                } else if row[1].contains(&format!("`{word}`")) {
+                    meanings.push(vec![format!("  A value of {section}.{}: {}", row[0], row[3])]);
+                }
+            }
+        }
+        if entry.properties.contains(&word) || entry.all_invariants().contains(&word) {
+            meanings.push(vec!["  A property that is checked in each run.".to_owned()]);
+        }
+        if entry.problem == word {
+            meanings.push(vec![format!("  The problem: {}.", entry.problem_summary)]);
+        }
+        for meaning in meanings {
             match own.iter_mut().find(|(_, known)| *known == meaning) {
                 Some((names, _)) => names.push(entry.name),
                 None => own.push((vec![entry.name], meaning)),
             }
         }
     }
-    let own = own
-        .into_iter()
-        .map(|(names, meaning)| format!("{word} (of {})\n  {meaning}", names.join(", ")));
-    let general = keys::general().into_iter().flat_map(|(section, keys)| {
-        let named = keys.into_iter().map(|key| key.general_row()).filter(|row| row[0] == word);
-        let named = named.filter(|row| !row[3].is_empty() && !row[3].starts_with("Short for"));
-        named.map(move |row| format!("{word} (key of {section})\n  {}", row[3])).collect::<Vec<_>>()
-    });
-    TOPICS
-        .iter()
-        .filter(|topic| ![Topic::Scenarios, Topic::Protocols].contains(topic))
-        .flat_map(in_topic)
-        .chain(general)
-        .chain(protocol)
-        .chain(own)
-        .collect()
+    own.sort_by_key(|(names, _)| std::cmp::Reverse(names.len()));
+    for (names, lines) in own {
+        let names = names.join(", ");
+        all.push((format!("in {names}"), [vec![format!("{word} (of {names})")], lines].concat()));
+    }
+    all
+}
+
+/// The value that a setting has where a command names only a protocol.
+pub(super) fn applying(protocol: &str, path: &str) -> Option<String> {
+    let scenario =
+        crate::scenario::of_text(protocol, &format!("protocol = \"{protocol}\"")).ok()?;
+    crate::point::at(&scenario.points.first()?.resolved(), path).map(crate::point::inline)
 }
 
 const fn name(topic: Topic) -> &'static str {

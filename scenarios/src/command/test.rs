@@ -26,7 +26,7 @@ use crate::terminal::Terminal;
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
-use super::screen;
+use super::screen::{self, suite::Single};
 use super::tables::Tables;
 use crate::reproduce::traced;
 
@@ -56,6 +56,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let interrupted = super::threads::interruption();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
+    let mut single = None;
     for plan in &plans {
         let profile = plan.scenarios[0].profile.clone();
         let recipe = PlanFile::of(plan, Overrides { profile, ..overrides.clone() }, None);
@@ -65,11 +66,12 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             .transpose()?;
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
-        let (suite, wording) =
+        let (suite, wording, screen) =
             one(plan, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
         drop(held);
         suites.push(suite);
         wordings.push(wording);
+        single = (plans.len() == 1).then_some(screen);
         // The result begins with the answer, which is known when all have ended.
         if let Some(suite) = suites
             .last()
@@ -111,9 +113,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             "scenarios": suites.iter().zip(&wordings).map(scenario).collect::<Vec<_>>(),
         }))?;
     } else {
-        screen::suite::screen(&suites, &wordings, plans.len(), terminal.is_verbose())
+        screen::suite::screen(&suites, &wordings, plans.len(), terminal.is_verbose(), single)
             .print(terminal)?;
-        next(&suites, &plans, terminal)?;
+        next((&suites, &wordings), &plans, &overrides, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
                 "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
@@ -200,7 +202,7 @@ fn one(
     (folder, terminal): (Option<&Folder>, &Terminal),
     jobs: usize,
     interrupted: &AtomicBool,
-) -> Result<(Suite, Wording), Error> {
+) -> Result<(Suite, Wording, Single), Error> {
     let begin = |folder| {
         let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
         super::gather::begin(&job, terminal)
@@ -246,16 +248,31 @@ fn one(
             seed,
         )
     };
-    Ok((Suite::of(&tried, &repro), wording))
+    let screen = screen::sweep::of_test(&findings, &wording.summary);
+    Ok((Suite::of(&tried, &repro), wording, screen))
 }
 
 /// Prints the command that shows the worst failure, or else one that looks for more.
-fn next(suites: &[Suite], plans: &[Plan], terminal: &mut Terminal) -> Result<(), Error> {
+fn next(
+    (suites, wordings): (&[Suite], &[Wording]),
+    plans: &[Plan],
+    overrides: &Overrides,
+    terminal: &mut Terminal,
+) -> Result<(), Error> {
     let unmet = (0..suites.len()).filter(|at| suites[*at].answer() != Answer::Holds);
     let worst = unmet.min_by_key(|at| suites[*at].answer() == Answer::Open);
     let name = super::quoted(&plans[worst.unwrap_or(0)].scenarios[0].reference);
-    terminal.line("")?;
+    if plans.len() > 1 || terminal.is_verbose() {
+        terminal.line("")?;
+    }
     let Some(worst) = worst else { return screen::next(&format!("fuzz {name}"), terminal) };
+    if let Some(seeds) = wordings[worst].seeds {
+        let words = screen::typed(std::iter::empty(), overrides);
+        return screen::next(
+            format!("test {name} --seeds 0..{seeds} {words}").trim_end(),
+            terminal,
+        );
+    }
     match suites[worst].failing().find_map(|case| case.repro.as_ref()) {
         Some(repro) => terminal.exact(&format!("next     {repro}")),
         None => screen::next(&format!("sweep {name}"), terminal),

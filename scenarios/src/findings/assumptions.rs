@@ -13,8 +13,8 @@ fn assumed(assumptions: &Assumptions, has_fixed_tolerance: bool) -> String {
     let Assumptions { byzantine, forgetful, .. } = *assumptions;
     let untrusted = match byzantine == forgetful && (1..u32::MAX).contains(&byzantine) {
         // Together they are no more.
-        true => most(byzantine, "Byzantine or amnesiac"),
-        false => format!("{}, {}", most(byzantine, "Byzantine"), most(forgetful, "amnesiac")),
+        true => most(byzantine, "Byzantine or wiped"),
+        false => format!("{}, {}", most(byzantine, "Byzantine"), most(forgetful, "wiped")),
     };
     let mut words = if has_fixed_tolerance {
         format!("with {untrusted}, {} nodes", most(assumptions.faulty, "permanently faulty"))

@@ -1,15 +1,15 @@
 //! What a comparison showed. It is computed once, and every output only formats it.
 
-use reports::stats::{CensoredSample, Observation, Proportion};
-use sim_core::meaning::Better;
+use reports::stats::{CensoredSample, Proportion};
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::caveat::Caveat;
+use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use crate::capacity::is_carried;
-use crate::comparison::{About, Meaning, Row, Side};
+use crate::comparison::{About, Row, Side, Wanted};
 use crate::point::{Point, build, settings};
 use crate::question::is_latency;
-use crate::registry::{kind_of_answer, meaning};
+use crate::registry::kind_of_answer;
 
 /// The findings of a comparison.
 pub(crate) struct Compared<'a> {
@@ -21,30 +21,14 @@ pub(crate) struct Compared<'a> {
     pub(crate) failed: Vec<(Verdict, Vec<Proportion>)>,
     /// A row of the metric that the answer is about.
     pub(crate) headline: Option<&'a Row>,
-    /// That metric by point and side.
-    pub(crate) figures: Vec<Vec<Figure>>,
+    /// Whether that metric was named, on the command line or by a limit.
+    pub(crate) is_named: bool,
+    pub(crate) ranking: Ranking,
     /// Where a side differs significantly from the first.
     pub(crate) wins: Vec<Win>,
     /// What must be said of each side wherever it is ranked.
     pub(crate) standings: Vec<Standing>,
     pub(crate) caveats: Vec<Caveat>,
-}
-
-/// What one side measured at one point.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) enum Figure {
-    Missing,
-    Overloaded,
-    /// Runs violated safety, so that their figures say nothing.
-    Unsafe,
-    /// So many runs did not finish.
-    Unfinished(usize),
-    Value {
-        value: f64,
-        worst: f64,
-    },
-    /// The lowest and the highest value, where the pairs give no statistic.
-    Range(f64, f64),
 }
 
 /// What qualifies the figures of a side.
@@ -61,8 +45,8 @@ fn first_point(side: &Side) -> Option<Point> {
 }
 
 impl Standing {
-    fn of(side: &Side) -> Self {
-        let given_up = first_point(side).map(|point| {
+    fn of(side: &Side, first: Option<&Point>) -> Self {
+        let given_up = first.map(|point| {
             let (mut checked, promise) =
                 (point.simulation.setup().check.clone(), point.simulation.contract().promise);
             checked.retain(|property| !promise.includes(property));
@@ -71,41 +55,6 @@ impl Standing {
         let (is_unsafe, stalled) =
             (rate(side, Verdict::Unsafe).hits > 0, rate(side, Verdict::Stalled));
         Self { is_unsafe, stalled, given_up: given_up.unwrap_or_default() }
-    }
-}
-
-/// That one side is better than another.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Win {
-    pub(crate) better: usize,
-    pub(crate) worse: usize,
-    /// At how many points.
-    pub(crate) points: usize,
-    /// The point with the largest difference.
-    pub(crate) at: usize,
-    /// The values of the better and the worse side there; `None` if the worse one is overloaded.
-    pub(crate) values: Option<(f64, f64)>,
-}
-
-/// In how many pairs one side took less time, where some runs did not finish.
-pub(crate) struct SignTest {
-    /// Whether the faster side is the base.
-    pub(crate) is_base_faster: bool,
-    pub(crate) faster: Proportion,
-    pub(crate) is_significant: bool,
-}
-
-impl SignTest {
-    /// A run that did not finish counts as the longest. `None` if all finished, or no pair differs.
-    pub(crate) fn of(Row { pairs, metric, .. }: &Row) -> Option<Self> {
-        let count = |is: fn(&&(f64, f64)) -> bool| pairs.values.iter().filter(is).count() as u64;
-        let other = count(|(base, other)| other < base) + pairs.censored_base;
-        let base = count(|(base, other)| base < other) + pairs.censored_other;
-        if pairs.censored() == 0 || !metric.ends_with("_ms") || base + other == 0 {
-            return None;
-        }
-        let faster = Proportion { hits: base.max(other), total: base + other };
-        Some(Self { is_base_faster: base > other, faster, is_significant: faster.ends().0 > 0.5 })
     }
 }
 
@@ -124,11 +73,6 @@ fn headline(rows: &[Row]) -> Option<&Row> {
         .find(is_usable)
         .or_else(|| asked().find(|row| row.is_comparable))
         .or_else(|| rows.iter().find(is_usable))
-}
-
-fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
-    let column = side.metrics.iter().position(|name| name == metric);
-    side.points[point].1.values().filter_map(|run| run.values[column?]).collect()
 }
 
 /// Whether requests pile up without any fault.
@@ -152,7 +96,12 @@ fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
 }
 
 impl<'a> Compared<'a> {
-    pub(crate) fn of(sides: &'a [Side], rows: &'a [Row], labels: Vec<String>) -> Self {
+    pub(crate) fn of(
+        sides: &'a [Side],
+        rows: &'a [Row],
+        labels: Vec<String>,
+        named: &[&Wanted],
+    ) -> Self {
         let mut failed = Vec::new();
         for verdict in [Verdict::Unsafe, Verdict::Stalled, Verdict::Inconclusive] {
             let rates: Vec<Proportion> = sides.iter().map(|side| rate(side, verdict)).collect();
@@ -160,30 +109,33 @@ impl<'a> Compared<'a> {
                 failed.push((verdict, rates));
             }
         }
-        let (figures, wins, caveats) = Default::default();
-        let standings = sides.iter().map(Standing::of).collect();
+        let firsts: Vec<Option<Point>> = sides.iter().map(first_point).collect();
+        let standings: Vec<Standing> = sides
+            .iter()
+            .zip(&firsts)
+            .map(|(side, first)| Standing::of(side, first.as_ref()))
+            .collect();
+        let ranking = Ranking::of(sides, &firsts, named, &is_overloaded);
+        let mut wins = Vec::new();
+        for side in
+            (1..sides.len()).filter(|side| !standings[0].is_unsafe && !standings[*side].is_unsafe)
+        {
+            wins.extend([ranking.wins(sides, side, 0), ranking.wins(sides, 0, side)].concat());
+        }
+        wins.sort_by_key(|win| (win.better.max(win.worse), win.column));
+        let (headline, is_named, caveats) = (headline(rows), !named.is_empty(), Vec::new());
         let mut compared = Self {
             sides,
             rows,
             labels,
             failed,
-            headline: headline(rows),
-            figures,
+            headline,
+            is_named,
+            ranking,
             wins,
             standings,
             caveats,
         };
-        if let Some(headline) = compared.headline {
-            for point in 0..sides[0].points.len() {
-                let figures = (0..sides.len()).map(|side| compared.figure(headline, point, side));
-                compared.figures.push(figures.collect());
-            }
-            for side in 1..sides.len() {
-                compared
-                    .wins
-                    .extend([compared.win(side, 0), compared.win(0, side)].into_iter().flatten());
-            }
-        }
         compared.caveats = compared.find_caveats();
         compared
     }
@@ -192,70 +144,6 @@ impl<'a> Compared<'a> {
     pub(crate) fn label(&self, row: &Row) -> &str {
         let point = self.sides[0].points.iter().position(|(key, _)| *key == row.point);
         point.map_or("", |point| &self.labels[point])
-    }
-
-    /// The row of the headline metric that pairs a side with the first.
-    fn row(&self, point: usize, side: usize) -> Option<&Row> {
-        let headline = self.headline?;
-        self.rows.iter().find(|row| {
-            (&row.metric, row.stat) == (&headline.metric, headline.stat)
-                && row.point == self.sides[0].points[point].0
-                && row.other == self.sides[side.max(1)].label
-        })
-    }
-
-    fn figure(&self, Row { metric, .. }: &Row, point: usize, side: usize) -> Figure {
-        if self.sides[side].points[point]
-            .1
-            .values()
-            .any(|run| run.verdict == Verdict::Unsafe.word())
-        {
-            return Figure::Unsafe;
-        }
-        if is_latency(metric) && is_overloaded(&self.sides[side], point) {
-            return Figure::Overloaded;
-        }
-        let sample = CensoredSample::new(sample(&self.sides[side], point, metric));
-        if !sample.watched().is_empty() {
-            return Figure::Unfinished(sample.watched().len());
-        }
-        let Some((&least, &most)) = sample.ended().first().zip(sample.ended().last()) else {
-            return Figure::Missing;
-        };
-        match self.row(point, side) {
-            Some(Row { found: Ok(found), pairs, .. }) if pairs.censored() == 0 => Figure::Value {
-                value: if side == 0 { found.base } else { found.other },
-                worst: if meaning(metric).better == Better::More { least } else { most },
-            },
-            _ => Figure::Range(least, most),
-        }
-    }
-
-    /// Whether `better` beats `worse` anywhere; one of them is the first side.
-    fn win(&self, better: usize, worse: usize) -> Option<Win> {
-        if self.standings[better].is_unsafe || self.standings[worse].is_unsafe {
-            return None;
-        }
-        let wanted = if worse == 0 { Meaning::Better } else { Meaning::Worse };
-        let mut wins: Vec<(usize, Option<(f64, f64)>)> = Vec::new();
-        for (point, figures) in self.figures.iter().enumerate() {
-            let is_significant =
-                self.row(point, better.max(worse)).is_some_and(|row| row.meaning == wanted);
-            match (figures[better], figures[worse]) {
-                (Figure::Overloaded, _) => {}
-                (_, Figure::Overloaded) => wins.push((point, None)),
-                (Figure::Value { value, .. }, Figure::Value { value: other, .. })
-                    if is_significant =>
-                {
-                    wins.push((point, Some((value, other))));
-                }
-                _ => {}
-            }
-        }
-        let gap =
-            |values: Option<(f64, f64)>| values.map_or(-1.0, |(one, other)| (one - other).abs());
-        let &(at, values) = wins.iter().max_by(|one, other| gap(one.1).total_cmp(&gap(other.1)))?;
-        Some(Win { better, worse, points: wins.len(), at, values })
     }
 
     fn find_caveats(&self) -> Vec<Caveat> {
@@ -273,14 +161,17 @@ impl<'a> Compared<'a> {
         }
         let with_clients =
             |on_network: bool| known().find(|(_, it)| it.clients_on_network == on_network);
-        if self.headline.is_some_and(|row| is_latency(&row.metric))
+        if self.ranking.columns.iter().any(|it| is_latency(it.column.metric))
             && let Some(((remote, _), (local, _))) = with_clients(true).zip(with_clients(false))
         {
             all.push(Caveat::UnlikeClients { remote: remote.clone(), local: local.clone() });
         }
         let mut sides = Vec::new();
         for (index, side) in self.sides.iter().enumerate() {
-            match self.figures.iter().position(|figures| figures[index] == Figure::Overloaded) {
+            let is_overloaded = |point: &usize| {
+                self.ranking.columns.iter().any(|it| it.cells[*point][index] == OVERLOADED)
+            };
+            match (0..side.points.len()).find(is_overloaded) {
                 Some(point) if self.labels[point].is_empty() => sides.push(side.label.clone()),
                 Some(point) => sides.push(format!("{} at {}", side.label, self.labels[point])),
                 None => {}
@@ -290,10 +181,5 @@ impl<'a> Compared<'a> {
             all.push(Caveat::Overloaded { sides });
         }
         all
-    }
-
-    /// Whether some side is overloaded at some point.
-    pub(crate) fn has_overload(&self) -> bool {
-        self.figures.iter().flatten().any(|figure| *figure == Figure::Overloaded)
     }
 }

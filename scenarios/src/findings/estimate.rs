@@ -2,25 +2,27 @@
 
 use records::outage::{OUTAGE, UNAVAILABLE};
 use reports::stats::{CensoredSample, Interval, Median, Observation, is_share, metric_mean};
-use sim_core::meaning::Better;
+use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::places::of_place;
 
+use super::columns::{badness, has_no_outage};
 use crate::aggregate::Aggregate;
 use crate::capacity::is_overloaded;
 use crate::expect::Claim;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::question::{expected, is_latency, usual};
-use crate::registry::meaning;
 
 /// One metric at one point.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Estimate {
     pub(crate) metric: &'static str,
     pub(crate) point: usize,
-    /// The median, or the mean of a share.
+    /// The median, or the mean of a share or of a count of rare events.
     pub(crate) middle: Observation,
+    /// Whether that is the mean.
+    pub(crate) is_mean: bool,
     pub(crate) worst: Observation,
     /// The number of the worst run, if each run has a value.
     pub(crate) run: Option<u64>,
@@ -28,27 +30,24 @@ pub(crate) struct Estimate {
     pub(crate) count: usize,
 }
 
-/// A key that grows as a value gets worse. A time that did not end is worse than any that did.
-fn badness(metric: &str) -> impl Fn(Observation) -> (bool, f64) {
-    let better = meaning(metric).better;
-    move |seen| match better {
-        Better::More => (!seen.censored, -seen.value),
-        _ => (seen.censored, seen.value),
-    }
-}
-
 /// Whether clients of a service could reach no working server until the end.
 pub(super) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
     point.entry.about.is_service && aggregate.unjudged.contains_key("cut_off")
 }
 
-/// Whether a metric only measures the length of the run at this point.
-fn is_meaningless(metric: &str, point: &Point, aggregate: &Aggregate) -> bool {
+/// Why a metric only measures the length of the run at this point, if it does.
+pub(super) fn meaningless(
+    metric: &str,
+    point: &Point,
+    aggregate: &Aggregate,
+) -> Option<&'static str> {
     // After the last request, only clients that are cut off still wait.
     let has_regions = !point.simulation.setup().network.regions.is_empty();
     let is_global = metric == UNAVAILABLE || metric == OUTAGE && !has_regions;
-    is_global && is_cut_off(point, aggregate)
-        || is_latency(metric) && is_overloaded(point, aggregate)
+    if is_global && is_cut_off(point, aggregate) {
+        return Some("cut off");
+    }
+    (is_latency(metric) && is_overloaded(point, aggregate)).then_some("overloaded")
 }
 
 impl Estimate {
@@ -60,7 +59,7 @@ impl Estimate {
         metric: &'static str,
     ) -> Option<Self> {
         let aggregate = &aggregates[point];
-        if is_meaningless(metric, &plan.points[point], aggregate) {
+        if meaningless(metric, &plan.points[point], aggregate).is_some() {
             return None;
         }
         let sample = aggregate.samples.get(metric)?;
@@ -69,7 +68,10 @@ impl Estimate {
             if badness(next.1) > badness(worst.1) { next } else { worst }
         };
         let (place, worst) = sample.iter().copied().enumerate().reduce(worse)?;
-        let middle = if is_share(metric) {
+        let is_rare = |column: &Column| column.metric == metric && column.is_mean;
+        let is_mean =
+            is_share(metric) || plan.points[point].simulation.columns().iter().any(is_rare);
+        let middle = if is_mean {
             let sum: f64 = sample.iter().map(|seen| seen.value).sum();
             Observation { value: sum / sample.len() as f64, censored: false }
         } else {
@@ -77,13 +79,13 @@ impl Estimate {
         };
         let is_complete = sample.len() as u64 == aggregate.runs;
         let run = is_complete.then(|| (place * aggregates.len() + point) as u64);
-        Some(Self { metric, point, middle, worst, run, count: sample.len() })
+        Some(Self { metric, point, middle, is_mean, worst, run, count: sample.len() })
     }
 
     /// The 95 % confidence interval of `middle`, if the runs give both its ends.
     pub(crate) fn interval(&self, aggregates: &[Aggregate]) -> Option<[f64; 2]> {
         let sample = aggregates[self.point].samples.get(self.metric)?;
-        let Interval { lo, hi } = if is_share(self.metric) {
+        let Interval { lo, hi } = if self.is_mean {
             let values: Vec<f64> = sample.iter().map(|seen| seen.value).collect();
             metric_mean(self.metric, &values)?.interval
         } else {
@@ -142,6 +144,33 @@ pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str
         }
     }
     names
+}
+
+/// These metrics without those that no limit names and that did not occur: an outage that made no request miss its
+/// deadline, or stale reads of which there were none.
+pub(super) fn occurring(
+    plan: &Plan,
+    aggregates: &[Aggregate],
+    metrics: &[&'static str],
+) -> Vec<&'static str> {
+    let claims =
+        || plan.scenarios.iter().flat_map(|scenario| &scenario.expectations).map(|it| &it.claim);
+    let is_outage = |name: &str| name == OUTAGE || records::outage::is_part(name);
+    let is_limited = |name: &str| {
+        claims().any(|claim| matches!(claim, Claim::Metric { metric, .. } if metric.name == name || is_outage(metric.name) && is_outage(name)))
+    };
+    let is_zero = |name: &str| {
+        let samples = aggregates.iter().filter_map(|it| it.samples.get(name));
+        has_no_outage(&samples.flatten().copied().collect::<Vec<_>>())
+    };
+    let is_absent = |name: &str| {
+        if is_outage(name) {
+            is_zero(Metrics::OUTAGE)
+        } else {
+            name == "stale_reads_ratio" && is_zero(name)
+        }
+    };
+    metrics.iter().copied().filter(|name| is_limited(name) || !is_absent(name)).collect()
 }
 
 /// The first metric at each point. If it is that of a region, those of the other regions compete with it.

@@ -546,7 +546,7 @@ mod tests {
         let (answer, found) = at_point(&holds, &some);
         assert_eq!(answer, Answer::Holds);
         assert!(
-            found.starts_with("broken in 0 of 80 (≤ 4.5 %); not judged in 20 of 100"),
+            found.starts_with("broken in 0 of 80 (≤ 4.5 %); not checked in 20 of 100"),
             "{found}"
         );
         // At most 4.5 % of those that can be judged are unsafe.

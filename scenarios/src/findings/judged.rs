@@ -1,8 +1,10 @@
 //! What was kept, and what was not judged, of runs and of sweeps.
 
 use serde_json::{Value as Json, json};
+use sim_core::fault::Fault;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
+use sim_core::target::Target;
 
 use crate::aggregate::{Aggregate, Tested};
 use crate::plan::Plan;
@@ -63,11 +65,11 @@ pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
 
     let what = match point.only_fault() {
         _ if out.down == out.nodes => "down",
-        Some(FaultKind::Corrupt) => "lying",
+        Some(FaultKind::Corrupt) => "Byzantine",
         Some(FaultKind::Partition) => "cut off",
         _ => "out of use",
     };
-    let survives = if what == "lying" {
+    let survives = if what == "Byzantine" {
         crate::tolerance::Tolerance::of(&point.simulation.contract()).byzantine
     } else {
         survives.faulty
@@ -75,7 +77,7 @@ pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
     (out.nodes > survives && point.simulation.has_fixed_tolerance()).then(|| {
         let are = if out.nodes == 1 { "is" } else { "are" };
         format!(
-            "{} of {nodes} servers {are} {what}, and {} survives {}",
+            "{} of {nodes} nodes {are} {what}, and {} tolerates {}",
             out.nodes, point.entry.name, survives
         )
     })
@@ -164,4 +166,36 @@ pub(crate) fn counts(aggregate: &Aggregate) -> Json {
         ((*name).to_owned(), counts)
     });
     Json::Object(all.collect())
+}
+
+/// How many nodes the only fault of a service leaves, and the quorum that they fall short of.
+pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
+    let (simulation, setup) = (&point.simulation, point.simulation.setup());
+    let ([spec], cluster) = (&setup.faults[..], setup.cluster()) else { return None };
+    let targets = match &spec.fault {
+        Fault::Partition { groups } if groups.len() == 1 => &groups[0],
+        Fault::Crash { target, .. } | Fault::Pause { target } => target,
+        _ => return None,
+    };
+    let size = |target: &Target| match target {
+        Target::Node(_) | Target::Leader => Some(1),
+        Target::Random(count) => Some(*count),
+        Target::Zone(zone) => Some(setup.network.regions.get(zone)?.len() as u32),
+        Target::Minority => Some(cluster.minority()),
+        Target::Majority => Some(cluster.majority()),
+        Target::All => Some(cluster.n),
+        _ => None,
+    };
+    let out: u32 = targets.0.iter().map(size).sum::<Option<u32>>()?.min(cluster.n);
+    let is_cut = matches!(spec.fault, Fault::Partition { .. });
+    let left = if is_cut { out.max(cluster.n - out) } else { cluster.n - out };
+    let quorum = cluster.n.checked_sub(simulation.contract().liveness.faulty)?;
+    let is_struck = setup.budget.is_none() && !spec.tolerated;
+    let is_known = simulation.has_fixed_tolerance()
+        && is_struck
+        && point.entry.name != crate::program::PROGRAM;
+    // A store with fewer copies than nodes has a quorum for each key.
+    let is_of_cluster =
+        point.entry.about.is_service && point.resolved()["protocol"].get("copies").is_none();
+    (is_known && is_of_cluster && left < quorum).then_some((left, quorum))
 }

@@ -4,6 +4,7 @@ use reports::stats::Proportion;
 use sim_core::outcome::Verdict;
 
 use super::caveat::{self, Caveat};
+use super::classes::Classes;
 use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::judged::properties;
@@ -29,6 +30,7 @@ pub(crate) struct Findings<'a> {
     /// The worst answer at each point.
     pub(crate) answers: Vec<Answer>,
     pub(crate) conclusion: Conclusion,
+    pub(crate) classes: Classes,
     /// The runs that failed, worst verdict first.
     pub(crate) failed: Vec<Failed>,
     /// The metrics of the table, most important first.
@@ -62,8 +64,6 @@ pub(crate) enum Conclusion {
     /// Nothing failed, but fewer than half of the runs could check a guarantee of liveness.
     LivenessUndecided {
         property: &'static str,
-        checked: u64,
-        runs: u64,
     },
 }
 
@@ -155,6 +155,7 @@ impl<'a> Findings<'a> {
             evaluations,
             details,
             conclusion: Conclusion::Pass,
+            classes: Classes::of(aggregates),
             failed: failed(aggregates),
             metrics: estimate::metrics(plan, aggregates),
             headline: None,
@@ -166,7 +167,11 @@ impl<'a> Findings<'a> {
             findings.code = if findings.code == 20 { 5 } else { worst([findings.code, 5]) };
         }
         findings.conclusion = findings.conclude();
-        let leading = estimate::leading(plan, aggregates, &findings.metrics);
+        let leading = estimate::leading(
+            plan,
+            aggregates,
+            &estimate::occurring(plan, aggregates, &findings.metrics),
+        );
         let has_limit = |check: &Check<'_>| matches!(check.claim, Claim::Metric { .. });
         if findings.failed.is_empty() || findings.checks.iter().any(has_limit) {
             let worse = |worst: Estimate, next: Estimate| {
@@ -277,7 +282,7 @@ impl<'a> Findings<'a> {
             let checked = tested.kept + tested.broken;
             let runs = checked + tested.not_judged;
             let is_open = tested.promised && tested.is_liveness && checked * 2 < runs;
-            is_open.then_some(Conclusion::LivenessUndecided { property, checked, runs })
+            is_open.then_some(Conclusion::LivenessUndecided { property })
         })
     }
 
@@ -299,7 +304,7 @@ impl<'a> Findings<'a> {
             all.extend(caveat::of_guarantees(aggregates));
             all.extend(caveat::of_differences(leading, aggregates));
         }
-        if let Conclusion::LivenessUndecided { property: named, .. } = self.conclusion {
+        if let Conclusion::LivenessUndecided { property: named } = self.conclusion {
             all.retain(
                 |it| !matches!(it, Caveat::RarelyChecked { property, .. } if *property == named),
             );

@@ -256,6 +256,17 @@ fn no_file(path: &Path, metadata: &fs::Metadata) -> Error {
 }
 
 fn not_found(reference: &str) -> Error {
+    let letters: String = reference.chars().filter(char::is_ascii_alphanumeric).collect();
+    if ["2pc", "3pc", "twophasecommit", "threephasecommit"]
+        .contains(&letters.to_lowercase().as_str())
+    {
+        let message = "Synod has no two-phase commit, nor any other protocol for atomic commitment"
+            .to_owned();
+        return Error::Usage {
+            message,
+            next: "synod list protocols, or docs/write-a-protocol.md to add it".to_owned(),
+        };
+    }
     let names: Vec<String> = built_in().into_iter().map(|(name, _)| name).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let stems: Vec<&str> = names.iter().filter_map(|name| name.rsplit('/').next()).collect();

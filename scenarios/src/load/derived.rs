@@ -5,7 +5,9 @@
 mod timing;
 
 use serde_json::{Value as Json, json};
+use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
+use sim_core::setup::MAX_NODES;
 use sim_core::setup::{NetworkSpec, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
@@ -41,8 +43,23 @@ pub(crate) struct Derived {
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
 const SIZES: [u32; 13] = [5, 4, 3, 2, 6, 7, 8, 9, 10, 11, 12, 13, 1];
 
-/// Parts of the world, and the place of the published table that stands for each.
-const PARTS: [(&str, &str); 3] = [("eu", "frankfurt"), ("us", "washington"), ("asia", "tokyo")];
+/// Other names for the places of the published table: parts of the world, and the regions of AWS, Google Cloud
+/// and Azure in or next to these cities.
+const PARTS: [(&str, &[&str]); 10] = [
+    ("dallas", &["us-south1"]),
+    ("frankfurt", &["eu", "eu-central-1", "europe-west3", "germanywestcentral"]),
+    ("london", &["eu-west-2", "europe-west2", "uksouth"]),
+    ("madrid", &["europe-southwest1", "spaincentral"]),
+    ("osaka", &["ap-northeast-3", "asia-northeast2", "japanwest"]),
+    ("sao-paulo", &["sa-east-1", "southamerica-east1", "brazilsouth"]),
+    ("sydney", &["ap-southeast-2", "australia-southeast1", "australiaeast"]),
+    ("tokyo", &["asia", "ap-northeast-1", "asia-northeast1", "japaneast"]),
+    ("toronto", &["northamerica-northeast2", "canadacentral"]),
+    ("washington", &["us", "virginia", "us-east-1", "us-east4"]),
+];
+
+/// When the overlay of Plumtree stands. A rumour that starts before measures the joining of the nodes.
+const OVERLAY_STANDS: Duration = Duration::from_secs(5);
 
 /// The reason of values that follow from nothing in the scenario.
 const USUAL: &str = "assumed";
@@ -60,6 +77,7 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     derivation.nodes();
     wrong.extend(derivation.distances().err());
     derivation.machines();
+    derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
     Derived { assumed: derivation.assumed, timing }
@@ -156,7 +174,11 @@ impl Derivation<'_> {
             return Ok(());
         }
         let table = &TABLES[0];
-        let part = |name: &str| PARTS.iter().find(|(part, _)| name.eq_ignore_ascii_case(part));
+        let part = |name: &str| {
+            let name = name.to_lowercase();
+            let (place, _) = PARTS.iter().find(|(_, parts)| parts.contains(&name.as_str()))?;
+            Some((name, *place))
+        };
         let place = |name: &str| part(name).map_or_else(|| name.to_lowercase(), |it| it.1.into());
         let mut trips = Vec::new();
         for (one, other) in regions::pairs(&names) {
@@ -203,9 +225,9 @@ impl Derivation<'_> {
                 && !self.has("network.reorder")
                 && !faults.iter().any(reorders)
         {
-            self.assume("network.fifo", json!(true), "in order", "as TCP keeps it");
+            self.assume("network.fifo", json!(true), "FIFO links", "as TCP keeps it");
         }
-        self.assume("cost.receive", json!("20us"), "20 µs a message", USUAL);
+        self.assume("cost.receive", json!("20us"), "20 µs CPU per message", USUAL);
         // Where clients are no nodes, a request is no message, and would cost nothing.
         if !self.entry.clients_on_network
             && let Some(cost) = self.read::<Duration>("cost.receive")
@@ -213,8 +235,58 @@ impl Derivation<'_> {
             self.assume("cost.request", json!(cost), "", "as any message");
         }
         if self.entry.records.iter().any(|record| *record != "nothing") {
-            self.assume("disk.sync", json!("1ms..5ms"), "syncs 1–5 ms", USUAL);
+            self.assume("disk.sync", json!("1ms..5ms"), "fsync 1–5 ms", USUAL);
         }
+    }
+
+    /// Names the defaults of the workload that are known to decide comparisons.
+    fn load(&mut self) {
+        let is_current =
+            crate::defaults::edition(self.root).is_none_or(|edition| edition >= Edition::V4);
+        if self.entry.name == "plumtree" && is_current && !self.has("workload.operations") {
+            self.assume(
+                "workload.start",
+                json!(OVERLAY_STANDS),
+                &format!("first rumour at {}", spoken(OVERLAY_STANDS.as_millis_f64())),
+                "once the overlay stands",
+            );
+        }
+        let trial = self
+            .read("protocol.nodes")
+            .filter(|nodes| (1..=MAX_NODES).contains(nodes))
+            .and_then(|nodes| self.trial(nodes));
+        let Some(trial) = trial.filter(|_| !self.has("workload.operations")) else { return };
+        let load = serde_json::to_value(trial.load()).unwrap_or_default();
+        let said = |key: &str| self.has(&format!("workload.{key}"));
+        let mut named = Vec::new();
+        match self.entry.problem {
+            "kv" | "register" => {
+                named.push(("keys", format!("{} keys", load["keys"])));
+                named.push((
+                    "reads",
+                    format!("{} reads", crate::values::text(&load["reads"]).replace('%', " %")),
+                ));
+            }
+            "replicated_data" => {
+                named.push(("elements", format!("{} different elements", load["elements"])));
+            }
+            "rumour" => named.push((
+                "start",
+                format!("first rumour at {}", spoken(trial.workload().start.as_millis_f64())),
+            )),
+            "decision"
+                if !["truth", "impartial", "worth", "deviants", "conduct"]
+                    .into_iter()
+                    .any(said) =>
+            {
+                named.push(("opinions", "all agents agree".to_owned()));
+            }
+            _ => {}
+        }
+        named.retain(|(key, _)| !said(key));
+        let assumed =
+            |(key, words)| Assumed { path: format!("workload.{key}"), words, reason: "default" };
+        self.assumed.extend(named.into_iter().map(assumed));
     }
 
     /// How long a question, a write and the answer take, but for one in a hundred: on the network, and on disk.

@@ -136,6 +136,11 @@ impl<'a> Labels<'a> {
 
     /// The label of a point; the name of its protocol if nothing differs.
     pub(crate) fn get(&self, index: usize) -> String {
+        self.words(index).join(" ")
+    }
+
+    /// The parts of that label: names, and settings as `key=value`.
+    pub(crate) fn words(&self, index: usize) -> Vec<String> {
         let point = &self.points[index];
         let varied = &self.varied[point.scenario.as_str()];
         let mut words = settings(point, |path| {
@@ -148,7 +153,7 @@ impl<'a> Labels<'a> {
         if names_scenario {
             words.insert(0, clean(&point.scenario));
         }
-        words.join(" ")
+        words
     }
 
     /// The label in brackets after a space, or nothing if there is only one point.

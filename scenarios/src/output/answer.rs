@@ -1,11 +1,11 @@
 //! The answer of a sweep in words. The terminal, JSON, the page, JUnit and GitHub all show these sentences.
 
 use records::outage;
-use reports::stats::is_share;
 use serde_json::{Value as Json, json};
 use sim_core::meaning::Better;
 use sim_core::outcome::Verdict;
 
+use super::verdict::{bound, boundary, with_model};
 use super::{caveat, check};
 use crate::aggregate::{Aggregate, Capacity};
 use crate::document::text_of;
@@ -13,7 +13,7 @@ use crate::evaluate::Evaluation;
 use crate::expect::Stat;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
-use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved, least_pass_rate};
+use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::yearly;
 use crate::label::with_protocol;
 pub use crate::label::{label, protocol_name};
@@ -52,8 +52,8 @@ impl Summary {
         Self {
             kind,
             mark,
+            runs: runs(findings, &text),
             text: text + ".",
-            runs: runs(findings),
             headline: headline(findings),
             figure: json!(findings.headline.map(|estimate| figure(findings, &estimate))),
             caveats: findings.caveats.clone(),
@@ -82,49 +82,85 @@ pub fn of_sweep(plan: &Plan, aggregates: &[Aggregate], _: &[Vec<Evaluation>]) ->
 /// The name, the mark and the sentence of a conclusion.
 fn conclusion(findings: &Findings<'_>) -> (&'static str, &'static str, String) {
     let unmet = || findings.unmet().map(|it| checked(findings, it)).unwrap_or_default();
+    let place = || boundary(findings).map(|place| format!(" {place}"));
     match &findings.conclusion {
-        Conclusion::Pass => ("pass", "✓", format!("Yes, it holds {}", passed(findings))),
+        Conclusion::Pass => ("pass", "✓", with_model(findings)),
         Conclusion::Partial(who) => {
-            ("partial", "!", format!("Only in part: {}", unserved(findings, *who)))
+            ("partial", "!", format!("PASS, but partial: {}", unserved(findings, *who)))
         }
-        Conclusion::ExpectedFailure => {
-            let failed = failed(findings).unwrap_or_else(|| "no run could be judged".to_owned());
-            ("expected_failure", "✓", format!("As the scenario expects, {failed}"))
+        Conclusion::ExpectedFailure if findings.failed.is_empty() => {
+            ("expected_failure", "✓", "UNDECIDED (expected): no run could be checked".to_owned())
         }
-        Conclusion::KnownFailure(known) => {
-            ("known_failure", "!", format!("A known failure is still there: {known}"))
-        }
+        Conclusion::ExpectedFailure => ("expected_failure", "✓", {
+            let mut all =
+                findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
+            let why = if all.any(|it| it.claim.is_failure()) { "expected" } else { "allowed" };
+            format!("FAIL ({why}){}", place().unwrap_or_default())
+        }),
+        Conclusion::KnownFailure(known) => ("known_failure", "!", format!("FAIL (known): {known}")),
         Conclusion::KnownFailureGone(known) => {
-            let text = format!("The known failure is gone ({known}): delete the line `known`");
+            let text =
+                format!("FAIL: the known failure is gone ({known}); delete the line `known`");
             ("known_failure_gone", "✗", text)
         }
-        Conclusion::Fail => ("fail", "✗", format!("No: {}", failed(findings).unwrap_or_default())),
-        Conclusion::Unmet => ("fail", "✗", format!("No: expected {}", unmet())),
-        Conclusion::Undecided => ("undecided", "?", format!("Not known yet: {}", unmet())),
+        Conclusion::Fail if has_broken_down(findings) => {
+            ("fail", "✗", format!("FAIL: {}", failed(findings)))
+        }
+        Conclusion::Fail => (
+            "fail",
+            "✗",
+            place().map_or_else(|| with_model(findings), |place| format!("FAIL{place}")),
+        ),
+        Conclusion::Unmet => ("fail", "✗", format!("FAIL: expected {}", unmet())),
+        Conclusion::Undecided
+            if findings.unmet().is_some_and(Check::is_usual)
+                && vacuous(findings) == findings.count(Verdict::Inconclusive)
+                && vacuous(findings) > 0 =>
+        {
+            let (idle, runs) = (vacuous(findings), findings.runs());
+            (
+                "undecided",
+                "?",
+                format!(
+                    "UNDECIDED: in {idle} of {runs} runs the faults had no effect, or nothing was asked"
+                ),
+            )
+        }
+        Conclusion::Undecided => ("undecided", "?", format!("UNDECIDED: {}", unmet())),
         Conclusion::Interrupted => {
             let (made, planned) = (findings.runs(), findings.plan.runs());
-            ("undecided", "?", format!("Not known yet: {made} of {planned} runs were made"))
+            ("undecided", "?", format!("UNDECIDED: {made} of {planned} runs were made"))
         }
-        Conclusion::LivenessUndecided { property, checked, runs } => {
-            let text = format!(
-                "Liveness is undecided: {property} could be checked in {checked} of {runs} run{}",
-                plural(*runs)
-            );
-            ("undecided", "?", text)
-        }
+        Conclusion::LivenessUndecided { .. } => ("undecided", "?", with_model(findings)),
     }
 }
 
-/// How the runs ended, where the conclusion leaves that open.
-fn runs(findings: &Findings<'_>) -> Option<String> {
-    match findings.conclusion {
-        Conclusion::Pass | Conclusion::Fail | Conclusion::ExpectedFailure => None,
-        Conclusion::LivenessUndecided { .. } => Some(format!("Safety held {}.", passed(findings))),
-        _ if !findings.failed.is_empty() => Some(capitalised(&failed(findings)?) + "."),
-        _ if findings.unmet().is_some_and(Check::is_usual) => None,
-        _ if findings.count(Verdict::Pass) < findings.runs().max(1) => None,
-        _ => Some(format!("Promises were kept {}.", passed(findings))),
+/// The runs that tested nothing.
+fn vacuous(findings: &Findings<'_>) -> u64 {
+    findings.aggregates.iter().filter_map(|aggregate| aggregate.reasons.get("vacuous")).sum()
+}
+
+/// Whether a run panicked, or could not be repeated.
+fn has_broken_down(findings: &Findings<'_>) -> bool {
+    findings.count(Verdict::Panicked) + findings.count(Verdict::Nondeterministic) > 0
+}
+
+/// How the runs ended and what they checked, as far as the conclusion `text` leaves that open.
+fn runs(findings: &Findings<'_>, text: &str) -> Option<String> {
+    let (classes, mut sentences) = (with_model(findings), Vec::new());
+    if has_broken_down(findings) {
+        sentences.extend(
+            (findings.conclusion != Conclusion::Fail).then(|| capitalised(&failed(findings))),
+        );
+    } else if text != classes && findings.runs() > findings.count(Verdict::Inconclusive) {
+        sentences.push(classes);
     }
+    if findings.failed.is_empty() && findings.least_passed() > 0 {
+        sentences.push(passed(findings));
+        let checked = &findings.classes.checked;
+        sentences.extend((!checked.is_empty()).then(|| format!("Checked: {}", checked.join(", "))));
+    }
+    (!sentences.is_empty()).then(|| sentences.join(". ") + ".")
 }
 
 /// A check with what was found, and where.
@@ -138,19 +174,19 @@ pub(super) const fn what_failed(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Nondeterministic => "not repeatable: a second run differed",
         Verdict::Panicked => "the protocol panicked",
-        Verdict::Unsafe => "a promise was broken (unsafe)",
-        Verdict::Stalled => "progress stopped (stalled)",
-        Verdict::Inconclusive => "nothing could be checked (inconclusive)",
+        Verdict::Unsafe => "safety violation",
+        Verdict::Stalled => "liveness violation",
+        Verdict::Inconclusive => "nothing could be checked",
         Verdict::Pass => "nothing failed",
     }
 }
 
-fn failed(findings: &Findings<'_>) -> Option<String> {
+fn failed(findings: &Findings<'_>) -> String {
     let clause = |&Failed { verdict, count, runs, point }: &Failed| {
         let at = point.map(|point| findings.labels.at(point)).unwrap_or_default();
         format!("{} in {count} of {runs} run{}{at}", what_failed(verdict), plural(runs))
     };
-    findings.failed.iter().map(clause).reduce(|one, next| format!("{one}; {next}"))
+    findings.failed.iter().map(clause).collect::<Vec<_>>().join("; ")
 }
 
 fn unserved(findings: &Findings<'_>, who: Unserved) -> String {
@@ -171,16 +207,6 @@ fn unserved(findings: &Findings<'_>, who: Unserved) -> String {
     }
 }
 
-/// What `runs` passed runs say of other seeds.
-pub(super) fn bound(runs: u64, each: &str) -> String {
-    if runs < 2 {
-        return "too few to tell how often".to_owned();
-    }
-    let share = least_pass_rate(runs);
-    let scale = if share < 0.99 { 1.0 } else { 100.0 };
-    format!("so in at least {} %{each}", (share * 100.0 * scale).floor() / scale)
-}
-
 fn passed(findings: &Findings<'_>) -> String {
     let first = &findings.plan.points[0];
     let regions = &first.simulation.setup().network.regions;
@@ -189,30 +215,32 @@ fn passed(findings: &Findings<'_>) -> String {
         [(_, value)] if text_of(value).is_some_and(|it| regions.contains_key(it)) => {
             " for each region"
         }
-        _ => " for each row",
+        _ => " for each configuration",
     };
     let bound = bound(findings.least_passed(), each);
-    match (findings.count(Verdict::Pass), findings.runs()) {
-        (1, 1) => "in one run".to_owned(),
-        (passed, all) if passed == all => format!("in all {all} runs ({bound})"),
-        (passed, all) => format!("in the {passed} of {all} runs that could be judged ({bound})"),
+    match findings.runs() - findings.count(Verdict::Pass) {
+        0 => bound,
+        open => format!("{bound}. {open} more could not be checked"),
     }
 }
 
-/// The statistic that stands for the runs of a metric.
-pub(super) fn middle(metric: &str) -> &'static str {
-    statistic(if is_share(metric) { Stat::Mean } else { Stat::P50 })
+/// The statistic that stands for the runs.
+pub(super) const fn middle(is_mean: bool) -> &'static str {
+    statistic(if is_mean { Stat::Mean } else { Stat::P50 })
 }
 
 fn headline(findings: &Findings<'_>) -> Option<String> {
     let years = yearly::told(findings.plan, findings.aggregates);
     if !years.is_empty() {
-        return Some(format!("Minutes a year without an answer in time: {}.", listed(&years)));
+        return Some(format!(
+            "Minutes a year without an answer within the deadline: {}.",
+            listed(&years)
+        ));
     }
     if let Some(capacities) = capacities(findings) {
         return Some(capacities);
     }
-    let Estimate { metric, point, middle: median, worst, count, .. } = findings.headline?;
+    let Estimate { metric, point, middle: median, is_mean, worst, count, .. } = findings.headline?;
     let what = if outage::is_of_region(metric) {
         format!("Longest {}", check::name(metric))
     } else {
@@ -224,7 +252,7 @@ fn headline(findings: &Findings<'_>) -> Option<String> {
         if matches!(meaning(metric).better, Better::Neither(_)) { "highest" } else { "worst" };
     Some(match count {
         1 => format!("{what}: {worst}{at}."),
-        _ => format!("{what}: {} {median}, {end} of {count} runs {worst}{at}.", middle(metric)),
+        _ => format!("{what}: {} {median}, {end} of {count} runs {worst}{at}.", middle(is_mean)),
     })
 }
 
@@ -233,7 +261,7 @@ fn figure(findings: &Findings<'_>, estimate: &Estimate) -> Json {
         "metric": estimate.metric,
         "point_id": format!("p{}", estimate.point),
         "label": findings.labels.get(estimate.point),
-        "statistic": middle(estimate.metric),
+        "statistic": middle(estimate.is_mean),
         "value": estimate.middle.value,
         "censored": estimate.middle.censored,
         "interval": estimate.interval(findings.aggregates),
@@ -258,7 +286,7 @@ fn capacities(findings: &Findings<'_>) -> Option<String> {
             all.push(clause);
         }
     }
-    (!all.is_empty()).then(|| format!("Highest load carried: {}.", listed(&all)))
+    (!all.is_empty()).then(|| format!("Highest sustained load: {}.", listed(&all)))
 }
 
 /// A statistic over runs, behind the name of its metric.

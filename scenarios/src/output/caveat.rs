@@ -25,7 +25,9 @@ impl fmt::Display for Caveat {
                     "The load is too short to tell whether it is sustained: raise workload.until."
                 )
             }
-            Self::LivenessUnchecked => write!(f, "Liveness was not judged, as `gst` is \"never\"."),
+            Self::LivenessUnchecked => {
+                write!(f, "Liveness was not checked, as `gst` is \"never\".")
+            }
             Self::Unanswered { answered, unanswered, silent_runs: 0, .. } => {
                 // Rounded down, since not all were.
                 let share = (answered * 10_000 / (answered + unanswered)) as f64 / 100.0;
@@ -49,14 +51,14 @@ impl fmt::Display for Caveat {
             }
             Self::InstantDisks => write!(
                 f,
-                "nodes crash, but their syncs take no time, so answers that come before the write is durable \
+                "nodes crash, but fsync takes no time, so answers that come before the write is durable \
                  go unnoticed: set disk.sync, such as \"2ms\""
             ),
             Self::OutsideAssumptions => {
-                write!(f, "no run stayed within the assumptions of its protocol")
+                write!(f, "no run stayed within the fault model")
             }
             Self::RarelyChecked { property, checked, runs } => {
-                write!(f, "{property} could be judged in {checked} of {runs} runs")
+                write!(f, "{property} was checked in {checked} of {runs} runs")
             }
             Self::MayBeChance { metric } => write!(
                 f,

@@ -3,6 +3,7 @@
 pub mod progress;
 pub(crate) mod caveat;
 pub(crate) mod check;
+pub(crate) mod verdict;
 pub mod answer;
 pub mod suite;
 pub mod manifest;

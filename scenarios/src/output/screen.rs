@@ -1,6 +1,7 @@
 //! The first screen of a command: its answer, a few facts, what was assumed, and the next command.
 
 mod assumed;
+mod setup;
 pub(crate) mod run;
 pub(crate) mod story;
 pub(crate) mod table;
@@ -14,13 +15,14 @@ use crate::scenario::Overrides;
 use crate::setting_names::short_setting;
 use crate::terminal::{Terminal, painted, wrapped};
 
-pub(crate) use assumed::{Topic, assumed};
+pub(crate) use assumed::assumed;
+pub(crate) use setup::setup;
 
 /// The columns of a first screen.
 pub(crate) const WIDTH: usize = 80;
 
 /// What is printed, from the top.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Screen {
     lines: Vec<String>,
 }
@@ -29,6 +31,11 @@ impl Screen {
     /// Adds a sentence behind a mark, or behind a blank.
     pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
         self.lines.extend(wrapped(&format!("{} {sentence}", painted(mark)), "  ", WIDTH));
+    }
+
+    /// Adds a text from the left margin.
+    pub(crate) fn head(&mut self, text: &str) {
+        self.lines.extend(wrapped(text, "  ", WIDTH));
     }
 
     /// Adds the first caveats, and how many more there are.
@@ -40,6 +47,13 @@ impl Screen {
         }
         for sentence in sentences {
             self.say("!", &sentence);
+        }
+    }
+
+    /// Adds an empty line, unless the last one is empty.
+    pub(crate) fn gap(&mut self) {
+        if self.lines.last().is_some_and(|line| !line.is_empty()) {
+            self.lines.push(String::new());
         }
     }
 

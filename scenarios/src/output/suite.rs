@@ -7,8 +7,9 @@ pub mod junit;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
-use super::answer::{Summary, bound, listed};
+use super::answer::{Summary, listed};
 use super::check;
+use super::verdict::bound;
 use crate::aggregate::Aggregate;
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::{Answer, Evaluation};
@@ -79,6 +80,8 @@ pub struct Place {
 /// The findings of a suite in the words of the terminal.
 pub(crate) struct Wording {
     pub(crate) summary: Summary,
+    /// The number of seeds that would decide what is open.
+    pub(crate) seeds: Option<u64>,
     /// What was expected and found in each case, in the order of [`Suite::cases`].
     messages: Vec<String>,
 }
@@ -94,7 +97,11 @@ impl Wording {
                 messages.push(sentence + &findings.labels.at(point));
             }
         }
-        Self { summary: Summary::of(findings), messages }
+        let seeds = match findings.unmet().and_then(|check| check.found.remedy) {
+            Some(crate::evaluate::Remedy::Seeds(seeds)) => Some(seeds),
+            _ => None,
+        };
+        Self { summary: Summary::of(findings), seeds, messages }
     }
 }
 
@@ -161,20 +168,24 @@ pub(crate) fn answer(suites: &[Suite], wordings: &[Wording], planned: usize) -> 
     if failed.is_empty() && open.is_empty() {
         let runs: u64 = suites.iter().map(|suite| suite.runs).sum();
         let least = suites.iter().map(|suite| suite.least_runs).min().unwrap_or(0);
-        let each = if least < runs { " for each point" } else { "" };
-        let subject =
-            if suites.len() == 1 { "The scenario behaves" } else { "All scenarios behave" };
+        let each = if least < runs { " for each configuration" } else { "" };
+        let subject = if suites.len() == 1 {
+            "PASS: the scenario behaves"
+        } else {
+            "PASS: all scenarios behave"
+        };
         let has_failures = suites.iter().any(|suite| suite.failures > 0);
         let bound = if has_failures { String::new() } else { format!(" ({})", bound(least, each)) };
         sentences.push(format!("{subject} as expected: {count} passed, in {runs} runs{bound}."));
     }
     if !failed.is_empty() {
         let (names, ending) = (listed(&failed), plural(planned as u64));
-        sentences.push(format!("{} of {count} scenario{ending} failed: {names}.", failed.len()));
+        sentences
+            .push(format!("FAIL: {} of {count} scenario{ending} failed: {names}.", failed.len()));
     }
     if !open.is_empty() {
         sentences.push(format!(
-            "{} cannot be judged from these runs: {}.",
+            "UNDECIDED: these runs cannot decide {}: {}.",
             open.len(),
             listed(&open)
         ));

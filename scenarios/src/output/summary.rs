@@ -110,7 +110,7 @@ fn about_clients(plan: &Plan) -> Vec<String> {
             && workload.clients_at == ClientsAt::Network
             && setup.faults.iter().any(cuts);
         let side = if side { " Clients stay on the larger side of a partition." } else { "" };
-        let line = format!("  Answers are in time up to {deadline} after the request{seen}.{side}");
+        let line = format!("  The deadline is {deadline} after the request{seen}.{side}");
         if !lines.contains(&line) {
             lines.push(line);
         }

@@ -45,7 +45,10 @@ pub(super) enum Word {
 
 /// Whether a value stands for several.
 pub(super) fn is_varied(value: &str) -> bool {
-    value.contains(',') && !value.starts_with(['[', '{', '"'])
+    let is_one_call = value.ends_with(')')
+        && value.split('(').next().is_some_and(|head| !head.contains(','))
+        && !value.contains("),");
+    value.contains(',') && !value.starts_with(['[', '{', '"']) && !is_one_call
         || value.contains("..") && value.contains(':')
 }
 
@@ -156,6 +159,22 @@ impl Word {
         Ok(())
     }
 
+    /// Which setting a short name stands for, if the protocol has a key of the same name.
+    pub(super) fn clash(&self, point: &Point) -> Option<String> {
+        let Self::Setting { path, value } = self else { return None };
+        let name = short_setting(path);
+        let is_other = name != path
+            && !path.starts_with("protocol.")
+            && section_of(name, point.entry) == Some("protocol");
+        let value = clean(value);
+        is_other.then(|| {
+            format!(
+                "{name} sets {path}; for that of {}, write protocol.{name}={value}",
+                point.entry.name
+            )
+        })
+    }
+
     /// Gives liars a strategy if they have none of their own. A strategy on a fault overrides all of `[adversary]`.
     pub(super) fn arm(&mut self) {
         if let Self::Fault { keys, .. } = self
@@ -248,7 +267,7 @@ impl fmt::Display for Word {
                     || self.takes("from")
                     || keys.get("kind") == Some(&json!(CUT));
                 let ends = keys.contains_key("for") || keys.contains_key("restart_after");
-                f.write_str(if can_end && !ends { ", for good" } else { "" })
+                f.write_str(if can_end && !ends { ", permanently" } else { "" })
             }
         }
     }

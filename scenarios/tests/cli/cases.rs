@@ -96,7 +96,7 @@ fn sides_are_compared_with_clients_at_the_same_distance() {
     let Some(said) = tried("sweep", "new-users/fair.toml", &more) else { return };
     let said = said.exits(0);
     let words = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains("raft ✓ 12 ms (12 ms) pbft ✓ 15 ms"), "{}", said.out);
+    assert!(words.contains("raft ✓ 12 ms") && words.contains("pbft ✓ 15 ms"), "{}", said.out);
 }
 
 /// Two of PBFT's seven nodes are in no region; dealt out, all are.
@@ -116,7 +116,7 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
         row.split("  ").map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
     };
     let eu =
-        cells("  median (worst)").iter().position(|name| name == "outage in eu").expect("a region");
+        cells("  median").iter().position(|name| name == "outage in eu (worst)").expect("a region");
     // The heading has no cell above the mark.
     let outage = cells("  raft-kv").swap_remove(eu + 1);
     let seconds: f64 = outage.split_once(" s").and_then(|it| it.0.parse().ok()).expect("seconds");

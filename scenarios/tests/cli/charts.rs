@@ -105,10 +105,7 @@ fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
         chart(&desk, keys).exits(0);
     }
     desk.says("report results/latest", 0, "fig-chart-2.svg Answered requests by loss");
-    assert!(
-        svg("chart").contains("Median time to an answer (ms)")
-            && svg("mine").contains("Messages by")
-    );
+    assert!(svg("chart").contains("Median latency (ms)") && svg("mine").contains("Messages by"));
     assert_eq!([svg("latency-cdf-screen"), svg("chart2")], [wide, svg("chart-2")]);
     let page = desk.text("results/latest/report.html");
     let times = ["fig-chart<", "fig-chart-2<", "fig-chart-3<", "fig-mine<", "fig-answer<"]

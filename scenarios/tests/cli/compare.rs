@@ -147,7 +147,7 @@ const RULES: &str = "horizon = \"20s\"\n[protocol]\nkind = \"voting\"\nnodes = 1
 
 /// The first sentences of a result.
 fn answer(said: &Said) -> String {
-    said.out.lines().take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
+    said.out.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn the_values_of_an_axis_are_sides() {
     let by = [&["compare", "rules.toml", "--by", "protocol.rule"], &seeds[..]].concat();
     let said = desk.verbose(&by).exits(0);
     let answer = answer(&said);
-    assert!(answer.starts_with("→ Right decisions: plurality is better than approval"), "{answer}");
+    assert!(answer.contains("→ plurality is better than approval: right ("), "{answer}");
     assert!(answer.contains(" % against "), "{answer}");
     assert!(said.out.contains("approval: rule=approval"), "{}", said.out);
     // What the command line sweeps over is compared without another word.
@@ -200,8 +200,8 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
     assert_eq!(sizes, ["raft 1 3 1", "raft 2 5 2", "pbft 1 4 1", "pbft 2 7 2"]);
     let said = desk.verbose(&["compare", "both.toml", "--seeds", "0..3"]).exits(0);
     for told in [
-        "raft: 3 nodes survive 1 crashed node, no Byzantine node; 5 nodes survive 2 crashed",
-        "pbft: 4 nodes survive 1 faulty node, Byzantine or crashed; 7 nodes survive 2 faulty",
+        "raft: 3 nodes tolerate 1 crashed node, no Byzantine node; 5 nodes tolerate 2",
+        "pbft: 4 nodes tolerate 1 faulty node, Byzantine or crashed; 7 nodes tolerate 2",
     ] {
         assert!(said.out.contains(told), "{told}\n{}", said.out);
     }
@@ -224,7 +224,7 @@ fn names_of_protocols_mean_these_unless_there_are_folders_of_results() {
     let desk = Desk::with_vote("protocol_names");
     let command = ["compare", "raft", "pbft", "--seeds", "0..5"];
     let said = desk.synod(&command).exits(0);
-    assert!(said.out.contains("5 nodes survive 1 faulty node"), "{}", said.out);
+    assert!(said.out.contains("5 nodes tolerate 1 faulty node"), "{}", said.out);
     for folder in ["raft", "pbft"] {
         desk.synod(&["sweep", "vote.toml", "--seeds", "0..5", "--no-figures", "-o", folder])
             .exits(0);

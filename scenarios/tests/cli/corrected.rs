@@ -124,7 +124,7 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
     desk.says(
         "byzantine-coordinator nodes=7 lie=5 seeds=0..40 --no-figures",
         10,
-        "5 of 7 servers are lying",
+        "5 of 7 nodes are Byzantine",
     );
     desk.says(
         "byzantine-coordinator nodes=7 seeds=0..10 --no-figures",
@@ -147,7 +147,11 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
 #[test]
 fn start_up_is_no_outage() {
     let desk = Desk::new("start-up");
-    desk.says("raft like=consul nodes=3 rate=20/s outage=max<1s seeds=0..3 --no-figures", 0, "Yes");
+    desk.says(
+        "raft like=consul nodes=3 rate=20/s outage=max<1s seeds=0..3 --no-figures",
+        0,
+        "PASS safety",
+    );
     let cold = "defaults = 7\nprotocol = { kind = \"raft\", like = \"consul\" }\nnodes = 3\nrate = \"20/s\"\nduration = \"40s\"\n";
     assert!(value(&run_as_released(cold, 0), "unavailable_ms") > 1_000.0);
     assert!(value(&run(cold, 0), "unavailable_ms") < 1_000.0);
@@ -247,7 +251,7 @@ fn tolerance_is_that_of_the_current_voters() {
         11,
         "3 of the 6 voters are out of use, and they tolerate 2",
     );
-    assert!(!said.out.contains("survives"), "{}", said.out);
+    assert!(!said.out.contains("tolerates"), "{}", said.out);
 }
 
 #[test]
@@ -268,7 +272,7 @@ fn tolerance_of_local_quorums_is_by_region() {
         11,
         "3 of the 3 replicas for london are out of use, and they tolerate 1",
     );
-    assert!(!said.out.contains("survives"), "{}", said.out);
+    assert!(!said.out.contains("tolerates"), "{}", said.out);
 }
 
 #[test]
@@ -299,7 +303,8 @@ fn a_request_to_a_crashed_server_is_unanswered_and_that_of_a_crashed_agent_left_
         ),
         0,
     );
-    assert!(value(&log, "ops_pending_count") > 0.0);
+    let queue = run(&format!("protocol = \"server\"\n{}", crash.replace("n1", "n0")), 0);
+    assert!(value(&log, "ops_pending_count") > 0.0 && value(&queue, "ops_pending_count") > 0.0);
 }
 
 #[test]
@@ -380,7 +385,13 @@ fn an_unsafe_side_is_not_ranked() {
         0,
         "Not ranked, for violating safety: oral_messages",
     );
-    assert!(!said.out.contains("better than") && !said.out.contains("took less"), "{}", said.out);
+    assert!(
+        !said.out.contains("better than")
+            && !said.out.contains("beats")
+            && !said.out.contains("took less"),
+        "{}",
+        said.out
+    );
     desk.synod(&[
         "compare",
         "oral_messages",

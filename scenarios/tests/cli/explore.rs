@@ -25,7 +25,7 @@ fn a_planted_bug_gives_an_order_that_other_commands_take() {
         // The scenario expects what it shows.
         desk.synod(&["test", "found.toml"]).exits(0);
         let traced = desk.synod(&["trace", "found.toml"]).exits(0).out;
-        assert!(traced.contains(&format!("✗ {property}")), "{traced}");
+        assert!(traced.contains(&format!("✗ FAIL: {property}")), "{traced}");
         desk.synod(&["trace", "found.toml", "--save", "found.trace"]).exits(0);
         desk.synod(&["replay", "found.trace"]).exits(0);
     }

@@ -28,7 +28,9 @@ fn ambiguous_names_follow_one_rule() {
         ] {
             let line = line.replace("NAME", name);
             let said = desk.synod(&line.split(' ').collect::<Vec<_>>());
-            let first = said.err.lines().next().unwrap_or_default();
+            // A long note goes on in an indented line.
+            let unwrapped = said.err.replace("\n  ", " ");
+            let first = unwrapped.lines().next().unwrap_or_default();
             if is_protocol && name != "consensus-builder" {
                 assert!(
                     first.starts_with(&format!("{name} is the protocol; the scenario is catalog:")),

@@ -31,6 +31,7 @@ mod relations;
 mod replay;
 mod report;
 mod schema;
+mod screens;
 mod settings;
 mod suite;
 mod shrink;

@@ -314,12 +314,12 @@ fn a_question_in_plain_words_is_a_sweep() {
         desk.synod(&["raft", "crash=leader", "loss=0%,5%", "--seeds", "0..6", "--no-figures"]);
     let said = said.exits(0);
     assert!(
-        said.err.starts_with("asked    raft · crash leader, for good · loss 0%,5%"),
+        said.err.starts_with("asked    raft · crash leader, permanently · loss 0%,5%"),
         "{}",
         said.err
     );
     assert!(said.out.contains("0.5–5 ms between nodes"), "{}", said.out);
-    assert!(said.out.contains("  loss=5% "), "{}", said.out);
+    assert!(said.out.contains("  loss=5%"), "{}", said.out);
     let compared = desk.synod(&["compare", "raft", "multi-paxos", "rate=50/s", "--seeds", "0..6"]);
     assert!(compared.exits(0).err.contains("rate 50/s"));
     let said = desk.synod(&["raft", "crsh=leader"]).exits(2);
@@ -334,7 +334,7 @@ fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
         ("failover_ms", "without a leader"),
         ("disk-stall", "no sync completes"),
         ("patience", "earlier name of `liveness_timeout`"),
-        ("election_timeout", "stands for election"),
+        ("election_timeout", "Time without a message from a leader"),
     ] {
         let said = desk.synod(&["explain", word]).exits(0);
         assert!(said.out.contains(meaning), "{word}: {}", said.out);

@@ -88,7 +88,7 @@ fn a_later_success_of_an_attack_is_better() {
         "0..30",
     ]);
     let said = said.exits(0).out;
-    assert!(said.contains("latency=50ms is") && said.contains("better than"), "{said}");
+    assert!(said.contains("latency=50ms beats latency=5ms in first_success"), "{said}");
 }
 
 /// Each run gives about as much, and the difference is certain.
@@ -122,7 +122,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
     };
     let said = compare(&[]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
-    assert!(words.join(" ").contains("raft is better than pbft"), "{said}");
+    assert!(words.join(" ").contains("raft beats pbft in latency p50"), "{said}");
     desk.verbose(&[
         "sweep",
         "both.toml",
@@ -134,7 +134,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
     .exits(0);
     let said = compare(&["--by", "network.loss"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
-    assert!(words.join(" ").contains("loss=0% is better than loss=10%"), "{said}");
+    assert!(words.join(" ").contains("loss=0% is better than loss=10%: latency p50"), "{said}");
     let said = compare(&["--by", "network.delay"]).exits(2).err;
     assert!(said.contains("its axes are network_loss_pct"), "{said}");
 }
@@ -144,7 +144,7 @@ fn three_runs_are_told_as_what_they_are() {
     let desk = Desk::with_log("three_runs");
     let words = ["sweep", "log.toml", "--seeds", "0..3", "--over", "network.loss=0%,5%"];
     let said = desk.verbose(&words).exits(0).out;
-    assert!(said.contains("median 4 ms, worst of 3 runs"), "{said}");
+    assert!(said.contains("0 of 3 failed for each") && said.contains("loss=0%  ✓  4 ms"), "{said}");
     assert!(desk.path("results/latest/figures/fig-answer.svg").exists(), "{said}");
 }
 
@@ -215,11 +215,11 @@ y = "decide_p50_ms"
     let said = desk.verbose(&["sweep", "load.toml"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
     let words = words.join(" ");
-    let found = words.split("Highest load carried: raft-kv ").nth(1).expect(&words);
+    let found = words.split("Highest sustained load: raft-kv ").nth(1).expect(&words);
     let carried: f64 = found.split('/').next().expect("a rate").parse().expect("a number");
     assert!((40.0..=55.0).contains(&carried), "{found}");
     // Latencies beyond it only tell the length of the run.
-    let row = said.lines().find(|line| line.contains("100/s  ")).expect("a row");
+    let row = said.lines().find(|line| line.contains("latency p50")).expect("a row");
     assert!(row.contains("overloaded"), "{said}");
     let chart = std::fs::read_to_string(desk.path("results/latest/figures/fig-chart.csv"));
     assert_eq!(chart.expect("data").lines().count(), 4, "{said}");
@@ -257,7 +257,7 @@ over.fault = [
     // Ten seconds twelve times, and five seconds sixty times; clients that wait a second more or less.
     assert!((1.6..2.4).contains(&minutes[0]) && (3.8..6.0).contains(&minutes[1]), "{said}");
     assert!((minutes[0] + minutes[1] - minutes[2]).abs() < 0.02, "{said}");
-    assert!(said.contains("of them by pause"), "{said}");
+    assert!(said.contains("them by pause"), "{said}");
     // Two crashes that are alike cost as much as one of them.
     let crash =
         "  [{ at = \"10s\", kind = \"crash\", target = \"all\", restart_after = \"10s\" }],\n";
@@ -293,6 +293,6 @@ fn a_run_without_an_end_is_longer_than_the_others() {
     let said = desk
         .synod(&[&["compare", "whole.toml", "down.toml", "--seeds", "0..8"][..], &metric].concat());
     let words: Vec<&str> = said.out.split_whitespace().collect();
-    let told = "whole took less than down in 8 of 8 runs; a run that did not end";
+    let told = "whole is better than down: latency p50 (4 ms against > ";
     assert!(words.join(" ").contains(told), "{}{}", said.out, said.err);
 }

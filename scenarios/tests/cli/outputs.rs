@@ -34,14 +34,24 @@ pub(crate) fn agree(desk: &Desk, out: &str, screen: &str) -> Json {
     let (screen, answer) = (flat(screen), text(&manifest["answer"]));
     let conclusion = text(&manifest["conclusion"]["text"]);
     assert!(answer.starts_with(&conclusion), "{answer}");
-    assert!(
-        screen.split_once(' ').is_some_and(|it| it.1.starts_with(&conclusion)),
-        "{conclusion}\n{screen}"
-    );
-    for sentence in
-        answer.split(". ").map(str::to_owned).chain(caveats(&manifest).into_iter().take(3))
-    {
-        assert!(screen.contains(&sentence), "{sentence}\n{screen}");
+    let verdict =
+        ["✓", "✗", "?", "!"].map(|mark| format!("{mark} {}", conclusion.trim_end_matches('.')));
+    assert!(verdict.iter().any(|verdict| screen.contains(verdict)), "{conclusion}\n{screen}");
+    let mut sentences: Vec<String> = answer.split(". ").map(str::to_owned).collect();
+    // The main figure is a sentence of the answer, and on the screen a sentence or a cell.
+    let headline = &manifest["conclusion"]["headline"];
+    if let Some((metric, value)) = headline["metric"].as_str().zip(headline["value"].as_f64()) {
+        let figure = sentences.pop().filter(|sentence| !screen.contains(sentence));
+        let is_elsewhere = screen.contains("with -v and in");
+        sentences.extend(
+            figure.filter(|_| !is_elsewhere).map(|_| records::numbers::amount(metric, value)),
+        );
+    }
+    // The verdict names the fault model.
+    let caveats_shown =
+        caveats(&manifest).into_iter().filter(|it| !it.contains("within the fault model")).take(3);
+    for sentence in sentences.into_iter().chain(caveats_shown) {
+        assert!(screen.contains(sentence.trim_end_matches('.')), "{sentence}\n{screen}");
     }
     let page = format!("{out}/latest/report.html");
     if screen.contains("report.html") {
@@ -68,7 +78,7 @@ pub(crate) fn agree_with_junit(desk: &Desk, manifest: &Json, words: &[&str]) -> 
     assert_eq!(property("caveat"), caveats(manifest));
     // Only a sweep searches for the highest load.
     let answer = text(&manifest["answer"]);
-    let common = answer.split(" Highest load").next().expect("a text");
+    let common = answer.split(" Highest sustained").next().expect("a text");
     assert!(property("answer")[0].starts_with(common), "{answer}\n{xml}");
     (flat(&said.out), xml)
 }
@@ -99,7 +109,7 @@ fn outage_is_one_number_under_one_label() {
         screen.contains(&format!("median {median}, worst of 12 runs {worst} (crash=frankfurt)")),
         "{screen}"
     );
-    assert!(screen.contains(&format!("crash=frankfurt ✓ {median} ({worst})")), "{screen}");
+    assert!(screen.contains(&format!("outage (worst) {median} ({worst}) none")), "{screen}");
 
     let chart = desk.text("results/latest/figures/fig-answer.csv");
     let row = chart.lines().find(|row| row.contains("p0,")).expect("a row");
@@ -122,8 +132,11 @@ fn liveness_checked_in_few_runs_is_undecided() {
     let desk = Desk::new("undecided_liveness");
     let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 0);
     assert_eq!(manifest["conclusion"]["kind"], "undecided");
-    assert!(screen.starts_with("? Liveness is undecided: termination"), "{screen}");
-    assert!(tested.starts_with('?') && tested.contains("undecided: termination"), "{tested}");
+    assert!(
+        screen.contains("? PASS safety · UNDECIDED liveness, termination checked in 3 of 10"),
+        "{screen}"
+    );
+    assert!(tested.contains("? PASS safety · UNDECIDED liveness, termination"), "{tested}");
 }
 
 #[test]
@@ -132,7 +145,7 @@ fn partial_service_is_partial_everywhere() {
     let words = ["voting", "loss=100%", "gst=0s", "--seeds", "0..5"];
     let (manifest, _, tested) = everywhere(&desk, &words, 0);
     assert_eq!(manifest["conclusion"]["kind"], "partial");
-    assert!(tested.starts_with('!') && tested.contains("Only in part: no decision"), "{tested}");
+    assert!(tested.contains("! PASS, but partial: no decision"), "{tested}");
 }
 
 #[test]
@@ -165,7 +178,7 @@ fn censored_median_is_the_same_on_screen_and_page() {
         desk.synod(&["sweep", "--resume", "results/latest", "-v", "--no-figures", "--no-fail"]).out;
     let cell = |line: &str| line.split("  ").find(|cell| cell.contains("ms")).map(str::to_owned);
     let row =
-        screen.lines().find(|line| line.starts_with("  raft ")).and_then(cell).expect("a row");
+        screen.lines().find(|line| line.starts_with("  outage ")).and_then(cell).expect("a row");
     let median = row.split(" (").next().expect("a median").trim();
     let detail = details.lines().find(|line| line.starts_with("  p0 ")).expect("a row");
     assert!(detail.contains(median), "{median}\n{details}");
@@ -177,7 +190,7 @@ fn junit_words_a_limit_as_the_terminal_does() {
     let words = ["raft", "crash=leader", "outage=max < 100ms", "--quick"];
     let (manifest, _, tested) = everywhere(&desk, &words, 12);
     let conclusion = text(&manifest["conclusion"]["text"]);
-    let limit = conclusion.trim_start_matches("No: expected ").trim_end_matches('.');
+    let limit = conclusion.trim_start_matches("FAIL: expected ").trim_end_matches('.');
     assert!(
         limit.starts_with("max outage < 100 ms, but it is ") && tested.contains(limit),
         "{tested}"

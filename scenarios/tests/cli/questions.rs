@@ -11,7 +11,7 @@ fn answer(said: &Said) -> String {
     let (last, rest) = lines.split_last().expect("an answer");
     assert!(last.starts_with("next "), "{}", said.out);
     assert!(rest.iter().all(|line| line.chars().count() <= 80), "{}", said.out);
-    lines.iter().take(4).map(|line| line.trim()).collect::<Vec<_>>().join(" ")
+    lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join(" ")
 }
 
 #[track_caller]
@@ -60,14 +60,14 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
     let three = ask(&desk, "cluster.toml --seeds 0..30 --no-figures").exits(0);
     has(
         &answer(&three),
-        &["✓ Yes", "all 90 runs (so in at least 88 % for each region)", "worst of 30"],
+        &["✓ PASS safety", "0 of 30 failed for each region; below 12 %", "worst of 30"],
     );
     has(&three.out, &["as a round trip takes up to 243 ms", "first leader in frankfurt"]);
 
     let two = ask(&desk, "cluster.toml regions=eu,us --quick --no-figures").exits(11);
     has(
         &answer(&two),
-        &["✗ No", "10 of 10 runs (crash=eu)", "3 of 5 servers are down, and raft survives 2"],
+        &["✗ FAIL at crash=eu, PASS at us", "3 of 5 nodes are down, and raft tolerates 2"],
     );
     has(&ask(&desk, "trace").exits(0).out, &["(stalled)", "crash {n0, n2, n4}"]);
 
@@ -79,11 +79,11 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
 fn clients_without_service_are_no_yes() {
     let desk = Desk::new("question_in_part");
     let cut = "raft regions=eu,us partition=us --seeds 0..5 --no-figures";
-    has(&ask(&desk, cut).exits(0).out, &["! Only in part", "outage in us"]);
+    has(&ask(&desk, cut).exits(0).out, &["! PASS, but partial", "outage in us"]);
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
-    has(&answer(&limited), &["✗ No", "outage in us < 2 s"]);
+    has(&answer(&limited), &["✗ FAIL", "outage in us < 2 s"]);
     let loaded = ask(&desk, "raft rate=300/s message_cost=5ms --seeds 0..3 --no-figures");
-    has(&answer(&loaded), &["✗ No", "overloaded"]);
+    has(&answer(&loaded), &["✗ FAIL", "overloaded"]);
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_comparison_names_the_better_side_and_draws_a_figure() {
     let desk = Desk::new("question_load");
     let said =
         ask(&desk, "compare raft pbft rate=100/s,300/s --seeds 0..8 --chart latency.pdf").exits(0);
-    has(&answer(&said), &["raft is better than pbft: 1"]);
+    has(&answer(&said), &["raft is better than pbft: latency p50 (1"]);
     assert!(std::fs::read(desk.path("latency.pdf")).expect("a chart").starts_with(b"%PDF"));
     let slow =
         ask(&desk, "compare raft pbft rate=10/s,300/s message_cost=5ms --seeds 0..8").exits(0);
@@ -109,12 +109,12 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
     );
     let (test, mended) =
         ("test store-regularity.toml", "protocol.read_quorum=2 protocol.write_quorum=2");
-    has(&answer(&ask(&desk, test).exits(10)), &["(unsafe)", "Expected at store-regularity.toml:"]);
-    ask(&desk, &format!("{test} {mended}")).exits(0);
     has(
-        &ask(&desk, &format!("{test} known=stale")).exits(0).out,
-        &["known failure is still there: stale"],
+        &answer(&ask(&desk, test).exits(10)),
+        &["FAIL safety", "Expected at store-regularity.toml:"],
     );
+    ask(&desk, &format!("{test} {mended}")).exits(0);
+    has(&ask(&desk, &format!("{test} known=stale")).exits(0).out, &["FAIL (known): stale"]);
     has(
         &ask(&desk, &format!("{test} known=stale {mended}")).exits(10).out,
         &["known failure is gone"],

@@ -68,7 +68,7 @@ fn a_sweep_without_charts_of_its_own_gets_its_answer_over_what_was_varied() {
     let page = desk.text(page.expect("the page is named").trim());
     for told in [
         "How slow does it get?",
-        "it holds in all 24 runs",
+        "0 of 6 failed for each configuration",
         "sweep loss.toml --seeds 0..6",
         "median",
     ] {

@@ -13,7 +13,7 @@ fn the_name_of_a_protocol_stands_for_a_scenario_of_it() {
     assert!(desk.synod(&["run", "raft"]).exits(0).out.contains("assumed  5 nodes"));
     let sweep = ["sweep", "raft", "--seeds", "0..3", "--no-figures", "--set", "protocol.nodes=3"];
     let said = desk.verbose(&sweep).exits(0);
-    assert!(said.out.contains("all 3 runs") && !said.out.contains("5 nodes"), "{}", said.out);
+    assert!(said.out.contains("0 of 3 failed") && !said.out.contains("5 nodes"), "{}", said.out);
     // Its folder needs no other file.
     let resume = ["sweep", "--resume", "latest", "--seeds", "0..4", "--no-figures"];
     desk.verbose(&resume).exits(0);

@@ -22,7 +22,7 @@ fn what_is_left_breaks_the_same_property_and_a_sweep_of_it_fails() {
     assert!(!text.contains("delta") && !text.contains("[limits]"), "{text}");
     let sweep = desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(10);
     assert!(sweep.out.contains("agreement: n"), "{}", sweep.out);
-    assert!(sweep.out.contains("voting survives 1"), "{}", sweep.out);
+    assert!(sweep.out.contains("voting tolerates 1"), "{}", sweep.out);
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn fuzzing_keeps_a_test_that_fails_until_the_bug_is_mended() {
     desk.put("store.toml", store);
     let fuzz = ["fuzz", "store.toml", "--events", "3000000"];
     let said = desk.synod(&fuzz).exits(10);
-    assert!(said.out.starts_with("✗ Found: regularity is broken"), "{}", said.out);
+    assert!(said.out.starts_with("✗ Found: regularity is violated"), "{}", said.out);
     let kept = desk.text("store-regularity.toml");
     desk.synod(&["test", "store-regularity.toml"]).exits(10);
     let mended = ["--set", "protocol.read_quorum=2", "--set", "protocol.write_quorum=2"];

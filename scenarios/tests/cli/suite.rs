@@ -37,16 +37,16 @@ fn a_suite_has_a_line_for_each_scenario_and_a_place_for_each_failure() {
     let desk = suite("suite");
     let said = desk.verbose(&["test", "cases", "--seeds", "0..20", "-j", "1"]).exits(12);
     expect![[r#"
-        ✗ 1 of 2 scenarios failed: late.
-        ✗ late: No: expected p50 latency ≤ 1 ms in each run, but it is T ms.
+        ✗ FAIL: 1 of 2 scenarios failed: late.
+        ✗ late: FAIL: expected p50 latency ≤ 1 ms in each run, but it is T ms.
           Expected at cases/deep/late.toml:16.
 
         ✗ late  1 point × seeds 0..20  T s
-            Time to an answer: median T ms, worst of 20 runs T ms.
+            Latency: median T ms, worst of 20 runs T ms.
             ✗ cases/deep/late.toml:16  p50 latency ≤ 1 ms in each run, but it is T ms
                 seed 5  synod trace cases/deep/late.toml --seed 5
         ✓ good  1 point × seeds 0..20  T s
-            Time to an answer: median T ms, worst of 20 runs T ms.
+            Latency: median T ms, worst of 20 runs T ms.
 
         next     synod trace cases/deep/late.toml --seed 5
         1 passed, 1 failed, 0 inconclusive  (exit 12)"#]]

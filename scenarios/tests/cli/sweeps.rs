@@ -217,7 +217,7 @@ fn expectations_decide_the_exit_code() {
     assert!(said.out.contains("too few samples (40 < 299)"), "{}", said.out);
     let said = sweep("[[expect]]\nmark = \"split_vote\"\n", &[]).exits(12);
     assert!(said.out.contains("split_vote is reached  in 0 of 40"), "{}", said.out);
-    assert!(said.out.contains("never reached in 40 runs: "), "{}", said.out);
+    assert!(said.out.contains("not hit in 40 runs: "), "{}", said.out);
     let said = sweep("[[expect]]\nmark = \"split_votes\"\n", &[]).exits(3);
     assert!(said.err.contains("split_vote"), "{}", said.err);
     let said = sweep("[[expect]]\nproperty = \"agreement\"\n", &[]).exits(0);
@@ -237,10 +237,7 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
     assert!(said.out.contains("right_ratio (mean)"), "{}", said.out);
     assert!(!said.out.contains("msgs_per_op_ratio (mean)"), "more than 1: {}", said.out);
     let answer = said.out.replace('\n', " ");
-    assert!(
-        answer.contains("Right decisions: mean ") && answer.contains("(rule=unanimity)"),
-        "{answer}"
-    );
+    assert!(answer.contains("  right  ") && answer.contains("rule=unanimity"), "{answer}");
     let cells = |point: &str| -> String {
         let is_row = |line: &&str| line.starts_with("  p") && line.contains(point);
         let line = said.out.lines().find(is_row).expect("a point");

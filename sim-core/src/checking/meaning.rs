@@ -119,6 +119,59 @@ pub const fn meanings<const N: usize>(all: &[Described]) -> [Meaning; N] {
     found
 }
 
+/// A column of the table that answers for a problem. Its cells are medians over runs, unless it says otherwise.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Column {
+    /// The heading.
+    pub label: &'static str,
+    /// The metric.
+    pub metric: &'static str,
+    /// Whether cells are means, as those of shares always are.
+    pub is_mean: bool,
+    /// Whether cells also show the worst run.
+    pub has_worst: bool,
+    /// What a cell says where no run has a value; `None` if the column appears only where its metric occurs.
+    pub absent: Option<&'static str>,
+}
+
+impl Column {
+    /// The columns of a service.
+    pub const OF_SERVICES: [Self; 5] = [
+        Self::fixed("latency p50", "decide_p50_ms", "no answer"),
+        Self::fixed("latency p99", "decide_p99_ms", "too few"),
+        Self::fixed("outage", "unavailable_ms", "no request").with_worst(),
+        Self::fixed("messages/op", "msgs_per_op_ratio", "no answer"),
+        Self::occasional("failover", "failover_ms").with_worst(),
+    ];
+    /// The messages of a run.
+    pub const MESSAGES: Self = Self::fixed("messages", "msgs_count", "none");
+    /// The time until an agent has its outcome.
+    pub const TIME: Self = Self::fixed("time", "decide_p50_ms", "no outcome");
+
+    /// Returns a column that is always shown. A problem has at most four, for both sides of its trade-off.
+    pub const fn fixed(label: &'static str, metric: &'static str, absent: &'static str) -> Self {
+        Self { absent: Some(absent), ..Self::occasional(label, metric) }
+    }
+
+    /// Returns a column that is shown only where its metric occurs.
+    pub const fn occasional(label: &'static str, metric: &'static str) -> Self {
+        Self { label, metric, is_mean: false, has_worst: false, absent: None }
+    }
+
+    /// Returns the same with the worst run.
+    #[must_use]
+    pub const fn with_worst(self) -> Self {
+        Self { has_worst: true, ..self }
+    }
+
+    /// Returns the same with means, for counts of rare events.
+    #[must_use]
+    pub const fn as_mean(self) -> Self {
+        Self { is_mean: true, ..self }
+    }
+}
+
 /// What people ask about a problem.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct About {

@@ -203,6 +203,7 @@ pub(crate) struct Facts {
     pub(crate) span: Span,
     pub(crate) premises: Premises,
     pub(crate) is_service: bool,
+    pub(crate) has_agents: bool,
     pub(crate) has_commit_markers: bool,
 }
 

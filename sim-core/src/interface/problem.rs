@@ -15,6 +15,7 @@ use crate::checking::checker::{Checker, Class, Property};
 use crate::checking::checker_set::CheckerSet;
 use crate::checking::gauge::{Curve, Gauge, Metric};
 use crate::checking::history::Entry;
+use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::interface::workload::{GivenOperation, Workload};
@@ -94,6 +95,11 @@ pub trait Problem: Sized + Send + 'static {
     ) -> Option<ProblemGauge<Self>> {
         Self::gauge(load, cluster)
     }
+    /// Whether a client that sits at a node is the agent there, whose open requests no metric counts once it has
+    /// crashed permanently. Otherwise the node is a server, and they are unanswered.
+    const HAS_AGENTS: bool = !matches!(Self::SPAN, Span::Requests);
+    /// The columns of the table on the first screen; without any, the metrics of [`ABOUT`](Self::ABOUT).
+    const COLUMNS: &'static [Column] = &[];
     /// Over which time a run is measured.
     const SPAN: Span = Span::Requests;
     /// Returns what clients ask at the end of a run, when no fault strikes any more, so that a loss shows:

@@ -237,6 +237,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
             is_service: P::Problem::ABOUT.is_service,
+            has_agents: P::Problem::HAS_AGENTS,
             has_commit_markers: P::HAS_COMMIT_MARKERS,
         }
     }

@@ -5,6 +5,7 @@
 
 use crate::checking::checker::{Class, Monitor};
 use crate::checking::gauge::{Curve, Metric};
+use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::environment::experiment::Experiment;
@@ -115,6 +116,11 @@ pub trait Simulation: Send + Sync {
     /// Makes its runs under the rules of this release. Only what [`Entry::build`] returns can do so; for anything
     /// else the edition follows from [`Setup::corrections`].
     fn set_edition(&mut self, _edition: Edition) {}
+
+    /// Returns the columns that the problem declares.
+    fn columns(&self) -> &'static [Column] {
+        &[]
+    }
 
     /// Returns the properties of the problem that are about liveness.
     fn liveness(&self) -> Vec<&'static str> {
@@ -359,6 +365,10 @@ macro_rules! simulate {
 
         fn edition(&self) -> Edition {
             self.extras().edition()
+        }
+
+        fn columns(&self) -> &'static [Column] {
+            P::Problem::COLUMNS
         }
 
         fn liveness(&self) -> Vec<&'static str> {

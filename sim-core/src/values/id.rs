@@ -87,7 +87,11 @@ impl fmt::Debug for ClientId {
 
 impl fmt::Display for OpId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.client, self.sequence)
+        // Attackers number what they invent from the top.
+        match self.sequence.checked_sub(1 << 31) {
+            Some(_) => write!(f, "{}.forged{}", self.client, u32::MAX - self.sequence),
+            None => write!(f, "{}.{}", self.client, self.sequence),
+        }
     }
 }
 

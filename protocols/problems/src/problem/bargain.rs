@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::{ChaCha, Key, Random as _};
 use sim_core::workload::Workload;
@@ -126,6 +126,12 @@ impl Problem for Bargaining {
         "bargaining: parties agree on one outcome, or break off before a deadline";
     const PROPERTIES: &'static [&'static str] = &[AGREEMENT, INDIVIDUAL_RATIONALITY, TERMINATION];
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("Nash efficiency", "nash_product_ratio", "no outcome"),
+        Column::fixed("no agreement", "broken_down_ratio", "no outcome"),
+        Column::TIME,
+        Column::MESSAGES,
+    ];
     const ABOUT: About = About {
         answers: "one-time decisions",
         metrics: &["nash_product_ratio"],

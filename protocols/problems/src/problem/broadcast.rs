@@ -19,7 +19,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::meaning::About;
+use sim_core::meaning::{About, Column};
 use sim_core::problem::{self, Answer, Problem, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::workload::Workload;
@@ -104,6 +104,11 @@ impl Problem for ReliableBroadcast {
     const PROPERTIES: &'static [&'static str] =
         &[CONSISTENCY, INTEGRITY, NO_DUPLICATION, VALIDITY, TOTALITY];
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("delivery time", "decide_p50_ms", "no delivery"),
+        Column::MESSAGES,
+        Column::fixed("bytes", "bytes_sent", "none"),
+    ];
     const ABOUT: About = About {
         answers: "updates that spread later",
         metrics: &["decide_p50_ms"],

@@ -31,7 +31,7 @@ use sim_core::edition::Edition;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput, Span};
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Draw, Key, Random, Ratio};
@@ -242,6 +242,9 @@ impl Load {
     }
 }
 
+/// The metric that tells which option was decided.
+pub const DECIDED_OPTION: &str = "decided_option_index";
+
 /// The keys of `[workload]` that came after [`Load`] was released.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -269,6 +272,14 @@ impl Problem for Decision {
         &[AGREEMENT, VALIDITY, UNANIMITY, COMMANDER_VALIDITY, INTEGRITY, DURABILITY, TERMINATION];
     const SPAN: Span = Span::Outcome;
     // Only where the scenario says what is right can a decision be that.
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("decided", DECIDED_OPTION, "nothing"),
+        Column::fixed("no decision", "undecided_ratio", "not measured"),
+        Column::TIME,
+        Column::MESSAGES,
+        Column::occasional("right", "right_ratio"),
+        Column::occasional("Condorcet winner", "condorcet_ratio"),
+    ];
     const ABOUT: About = About {
         answers: "one-time decisions",
         metrics: &["right_ratio", "decide_p50_ms"],
@@ -323,12 +334,12 @@ impl Problem for Decision {
     }
 
     fn gauge(load: &Load, _cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Worth::of(load, Edition::LATEST, None)?))
+        Some(Box::new(gauge::Worth::of(load, Edition::LATEST, None)))
     }
 
     fn gauge_with(load: &Load, _cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
         let default = extras.settings::<ExtraLoad>().default.map(|name| load.choice(&name));
-        Some(Box::new(gauge::Worth::of(load, extras.edition(), default)?))
+        Some(Box::new(gauge::Worth::of(load, extras.edition(), default)))
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

@@ -7,6 +7,13 @@
 //! for Replicated Database Maintenance" (PODC 1987), section 2: absence is no news, so a deletion
 //! needs a certificate (a tombstone), and who drops it too early hears of the old value again.
 
+mod gauge;
+
+use sim_core::edition::Edition;
+use sim_core::extras::Extras;
+use sim_core::gauge::Metric;
+use sim_core::meaning::Meaning;
+use sim_core::problem::ProblemGauge;
 use std::fmt;
 
 pub use crate::renamed::directory::*;
@@ -16,7 +23,7 @@ use sim_core::checker::{Checker, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::{NodeMap, SortedMap};
-use sim_core::meaning::About;
+use sim_core::meaning::{About, Column};
 use sim_core::obligations::Obligations;
 use sim_core::problem::{self, Answer, Problem, Promise, Span};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
@@ -119,11 +126,18 @@ impl Problem for Directory {
         "a replicated directory: entries with one writer each, which reach all nodes";
     const PROPERTIES: &'static [&'static str] = &[VALIDITY, NO_RESURRECTION, CONVERGENCE];
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("convergence time", "directory_convergence_ms", "no update"),
+        Column::fixed("bytes", "bytes_sent", "none"),
+        Column::MESSAGES,
+    ];
     const ABOUT: About = About {
         answers: "updates that spread later",
-        metrics: &["converged_ms"],
+        metrics: &["directory_convergence_ms"],
         is_service: false,
     };
+    const METRICS: &'static [Metric] = gauge::METRICS;
+    const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     type Request = Write;
     type Indication = EntryState;
     type Load = Load;
@@ -160,6 +174,10 @@ impl Problem for Directory {
     ) -> Vec<sim_core::problem::Given<Write>> {
         let advice = "use another key, or `crdt` with type = \"or-map\"";
         super::operation::of_single_writers::<Self>(operations, |_| true, advice)
+    }
+
+    fn gauge_with(_: &Load, _: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+        (extras.edition() >= Edition::V4).then(|| Box::new(gauge::Versions::new()) as _)
     }
 
     fn answer(_: &EntryState) -> Answer {
@@ -200,7 +218,13 @@ impl fmt::Display for Sight {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { node, at, key, version, deleted } = self;
         let how = if *deleted { "deleted" } else { "present" };
-        write!(f, "{node} shows {key:?} as {how} in version {version} at {at} s")
+        // Attackers set the highest bit of a version.
+        let version = if *version >= 1 << 31 {
+            "a forged version".to_owned()
+        } else {
+            format!("version {version}")
+        };
+        write!(f, "{node} shows {key:?} as {how} in {version} at {at} s")
     }
 }
 

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::{ChaCha, Key, Random as _};
@@ -160,6 +160,12 @@ impl Problem for Estimation {
         "approximate agreement: the numbers of the agents end close to each other";
     const PROPERTIES: &'static [&'static str] = &[HULL, EPSILON_AGREEMENT, INTEGRITY, TERMINATION];
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("final spread", "final_spread_units", "no estimate"),
+        Column::TIME,
+        Column::MESSAGES,
+        Column::occasional("error", "truth_error_units"),
+    ];
     const ABOUT: About = About {
         answers: "one-time decisions",
         metrics: &["final_spread_units"],

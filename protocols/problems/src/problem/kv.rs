@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
-use sim_core::meaning::About;
+use sim_core::meaning::{About, Column};
 use sim_core::problem::{self, Answer, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -244,6 +244,7 @@ pub struct Kv;
 impl Problem for Kv {
     const NAME: &'static str = "kv";
     const SUMMARY: &'static str = "a linearizable key–value store";
+    const COLUMNS: &'static [Column] = &Column::OF_SERVICES;
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["unavailable_ms"],

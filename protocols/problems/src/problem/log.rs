@@ -14,7 +14,7 @@ use sim_core::checker::Class::{Liveness, Safety};
 use sim_core::checker::Property;
 use sim_core::checker_set::Chain;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::meaning::About;
+use sim_core::meaning::{About, Column};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
@@ -78,6 +78,7 @@ pub struct Log;
 impl Problem for Log {
     const NAME: &'static str = "log";
     const SUMMARY: &'static str = "a replicated log: the same operations in the same order, once";
+    const COLUMNS: &'static [Column] = &Column::OF_SERVICES;
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["unavailable_ms"],

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, Span};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::{ChaCha, Random, Ratio};
@@ -207,6 +207,11 @@ impl Problem for Membership {
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("detection time", "detect_all_ms", "no crash").with_worst(),
+        Column::fixed("false positives", "false_deaths_count", "none").as_mean(),
+        Column::MESSAGES,
+    ];
     const ABOUT: About = About { answers: "", metrics: &["detect_all_ms"], is_service: false };
     type Request = Request;
     type Indication = Indication;

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::{Checker, Class, Property};
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -303,6 +303,13 @@ pub struct Register;
 impl Problem for Register {
     const NAME: &'static str = "register";
     const SUMMARY: &'static str = "replicated registers: consistency and staleness of reads";
+    const COLUMNS: &'static [Column] = &[
+        Column::OF_SERVICES[0],
+        Column::OF_SERVICES[1],
+        Column::OF_SERVICES[2],
+        Column::OF_SERVICES[3],
+        Column::occasional("stale reads", "stale_reads_ratio"),
+    ];
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["stale_reads_ratio"],

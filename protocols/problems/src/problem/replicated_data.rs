@@ -34,7 +34,7 @@ use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, ReportInput, Span};
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
@@ -283,6 +283,11 @@ impl Problem for ReplicatedData {
     const SUMMARY: &'static str =
         "replicated data types: replicas accept updates locally and converge";
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("convergence time", "convergence_ms", "no update"),
+        Column::fixed("bytes per update", "bytes_per_update", "no update"),
+        Column::occasional("updates lost", "updates_lost_count").as_mean(),
+    ];
     const ABOUT: About = About {
         answers: "updates that spread later",
         metrics: &["convergence_ms"],

@@ -16,7 +16,7 @@ use sim_core::edition::Edition;
 use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, OpId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::workload::Workload;
@@ -83,6 +83,11 @@ impl Problem for Rumour {
     const SUMMARY: &'static str = "gossip: a rumour that starts at one node reaches all";
     const PROPERTIES: &'static [&'static str] = &[VALIDITY, INTEGRITY, COVERAGE];
     const SPAN: Span = Span::Outcome;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("dissemination time", "informed_99_ms", "rumour lost"),
+        Column::fixed("nodes missed", "residue_ratio", "rumour lost"),
+        Column::MESSAGES,
+    ];
     const ABOUT: About = About {
         answers: "updates that spread later",
         metrics: &["informed_99_ms"],

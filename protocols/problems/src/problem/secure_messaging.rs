@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::meaning::{About, Meaning};
+use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::{Duration, Time};
@@ -411,6 +411,13 @@ impl Problem for SecureMessaging {
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("successful attacks", "attack_success_ratio", "no attack"),
+        Column::fixed("false alarms", "false_alarm_ratio", "none"),
+        Column::OF_SERVICES[0],
+        Column::OF_SERVICES[3],
+    ];
+    const HAS_AGENTS: bool = true;
     const ABOUT: About = About {
         answers: "",
         metrics: &["attack_success_ratio", "decide_p50_ms"],

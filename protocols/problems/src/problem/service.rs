@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::{Checker, Property, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, OpId};
-use sim_core::meaning::About;
+use sim_core::meaning::{About, Column};
 use sim_core::problem::{self, Answer, Problem, Promise};
 use sim_core::rng::ChaCha;
 use sim_core::time::{Duration, Time};
@@ -45,6 +45,11 @@ impl Problem for Service {
     const NAME: &'static str = "service";
     const SUMMARY: &'static str = "requests queue at a server and are answered once";
     const PROPERTIES: &'static [&'static str] = &[ORDER, TERMINATION];
+    const COLUMNS: &'static [Column] = &[
+        Column::fixed("mean latency", "decide_mean_ms", "no answer"),
+        Column::OF_SERVICES[1],
+        Column::fixed("queue length", "waiting_mean_count", "none"),
+    ];
     const ABOUT: About = About { answers: "", metrics: &["decide_mean_ms"], is_service: false };
     type Request = Job;
     type Indication = Served;

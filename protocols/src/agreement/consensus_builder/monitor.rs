@@ -37,9 +37,7 @@ impl Invariants {
             let table = before.table(&self.config);
             let ballots = (round.ballots.clone(), round.missing);
             if *round != Round::close(table, ballots, &self.config, self.cluster) {
-                return Some(format!(
-                    "has a round {number} that does not follow from its ballots: {round:?}"
-                ));
+                return Some(format!("has a round {number} that does not follow from its ballots"));
             }
             before.rounds.push(round.clone());
         }
@@ -67,7 +65,7 @@ impl Monitor<ConsensusBuilder> for Invariants {
         };
         (record != minutes).then(|| Violation {
             property: ONE_RECORD,
-            witness: format!("{first} stored the record {record:?}, but {node} stored {minutes:?}"),
+            witness: format!("{first} and {node} stored different records of the rounds"),
         })
     }
 }

@@ -213,7 +213,7 @@ impl Invariants {
         place.prepared.push(Shown { view, digest, node });
         if let Some(rival) = rival {
             let witness = format!(
-                "{node} prepared {proposal:?}, but {} prepared digest {:04x} in that view",
+                "{node} prepared {proposal}, but {} prepared digest {:04x} in that view",
                 rival.node,
                 rival.digest & 0xffff
             );
@@ -222,7 +222,7 @@ impl Invariants {
         let committed = place.committed?;
         if committed.view < view && committed.digest != digest {
             let witness = format!(
-                "{node} prepared {proposal:?}, but {} committed digest {:04x} in view {}",
+                "{node} prepared {proposal}, but {} committed digest {:04x} in view {}",
                 committed.node,
                 committed.digest & 0xffff,
                 committed.view
@@ -238,7 +238,7 @@ impl Invariants {
         let first = place.committed.get_or_insert(Shown { view, digest, node });
         if first.digest != digest {
             let witness = format!(
-                "{node} committed {proposal:?}, but {} committed digest {:04x} in view {}",
+                "{node} committed {proposal}, but {} committed digest {:04x} in view {}",
                 first.node,
                 first.digest & 0xffff,
                 first.view
@@ -249,7 +249,7 @@ impl Invariants {
         let rival =
             place.prepared.iter().find(|shown| shown.view > view && shown.digest != digest)?;
         let witness = format!(
-            "{node} committed {proposal:?}, but {} had prepared digest {:04x} in view {}",
+            "{node} committed {proposal}, but {} had prepared digest {:04x} in view {}",
             rival.node,
             rival.digest & 0xffff,
             rival.view

@@ -143,6 +143,18 @@ pub struct Proposal {
     pub digest: Fingerprint,
 }
 
+impl fmt::Display for Proposal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "digest {:04x} for slot {} in view {}",
+            self.digest & 0xffff,
+            self.sequence,
+            self.view
+        )
+    }
+}
+
 impl fmt::Debug for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{}:{:04x}", self.sequence, self.view, self.digest & 0xffff)

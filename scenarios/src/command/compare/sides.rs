@@ -245,6 +245,8 @@ fn load(
         let (scenario, laid) = one(reference, Vec::new())?;
         scenario.notes.iter().for_each(|note| terminal.note(note));
         if let Some(by) = by.filter(|by| !PROTOCOL_AXES.contains(by)) {
+            let is_axis = |path: &String| scenario.axes.iter().any(|axis| axis.path == *path);
+            let by = &paths(by).into_iter().find(is_axis).unwrap_or_else(|| by.to_owned());
             let values = values(&scenario, by, reference)?;
             let side = |value: &String| {
                 let scenario = one(reference, vec![format!("{by}={value}")]);
@@ -282,6 +284,16 @@ fn load(
         set.push("sweep.over={}".to_owned());
     }
     Ok(vec![(reference.to_owned(), one(faults, set)?)])
+}
+
+/// The paths that a name after `--by` can stand for, as tables print them.
+fn paths(by: &str) -> [String; 4] {
+    [
+        by.to_owned(),
+        crate::setting_names::stored(by).to_owned(),
+        format!("protocol.{by}"),
+        format!("workload.{by}"),
+    ]
 }
 
 /// The values of an axis, as they can stand after `--set`.
@@ -344,11 +356,14 @@ impl Split {
             return Ok(Self::Protocol);
         }
         // `network.loss` is the column `network_loss_pct`.
-        let name = by.replace('.', "_");
-        let is_it = |column: &String| {
-            column.strip_prefix(&name).is_some_and(|unit| unit.is_empty() || unit.starts_with('_'))
+        let place = |path: String| {
+            let name = path.replace('.', "_");
+            let units = runs.params.iter().map(|column| column.strip_prefix(&name));
+            units
+                .into_iter()
+                .position(|unit| unit.is_some_and(|unit| unit.is_empty() || unit.starts_with('_')))
         };
-        runs.params.iter().position(is_it).map(Self::Column).ok_or_else(|| {
+        paths(by).into_iter().find_map(place).map(Self::Column).ok_or_else(|| {
             let names: Vec<&str> = runs.params.iter().map(String::as_str).collect();
             let message = format!(
                 "it does not sweep over `{}`: its axes are {}",
@@ -459,3 +474,15 @@ fn matched(sides: &[Prepared]) -> Result<(), Error> {
 
 /// What can be compared.
 pub(super) const EXAMPLE: &str = "synod compare a.toml b.toml --seeds 0..300";
+
+/// Whether a scenario of the sides sets limits, whose metrics are then what is asked.
+pub(super) fn has_limits(prepared: &[Prepared]) -> bool {
+    prepared.iter().any(|side| match side {
+        Prepared::Planned(_, plan) => {
+            plan.scenarios.iter().any(|it| !expected(&it.expectations).is_empty())
+        }
+        Prepared::Read(_, own, _) => {
+            own.iter().any(|it| it.limits != [None; 2] || it.margin.is_some())
+        }
+    })
+}

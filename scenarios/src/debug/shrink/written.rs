@@ -133,7 +133,7 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     };
     let words = [
         format!("Shrunk from {name}, seed {seed} (synod {ENGINE})."),
-        format!("Smallest case: {}.", sentence(after)),
+        format!("Minimal reproduction: {}.", sentence(after)),
         found,
         format!("{}.", headline(shrunk)),
     ];

@@ -1,4 +1,4 @@
-//! Says which runs were not judged, and what they would have needed.
+//! Says which runs were not checked, and what they would have needed.
 
 use reports::stats::Proportion;
 use sim_core::checker::Class;
@@ -27,7 +27,7 @@ pub(super) fn rate_text(before: &str, rate: Proportion, aggregate: &Aggregate) -
     }
 }
 
-/// How often a property broke, and why it was not judged in the other runs.
+/// How often a property broke, and why it was not checked in the other runs.
 pub(super) fn property_text(name: &str, rate: Proportion, aggregate: &Aggregate) -> String {
     let told = if rate.total == 0 { String::new() } else { format!("broken in {}", rate.text()) };
     let others = aggregate.runs - rate.total.min(aggregate.runs);
@@ -53,19 +53,19 @@ pub(super) fn property_text(name: &str, rate: Proportion, aggregate: &Aggregate)
     } else if is_liveness && aggregate.horizon_needed.is_some() {
         format!("nothing fell due: needs {}", horizon(aggregate))
     } else if is_liveness {
-        "nothing fell due that could be judged".to_owned()
+        "nothing fell due that could be checked".to_owned()
     } else {
         "nothing put it to the test".to_owned()
     };
     let runs = aggregate.runs;
     let semicolon = if told.is_empty() { "" } else { "; " };
-    format!("{told}{semicolon}not judged in {others} of {runs} runs: {why}")
+    format!("{told}{semicolon}not checked in {others} of {runs} runs: {why}")
 }
 
-/// How many runs were not judged, why, and what they need.
+/// How many runs were not checked, why, and what they need.
 fn unjudged(aggregate: &Aggregate) -> String {
     let count = aggregate.runs - judged(aggregate);
-    let mut told = format!("{count} of {} runs not judged", aggregate.runs);
+    let mut told = format!("{count} of {} runs not checked", aggregate.runs);
     let reasons: Vec<&str> = aggregate.reasons.keys().map(String::as_str).collect();
     if !reasons.is_empty() {
         told += &format!(" ({})", crate::diagnostic::clean(&reasons.join(", ")));

@@ -9,11 +9,15 @@ use sim_core::outcome::Verdict;
 
 use crate::comparison::{About, Meaning, Row, Side};
 use crate::diagnostic::clipped;
-use crate::findings::compared::{Compared, SignTest, Standing, Win};
-use crate::numbers::{amount, capitalised, short, unit};
+use crate::findings::columns::Cell;
+use crate::findings::compared::{Compared, Standing};
+use crate::findings::ranking::{Measured, Win};
+use crate::numbers::{capitalised, observed, short, unit};
 use crate::output::answer::{statistic, what_failed};
 use crate::output::caveat;
-use crate::question::{plain_words, words};
+use crate::output::screen::table;
+use crate::output::verdict::bound;
+use crate::question::words;
 use crate::registry::meaning;
 use crate::terminal::plural;
 use crate::values::text;
@@ -21,43 +25,75 @@ use crate::values::text;
 /// The most sides of which each has its figure in the answer.
 const NAMED: usize = 3;
 
-/// The answer, sentence by sentence with their marks: which runs failed, and which side is better.
+/// The verdict of all runs, with its mark.
+pub(crate) fn verdict(compared: &Compared<'_>) -> (&'static str, String) {
+    failures(compared).unwrap_or_else(|| {
+        let runs = compared
+            .sides
+            .iter()
+            .flat_map(|side| &side.points)
+            .map(|(_, runs)| runs.len() as u64)
+            .min();
+        ("✓", format!("PASS on every side: {}.", bound(runs.unwrap_or(0), " for each")))
+    })
+}
+
+/// Which side is better in what, sentence by sentence with their marks.
 pub(crate) fn sentences(compared: &Compared<'_>) -> Vec<(&'static str, String)> {
-    let mut all: Vec<_> = failures(compared).into_iter().collect();
-    let Some(headline) = compared.headline else {
-        all.push(("?", "The sides have no metric in common that tells them apart.".to_owned()));
-        return all;
-    };
-    let is_safe = |side: usize| !compared.standings[side].is_unsafe;
-    let violators = (0..compared.sides.len()).filter(|side| !is_safe(*side));
-    let violators: Vec<&str> = violators.map(|side| compared.sides[side].label.as_str()).collect();
+    let (mut all, sides) = (Vec::new(), compared.sides);
+    let is_safe = |side: &usize| !compared.standings[*side].is_unsafe;
+    let violators: Vec<&str> = (0..sides.len())
+        .filter(|side| !is_safe(side))
+        .map(|side| sides[side].label.as_str())
+        .collect();
     if !violators.is_empty() {
         all.push((" ", format!("Not ranked, for violating safety: {}.", violators.join(", "))));
     }
-    if !is_safe(0) || violators.len() + 1 == compared.sides.len() {
+    if !is_safe(&0) || violators.len() + 1 == sides.len() {
         return all;
     }
-    if compared.wins.is_empty() {
-        if !compared.has_overload() {
-            all.push(("→", difference(compared, headline)));
+    let Some(headline) = compared.headline.filter(|_| !compared.ranking.columns.is_empty()) else {
+        all.push(("?", "The sides have no metric in common that tells them apart.".to_owned()));
+        return all;
+    };
+    let is_won = |win: &Win| compared.ranking.columns[win.column].column.metric == headline.metric;
+    if compared.is_named && !compared.wins.iter().any(is_won) {
+        all.push(("→", difference(compared, headline)));
+    }
+    let mut unranked = Vec::new();
+    for side in (1..sides.len()).filter(is_safe) {
+        let wins: Vec<&Win> =
+            compared.wins.iter().filter(|win| win.better.max(win.worse) == side).collect();
+        match wins.first() {
+            Some(first) => all.push(("→", trade_off(compared, [first.better, first.worse], &wins))),
+            None => unranked.push(side),
         }
-        return all;
     }
-    let wins: Vec<String> = compared.wins.iter().map(|it| win(compared, headline, it)).collect();
-    all.push(("→", format!("{}: {}", capitalised(plain_words(&headline.metric)), wins.join(" "))));
-    let is_ranked = |side: &usize| compared.wins.iter().any(|it| it.better.max(it.worse) == *side);
-    let unranked = (1..compared.sides.len()).filter(|side| !is_ranked(side) && is_safe(*side));
-    let unranked: Vec<&str> = unranked.map(|side| compared.sides[side].label.as_str()).collect();
-    if !unranked.is_empty() {
-        let (base, others) = (&compared.sides[0].label, unranked.join(", "));
-        all.push((" ", format!("No difference from {base} can be told for {others}.")));
+    if let Some(needed) = compared.ranking.needed().filter(|_| compared.wins.is_empty()) {
+        all.push(("?", format!("Too few runs to rank the sides: at least {needed} are needed.")));
+    } else if !(unranked.is_empty() || compared.is_named && compared.wins.is_empty()) {
+        let others: Vec<&str> = unranked.iter().map(|side| sides[*side].label.as_str()).collect();
+        let but = reservations(compared, std::iter::once(0).chain(unranked.iter().copied()));
+        all.push((
+            "→",
+            format!(
+                "No significant difference between {} and {}{but}.",
+                sides[0].label,
+                others.join(" or ")
+            ),
+        ));
     }
     all
 }
 
 /// Adds `answer`, `conclusion` and `caveats` to a document.
 pub(crate) fn add_to(compared: &Compared<'_>, document: &mut Json) {
-    let text = sentences(compared).into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(" ");
+    let text = failures(compared)
+        .into_iter()
+        .chain(sentences(compared))
+        .map(|(_, text)| text)
+        .collect::<Vec<_>>()
+        .join(" ");
     let kind = match compared.headline {
         None => "not_comparable",
         Some(_) if compared.wins.is_empty() => "no_ranking",
@@ -68,7 +104,8 @@ pub(crate) fn add_to(compared: &Compared<'_>, document: &mut Json) {
             "better": compared.sides[win.better].label,
             "worse": compared.sides[win.worse].label,
             "label": compared.labels[win.at],
-            "values": win.values,
+            "metric": compared.ranking.columns[win.column].column.metric,
+            "values": ([win.better, win.worse].map(|side| compared.ranking.columns[win.column].cells[win.at][side].value())),
         })
     };
     document["conclusion"] = json!({
@@ -93,23 +130,58 @@ fn failures(compared: &Compared<'_>) -> Option<(&'static str, String)> {
         let each: Vec<String> = rates.iter().zip(compared.sides).map(of_side).collect();
         format!("{} in {}", what_failed(*verdict), each.join(" and "))
     };
-    let mark = if compared.failed.first()?.0 == Verdict::Inconclusive { "?" } else { "✗" };
+    let is_open = compared.failed.first()?.0 == Verdict::Inconclusive;
+    let (mark, word) = if is_open { ("?", "UNDECIDED") } else { ("✗", "FAIL") };
     let clauses: Vec<String> = compared.failed.iter().map(clause).collect();
-    Some((mark, capitalised(&clauses.join("; ")) + "."))
+    Some((mark, format!("{word}: {}.", clauses.join("; "))))
 }
 
-fn win(compared: &Compared<'_>, Row { metric, .. }: &Row, win: &Win) -> String {
-    let (better, worse) = (&compared.sides[win.better], &compared.sides[win.worse]);
-    let values = match win.values {
-        Some((one, other)) => format!("{} against {}", amount(metric, one), amount(metric, other)),
-        None => "it carries the load".to_owned(),
+/// A win with its values, those of the side `first` first.
+fn item(compared: &Compared<'_>, win: &Win, first: usize) -> String {
+    let Measured { column, cells, .. } = &compared.ranking.columns[win.column];
+    let value = |side: usize| match &cells[win.at][side] {
+        Cell::Value { middle, .. } => observed(column.metric, *middle),
+        cell => table::text(column, cell),
     };
     let all = compared.labels.len();
-    let often =
-        if win.points < all { format!(" in {} of {all} cases", win.points) } else { String::new() };
+    let often = if win.points < all {
+        format!(", in {} of {all} cases", win.points)
+    } else {
+        String::new()
+    };
     let place = if all > 1 { format!(" at {}", compared.labels[win.at]) } else { String::new() };
-    let but = reservations(compared, [win.better, win.worse].into_iter());
-    format!("{} is better than {}{often}: {values}{place}{but}.", better.label, worse.label)
+    let second = win.better + win.worse - first;
+    format!("{} ({} against {}{place}{often})", column.label, value(first), value(second))
+}
+
+/// What one side gains against another, and at what price.
+fn trade_off(compared: &Compared<'_>, [side, rival]: [usize; 2], wins: &[&Win]) -> String {
+    let items = |better: usize| {
+        let own: Vec<&&Win> = wins.iter().filter(|win| win.better == better).collect();
+        let label = |win: &Win| compared.ranking.columns[win.column].column.label.to_owned();
+        // The table has the values of the others.
+        let words = own
+            .iter()
+            .enumerate()
+            .map(|(at, win)| if at == 0 { item(compared, win, side) } else { label(win) });
+        words.collect::<Vec<_>>().join(", ")
+    };
+    let (gains, losses) = (items(side), items(rival));
+    let mut open = compared.ranking.open(compared.sides, side, rival);
+    open.retain(|column| wins.iter().all(|win| win.column != *column));
+    let open: Vec<&str> =
+        open.iter().map(|column| compared.ranking.columns[*column].column.label).collect();
+    let (one, other) = (&compared.sides[side].label, &compared.sides[rival].label);
+    let but = reservations(compared, [side, rival].into_iter());
+    match (losses.is_empty(), open.is_empty()) {
+        (true, true) => format!("{one} is better than {other}: {gains}{but}."),
+        (true, false) => {
+            format!("{one} beats {other} in {gains}; still open: {}{but}.", open.join(", "))
+        }
+        (false, _) => {
+            format!("Trade-off: {one} beats {other} in {gains}, but is worse in {losses}{but}.")
+        }
+    }
 }
 
 /// The end of a sentence that ranks these sides: which of them stalled, or give up a guarantee.
@@ -162,13 +234,11 @@ fn difference(compared: &Compared<'_>, first: &Row) -> String {
 fn at_one_point(row: &Row) -> String {
     let (base, other, pairs) = (&row.base, &row.other, row.pairs.values.len());
     let Ok(found) = &row.found else {
-        return by_pairs(row).unwrap_or_else(|| {
-            format!("{other} cannot be compared with {base}, as {}", unknown(row))
-        });
+        return format!("{other} cannot be compared with {base}, as {}", unknown(row));
     };
     let from = format!("from {pairs} runs each");
     if row.pairs.values.iter().all(|(one, two)| one == two) {
-        return format!("the same for {other} and {base} in each of {pairs} runs");
+        return format!("equal for {other} and {base} in each of {pairs} runs");
     }
     let scale = Scale::of(row);
     match row.meaning {
@@ -192,26 +262,12 @@ fn at_one_point(row: &Row) -> String {
                 Interval { lo: Some(lo), hi: Some(hi) } if lo * hi > 0.0 => {
                     "among so many comparisons this can be chance"
                 }
-                _ => "no difference can be told",
+                _ => "no significant difference",
             };
             format!("{other} is between {lo} and {hi} than {base}, {from}: {conclusion}")
         }
-        Meaning::Open => by_pairs(row).unwrap_or_else(|| {
-            format!("{other} cannot be compared with {base}, as {}", unknown(row))
-        }),
+        Meaning::Open => format!("{other} cannot be compared with {base}, as {}", unknown(row)),
     }
-}
-
-/// In how many pairs one side took less time, if some did not end.
-fn by_pairs(row: &Row) -> Option<String> {
-    let SignTest { is_base_faster, faster, is_significant } = SignTest::of(row)?;
-    let (less, more) =
-        if is_base_faster { (&row.base, &row.other) } else { (&row.other, &row.base) };
-    let chance = if is_significant { "" } else { ", which can be chance" };
-    Some(format!(
-        "{less} took less than {more} in {} of {} runs{chance}; a run that did not end counts as the longest",
-        faster.hits, faster.total
-    ))
 }
 
 /// Why the pairs do not tell.
@@ -220,7 +276,7 @@ fn unknown(row: &Row) -> String {
     match &row.found {
         _ if censored > 0 => {
             let all = censored + row.pairs.values.len() as u64;
-            format!("it did not end in {censored} of {all} runs")
+            format!("it did not finish in {censored} of {all} runs")
         }
         Err(too_few) => format!("{} runs are too few: {} are needed", too_few.have, too_few.need),
         Ok(_) => "the runs do not tell".to_owned(),
@@ -256,12 +312,12 @@ fn at_points(compared: &Compared<'_>, rows: &[&Row]) -> String {
     let told = apart.len() + alike;
     if told == 0 {
         return format!(
-            "no difference between {other} and {base} can be told at any of {all} points"
+            "no significant difference between {other} and {base} in any of {all} configurations"
         );
     }
     let rest = match all - told {
         0 => String::new(),
-        rest => format!("; at {rest} no difference can be told"),
+        rest => format!("; no significant difference at {rest}"),
     };
     format!("against {base}, {other} is {}{rest}", clauses.join(" and "))
 }
@@ -347,7 +403,7 @@ pub(crate) fn unequal(sides: &[Side], is_whole: bool) -> Vec<String> {
         let mut clauses = Vec::new();
         if is_whole || known.iter().any(|(_, other)| other.survives != about.survives) {
             clauses.extend(about.survives.iter().take(NAMED).map(|(nodes, tolerance)| {
-                format!("{nodes} node{} survive {tolerance}", plural(u64::from(*nodes)))
+                format!("{nodes} node{} tolerate {tolerance}", plural(u64::from(*nodes)))
             }));
         }
         if is_whole {

@@ -1,8 +1,9 @@
 //! The first screen of one run.
 
+use sim_core::fault::Fault;
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
-use super::{Screen, Topic, assumed};
+use super::{Screen, assumed};
 use crate::diagnostic::{clean, clipped};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options};
@@ -10,7 +11,7 @@ use crate::label::protocol_name;
 use crate::numbers::{amount, spoken};
 use crate::output::answer::capitalised;
 use crate::point::Point;
-use crate::question::{about, is_latency, plain_words};
+use crate::question::{about, plain_words};
 use crate::terminal::aligned;
 
 /// The most faults that are listed.
@@ -28,21 +29,23 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
         .filter(|_| matches!(outcome.verdict, Verdict::Unsafe | Verdict::Stalled));
     let said = match (outcome.verdict, breach) {
         (verdict, Some(breach)) => format!(
-            "{} is broken after {} ({verdict}): {}.",
+            "FAIL: {} is violated after {} ({verdict}): {}.",
             breach.property,
             spoken(breach.at.as_millis_f64()),
             clipped(&clean(&with_options(&breach.witness, point)), WITNESS)
         ),
-        (Verdict::Pass, _) => format!("{name} kept its promises with seed {}.", outcome.seed),
+        (Verdict::Pass, _) => {
+            format!("PASS: {name} kept its guarantees with seed {}.", outcome.seed)
+        }
         (Verdict::Inconclusive, _) => {
             let need = crate::evaluate::unjudged::remedy(&outcome.reason)
                 .map(|it| format!(" It needs {it}."));
             format!(
-                "Not known: this run could not be judged ({reason}).{}",
+                "UNDECIDED: this run could not be checked ({reason}).{}",
                 need.unwrap_or_default()
             )
         }
-        (verdict, _) => format!("{name} {verdict}: {reason}."),
+        (verdict, _) => format!("FAIL: {name} {verdict}: {reason}."),
     };
     screen.say(verdict_mark(outcome.verdict), &said);
     if breach.is_some_and(|it| !it.assumptions_held) {
@@ -54,17 +57,27 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     screen
 }
 
-/// That a failure is no bug of the protocol.
+/// That a failure is no bug of the protocol, and why where that is known.
 pub(super) fn beyond(blame: Option<String>, point: &Point) -> String {
     let (premises, name) = (point.simulation.premises(), protocol_name(point));
-    let hint = match premises {
-        _ if premises.in_order && !point.simulation.setup().network.fifo => {
-            ": it needs links in order"
+    let setup = point.simulation.setup();
+    let restarts = setup
+        .faults
+        .iter()
+        .any(|spec| matches!(spec.fault, Fault::Crash { .. } | Fault::Churn { .. }));
+    let need = match point.simulation.contract().safety.synchrony {
+        _ if premises.in_order && !setup.network.fifo => ": it needs FIFO links".to_owned(),
+        _ if premises.no_restarts && restarts => ": it loses its state at a restart".to_owned(),
+        Some(bound) => {
+            format!(": it needs synchrony, every message within {}", spoken(bound.as_millis_f64()))
         }
-        _ if premises.no_restarts => ": it loses all at a restart",
-        _ => "",
+        None if premises.reliable => ": it needs links that lose nothing".to_owned(),
+        None => String::new(),
     };
-    blame.unwrap_or_else(|| format!("More went wrong than {name} promises to survive{hint}")) + "."
+    match blame {
+        Some(blame) => format!("Outside the fault model: {blame}."),
+        None => format!("Outside the fault model of {name}{need}."),
+    }
 }
 
 /// A measure for people; nothing where there is none.
@@ -102,10 +115,10 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, St
     decided.into_iter().chain(served(outcome)).for_each(|it| screen.say(" ", &it));
     let open = unjudged(outcome);
     if !open.is_empty() && outcome.breaches.is_empty() {
-        screen.say("?", &format!("Not judged: {}.", open.join("; ")));
+        screen.say("?", &format!("Not checked: {}.", open.join("; ")));
     }
     if outcome.strikes.is_empty() {
-        screen.say(" ", "No fault struck in this run, so it says nothing about faults.");
+        screen.say(" ", "No fault was injected in this run, so it says nothing about faults.");
     }
     let faults = outcome.strikes.iter().take(FAULTS).map(|strike| {
         let end =
@@ -138,7 +151,6 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, St
         },
     );
     screen.block(aligned(&figures.collect::<Vec<_>>()));
-    let is_calm = outcome.strikes.is_empty() && own.iter().any(|name| is_latency(name));
-    screen.block(assumed([point].into_iter(), if is_calm { Topic::Latency } else { Topic::Other }));
+    screen.block(assumed([point].into_iter()));
     screen
 }

@@ -6,26 +6,35 @@ use crate::evaluate::Answer;
 use crate::suite::{self, Case, Suite, Worded, Wording, junit};
 use crate::terminal::{aligned, painted, plural};
 
+/// The screen of a single scenario, and the lines of what it assumed.
+pub(crate) type Single = (Screen, Vec<String>);
+
 /// The most failing cases of a scenario that `-v` lists.
 const CASES: usize = 5;
 
 /// The marks of conclusions, worst first.
 const MARKS: [&str; 4] = ["✗", "?", "!", "✓"];
 
-/// The answer, the conclusion of each scenario that did not simply pass, and a row for each.
+/// The answer, the conclusion of each scenario that did not simply pass, and a row for each. A `single` scenario
+/// has the screen of its sweep.
 pub(crate) fn screen(
     suites: &[Suite],
     wordings: &[Wording],
     planned: usize,
     is_verbose: bool,
+    single: Option<Single>,
 ) -> Screen {
     let (mut screen, all) = (Screen::default(), Worded::all(suites, wordings));
     let worst = MARKS.into_iter().find(|mark| all.iter().any(|worded| worded.mark() == *mark));
-    screen.say(worst.unwrap_or("✓"), &suite::answer(suites, wordings, planned));
+    let single = single.filter(|_| !is_verbose);
+    match &single {
+        Some((opening, _)) => screen = opening.clone(),
+        None => screen.say(worst.unwrap_or("✓"), &suite::answer(suites, wordings, planned)),
+    }
     let mut caveats = Vec::new();
     for (worded, Wording { summary, .. }) in all.iter().zip(wordings) {
         let name = clean(&worded.suite.name);
-        if summary.mark != "✓" {
+        if summary.mark != "✓" && single.is_none() {
             screen.say(summary.mark, &format!("{name}: {}", summary.text));
         }
         let first = worded.failing().find(|(case, _)| case.answer == worded.suite.answer());
@@ -39,6 +48,11 @@ pub(crate) fn screen(
         }
         let owner = if all.len() > 1 { format!("{name}: ") } else { String::new() };
         caveats.extend(summary.caveats.iter().map(|caveat| format!("{owner}{caveat}")));
+    }
+    if let Some((_, assumed)) = single {
+        screen.gap();
+        screen.lines.extend(assumed);
+        return screen;
     }
     if is_verbose {
         screen.block(all.iter().flat_map(|worded| details(*worded)).collect());

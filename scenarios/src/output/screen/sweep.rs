@@ -1,21 +1,24 @@
 //! The first screen of a sweep.
 
-use records::outage::{self, OUTAGE};
+use records::outage::{self, OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Verdict;
 
 use super::run::{WITNESS, beyond};
-use super::{Screen, Topic, assumed, table, typed};
+use super::{Screen, assumed, setup, table, typed};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
 use crate::expect::Claim;
+use crate::findings::caveat::Caveat;
+use crate::findings::columns::Cell;
 use crate::findings::failure::Failure;
-use crate::findings::judged::blame;
+use crate::findings::judged::{blame, lost_quorum};
 use crate::findings::outcome::with_options;
 use crate::findings::sweep::{Check, Conclusion, Findings};
+use crate::findings::table::Table;
 use crate::findings::yearly;
+use crate::numbers::{capitalised, short};
 use crate::output::answer::{Summary, checked};
-use crate::question::is_latency;
 use crate::scenario::Overrides;
 
 /// The most expectations that get a line.
@@ -27,27 +30,95 @@ pub(crate) fn screen(
     summary: &Summary,
     cause: Option<&Failure>,
 ) -> Screen {
-    let mut screen = Screen::default();
-    screen.say(summary.mark, &summary.text);
-    if let Some(runs) = &summary.runs {
-        screen.say(" ", runs);
+    let (mut screen, table) = opening(findings, summary, true);
+    if let Some(failure) = cause {
+        explain(findings, failure, &mut screen);
+    } else if let Some(sentence) = remark(findings, summary, &table) {
+        screen.say(" ", &sentence);
     }
-    let lacks_nodes = cause.is_some_and(|failure| explain(findings, failure, &mut screen));
-    if let Some(headline) = &summary.headline {
-        screen.say(" ", headline);
-    }
-    checks(findings, &mut screen);
-    screen.caveats(summary.caveats.iter().map(ToString::to_string).collect());
-    screen.block(yearly::table(findings.plan, findings.aggregates).into_iter().skip(1).collect());
-    screen.block(table::lines(findings));
-    let topic = if lacks_nodes { Topic::TooFewNodes } else { topic(findings) };
-    screen.lines.push(String::new());
-    screen.lines.extend(assumed(findings.plan.points.iter(), topic));
+    screen.caveats(other_caveats(summary).collect());
+    screen.gap();
+    screen.lines.extend(assumed(findings.plan.points.iter()));
     screen
 }
 
-/// Says why a run failed. Returns whether too few nodes were left.
-fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) -> bool {
+/// What `test` shows of a single scenario before its own lines, and after them.
+pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> (Screen, Vec<String>) {
+    let (mut screen, _) = opening(findings, summary, false);
+    screen.caveats(other_caveats(summary).collect());
+    (screen, assumed(findings.plan.points.iter()))
+}
+
+/// The set-up, the verdict and the table.
+fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (Screen, Table) {
+    let (mut screen, plan) = (Screen::default(), findings.plan);
+    if let [scenario] = &plan.scenarios[..] {
+        scenario.title.iter().for_each(|title| screen.head(&clean(title)));
+    }
+    screen.head(&setup(&plan.points, ", ", plan.seeds.len()));
+    screen.say(summary.mark, summary.text.trim_end_matches('.'));
+    if let Some(runs) = &summary.runs {
+        screen.say(" ", runs);
+    }
+    screen.caveats(
+        summary.caveats.iter().filter(|it| is_given_up(it)).map(ToString::to_string).collect(),
+    );
+    checks(findings, &mut screen);
+    screen.block(yearly::table(plan, findings.aggregates).into_iter().skip(1).collect());
+    let (lines, table) = table::lines(findings, with_baseline);
+    screen.block(lines);
+    screen.gap();
+    (screen, table)
+}
+
+const fn is_given_up(caveat: &Caveat) -> bool {
+    matches!(caveat, Caveat::NotGuaranteed { .. })
+}
+
+/// The caveats that the verdict has not named.
+fn other_caveats(summary: &Summary) -> impl Iterator<Item = String> {
+    let is_named = |caveat: &&Caveat| is_given_up(caveat) || **caveat == Caveat::OutsideAssumptions;
+    summary.caveats.iter().filter(move |caveat| !is_named(caveat)).map(ToString::to_string)
+}
+
+/// The one sentence under the table of a sweep without a failure.
+fn remark(findings: &Findings<'_>, summary: &Summary, table: &Table) -> Option<String> {
+    let has_capacity = findings.aggregates.iter().any(|aggregate| aggregate.capacity.is_some());
+    if has_capacity || findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty())
+    {
+        return summary.headline.clone();
+    }
+    let worst = findings.headline?;
+    let metric = if worst.metric == OUTAGE || outage::is_part(worst.metric) {
+        UNAVAILABLE
+    } else {
+        worst.metric
+    };
+    let column = table.columns.iter().position(|column| column.metric == metric);
+    let (_, cells) = table.rows.iter().find(|(point, _)| *point == worst.point)?;
+    let is_shown = column.is_some_and(|at| matches!(cells[at], Cell::Value { .. }));
+    let point = &findings.plan.points[worst.point];
+    if let Some((left, quorum)) = lost_quorum(point).filter(|_| is_shown && metric == UNAVAILABLE) {
+        let (nodes, at) = (point.simulation.setup().nodes, findings.labels.at(worst.point));
+        return Some(format!(
+            "While the fault lasts, {left} of {nodes} nodes are no quorum of {quorum}{at}."
+        ));
+    }
+    if let Some((column, factor)) = table.slowdown() {
+        return Some(format!(
+            "{}: {}× the value without the fault.",
+            capitalised(column.label),
+            short(factor)
+        ));
+    }
+    summary
+        .headline
+        .clone()
+        .filter(|_| is_shown && table.rows.len() > 1 && !findings.is_fault_free())
+}
+
+/// Says why a run failed.
+fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
     let (point, aggregate) =
         (&findings.plan.points[failure.point], &findings.aggregates[failure.point]);
     let is_beyond = failure.shown.as_ref().is_some_and(|shown| !shown.assumptions_held);
@@ -76,8 +147,9 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) -> b
     }
     if is_beyond {
         screen.say(" ", &beyond(blamed, point));
+    } else if is_stall && !setup.network.loss.is_never() {
+        screen.say(" ", "The loss never ends, so no latency is guaranteed: a longer liveness_timeout may see an answer.");
     }
-    lacks_nodes
 }
 
 /// The limits and other expectations that the conclusion does not name.
@@ -97,19 +169,6 @@ fn checks(findings: &Findings<'_>, screen: &mut Screen) {
         let held = all.iter().filter(|check| check.answer == Answer::Holds).count();
         screen
             .say(" ", &format!("Expectations that hold: {held} of {}; -v lists them.", all.len()));
-    }
-}
-
-fn topic(findings: &Findings<'_>) -> Topic {
-    let points = || 0..findings.aggregates.len();
-    let is_cut_off = points().any(|point| findings.is_cut_off(point));
-    match findings.headline.map(|estimate| estimate.metric) {
-        _ if points().any(|point| findings.is_overloaded(point)) => Topic::Overload,
-        Some(metric) if (metric == OUTAGE || outage::is_part(metric)) && !is_cut_off => {
-            Topic::Outage
-        }
-        Some(metric) if is_latency(metric) && findings.is_fault_free() => Topic::Latency,
-        _ => Topic::Other,
     }
 }
 

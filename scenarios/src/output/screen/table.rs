@@ -1,30 +1,101 @@
-//! The table of a sweep on its first screen: the median run beside the worst one.
+//! The table of a first screen.
 
-use reports::stats::is_share;
-use sim_core::outcome::{Metrics, Verdict};
+use sim_core::meaning::Column;
+use sim_core::outcome::Verdict;
 use sim_core::places::of_place;
 
 use super::WIDTH;
-use crate::diagnostic::clipped;
+use crate::diagnostic::{clean, clipped};
 use crate::evaluate::Answer;
+use crate::findings::columns::{Cell, is_mean};
 use crate::findings::sweep::Findings;
-use crate::numbers::observed;
+use crate::findings::table::Table;
+use crate::numbers::{observed, short};
 use crate::output::check::name;
-use crate::terminal::{SHOWN, aligned, fitted, painted};
+use crate::terminal::{SHOWN, aligned, columns, painted};
 
 /// The most rows of the table.
-const ROWS: usize = 24;
+pub(crate) const ROWS: usize = 24;
 
-const CORNER: &str = "median (worst)";
+/// The longest label of a row that keeps its keys.
+const LABEL: usize = 40;
 
-fn cell(findings: &Findings<'_>, point: usize, metric: &'static str) -> String {
-    match findings.estimate(point, metric) {
-        Some(it) if it.count > 1 => {
-            format!("{} ({})", observed(metric, it.middle), observed(metric, it.worst))
+/// The most rows that have a column for each region.
+const REGIONAL_ROWS: usize = 3;
+
+/// The heading of a column.
+pub(crate) fn heading(column: &Column) -> String {
+    let label = if of_place(column.metric).is_some() {
+        name(column.metric)
+    } else {
+        column.label.to_owned()
+    };
+    label + if column.has_worst { " (worst)" } else { "" }
+}
+
+/// The statistics of these columns, for the corner of their table.
+pub(crate) fn corner<'a>(mut columns: impl Iterator<Item = &'a Column>) -> String {
+    if columns.any(is_mean) { "median or mean" } else { "median" }.to_owned()
+}
+
+pub(crate) fn text(column: &Column, cell: &Cell) -> String {
+    match cell {
+        Cell::Absent(reason) => (*reason).to_owned(),
+        Cell::Value { middle, worst: None } => observed(column.metric, *middle),
+        Cell::Value { middle, worst: Some(worst) } => {
+            format!("{} ({})", observed(column.metric, *middle), observed(column.metric, *worst))
         }
-        Some(it) => observed(metric, it.worst),
-        None => "·".to_owned(),
+        Cell::Options(options) => {
+            let option = |(name, share): &(String, f64)| match clipped(&clean(name), 14) {
+                name if options.len() == 1 => name,
+                name => format!("{name} {} %", short(share * 100.0)),
+            };
+            let more = if options.len() > 2 { ", …" } else { "" };
+            options.iter().take(2).map(option).collect::<Vec<_>>().join(", ") + more
+        }
     }
+}
+
+/// A table whose first `kept` columns name its rows. One that is too wide is transposed, or else goes on below.
+pub(crate) fn laid_out(rows: &[Vec<String>], kept: usize) -> Vec<String> {
+    let indented = |rows: &[Vec<String>]| -> Vec<String> {
+        aligned(rows).iter().map(|line| format!("  {line}")).collect()
+    };
+    let fits = |lines: &[String]| lines.iter().all(|line| columns(line) <= WIDTH);
+    let count = rows[0].len();
+    let transposed: Vec<Vec<String>> =
+        (0..count).map(|at| rows.iter().map(|row| row[at].clone()).collect()).collect();
+    if let Some(lines) =
+        [indented(rows), indented(&transposed)].into_iter().find(|lines| fits(lines))
+    {
+        return lines;
+    }
+    // Long names of few rows go into a legend.
+    let mut numbered = transposed;
+    let numbers = numbered[0].iter_mut().enumerate().skip(1);
+    let legend: Vec<String> = numbers
+        .map(|(at, name)| format!("  [{at}] {}", std::mem::replace(name, format!("[{at}]"))))
+        .collect();
+    let lines = [legend, indented(&numbered)].concat();
+    if rows.len() < count
+        && fits(&lines)
+        && indented(rows).iter().any(|line| columns(line) > 2 * WIDTH)
+    {
+        return lines;
+    }
+    let (mut lines, mut from) = (Vec::new(), kept);
+    while from < count {
+        let head = if from == kept { kept } else { 1 };
+        let part = |to: usize| {
+            indented(
+                &rows.iter().map(|row| [&row[..head], &row[from..to]].concat()).collect::<Vec<_>>(),
+            )
+        };
+        let to = (from + 2..=count).take_while(|to| fits(&part(*to))).last().unwrap_or(from + 1);
+        lines.extend((from > kept).then(String::new).into_iter().chain(part(to)));
+        from = to;
+    }
+    lines
 }
 
 /// How the runs of a point ended.
@@ -34,10 +105,10 @@ fn result(findings: &Findings<'_>, point: usize) -> String {
     let (mark, words) = match worst.unwrap_or(Verdict::Inconclusive) {
         Verdict::Pass if answer != Answer::Holds => (answer.mark(), String::new()),
         Verdict::Pass if findings.is_overloaded(point) => ("!", " overloaded".to_owned()),
-        Verdict::Pass if findings.is_cut_off(point) => ("!", " in part".to_owned()),
+        Verdict::Pass if findings.is_cut_off(point) => ("!", " partial".to_owned()),
         Verdict::Pass => ("✓", String::new()),
         Verdict::Inconclusive => {
-            ("?", format!(" {} unjudged", aggregate.count(Verdict::Inconclusive)))
+            ("?", format!(" {} unchecked", aggregate.count(Verdict::Inconclusive)))
         }
         verdict => ("✗", format!(" {} {verdict}", aggregate.count(verdict))),
     };
@@ -56,62 +127,76 @@ pub(crate) fn shown(findings: &Findings<'_>, most: usize) -> Vec<usize> {
     points
 }
 
-fn rows(findings: &Findings<'_>, metrics: &[&'static str], most: usize) -> Vec<Vec<String>> {
-    let corner = if metrics.is_empty() { String::new() } else { format!("  {CORNER}") };
-    let mut header = vec![corner, String::new()];
-    header.extend(metrics.iter().map(|it| name(it) + if is_share(it) { ", mean" } else { "" }));
-    let mut rows = vec![header];
-    for point in shown(findings, most) {
-        let label = clipped(&findings.labels.get(point), 48);
-        let mut row = vec![format!("  {label}"), result(findings, point)];
-        row.extend(metrics.iter().map(|metric| cell(findings, point, metric)));
-        rows.push(row);
+/// The label of each row. Where these are long, they lose their keys, which are returned.
+fn labels(findings: &Findings<'_>, table: &Table) -> (Vec<String>, Vec<String>) {
+    let all: Vec<Vec<String>> =
+        table.rows.iter().map(|(point, _)| findings.labels.words(*point)).collect();
+    let are_long = all.iter().any(|words| columns(&words.join(" ")) > LABEL);
+    let mut keys: Vec<String> = Vec::new();
+    let mut shortened = |word: &String| match word.split_once('=').filter(|_| are_long) {
+        Some((key, value)) => {
+            keys.extend((!keys.iter().any(|known| known == key)).then(|| key.to_owned()));
+            value.to_owned()
+        }
+        None => word.clone(),
+    };
+    let labels = all.iter().map(|words| {
+        clipped(&words.iter().map(&mut shortened).collect::<Vec<_>>().join(" "), LABEL + 8)
+    });
+    (labels.collect(), keys)
+}
+
+fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
+    let is_single = findings.aggregates.len() == 1;
+    let row = |head: Vec<String>, cells: &[Cell]| {
+        let cells = table.columns.iter().zip(cells).map(|(column, cell)| text(column, cell));
+        head.into_iter().chain(cells).collect::<Vec<_>>()
+    };
+    let head = std::iter::once(corner(table.columns.iter())).chain((!is_single).then(String::new));
+    let mut rows = vec![head.chain(table.columns.iter().map(heading)).collect()];
+    if let Some((seeds, cells)) = &table.baseline {
+        rows.push(row(vec![format!("no fault (n={seeds})")], cells));
+    }
+    for ((point, cells), label) in table.rows.iter().zip(labels(findings, table).0) {
+        let head = match is_single {
+            true if table.baseline.is_some() => vec!["with fault".to_owned()],
+            true => vec![clipped(&label, 24)],
+            false => vec![label, result(findings, *point)],
+        };
+        rows.push(row(head, cells));
     }
     rows
 }
 
-/// The metrics of single regions, and the others.
-fn by_region(findings: &Findings<'_>) -> (Vec<&'static str>, Vec<&'static str>) {
-    findings.metrics.iter().partition(|metric| of_place(metric).is_some())
-}
-
-/// A row for each point; of a single point, a row for each region.
-pub(super) fn lines(findings: &Findings<'_>) -> Vec<String> {
-    let ((regional, mut general), count) = (by_region(findings), findings.aggregates.len());
-    if count == 1 {
-        if regional.is_empty() {
-            return Vec::new();
-        }
-        let mut rows = vec![vec![String::new(), CORNER.to_owned()]];
-        rows.extend(
-            regional.iter().map(|it| vec![format!("  {}", name(it)), cell(findings, 0, it)]),
-        );
-        return fitted(&rows, 2, WIDTH).0;
+/// A row for each point, with the table behind the lines.
+pub(super) fn lines(findings: &Findings<'_>, with_baseline: bool) -> (Vec<String>, Table) {
+    let count = findings.aggregates.len();
+    let table =
+        Table::of(findings, &shown(findings, ROWS), [count <= REGIONAL_ROWS, with_baseline]);
+    let mut lines = laid_out(&rows(findings, &table), if count == 1 { 1 } else { 2 });
+    let (_, keys) = labels(findings, &table);
+    if !keys.is_empty() {
+        lines.push(clipped(&format!("  rows: {}", keys.join(", ")), WIDTH - 1));
     }
-    let (mut lines, mut left_out) = fitted(&rows(findings, &findings.metrics, ROWS), 2, WIDTH);
-    // Some regions without the others would mislead.
-    if !left_out.is_empty() && !regional.is_empty() {
-        if general.is_empty() {
-            general.push(Metrics::LATENCY);
-        }
-        lines = fitted(&rows(findings, &general, ROWS), 2, WIDTH).0;
-        left_out = vec!["each region".to_owned()];
+    if count > REGIONAL_ROWS && findings.metrics.iter().any(|metric| of_place(metric).is_some()) {
+        lines.push("  with -v and in the report: each region".to_owned());
     }
     if count > ROWS {
-        left_out.push(format!("{} more rows", count - ROWS));
+        lines.push(format!("  with -v and in points.csv: {} more rows", count - ROWS));
     }
-    if !left_out.is_empty() {
-        let place = if count > ROWS { "points.csv" } else { "the report" };
-        lines.push(clipped(
-            &format!("  with -v and in {place}: {}", left_out.join("; ")),
-            WIDTH - 1,
-        ));
-    }
-    lines
+    (lines, table)
 }
 
 /// The table with a column for each region, however wide; empty where there are none.
 pub(crate) fn regions(findings: &Findings<'_>) -> Vec<String> {
-    let (regional, _) = by_region(findings);
-    if regional.is_empty() { Vec::new() } else { aligned(&rows(findings, &regional, SHOWN)) }
+    let table = Table::of(findings, &shown(findings, SHOWN), [true, false]);
+    let Some(first) = table.columns.iter().position(|column| of_place(column.metric).is_some())
+    else {
+        return Vec::new();
+    };
+    let rows = rows(findings, &table);
+    let head = rows[0].len() - table.columns.len();
+    let regional: Vec<_> =
+        rows.iter().map(|row| [&row[..head], &row[head + first..]].concat()).collect();
+    aligned(&regional).iter().map(|line| format!("  {line}")).collect()
 }

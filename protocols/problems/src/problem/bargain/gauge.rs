@@ -29,7 +29,7 @@ const ALL: &[Described] = &[
     amount(
         "nash_product_ratio",
         More,
-        "share of the best product of gains",
+        "Nash efficiency",
         "product of the gains, as a share of the largest possible",
     ),
     amount(

@@ -5,7 +5,7 @@ use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
-use sim_core::meaning::Better::{Less, More};
+use sim_core::meaning::Better::{Less, More, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
 
 use super::super::measures::{LOAD, amount, measure, point};
@@ -66,6 +66,18 @@ const ALL: &[Described] = &[
         "Condorcet winners elected",
         "1 if the option was decided that the sincere agents prefer to each other one by a majority, else 0; empty if there is no such option",
     ),
+    amount(
+        super::DECIDED_OPTION,
+        Neither("it names an option"),
+        "decided option",
+        "place in `workload.options`, from 0, of the first option that a correct agent decided",
+    ),
+    amount(
+        "undecided_ratio",
+        Less,
+        "runs without a decision",
+        "1 if no correct agent decided, else 0",
+    ),
 ];
 
 /// The metrics.
@@ -119,11 +131,11 @@ pub(super) struct Worth {
 }
 
 impl Worth {
-    /// The gauge of a load that was drawn; `None` if it has no case.
-    pub(super) fn of(load: &Load, edition: Edition, default: Option<Choice>) -> Option<Self> {
-        let valued = if load.worth.is_empty() { 0 } else { load.count() };
-        let case = load.case.clone()?;
-        Some(Self { case, valued, edition, default, corrupt: NodeSet::EMPTY, decided: Vec::new() })
+    /// The gauge of a load that was drawn. Without a case it measures only what was decided.
+    pub(super) fn of(load: &Load, edition: Edition, default: Option<Choice>) -> Self {
+        let valued = if load.worth.is_empty() || load.case.is_none() { 0 } else { load.count() };
+        let case = load.case.clone().unwrap_or(Case { truth: None, agents: Vec::new() });
+        Self { case, valued, edition, default, corrupt: NodeSet::EMPTY, decided: Vec::new() }
     }
 
     /// Whether more sincere agents prefer `one` to `other` than the reverse.
@@ -245,7 +257,16 @@ impl Gauge<Propose, Conclusion> for Worth {
     }
 
     fn conclude(&mut self, _end: &End) -> Reading {
-        Reading { measures: self.measures(), points: self.points() }
+        let mut measures = if self.case.agents.is_empty() { Vec::new() } else { self.measures() };
+        measures.resize(ALL.len() - 2, Measure::None);
+        let decided = self.decisions().next();
+        let outcome = [
+            decided.map(|choice| choice.index() as f64),
+            Some(if decided.is_none() { 1.0 } else { 0.0 }),
+        ];
+        measures
+            .extend(outcome.map(|value| measure(value.filter(|_| self.edition >= Edition::V4))));
+        Reading { measures, points: self.points() }
     }
 }
 
@@ -294,7 +315,7 @@ mod tests {
         let gauge = observed(0, events);
         assert!(gauge.points().is_empty(), "no option has a stated worth");
         let measures = gauge.measures();
-        assert_eq!(measures.len(), METRICS.len());
+        assert_eq!(measures.len() + 2, METRICS.len(), "all but what was decided");
         let value = |measure| if let Measure::Value(value) = measure { Some(value) } else { None };
         measures.into_iter().map(value).collect()
     }

@@ -35,13 +35,13 @@ const ALL: &[Described] = &[
     time(
         "detect_all_ms",
         Less,
-        "time until all notice a crash",
+        "detection time",
         "time from the first crash until no member listed the node",
     ),
     time(
         "detect_all_periods",
         Less,
-        "periods until all notice a crash",
+        "detection time in periods",
         "protocol periods from the first crash until no member listed the node",
     ),
     amount(
@@ -53,14 +53,14 @@ const ALL: &[Described] = &[
     amount(
         "false_deaths_count",
         Less,
-        "false deaths",
+        "false positives",
         "incarnations declared dead although the member was alive",
     ),
     amount(
         "false_deaths_per_node_hour",
         Less,
-        "false deaths per node and hour",
-        "false deaths per hour that a member was alive",
+        "false positives per node and hour",
+        "false positives per hour that a member was alive",
     ),
     amount(
         "unanswered_ratio",

@@ -26,7 +26,7 @@ const ALL: &[Described] = &[
     time(
         "convergence_ms",
         Less,
-        "time until all replicas agree",
+        "convergence time",
         "time from the last update, or the end of the faults if later, until all replicas \
          showed all updates and the same value for good",
     ),

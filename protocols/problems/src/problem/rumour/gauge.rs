@@ -41,7 +41,7 @@ const ALL: &[Described] = &[
     time(
         "informed_99_ms",
         Less,
-        "time until 99 % are informed",
+        "dissemination time",
         "time from the start of the rumour until 99 % of the nodes knew it",
     ),
     time(

@@ -1,0 +1,167 @@
+//! The columns of a first screen, and what each shows of some runs.
+
+use protocols::problem::decision::DECIDED_OPTION;
+use protocols::problem::register::{LINEARIZABILITY, REGULARITY};
+use records::outage::{OUTAGE, UNAVAILABLE};
+use reports::stats::{CensoredSample, Observation, is_share};
+use sim_core::meaning::{Better, Column};
+
+use crate::phrase::short_name;
+use crate::point::Point;
+use crate::question::{defaults, plain_words};
+use crate::registry::meaning;
+
+/// The longest heading in words; a metric with a longer one is shown by its name.
+const HEADING: usize = 26;
+
+/// What a column shows of the runs of one configuration.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Cell {
+    /// No value, for this reason.
+    Absent(&'static str),
+    /// The median or mean, with the worst run if the column has it and there are several.
+    Value { middle: Observation, worst: Option<Observation> },
+    /// The options that were decided, each with its share of the runs, the most frequent first.
+    Options(Vec<(String, f64)>),
+}
+
+/// An outage in which no deadline was missed.
+pub(crate) const NO_OUTAGE: Cell = Cell::Absent("none");
+
+/// The columns that the problem of a point declares, and the cost in tokens.
+pub(crate) fn declared(point: &Point) -> Vec<Column> {
+    let mut columns = point.simulation.columns().to_vec();
+    if columns.is_empty() && point.entry.about.is_service {
+        columns.extend(Column::OF_SERVICES);
+    } else if columns.is_empty() {
+        columns.extend(defaults(point.entry).iter().map(|metric| of_metric(metric.name)));
+    }
+    // Stale reads can occur wherever the settings do not exclude them.
+    let promise = point.simulation.contract().promise;
+    if !promise.includes(REGULARITY) && !promise.includes(LINEARIZABILITY) {
+        let stale = columns.iter_mut().filter(|column| column.metric == "stale_reads_ratio");
+        stale.for_each(|column| column.absent = Some("no read"));
+    }
+    if point.simulation.setup().cost.tokens.is_some() {
+        columns.push(Column::occasional("tokens", "tokens_count"));
+    }
+    columns
+}
+
+/// The column of a metric that was asked for by name.
+pub(crate) fn of_metric(metric: &'static str) -> Column {
+    let words = plain_words(metric);
+    let is_clear = words.len() <= HEADING && !metric.starts_with("decide_");
+    let label = match metric {
+        "decide_mean_ms" => "mean latency",
+        "decide_p50_ms" => "latency p50",
+        "decide_p99_ms" => "latency p99",
+        "decide_max_ms" => "latency max",
+        UNAVAILABLE => OUTAGE,
+        _ if is_clear => words,
+        _ => short_name(metric),
+    };
+    let column = Column::fixed(label, metric, "not measured");
+    if metric.ends_with("_ms") { column.with_worst() } else { column }
+}
+
+/// The named columns, then those that are declared. A metric keeps the column that is declared for it.
+pub(crate) fn merged(
+    named: impl Iterator<Item = &'static str>,
+    declared: &[Column],
+) -> Vec<Column> {
+    let own = |metric: &'static str| {
+        let metric = if metric == OUTAGE { UNAVAILABLE } else { metric };
+        let known = declared.iter().find(|column| column.metric == metric);
+        let mut column = known.copied().unwrap_or_else(|| of_metric(metric));
+        column.absent.get_or_insert("not measured");
+        column
+    };
+    let mut columns: Vec<Column> = Vec::new();
+    for column in named.map(own).chain(declared.iter().copied()) {
+        match columns.iter_mut().find(|known| known.metric == column.metric) {
+            Some(known) => known.absent = known.absent.or(column.absent),
+            None => columns.push(column),
+        }
+    }
+    columns
+}
+
+/// Whether the cells of a column are means.
+pub(crate) fn is_mean(column: &Column) -> bool {
+    column.is_mean || is_share(column.metric)
+}
+
+/// Whether a column is shown, given all its cells: an occasional one only if its metric occurs.
+pub(crate) fn is_shown<'a>(column: &Column, mut cells: impl Iterator<Item = &'a Cell>) -> bool {
+    let is_good = meaning(column.metric).better == Better::More;
+    column.absent.is_some()
+        || cells.any(|cell| cell.value().is_some_and(|value| is_good || value > 0.0))
+}
+
+/// Whether no run missed a deadline, given the periods of missed deadlines.
+pub(crate) fn has_no_outage(periods: &[Observation]) -> bool {
+    !periods.is_empty() && periods.iter().all(|period| period.value == 0.0 && !period.censored)
+}
+
+/// A key that grows as a value gets worse. A time that did not end is worse than any that did.
+pub(super) fn badness(metric: &str) -> impl Fn(Observation) -> (bool, f64) + use<> {
+    let better = meaning(metric).better;
+    move |seen| match better {
+        Better::More => (!seen.censored, -seen.value),
+        _ => (seen.censored, seen.value),
+    }
+}
+
+impl Cell {
+    /// The cell of the values that `runs` runs of a point have.
+    pub(crate) fn of(
+        column: &Column,
+        sample: &[Observation],
+        (point, runs): (Option<&Point>, u64),
+    ) -> Self {
+        let badness = badness(column.metric);
+        let worse = |one: Observation, next| if badness(next) > badness(one) { next } else { one };
+        let middle = if is_mean(column) {
+            let value = sample.iter().map(|seen| seen.value).sum::<f64>() / sample.len() as f64;
+            Some(Observation { value, censored: sample.iter().any(|seen| seen.censored) })
+        } else {
+            CensoredSample::new(sample.iter().copied()).median()
+        };
+        match middle.zip(sample.iter().copied().reduce(worse)) {
+            None => Self::Absent(column.absent.unwrap_or("none")),
+            Some(_) if column.metric == DECIDED_OPTION => {
+                Self::Options(options(sample, point, runs))
+            }
+            Some((middle, worst)) => Self::Value {
+                middle,
+                worst: (column.has_worst && sample.len() > 1).then_some(worst),
+            },
+        }
+    }
+
+    /// Its value, if it has one that was seen to its end.
+    pub(crate) const fn value(&self) -> Option<f64> {
+        match self {
+            Self::Value { middle: Observation { value, censored: false }, .. } => Some(*value),
+            _ => None,
+        }
+    }
+}
+
+fn options(sample: &[Observation], point: Option<&Point>, runs: u64) -> Vec<(String, f64)> {
+    let mut counts: Vec<(usize, u64)> = Vec::new();
+    for index in sample.iter().map(|seen| seen.value as usize) {
+        match counts.iter_mut().find(|(known, _)| *known == index) {
+            Some((_, count)) => *count += 1,
+            None => counts.push((index, 1)),
+        }
+    }
+    counts.sort_by_key(|(index, count)| (std::cmp::Reverse(*count), *index));
+    let resolved = point.map(Point::resolved).unwrap_or_default();
+    let name = |index: usize| {
+        let named = resolved["workload"]["options"][index].as_str();
+        named.map_or_else(|| format!("option {index}"), str::to_owned)
+    };
+    counts.into_iter().map(|(index, count)| (name(index), count as f64 / runs as f64)).collect()
+}

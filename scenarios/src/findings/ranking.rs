@@ -1,0 +1,244 @@
+//! Two sides of a comparison in every column: where each is better, and what is still open.
+
+use records::outage::UNAVAILABLE;
+use reports::stats::{CensoredSample, Interval, Observation};
+use sim_core::meaning::{Better, Column};
+use sim_core::outcome::{Metrics, Verdict};
+
+use super::columns::{self, Cell, NO_OUTAGE};
+use super::comparison::{Meaning, Row, Side, Wanted, is_comparable, rows};
+use crate::expect::Stat;
+use crate::point::Point;
+use crate::question::is_latency;
+use crate::registry::{self, meaning};
+
+/// The largest loss in one column that a side may have and still be called better without a reservation.
+const LOSS: f64 = 0.1;
+
+pub(crate) const OVERLOADED: Cell = Cell::Absent("overloaded");
+
+/// One column of a comparison.
+pub(crate) struct Measured {
+    pub(crate) column: Column,
+    pub(crate) stat: Stat,
+    /// By point and side.
+    pub(crate) cells: Vec<Vec<Cell>>,
+}
+
+/// That one side is significantly better than another in a column.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Win {
+    pub(crate) column: usize,
+    pub(crate) better: usize,
+    pub(crate) worse: usize,
+    /// At how many points.
+    pub(crate) points: usize,
+    /// The point with the largest difference.
+    pub(crate) at: usize,
+}
+
+/// In how many pairs one side took less time, where some runs did not finish. Such a run counts as the longest.
+fn is_sooner(Row { pairs, metric, .. }: &Row, is_base: bool, tests: usize) -> bool {
+    let count = |is: fn(&&(f64, f64)) -> bool| pairs.values.iter().filter(is).count() as u64;
+    let other = count(|(base, other)| other < base) + pairs.censored_base;
+    let base = count(|(base, other)| base < other) + pairs.censored_other;
+    let (wins, all) = (if is_base { base } else { other }, base + other);
+    if pairs.censored() == 0 || !metric.ends_with("_ms") || 2 * wins <= all {
+        return false;
+    }
+    // A two-sided sign test, with Bonferroni's correction.
+    let factorial = |count: u64| libm::lgamma(count as f64 + 1.0);
+    let chance = |hits: u64| {
+        libm::exp(
+            factorial(all)
+                - factorial(hits)
+                - factorial(all - hits)
+                - all as f64 * std::f64::consts::LN_2,
+        )
+    };
+    2.0 * (wins..=all).map(chance).sum::<f64>() * (tests as f64) < 1.0 - reports::stats::LEVEL
+}
+
+pub(super) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
+    let column = side.metrics.iter().position(|name| name == metric);
+    side.points[point].1.values().filter_map(|run| run.values[column?]).collect()
+}
+
+/// The columns of a comparison, with their paired differences.
+pub(crate) struct Ranking {
+    pub(crate) columns: Vec<Measured>,
+    /// Corrected together, for all columns, points and sides.
+    rows: Vec<Row>,
+}
+
+impl Ranking {
+    /// `named` are the statistics that were asked for, and `firsts` the first point of each side, where known.
+    pub(super) fn of(
+        sides: &[Side],
+        firsts: &[Option<Point>],
+        named: &[&Wanted],
+        is_overloaded: &dyn Fn(&Side, usize) -> bool,
+    ) -> Self {
+        let known = |name: &str| {
+            registry::metrics()
+                .iter()
+                .map(|(metric, _)| metric.name)
+                .chain(
+                    firsts
+                        .iter()
+                        .flatten()
+                        .flat_map(|point| sim_core::places::place_metrics(point.simulation.setup()))
+                        .map(|metric| metric.name),
+                )
+                .find(|known| *known == name)
+        };
+        let mut declared: Vec<Column> =
+            firsts.iter().flatten().flat_map(columns::declared).collect();
+        if declared.is_empty() {
+            declared.extend(Column::OF_SERVICES);
+        }
+        // Sides that solve different problems are compared in what they share.
+        for own in firsts.iter().flatten().map(columns::declared) {
+            declared.retain(|column| {
+                column.metric == "tokens_count" || own.iter().any(|it| it.metric == column.metric)
+            });
+        }
+        declared.retain(|column| {
+            sides.iter().all(|side| is_comparable(column.metric, &sides[0], side))
+        });
+        let mut all = Vec::new();
+        for column in columns::merged(named.iter().filter_map(|it| known(&it.metric)), &declared) {
+            let asked = named.iter().find(|it| it.metric == column.metric).map(|it| it.stat);
+            let usual = if columns::is_mean(&column) { Stat::Mean } else { Stat::P50 };
+            let stat = asked.filter(|stat| matches!(stat, Stat::P90 | Stat::P99)).unwrap_or(usual);
+            let cell = |point: usize, side: usize| {
+                let (runs, values) =
+                    (&sides[side].points[point].1, sample(&sides[side], point, column.metric));
+                if runs.values().any(|run| run.verdict == Verdict::Unsafe.word()) {
+                    return Cell::Absent("unsafe");
+                }
+                if is_latency(column.metric) && is_overloaded(&sides[side], point) {
+                    return OVERLOADED;
+                }
+                if column.metric == UNAVAILABLE
+                    && asked.is_none()
+                    && columns::has_no_outage(&sample(&sides[side], point, Metrics::OUTAGE))
+                {
+                    return NO_OUTAGE;
+                }
+                let share = match stat {
+                    Stat::P90 => 0.9,
+                    Stat::P99 => 0.99,
+                    _ => {
+                        return Cell::of(
+                            &column,
+                            &values,
+                            (firsts[side].as_ref(), runs.len() as u64),
+                        );
+                    }
+                };
+                match CensoredSample::new(values).quantile(share) {
+                    Ok(Some(value)) => {
+                        Cell::Value { middle: Observation { value, censored: false }, worst: None }
+                    }
+                    Ok(None) => Cell::Absent("did not finish"),
+                    Err(_) => Cell::Absent("too few"),
+                }
+            };
+            let cells: Vec<Vec<Cell>> = (0..sides[0].points.len())
+                .map(|point| (0..sides.len()).map(|side| cell(point, side)).collect())
+                .collect();
+            let is_common =
+                sides.iter().all(|side| side.metrics.iter().any(|name| name == column.metric));
+            if is_common && columns::is_shown(&column, cells.iter().flatten()) {
+                all.push(Measured { column, stat, cells });
+            }
+        }
+        let ranked =
+            all.iter().filter(|it| !matches!(meaning(it.column.metric).better, Better::Neither(_)));
+        let wanted = ranked.map(|it| Wanted {
+            metric: it.column.metric.to_owned(),
+            stat: it.stat,
+            margin: named
+                .iter()
+                .find(|named| named.metric == it.column.metric)
+                .and_then(|named| named.margin),
+            is_asked: true,
+        });
+        Self { rows: rows(sides, &wanted.collect::<Vec<_>>()), columns: all }
+    }
+
+    /// The fewest runs that a column needs, if none has enough.
+    pub(crate) fn needed(&self) -> Option<u64> {
+        let needs =
+            self.rows.iter().map(|row| row.found.as_ref().err().map(|too_few| too_few.need as u64));
+        needs.collect::<Option<Vec<u64>>>()?.into_iter().min()
+    }
+
+    /// The paired differences of a side from the first.
+    fn row(&self, sides: &[Side], column: usize, [point, side]: [usize; 2]) -> Option<&Row> {
+        self.rows.iter().find(|row| {
+            row.metric == self.columns[column].column.metric
+                && row.point == sides[0].points[point].0
+                && row.other == sides[side].label
+                && row.is_comparable
+        })
+    }
+
+    /// The columns in which `better` beats `worse` anywhere; one of them is the first side.
+    pub(crate) fn wins(&self, sides: &[Side], better: usize, worse: usize) -> Vec<Win> {
+        let wanted = if worse == 0 { Meaning::Better } else { Meaning::Worse };
+        let of_column = |column: usize| {
+            let gap = |(point, cells): (usize, &Vec<Cell>)| {
+                let row = self.row(sides, column, [point, better.max(worse)])?;
+                let is_significant =
+                    row.meaning == wanted || is_sooner(row, better == 0, self.rows.len());
+                match (&cells[better], &cells[worse]) {
+                    (one, other) if one == other || *one == OVERLOADED || *other == NO_OUTAGE => {
+                        None
+                    }
+                    (_, other) if *other == OVERLOADED => Some((point, 0.0)),
+                    (one, other) => is_significant.then(|| {
+                        (
+                            point,
+                            one.value()
+                                .zip(other.value())
+                                .map_or(0.0, |(one, other)| (one - other).abs()),
+                        )
+                    }),
+                }
+            };
+            let gaps: Vec<(usize, f64)> =
+                self.columns[column].cells.iter().enumerate().filter_map(gap).collect();
+            let &(at, _) = gaps.iter().max_by(|one, other| one.1.total_cmp(&other.1))?;
+            Some(Win { column, better, worse, points: gaps.len(), at })
+        };
+        (0..self.columns.len()).filter_map(of_column).collect()
+    }
+
+    /// The columns in which the runs do not exclude that `side` loses more than [`LOSS`] against `rival`.
+    pub(crate) fn open(&self, sides: &[Side], side: usize, rival: usize) -> Vec<usize> {
+        let is_open = |column: usize, point: usize| {
+            let Some(row) = self.row(sides, column, [point, side.max(rival)]) else { return false };
+            let cells = &self.columns[column].cells[point];
+            if cells[side] == NO_OUTAGE || cells[rival] == OVERLOADED {
+                return false;
+            }
+            let unfinished =
+                if side == 0 { row.pairs.censored_base } else { row.pairs.censored_other };
+            if unfinished > 0 || row.pairs.values.iter().all(|(base, other)| base == other) {
+                return unfinished > 0;
+            }
+            let Ok(found) = &row.found else { return true };
+            let Interval { lo, hi } = found.absolute.1;
+            // The interval is that of the other side minus the first.
+            let loses_upwards = (meaning(&row.metric).better == Better::Less) == (side != 0);
+            let loss = if loses_upwards { hi } else { lo.map(|lo| -lo) };
+            let reference = if side == 0 { found.other } else { found.base };
+            loss.is_none_or(|loss| loss > LOSS * reference.abs())
+        };
+        (0..self.columns.len())
+            .filter(|column| (0..sides[0].points.len()).any(|point| is_open(*column, point)))
+            .collect()
+    }
+}

@@ -1,0 +1,140 @@
+//! The table of a sweep: its cells, and the same configuration without its faults.
+
+use rayon::prelude::*;
+use records::outage::{OUTAGE, UNAVAILABLE};
+use serde_json::json;
+use sim_core::meaning::Column;
+use sim_core::outcome::Metrics;
+use sim_core::places::{of_place, place_metrics};
+
+use super::columns::{self, Cell, NO_OUTAGE};
+use super::estimate::{approximate, meaningless};
+use super::sweep::Findings;
+use crate::aggregate::Aggregate;
+use crate::expect::Claim;
+use crate::guard::guarded;
+use crate::point::{Point, build, settings};
+
+/// The most seeds of the row without faults, and the largest share of the runs that it may add.
+const BASELINE_SEEDS: u64 = 10;
+const BASELINE_SHARE: u64 = 5;
+
+/// The cells of some configurations.
+pub(crate) struct Table {
+    pub(crate) columns: Vec<Column>,
+    /// The cells of each configuration that is shown, by its number.
+    pub(crate) rows: Vec<(usize, Vec<Cell>)>,
+    /// Those of the only configuration without its faults, with their number of seeds.
+    pub(crate) baseline: Option<(u64, Vec<Cell>)>,
+}
+
+/// The metrics whose values the table of a point needs.
+pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
+    let of_service =
+        [Metrics::OUTAGE, OUTAGE].into_iter().take(2 * usize::from(point.entry.about.is_service));
+    columns::declared(point).into_iter().map(|column| column.metric).chain(of_service)
+}
+
+/// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
+fn cell(column: &Column, (point, aggregate): (&Point, &Aggregate), is_limited: bool) -> Cell {
+    let is_outage = column.metric == UNAVAILABLE || records::outage::is_of_region(column.metric);
+    let metric = if column.metric == UNAVAILABLE { OUTAGE } else { column.metric };
+    if of_place(metric).is_some()
+        && place_metrics(point.simulation.setup()).iter().all(|known| known.name != metric)
+    {
+        return Cell::Absent("no such region");
+    }
+    if let Some(reason) = meaningless(metric, point, aggregate) {
+        return Cell::Absent(reason);
+    }
+    if is_outage
+        && !is_limited
+        && aggregate.samples.get(Metrics::OUTAGE).is_some_and(|it| columns::has_no_outage(it))
+    {
+        return NO_OUTAGE;
+    }
+    match (aggregate.samples.get(metric), approximate(aggregate, column.metric)) {
+        (Some(sample), _) => Cell::of(column, sample, (Some(point), aggregate.runs)),
+        (None, Some(middle)) => Cell::Value { middle, worst: None },
+        (None, None) => Cell::Absent("in points.csv"),
+    }
+}
+
+/// Runs a few seeds of the only configuration without its faults and its loss. They are neither stored nor
+/// part of the verdict.
+fn baseline(findings: &Findings<'_>, columns: &[Column]) -> Option<(Point, Aggregate)> {
+    let [point] = &findings.plan.points[..] else { return None };
+    let (simulation, setup) = (&point.simulation, point.simulation.setup());
+    let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never();
+    if !has_faults
+        || setup.order.is_some()
+        || !simulation.is_repeatable()
+        || simulation.slowness() > 1
+    {
+        return None;
+    }
+    let mut document = point.resolved();
+    (document["fault"], document["network"]["loss"]) = (json!([]), json!("0%"));
+    let plain = build(&point.scenario, settings(&document), Vec::new()).ok()?;
+    let seeds = (findings.runs() / BASELINE_SHARE).min(BASELINE_SEEDS);
+    let run = |at: u64| guarded(plain.simulation.as_ref(), findings.plan.seeds.get(at));
+    let outcomes: Vec<_> = (0..seeds).into_par_iter().map(run).collect();
+    let setup = plain.simulation.setup();
+    let wanted = needed(&plain).chain(columns.iter().map(|column| column.metric));
+    let mut aggregate = Aggregate::new(setup, plain.entry.metrics, wanted);
+    outcomes.iter().for_each(|outcome| aggregate.add(outcome, setup));
+    (seeds > 0).then_some((plain, aggregate))
+}
+
+impl Table {
+    /// The table of these points, with the metrics that limits name, and those of single regions if wanted.
+    pub(crate) fn of(
+        findings: &Findings<'_>,
+        points: &[usize],
+        [with_regions, with_baseline]: [bool; 2],
+    ) -> Self {
+        let expectations =
+            findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
+        let limited: Vec<&'static str> = expectations
+            .filter_map(|expectation| match expectation.claim {
+                Claim::Metric { metric, .. } if of_place(metric.name).is_none() => {
+                    Some(metric.name)
+                }
+                _ => None,
+            })
+            .collect();
+        let mut declared: Vec<Column> =
+            points.iter().flat_map(|at| columns::declared(&findings.plan.points[*at])).collect();
+        let regional =
+            findings.metrics.iter().filter(|metric| with_regions && of_place(metric).is_some());
+        declared.extend(regional.map(|metric| columns::of_metric(metric)));
+        let mut columns = columns::merged(limited.iter().copied(), &declared);
+        let is_limited = limited.contains(&UNAVAILABLE);
+        let cells = |of: (&Point, &Aggregate), columns: &[Column]| -> Vec<Cell> {
+            columns.iter().map(|column| cell(column, of, is_limited)).collect()
+        };
+        let of_point = |at: usize| (&findings.plan.points[at], &findings.aggregates[at]);
+        columns.retain(|column| {
+            let all: Vec<Cell> =
+                points.iter().map(|at| cell(column, of_point(*at), is_limited)).collect();
+            columns::is_shown(column, all.iter())
+        });
+        let baseline = with_baseline.then(|| baseline(findings, &columns)).flatten();
+        Self {
+            rows: points.iter().map(|at| (*at, cells(of_point(*at), &columns))).collect(),
+            baseline: baseline
+                .map(|(point, aggregate)| (aggregate.runs, cells((&point, &aggregate), &columns))),
+            columns,
+        }
+    }
+
+    /// The first column that the faults made worse by more than so few seeds explain, with the factor.
+    pub(crate) fn slowdown(&self) -> Option<(&Column, f64)> {
+        let ((seeds, plain), (_, faulty)) = (self.baseline.as_ref()?, self.rows.first()?);
+        let least = if *seeds < BASELINE_SEEDS { 4.0 } else { 2.0 };
+        self.columns.iter().zip(plain.iter().zip(faulty)).find_map(|(column, (plain, faulty))| {
+            let factor = faulty.value()? / plain.value().filter(|value| *value > 0.0)?;
+            (factor >= least && !columns::is_mean(column)).then_some((column, factor))
+        })
+    }
+}

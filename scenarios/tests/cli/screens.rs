@@ -1,0 +1,241 @@
+//! First screens: one layout for every protocol, and the words that people type.
+
+use rayon::prelude::*;
+use scenarios::registry;
+use scenarios::scenario::of_text;
+
+use crate::driver::{Desk, Said};
+
+const FAULTS: [&str; 5] = ["", "crash=1", "partition=minority for=2s", "loss=10%", "lie=1"];
+
+/// Two protocols of each family that has two, or else two settings.
+const COMPARISONS: [(&str, &str); 12] = [
+    ("raft", "raft pbft"),
+    ("raft-kv", "raft-kv epaxos"),
+    ("abd", "abd quorum-store"),
+    ("swim", "swim heartbeat"),
+    ("gossip", "gossip plumtree"),
+    ("bracha", "bracha nodes=4,7"),
+    ("crdt", "crdt protocol.sync=state,delta"),
+    ("anti-entropy", "anti-entropy period=50ms,200ms"),
+    ("voting", "voting ben-or"),
+    ("concession", "concession alternating-offers"),
+    ("delphi", "delphi degroot"),
+    ("secure-messaging", "secure-messaging nodes=6,7"),
+];
+
+fn run(desk: &Desk, line: &str) -> Said {
+    desk.synod(&line.split_whitespace().collect::<Vec<_>>())
+}
+
+/// What is wrong with a screen of a protocol's family.
+fn flaws(protocol: &str, said: &Said) -> Vec<String> {
+    let scenario = of_text("columns", &format!("protocol = \"{protocol}\""))
+        .unwrap_or_else(|_| panic!("{protocol}"));
+    let fixed =
+        scenario.points[0].simulation.columns().iter().filter(|column| column.absent.is_some());
+    let mut flaws: Vec<String> = Vec::new();
+    if !(2..=4).contains(&fixed.clone().count()) {
+        flaws.push("not two to four fixed columns".to_owned());
+    }
+    flaws.extend(
+        fixed
+            .filter(|column| !said.out.contains(column.label))
+            .map(|it| format!("no column {}", it.label)),
+    );
+    let is_command = |line: &str| {
+        ["next ", "results ", "report ", "minimal "].iter().any(|head| line.starts_with(head))
+    };
+    let lines = said.out.lines().chain(said.err.lines());
+    flaws.extend(
+        lines
+            .filter(|line| line.chars().count() > 80 && !is_command(line))
+            .map(|it| format!("too wide: {it}")),
+    );
+    if !["PASS", "FAIL", "UNDECIDED"]
+        .iter()
+        .any(|word| said.out.lines().nth(1).is_some_and(|line| line.contains(word)))
+    {
+        flaws.push("the second line is no verdict".to_owned());
+    }
+    for part in [
+        "  ·  ",
+        "not measured",
+        "in points.csv",
+        "Decisive",
+        "promise",
+        "for good",
+        "42949",
+        " { ",
+        "Some(",
+    ] {
+        flaws.extend(said.out.contains(part).then(|| format!("it says `{part}`")));
+    }
+    flaws
+}
+
+/// The words of the next command, as a shell would split them.
+fn next(said: &Said) -> Vec<String> {
+    let line =
+        said.out.lines().find_map(|line| line.strip_prefix("next     synod ")).unwrap_or_default();
+    let parts = line.split('\'').enumerate();
+    let words = |(at, part): (usize, &str)| -> Vec<String> {
+        if at % 2 == 1 {
+            vec![part.to_owned()]
+        } else {
+            part.split_whitespace().map(str::to_owned).collect()
+        }
+    };
+    parts.flat_map(words).collect()
+}
+
+#[test]
+fn every_protocol_has_the_screen_of_its_family() {
+    let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
+    let of_protocol = |name: &&str| {
+        let (desk, mut wrong) = (Desk::new(&format!("screen-{name}")), Vec::new());
+        for fault in FAULTS {
+            let said = run(&desk, &format!("protocol:{name} {fault} seeds=0..2 --no-figures"));
+            let mut flaws = flaws(name, &said);
+            let mut words = next(&said);
+            // The parser reads all words before it finds the request for help.
+            let is_run = fault == "crash=1" && COMPARISONS.iter().any(|(first, _)| first == name);
+            words.extend((!is_run).then(|| "--help".to_owned()));
+            let followed = desk.synod(&words.iter().map(String::as_str).collect::<Vec<_>>());
+            flaws.extend(
+                (words.len() < 2 || (2..=4).contains(&followed.code))
+                    .then(|| format!("next: {}", followed.err)),
+            );
+            wrong.extend(
+                (!flaws.is_empty()).then(|| format!("{name} {fault}: {flaws:?}\n{}", said.out)),
+            );
+        }
+        wrong
+    };
+    let wrong: Vec<String> = names.par_iter().flat_map_iter(of_protocol).collect();
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_family_is_compared_in_its_columns() {
+    COMPARISONS.par_iter().for_each(|(protocol, sides)| {
+        let said = run(
+            &Desk::new(&format!("compared-{protocol}")),
+            &format!("compare {sides} seeds=0..2"),
+        )
+        .exits(0);
+        assert_eq!(flaws(protocol, &said), [""; 0], "{}", said.out);
+        assert!(
+            !said.out.contains("better") && !said.out.contains("beats"),
+            "two runs rank nothing: {}",
+            said.out
+        );
+    });
+}
+
+#[test]
+fn a_comparison_names_the_price_of_a_gain() {
+    let desk = Desk::new("trade-off");
+    let said = desk.says(
+        "compare swim heartbeat loss=30% crash=1 seeds=0..20",
+        0,
+        "Trade-off: heartbeat beats swim in detection time",
+    );
+    assert!(
+        said.out
+            .split("but is worse in")
+            .nth(1)
+            .is_some_and(|rest| rest.contains("false positives")),
+        "{}",
+        said.out
+    );
+    desk.says("compare bracha nodes=4,7 seeds=0..40", 0, "nodes=4 is better than nodes=7");
+}
+
+#[test]
+fn mixed_results_lead_with_their_boundary() {
+    let desk = Desk::new("boundary");
+    desk.says(
+        "raft nodes=2,3,4,5 crash=2 rate=10/s seeds=0..2 --no-figures",
+        11,
+        "FAIL at 2 to 4 nodes, PASS at 5",
+    );
+    desk.says("generals/oral-three-generals seeds=0..2 --no-figures", 0, "FAIL (expected)");
+    desk.says(
+        "voting seeds=0..100 --no-figures",
+        0,
+        "0 of 100 failed; below 3.7 % with 95 % confidence",
+    );
+}
+
+#[test]
+fn a_fault_is_shown_beside_no_fault_and_with_its_cause() {
+    let desk = Desk::new("baseline");
+    let said = desk.says(
+        "pbft partition=minority for=2s seeds=0..5 --no-figures",
+        0,
+        "3 of 5 nodes are no quorum of 4",
+    );
+    assert!(
+        said.out.contains("no fault (n=1)") && said.out.contains("0 of 5 failed"),
+        "{}",
+        said.out
+    );
+    assert_eq!(
+        desk.text("results/latest/runs.csv").lines().count(),
+        6,
+        "the row without a fault is not stored"
+    );
+    desk.says("oral_messages loss=30% seeds=0..10 --no-figures", 10, "it needs synchrony");
+}
+
+#[test]
+fn other_spellings_ask_the_same() {
+    let desk = Desk::new("spellings");
+    let answer = |line: &str| run(&desk, &format!("{line} rate=5/s --seed 1")).exits(0).out;
+    let plain = answer("multi-paxos nodes=3 loss=5%");
+    for line in [
+        "Paxos nodes = 3 loss=5 %",
+        "MULTI-PAXOS --nodes 3 --loss=5%",
+        "paxos agents=3 Loss=5%",
+        "paxos nodes 3 loss:5%",
+    ] {
+        assert_eq!(answer(line), plain, "{line}");
+    }
+    desk.says("raft seeds=20", 2, "synod raft seeds=0..20");
+    desk.says("2pc", 2, "no two-phase commit");
+    desk.says(
+        "raft regions=us-east-1,europe-west3,japaneast --seed 1",
+        0,
+        "us-east-1 as washington",
+    );
+    desk.says("raft regions=us-east-1,eu-west-1", 3, "round_trip");
+    desk.says(
+        "heartbeat timeout=4s --seed 1",
+        0,
+        "timeout sets workload.timeout; for that of heartbeat, write protocol.timeout=4s",
+    );
+    desk.says(
+        "compare raft like=paper,etcd --by like rate=5/s seeds=0..2",
+        0,
+        "etcd: check_quorum=true",
+    );
+    desk.synod(&["voting", "rule=quorum(1/2, plurality)", "--seed", "1"]).exits(0);
+}
+
+#[test]
+fn a_word_is_explained_once() {
+    let desk = Desk::new("explained");
+    assert!(run(&desk, "explain heartbeat").out.starts_with("heartbeat  membership"));
+    for (word, part) in
+        [("lease", "protocol.reads"), ("sync", "1ms..5ms"), ("veto", "ranks it last")]
+    {
+        let said = desk.says(&format!("explain {word}"), 0, part);
+        assert!(
+            said.out.lines().count() < 12
+                && said.out.lines().all(|line| line.chars().count() <= 80),
+            "{}",
+            said.out
+        );
+    }
+}
