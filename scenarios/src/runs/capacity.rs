@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::prelude::*;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::json;
-#[cfg(feature = "command-line")]
 use sim_core::outcome::Verdict;
 use sim_core::outcome::{Measure, Metrics};
 
@@ -63,7 +62,6 @@ fn requests(aggregate: &Aggregate) -> f64 {
 
 /// Whether a point without faults keeps up with its load, whatever was varied: `Some(None)` if the load is too
 /// short to tell. Lost messages also make a leader back off, so there only an axis over the rate asks this.
-#[cfg(feature = "command-line")]
 pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bool>> {
     let setup = point.simulation.setup();
     let is_fault_free =
@@ -76,7 +74,6 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
 }
 
 /// Whether requests pile up at a point without faults.
-#[cfg(feature = "command-line")]
 pub(crate) fn is_overloaded(point: &Point, aggregate: &Aggregate) -> bool {
     keeps_up(point, aggregate) == Some(Some(false))
 }

@@ -11,6 +11,7 @@ pub mod sample;
 pub mod sweep;
 pub mod precision;
 pub mod results;
+#[cfg(feature = "command-line")]
 pub(crate) mod capacity;
 #[cfg(feature = "command-line")]
 pub mod plan_file;
