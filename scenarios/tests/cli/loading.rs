@@ -42,7 +42,7 @@ fn ambiguous_names_follow_one_rule() {
                     "{line}: {first}"
                 );
                 assert!(
-                    first.ends_with(&format!("the protocol is protocol:{name}")),
+                    first.contains(&format!("; the protocol is protocol:{name}")),
                     "{line}: {first}"
                 );
             }
