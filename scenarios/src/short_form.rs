@@ -18,16 +18,19 @@ use self::inherited::Inherited;
 pub(crate) use self::repair::repaired;
 use self::word::{Word, is_varied};
 use crate::catalog::{self, PROTOCOL, Prefer};
+use crate::derived::OPINIONS;
 use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
 use crate::layers::key_of;
-use crate::point::{self, inline};
+use crate::point::{self, Point, inline};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::setting_names::LISTS;
 
 /// What liars do, unless their fault says it.
 const STRATEGY: &str = "adversary.strategy";
 
+/// Lists of names, which stay text even where they look like numbers.
+const NAMES: [&str; 3] = ["workload.panel", "workload.options", "workload.opinions"];
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
 
@@ -135,6 +138,10 @@ pub(crate) fn write_out(
     let paths = overrides.set.iter().chain(&overrides.over).map(|it| key_of(it).to_owned());
     let paths: Vec<String> = paths.chain(flagged).collect();
     inherited.lift(&paths, &mut overrides);
+    let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
+    if asks_for_rule || meant.iter().any(Word::is_byzantine) {
+        overrides.set.extend(disagreement(&references, &paths, asks_for_rule));
+    }
     // Seeds that are named are all run.
     if paths.iter().any(|path| path == "sweep.seeds") {
         taken.extend(words.iter().position(|word| word == "--quick"));
@@ -222,6 +229,27 @@ fn unchanged(reference: &str) -> Option<Scenario> {
     scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?.0.pop()
 }
 
+/// The settings under which agents disagree, if all scenarios are decisions that say nothing of opinions. Among
+/// agents that agree, neither a rule nor a Byzantine agent makes a difference.
+fn disagreement(references: &[String], paths: &[String], asks_for_rule: bool) -> Vec<String> {
+    let firsts: Vec<Option<Point>> =
+        references.iter().map(|it| unchanged(it)?.points.into_iter().next()).collect();
+    let is_said = |key: &str| {
+        let path = format!("workload.{key}");
+        paths.iter().any(|it| it.starts_with(&path))
+            || firsts.iter().flatten().any(|it| it.document().at(&path).is_some())
+    };
+    let is_vote =
+        |first: &Option<Point>| first.as_ref().is_some_and(|it| it.entry.problem == "decision");
+    if firsts.is_empty() || !firsts.iter().all(is_vote) || OPINIONS.into_iter().any(is_said) {
+        return Vec::new();
+    }
+    // All rules agree about two options.
+    let options =
+        (asks_for_rule && !is_said("options")).then_some(r#"workload.options=["a", "b", "c"]"#);
+    options.into_iter().chain(["workload.impartial=true"]).map(str::to_owned).collect()
+}
+
 /// The paths of nodes and faults that `--set` and `--over` change, and of what follows from them.
 fn flagged_paths(words: &[OsString]) -> Vec<String> {
     let arguments = words.windows(2).filter(|pair| pair[0] == "--set" || pair[0] == "--over");
@@ -243,7 +271,17 @@ fn options(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
                     && !value.starts_with(['[', '{', '"']) =>
             {
                 let item = |text: &str| {
-                    text.trim().parse::<i64>().map_or_else(|_| json!(text.trim()), Into::into)
+                    let number = text
+                        .trim()
+                        .parse::<f64>()
+                        .ok()
+                        .filter(|it| it.is_finite() && !NAMES.contains(&&**path));
+                    let other = || number.map_or_else(|| json!(text.trim()), Into::into);
+                    text.trim()
+                        .parse::<i64>()
+                        .ok()
+                        .filter(|_| number.is_some())
+                        .map_or_else(other, Into::into)
                 };
                 let lists: Vec<String> = value
                     .split_terminator(';')

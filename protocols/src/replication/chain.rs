@@ -187,9 +187,8 @@ impl Invariants {
             let (known, other) = first;
             let verb =
                 if property == COMMITTED_AGREEMENT { "committed" } else { "has a quorum for" };
-            let witness = || {
-                format!("{node} {verb} block {block:016x} {place} {number}, but {other} {verb} {known:016x}")
-            };
+            let witness =
+                || format!("{node} {verb} one block {place} {number}, but {other} {verb} another");
             (known != block).then(|| Violation { property, witness: witness() })
         })
     }

@@ -45,6 +45,11 @@ pub(crate) fn breaks<P: Protocol>(
 #[inline(never)]
 fn played<P: Protocol>(test: &mut TestCluster<P>) -> (Vec<&'static str>, String) {
     test.conclude();
+    for violation in test.violations() {
+        let is_debug =
+            [" { ", "Some(", "None", "42949"].iter().any(|it| violation.witness.contains(it));
+        assert!(!is_debug, "debug output in a witness: {}", violation.witness);
+    }
     (broken(test), test.transcript().to_owned())
 }
 

@@ -582,7 +582,9 @@ fn released(metrics: &'static [Metric]) -> &'static [Metric] {
         "jury_pool_hostile_count",
     ];
     let last = metrics.iter().rposition(|metric| LAST.contains(&metric.name));
-    // The directory had none.
-    let is_new = metrics.first().is_some_and(|metric| metric.name == "directory_convergence_ms");
+    // The directory and the broadcast had none.
+    let is_new = metrics
+        .first()
+        .is_some_and(|metric| ["directory_convergence_ms", "missed_ratio"].contains(&metric.name));
     last.map_or(if is_new { &[] } else { metrics }, |last| &metrics[..=last])
 }

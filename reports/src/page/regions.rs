@@ -56,7 +56,7 @@ fn told(runs: &Runs, point: &Point, place: &OfPlace) -> Option<String> {
         Place::InTime => {
             // Rounded down, since 100 % says that none was late.
             let share = (Statistic::Mean.of(metric, &sample).0? * 1000.0 + 1e-9).floor() / 10.0;
-            return Some(format!("in time {share}\u{a0}%"));
+            return Some(format!("within deadline {share}\u{a0}%"));
         }
         Place::Outage => "outage",
         Place::Latency => "latency",

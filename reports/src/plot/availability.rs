@@ -123,7 +123,7 @@ impl ServiceRow {
             Some(format!(", p{percentile} {longer}{} ms", rough(self.at(percentile)?)))
         });
         let (ok, due) = (self.ok_count, self.due_count);
-        format!("{from}–{to} s: {ok} of {due} in time{}", latency.collect::<String>())
+        format!("{from}–{to} s: {ok} of {due} within the deadline{}", latency.collect::<String>())
     }
 }
 
@@ -205,13 +205,14 @@ impl<'a> View<'a> {
 
     fn description(&self) -> String {
         let ok: u64 = self.buckets().map(|bucket| bucket.ok_count).sum();
-        let mut text = format!("{ok} of {} operations were answered in time.", self.due());
+        let mut text =
+            format!("{ok} of {} operations were answered within the deadline.", self.due());
         if let Some(worst) = self.buckets().min_by(|a, b| a.ok_percent().total_cmp(&b.ok_percent()))
         {
             let within = if worst.region.is_empty() { "" } else { " in " };
             let [from, share] = [worst.seconds()[0], worst.ok_percent()].map(rough);
             text += &format!(
-                " The worst bucket begins at {from} s with {share} % answered in time{within}{}.",
+                " The worst bucket begins at {from} s with {share} % within the deadline{within}{}.",
                 worst.region
             );
         }
@@ -246,7 +247,7 @@ impl<'a> View<'a> {
 
     fn paint_ok(&self, sheet: &Sheet<'_>, rect: Rect, time: &Scale) -> Drawn {
         self.faults.hatch(sheet, rect)?;
-        let y = (&Scale::percent(), "requests answered in time (%)");
+        let y = (&Scale::percent(), "requests within the deadline (%)");
         let mut panel = Panel::new(sheet, rect, (time, None), y)?;
         for (place, rows) in self.regions.things.iter().enumerate() {
             for steps in stretches(rows.iter().map(|row| (row.seconds(), Some(row.ok_percent())))) {

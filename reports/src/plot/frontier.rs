@@ -51,7 +51,7 @@ pub struct Worst {
 }
 
 const PANELS: [&str; 2] =
-    ["Safety: runs that broke a promise", "Liveness: runs with requests left unanswered"];
+    ["Safety: runs with a violation", "Liveness: runs with requests left unanswered"];
 const CELL_HEIGHT: f64 = 50.0;
 const ROW_LABELS: f64 = 76.0;
 
@@ -89,7 +89,7 @@ impl Frontier {
             let within = broken.clone().filter(|cell| cell.within[kind]).count();
             let what = ["Safety", "Liveness"][kind];
             format!(
-                "{what} broke in {} of {} cells, {within} of them within the assumptions.",
+                "{what} was violated in {} of {} cells, {within} of them within the assumptions.",
                 broken.count(),
                 self.cells.len()
             )

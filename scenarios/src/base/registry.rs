@@ -134,6 +134,12 @@ pub(crate) fn caveat(entry: &Entry) -> Option<String> {
     own.get("x-caveat")?.as_str().map(str::to_owned)
 }
 
+/// How many nodes of a protocol are no agents: the authority, the log keeper and the broker of secure messaging.
+#[cfg(feature = "command-line")]
+pub(crate) fn services(entry: &Entry) -> u32 {
+    if entry.problem == "secure_messaging" { 3 } else { 0 }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -157,9 +157,10 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 36] = [
+pub(crate) const KEYS: [&str; 37] = [
     "adversary",
     "allow_unsafe",
+    "answer",
     "append",
     "budget",
     "chart",
@@ -208,7 +209,14 @@ pub(crate) fn is_reserved(word: &str) -> bool {
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
 #[cfg(feature = "command-line")]
-pub(crate) const LISTS: [&str; 6] = [
+pub(crate) const LISTS: [&str; 13] = [
+    "workload.panel",
+    "workload.thinking",
+    "workload.tokens",
+    "workload.price",
+    "protocol.roster",
+    "protocol.voters.weights",
+    "protocol.voters.veto",
     "protocol.environment",
     "network.regions",
     "workload.options",

@@ -95,6 +95,9 @@ pub fn conclude(
         let mut document = json!(manifest);
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
+        if let Some(held_out) = pool(jobs)?.install(|| findings.held_out()) {
+            document["held_out"] = json!(held_out);
+        }
         return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
     };
     screen.print(terminal)?;

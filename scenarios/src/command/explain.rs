@@ -151,7 +151,7 @@ fn about(plan: &Plan, scenario: &Scenario, first: &Point, sources: &Sources) -> 
         line(format!("expects   {}  # {}", expectation, sources.describe(expectation.origin)));
     }
     let contract = first.simulation.contract();
-    line(format!("promises  {}", contract.promise.0.join(", ")));
+    line(format!("checked   {}", contract.promise.0.join(", ")));
     line(format!("safe      {}", safe(first.simulation.as_ref())));
     line(format!("live      after the faults, {}", live(first.simulation.as_ref())));
     for allowed in &first.allowed {

@@ -315,7 +315,7 @@ fn answer(found: &Frontier, all: usize) -> String {
                 "it was not seen to break in any of {cells} cells within what the protocol tolerates"
             ),
             (broken, cells) => {
-                format!("it broke in {broken} of {cells} cells within what the protocol tolerates")
+                format!("it failed in {broken} of {cells} cells within what the protocol tolerates")
             }
         };
         let unjudged = cells().filter(|cell| cell.worst[kind].broken.total == 0).count();

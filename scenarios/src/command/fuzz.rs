@@ -73,7 +73,7 @@ pub(crate) fn fuzz_with(
     let Effort { runs, events } = effort;
     let Some(found) = found else {
         let said = format!(
-            "No promise was broken within its assumptions in {runs} runs with {events} events. That proves nothing; \
+            "No violation within the fault model in {runs} runs with {events} events. That proves nothing; \
              --events allows more."
         );
         if format == Format::Json {

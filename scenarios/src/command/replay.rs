@@ -208,7 +208,7 @@ fn judged_anew(was: &str, outcome: &Outcome) -> ReplayReport {
         outcome.events
     );
     let details = json!({ "part": "judgement", "expected": was, "got": is.word() });
-    ReplayReport { alike: true, word: "judged anew", lines: vec![line], details }
+    ReplayReport { alike: true, word: "checked anew", lines: vec![line], details }
 }
 
 /// What is known of the event that was expected, and all that is known of the one that came.
@@ -239,7 +239,7 @@ fn diverged(was: &RunFile, is: &RunFile, trace: &Trace, event: u64) -> ReplayRep
 impl Rerun {
     /// As `synod run` exits; a run that went another way is worse than most.
     fn code(&self) -> u8 {
-        if self.told.word == "judged anew" {
+        if self.told.word == "checked anew" {
             return 0;
         }
         let (_, evaluated) = alone(&self.scenario, &self.point, &self.outcome);

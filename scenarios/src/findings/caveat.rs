@@ -28,6 +28,10 @@ pub(crate) enum Caveat {
         scenario: String,
         bug: String,
     },
+    /// Voters have a veto, and the rule does not count it.
+    IgnoredVeto {
+        rule: String,
+    },
     /// The settings give up a guarantee, which was checked all the same.
     NotGuaranteed {
         property: &'static str,
@@ -90,6 +94,14 @@ fn push_new(all: &mut Vec<Caveat>, caveat: Caveat) {
     }
 }
 
+fn rule_without_veto(point: &Point) -> Option<String> {
+    let config = (point.entry.name == "voting")
+        .then(|| serde_json::to_value(point.simulation.config()))?
+        .ok()?;
+    let rule = config["rule"].as_str().filter(|rule| !rule.contains("veto("))?;
+    config["voters"]["veto"].get(0).map(|_| rule.to_owned())
+}
+
 /// What every result of these points must say of them.
 pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
     let mut all = Vec::new();
@@ -97,6 +109,9 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         for setting in &point.allowed {
             let (scenario, setting) = (clean(&point.scenario), setting.clone());
             push_new(&mut all, Caveat::UnsafeSetting { scenario, setting });
+        }
+        if let Some(rule) = rule_without_veto(point) {
+            push_new(&mut all, Caveat::IgnoredVeto { rule });
         }
         if let Some(bug) = point.simulation.setup().mutant.clone() {
             push_new(&mut all, Caveat::PlantedBug { scenario: clean(&point.scenario), bug });

@@ -23,6 +23,12 @@ pub(crate) enum Cell {
     Value { middle: Observation, worst: Option<Observation> },
     /// The options that were decided, each with its share of the runs, the most frequent first.
     Options(Vec<(String, f64)>),
+    /// So many of so many recorded questions.
+    Questions { hits: u64, of: u64 },
+    /// So many of so many runs violate a property.
+    Violations { hits: u64, of: u64 },
+    /// The agents decided differently in so many of so many runs.
+    Split { hits: u64, of: u64 },
 }
 
 /// An outage in which no deadline was missed.
@@ -42,10 +48,43 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         let stale = columns.iter_mut().filter(|column| column.metric == "stale_reads_ratio");
         stale.for_each(|column| column.absent = Some("no read"));
     }
+    if let Some(answers) = &point.answers {
+        for column in &mut columns {
+            column.label = match column.metric {
+                "tokens_count" => "total tokens",
+                "price_units" => "total cost",
+                _ => column.label,
+            };
+        }
+        // Without recorded times, a decision takes as long as the network.
+        let has_times =
+            point.simulation.workload().ready_after.is_some() || !answers.table().nanos.is_empty();
+        columns.retain(|column| has_times || !column.metric.ends_with("_ms"));
+        columns.retain(|column| !["msgs_count", "condorcet_ratio"].contains(&column.metric));
+    }
+    if has_default(point) {
+        let open = columns.iter_mut().filter(|column| column.metric == UNDECIDED);
+        open.for_each(|column| column.label = "by default");
+    }
     if point.simulation.setup().cost.tokens.is_some() {
         columns.push(Column::occasional("tokens", "tokens_count"));
     }
     columns
+}
+
+/// The share of the runs of a vote without a decision.
+pub(crate) const UNDECIDED: &str = "undecided_ratio";
+/// The share of its runs with the correct decision.
+pub(crate) const RIGHT: &str = "right_ratio";
+
+/// Whether an option holds where a vote stays open.
+pub(crate) fn has_default(point: &Point) -> bool {
+    point.entry.problem == "decision" && point.document().at("workload.default").is_some()
+}
+
+/// Whether the decisions of a point are right or wrong.
+pub(crate) fn has_truth(point: &Point) -> bool {
+    point.simulation.columns().iter().any(|column| column.metric == RIGHT)
 }
 
 /// The column of a metric that was asked for by name.
@@ -120,6 +159,11 @@ impl Cell {
         sample: &[Observation],
         (point, runs): (Option<&Point>, u64),
     ) -> Self {
+        if point.is_some_and(|point| point.answers.is_some())
+            && let Some(cell) = Self::of_questions(column, sample)
+        {
+            return cell;
+        }
         let badness = badness(column.metric);
         let worse = |one: Observation, next| if badness(next) > badness(one) { next } else { one };
         let middle = if is_mean(column) {
@@ -140,10 +184,32 @@ impl Cell {
         }
     }
 
+    /// Recorded questions are counted, as one would count them in their table.
+    fn of_questions(column: &Column, sample: &[Observation]) -> Option<Self> {
+        let mut values: Vec<f64> = sample.iter().map(|seen| seen.value).collect();
+        let (count, sum) = (values.len(), values.iter().sum::<f64>());
+        let value = match column.metric {
+            _ if values.is_empty() => return None,
+            RIGHT | UNDECIDED | "wrong_ratio" | "best_agent_right_ratio" => {
+                return Some(Self::Questions { hits: sum as u64, of: count as u64 });
+            }
+            "tokens_count" | "price_units" => sum,
+            "decision_ms" => {
+                values.sort_by(f64::total_cmp);
+                f64::midpoint(values[(count - 1) / 2], values[count / 2])
+            }
+            _ => return None,
+        };
+        Some(Self::Value { middle: Observation { value, censored: false }, worst: None })
+    }
+
     /// Its value, if it has one that was seen to its end.
     pub(crate) const fn value(&self) -> Option<f64> {
         match self {
             Self::Value { middle: Observation { value, censored: false }, .. } => Some(*value),
+            Self::Questions { hits, of } | Self::Violations { hits, of } => {
+                Some(*hits as f64 / *of as f64)
+            }
             _ => None,
         }
     }
@@ -158,9 +224,13 @@ fn options(sample: &[Observation], point: Option<&Point>, runs: u64) -> Vec<(Str
         }
     }
     counts.sort_by_key(|(index, count)| (std::cmp::Reverse(*count), *index));
+    let recorded = point.and_then(|point| point.answers.as_ref());
     let resolved = point.map(Point::resolved).unwrap_or_default();
     let name = |index: usize| {
-        let named = resolved["workload"]["options"][index].as_str();
+        let named = match recorded {
+            Some(answers) => answers.table().texts.get(index).map(String::as_str),
+            None => resolved["workload"]["options"][index].as_str(),
+        };
         named.map_or_else(|| format!("option {index}"), str::to_owned)
     };
     counts.into_iter().map(|(index, count)| (name(index), count as f64 / runs as f64)).collect()

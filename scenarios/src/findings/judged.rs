@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::Fault;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
-use sim_core::target::Target;
+use sim_core::target::{Target, Targets};
 
 use crate::aggregate::{Aggregate, Tested};
 use crate::plan::Plan;
@@ -177,16 +177,7 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
         Fault::Crash { target, .. } | Fault::Pause { target } => target,
         _ => return None,
     };
-    let size = |target: &Target| match target {
-        Target::Node(_) | Target::Leader => Some(1),
-        Target::Random(count) => Some(*count),
-        Target::Zone(zone) => Some(setup.network.regions.get(zone)?.len() as u32),
-        Target::Minority => Some(cluster.minority()),
-        Target::Majority => Some(cluster.majority()),
-        Target::All => Some(cluster.n),
-        _ => None,
-    };
-    let out: u32 = targets.0.iter().map(size).sum::<Option<u32>>()?.min(cluster.n);
+    let out = size(targets, point)?;
     let is_cut = matches!(spec.fault, Fault::Partition { .. });
     let left = if is_cut { out.max(cluster.n - out) } else { cluster.n - out };
     let quorum = cluster.n.checked_sub(simulation.contract().liveness.faulty)?;
@@ -198,4 +189,19 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
     let is_of_cluster =
         point.entry.about.is_service && point.resolved()["protocol"].get("copies").is_none();
     (is_known && is_of_cluster && left < quorum).then_some((left, quorum))
+}
+
+/// How many nodes these are, if the scenario alone says so.
+pub(super) fn size(targets: &Targets, point: &Point) -> Option<u32> {
+    let (setup, cluster) = (point.simulation.setup(), point.simulation.setup().cluster());
+    let size = |target: &Target| match target {
+        Target::Node(_) | Target::Leader => Some(1),
+        Target::Random(count) => Some(*count),
+        Target::Zone(zone) => Some(setup.network.regions.get(zone)?.len() as u32),
+        Target::Minority => Some(cluster.minority()),
+        Target::Majority => Some(cluster.majority()),
+        Target::All => Some(cluster.n),
+        _ => None,
+    };
+    Some(targets.0.iter().map(size).sum::<Option<u32>>()?.min(cluster.n))
 }

@@ -28,6 +28,10 @@ pub(crate) mod sweep;
 #[cfg(feature = "command-line")]
 pub(crate) mod table;
 #[cfg(feature = "command-line")]
+pub(crate) mod sentences;
+#[cfg(feature = "command-line")]
+pub(crate) mod panels;
+#[cfg(feature = "command-line")]
 pub(crate) mod ranking;
 #[cfg(feature = "command-line")]
 pub(crate) mod compared;

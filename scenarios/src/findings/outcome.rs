@@ -36,7 +36,8 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
 /// The witness with the names that the scenario gives its options: who "decided B" decided "B (Vue)".
 pub(crate) fn with_options(witness: &str, point: &Point) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
-    if !BEFORE.iter().any(|word| witness.contains(word)) {
+    // The letters of recorded answers differ from question to question.
+    if point.answers.is_some() || !BEFORE.iter().any(|word| witness.contains(word)) {
         return witness.to_owned();
     }
     let resolved = point.resolved();

@@ -94,6 +94,7 @@ impl Ranking {
         };
         let mut declared: Vec<Column> =
             firsts.iter().flatten().flat_map(columns::declared).collect();
+        declared.retain(|column| !column.is_property);
         if declared.is_empty() {
             declared.extend(Column::OF_SERVICES);
         }

@@ -1,13 +1,17 @@
 //! What a sweep showed. It is computed once, and every output only formats it.
 
+use std::sync::OnceLock;
+
 use reports::stats::Proportion;
 use sim_core::outcome::Verdict;
 
 use super::caveat::{self, Caveat};
 use super::classes::Classes;
+use super::columns::{has_default, has_truth};
 use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::judged::properties;
+use super::panels::{self, HeldOut};
 use crate::aggregate::{Aggregate, Requests};
 use crate::capacity::{is_overloaded, keeps_up};
 use crate::diagnostic::clean;
@@ -40,6 +44,7 @@ pub(crate) struct Findings<'a> {
     pub(crate) caveats: Vec<Caveat>,
     /// The exit code.
     pub(crate) code: u8,
+    held_out: OnceLock<Option<HeldOut>>,
 }
 
 /// The answer to the question of a sweep.
@@ -161,6 +166,7 @@ impl<'a> Findings<'a> {
             headline: None,
             caveats: Vec::new(),
             code: forgiven(code, no_fail),
+            held_out: OnceLock::new(),
         };
         if findings.runs() < plan.runs() {
             // What an interrupted sweep leaves open is open because it was interrupted.
@@ -181,6 +187,11 @@ impl<'a> Findings<'a> {
         }
         findings.caveats = findings.find_caveats(&leading);
         findings
+    }
+
+    /// The best panels of recorded agents. They take runs of their own, which are made when first asked for.
+    pub(crate) fn held_out(&self) -> Option<&HeldOut> {
+        self.held_out.get_or_init(|| panels::held_out(self)).as_ref()
     }
 
     /// The number of runs that were made.
@@ -264,7 +275,19 @@ impl<'a> Findings<'a> {
         if let Some(point) = points().find(|point| self.is_cut_off(*point)) {
             return Some(Unserved::CutOff { point });
         }
-        let runs: u64 = self.aggregates.iter().map(|it| it.requests.undecided_runs).sum();
+        // An open vote is a result like any other where the table sets it beside right and wrong ones.
+        let owes_decision = |at: &usize| {
+            let point = &self.plan.points[*at];
+            self.aggregates[*at].requests.undecided_runs > 0
+                && !(has_truth(point)
+                    || has_default(point)
+                    || !point.sentences.is_empty()
+                    || point.answers.is_some())
+        };
+        let runs: u64 = points()
+            .filter(owes_decision)
+            .map(|at| self.aggregates[at].requests.undecided_runs)
+            .sum();
         if runs > 0 {
             return Some(Unserved::NoDecision { runs });
         }
@@ -302,7 +325,9 @@ impl<'a> Findings<'a> {
             all.extend(caveat::unanswered(aggregates));
             all.extend(caveat::of_faults(plan, aggregates, false));
             all.extend(caveat::of_guarantees(aggregates));
-            all.extend(caveat::of_differences(leading, aggregates));
+            if plan.points.iter().all(|point| point.answers.is_none()) {
+                all.extend(caveat::of_differences(leading, aggregates));
+            }
         }
         if let Conclusion::LivenessUndecided { property: named } = self.conclusion {
             all.retain(

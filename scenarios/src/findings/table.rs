@@ -1,5 +1,6 @@
 //! The table of a sweep: its cells, and the same configuration without its faults.
 
+use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
 use rayon::prelude::*;
 use records::outage::{OUTAGE, UNAVAILABLE};
 use serde_json::json;
@@ -13,6 +14,7 @@ use super::sweep::Findings;
 use crate::aggregate::Aggregate;
 use crate::expect::Claim;
 use crate::guard::guarded;
+use crate::load::template::Template;
 use crate::point::{Point, build, settings};
 
 /// The most seeds of the row without faults, and the largest share of the runs that it may add.
@@ -32,11 +34,29 @@ pub(crate) struct Table {
 pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
     let of_service =
         [Metrics::OUTAGE, OUTAGE].into_iter().take(2 * usize::from(point.entry.about.is_service));
-    columns::declared(point).into_iter().map(|column| column.metric).chain(of_service)
+    let named: Vec<&str> = point.sentences.iter().flat_map(Template::metrics).collect();
+    let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
+    let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
+    measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote)
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
-fn cell(column: &Column, (point, aggregate): (&Point, &Aggregate), is_limited: bool) -> Cell {
+pub(super) fn cell(
+    column: &Column,
+    (point, aggregate): (&Point, &Aggregate),
+    is_limited: bool,
+) -> Cell {
+    let violations =
+        |property: &str| aggregate.properties.get(property).map(|it| (it.broken, aggregate.runs));
+    if column.is_property {
+        return violations(column.metric)
+            .map_or(Cell::Absent("not checked"), |(hits, of)| Cell::Violations { hits, of });
+    }
+    if column.metric == DECIDED_OPTION
+        && let Some((hits @ 1.., of)) = violations(AGREEMENT)
+    {
+        return Cell::Split { hits, of };
+    }
     let is_outage = column.metric == UNAVAILABLE || records::outage::is_of_region(column.metric);
     let metric = if column.metric == UNAVAILABLE { OUTAGE } else { column.metric };
     if of_place(metric).is_some()
@@ -66,7 +86,9 @@ fn baseline(findings: &Findings<'_>, columns: &[Column]) -> Option<(Point, Aggre
     let [point] = &findings.plan.points[..] else { return None };
     let (simulation, setup) = (&point.simulation, point.simulation.setup());
     let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never();
+    // A share of right decisions in ten runs says nothing.
     if !has_faults
+        || columns::has_truth(point)
         || setup.order.is_some()
         || !simulation.is_repeatable()
         || simulation.slowness() > 1
@@ -95,7 +117,10 @@ impl Table {
     ) -> Self {
         let expectations =
             findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
+        // A scenario with sentences of its own says what it is about, and its limits matter only if they fail.
+        let has_sentences = findings.plan.points.iter().all(|point| !point.sentences.is_empty());
         let limited: Vec<&'static str> = expectations
+            .filter(|_| !has_sentences || findings.unmet().is_some())
             .filter_map(|expectation| match expectation.claim {
                 Claim::Metric { metric, .. } if of_place(metric.name).is_none() => {
                     Some(metric.name)
@@ -109,6 +134,9 @@ impl Table {
             findings.metrics.iter().filter(|metric| with_regions && of_place(metric).is_some());
         declared.extend(regional.map(|metric| columns::of_metric(metric)));
         let mut columns = columns::merged(limited.iter().copied(), &declared);
+        if findings.plan.points.iter().any(Point::is_alone) {
+            columns.retain(|column| column.metric != "best_agent_right_ratio");
+        }
         let is_limited = limited.contains(&UNAVAILABLE);
         let cells = |of: (&Point, &Aggregate), columns: &[Column]| -> Vec<Cell> {
             columns.iter().map(|column| cell(column, of, is_limited)).collect()
@@ -117,7 +145,12 @@ impl Table {
         columns.retain(|column| {
             let all: Vec<Cell> =
                 points.iter().map(|at| cell(column, of_point(*at), is_limited)).collect();
+            // The sentence under the table says it once.
+            let is_said = column.metric == "best_agent_right_ratio"
+                && all.len() > 1
+                && all.iter().all(|it| *it == all[0]);
             columns::is_shown(column, all.iter())
+                && !(is_said && findings.plan.points[0].answers.is_none())
         });
         let baseline = with_baseline.then(|| baseline(findings, &columns)).flatten();
         Self {

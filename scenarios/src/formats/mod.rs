@@ -2,6 +2,7 @@
 
 pub mod sheet;
 pub(crate) mod input;
+pub(crate) mod answers;
 pub mod ballots;
 pub mod rows;
 pub mod topology;

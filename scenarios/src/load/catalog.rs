@@ -121,11 +121,28 @@ fn is_absence(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory)
 }
 
+/// The folder of the roles. Each has the name of a scenario of fixed size, which files of earlier releases extend.
+const ROLES: &str = "roles/";
+
+/// The built-in scenario that a file extends under this name: never a role, unless it names its folder.
+pub(crate) fn extended_name(reference: &str) -> String {
+    let name = reference.strip_prefix("catalog:").unwrap_or(reference);
+    let name = name.strip_suffix(".toml").unwrap_or(name);
+    let all = built_in();
+    let is_role = all.iter().any(|(full, _)| full.strip_prefix(ROLES) == Some(name));
+    let fixed = all
+        .iter()
+        .find(|(full, _)| !full.starts_with(ROLES) && full.rsplit('/').next() == Some(name));
+    fixed
+        .filter(|_| is_role)
+        .map_or_else(|| reference.to_owned(), |(full, _)| format!("catalog:{full}"))
+}
+
 fn by_name(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix("catalog:").unwrap_or(reference);
     let name = name.strip_suffix(".toml").unwrap_or(name);
     let all = built_in();
-    let exact = all.iter().find(|(full, _)| full == name);
+    let exact = all.iter().find(|(full, _)| full == name || full.strip_prefix(ROLES) == Some(name));
     let (name, text) = exact.or_else(|| {
         let mut last = all.iter().filter(|(full, _)| full.rsplit('/').next() == Some(name));
         last.next().filter(|_| last.next().is_none())
@@ -161,12 +178,15 @@ pub(crate) fn resolve(name: &str, prefer: Prefer) -> (String, Option<String>) {
     let scenario = if is_protocol && !Path::new(name).is_file() { by_name(name) } else { None };
     let Some(Found { shown: scenario, .. }) = scenario else { return (name.to_owned(), None) };
     let protocol = format!("{PROTOCOL}{name}");
-    if prefer == Prefer::Protocol && name != ROLE {
+    if name == ROLE {
+        return (name.to_owned(), None);
+    }
+    if prefer == Prefer::Protocol {
         let note = format!("{name} is the protocol; the scenario is {scenario}");
         return (protocol, Some(note));
     }
     let note = format!("{name} is the scenario {scenario}; the protocol is {protocol}");
-    (if name == ROLE { name.to_owned() } else { scenario }, Some(note))
+    (scenario, Some(note))
 }
 
 /// The shortest name for a reference in a command that prefers protocols.
@@ -183,6 +203,9 @@ fn by_protocol(reference: &str) -> Option<Found> {
     Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
 }
 
+/// The endings of tables of recorded answers. Such a file stands for a vote on them.
+const TABLES: [&str; 4] = ["csv", "tsv", "jsonl", "ndjson"];
+
 fn file(path: &Path) -> Result<Found, Error> {
     let shown = shown(path);
     // The handle is asked again: between the two questions a file can become something else.
@@ -191,8 +214,17 @@ fn file(path: &Path) -> Result<Found, Error> {
     if !metadata.is_file() {
         return Err(no_file(path, &metadata));
     }
-    let bytes = read_limited(file, &shown, path)?;
     let stem = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+    let is_table = path
+        .extension()
+        .is_some_and(|it| TABLES.iter().any(|known| it.eq_ignore_ascii_case(known)));
+    let bytes = if is_table {
+        let name =
+            toml::Value::from(path.file_name().unwrap_or_default().to_string_lossy().into_owned());
+        format!("protocol = \"voting\"\nworkload.answers = {name}\n").into_bytes()
+    } else {
+        read_limited(file, &shown, path)?
+    };
     text(shown, stem, bytes, Some(path.parent().unwrap_or(Path::new("")).to_owned()))
 }
 

@@ -21,6 +21,7 @@ pub(crate) use crate::values::settings_at;
 
 mod files;
 pub(crate) mod measured;
+mod answers;
 mod election;
 mod network;
 
@@ -63,7 +64,8 @@ pub(crate) fn read_later(
     sources: &mut Sources,
 ) -> Result<(), Vec<Diagnostic>> {
     // A stored sweep keeps its copies in this order.
-    let readers = [election::read, read_operations, network::read, read_faults, read_values];
+    let readers =
+        [answers::read, election::read, read_operations, network::read, read_faults, read_values];
     let mut files = Files { folder, find, sources };
     readers.iter().try_for_each(|read| read(root, &mut files)).map_err(|error| vec![error])
 }
@@ -202,7 +204,7 @@ fn read_values(settings: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
                 );
             }
             // Those of a profile are read once it is applied.
-            "ballots" | "operations" | "topology" => {}
+            "answers" | "ballots" | "operations" | "topology" => {}
             _ => read_values(settings, files)?,
         }
     }

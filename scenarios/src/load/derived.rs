@@ -2,8 +2,10 @@
 //!
 //! They are written into the document of a point, so that everything after this reads them like any other.
 
+pub(crate) mod sizes;
 mod timing;
 
+use protocols::problem::decision::Answers;
 use serde_json::{Value as Json, json};
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
@@ -61,6 +63,18 @@ const PARTS: [(&str, &[&str]); 10] = [
 /// When the overlay of Plumtree stands. A rumour that starts before measures the joining of the nodes.
 const OVERLAY_STANDS: Duration = Duration::from_secs(5);
 
+/// The keys of a workload that say what agents think or answer.
+pub(crate) const OPINIONS: [&str; 9] = [
+    "opinions",
+    "truth",
+    "impartial",
+    "worth",
+    "deviants",
+    "conduct",
+    "answers",
+    "always",
+    "ballots",
+];
 /// The reason of values that follow from nothing in the scenario.
 const USUAL: &str = "assumed";
 
@@ -75,6 +89,8 @@ struct Derivation<'a> {
 pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagnostic>) -> Derived {
     let mut derivation = Derivation { root, entry, assumed: Vec::new() };
     derivation.nodes();
+    derivation.sizes();
+    derivation.thinking();
     wrong.extend(derivation.distances().err());
     derivation.machines();
     derivation.load();
@@ -239,6 +255,28 @@ impl Derivation<'_> {
         }
     }
 
+    /// Timeouts follow from `ready_after`, so it spans the times that single agents think.
+    fn thinking(&mut self) {
+        let recorded = || {
+            let nanos = self.read::<Answers>("workload.answers")?.table().nanos.clone();
+            Some(
+                nanos
+                    .into_iter()
+                    .map(|it| DurationRange::exactly(Duration::from_nanos(it)))
+                    .collect(),
+            )
+        };
+        let all: Vec<DurationRange> =
+            self.read("workload.thinking").or_else(recorded).unwrap_or_default();
+        let span = |one: DurationRange, other: DurationRange| DurationRange {
+            min: one.min.min(other.min),
+            max: one.max.max(other.max),
+        };
+        if let Some(span) = all.into_iter().reduce(span) {
+            self.assume("workload.ready_after", json!(span), "", "from the times of the agents");
+        }
+    }
+
     /// Names the defaults of the workload that are known to decide comparisons.
     fn load(&mut self) {
         let is_current =
@@ -274,11 +312,19 @@ impl Derivation<'_> {
                 "start",
                 format!("first rumour at {}", spoken(trial.workload().start.as_millis_f64())),
             )),
-            "decision"
-                if !["truth", "impartial", "worth", "deviants", "conduct"]
+            "decision" if load["impartial"] == true => {
+                let options: Vec<String> = load["options"]
+                    .as_array()
                     .into_iter()
-                    .any(said) =>
-            {
+                    .flatten()
+                    .map(crate::values::text)
+                    .collect();
+                named.push((
+                    "opinions",
+                    format!("agents disagree: each ranks {} at random", options.join(", ")),
+                ));
+            }
+            "decision" if !OPINIONS.iter().any(|key| said(key)) => {
                 named.push(("opinions", "all agents agree".to_owned()));
             }
             _ => {}

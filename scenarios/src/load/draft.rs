@@ -6,6 +6,8 @@
 pub(crate) mod file;
 pub(crate) mod scenario;
 pub(crate) mod point;
+pub(crate) mod panel;
+mod voters;
 
 use sim_core::settings::{Origin, Settings};
 
@@ -30,6 +32,7 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
     scenario::restore_earlier_default_scenario,
     scenario::expand_each_region,
     scenario::expand_limits,
+    panel::ask_each_question,
 ];
 
 /// The passes over each point, which has the values of its axes.
@@ -39,6 +42,8 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     point::assign_regions,
     point::expand_faults,
     point::find_protocol,
+    panel::seat_panel,
+    voters::read_voters,
     point::apply_preset,
     point::apply_protocol_defaults,
     point::derive_settings,

@@ -337,7 +337,7 @@ impl fmt::Display for Claim {
                 write!(f, "{mark} is reached")?;
                 share_limits(f, *min, *max)
             }
-            Self::Promises { .. } => f.write_str("promises are kept within their assumptions"),
+            Self::Promises { .. } => f.write_str("guarantees hold within the fault model"),
             Self::Sound { waived } if waived.is_empty() => f.write_str("all runs pass"),
             Self::Sound { waived } => {
                 let words: Vec<_> = waived.iter().map(ToString::to_string).collect();

@@ -5,11 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
+use sim_core::fault::FaultKind;
 use sim_core::settings::{Settings, Value};
 
 use crate::defaults::schemas;
 use crate::diagnostic::{clean, clipped};
 use crate::document::text_of;
+use crate::draft::panel;
 use crate::form;
 use crate::point::Point;
 use crate::setting_names::{LISTS, first_step, is_reserved, short_setting};
@@ -42,6 +44,7 @@ pub(crate) fn with_protocol(point: &Point, except: Option<&str>) -> String {
 }
 
 fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
+    let is_named = |path: &str| is_named(path) && !(point.is_alone() && panel::needs_several(path));
     let named = point.params.iter().filter(|(path, _)| is_named(path));
     named.filter_map(|(path, _)| setting(point, path)).collect()
 }
@@ -49,7 +52,13 @@ fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
 /// One swept setting of a point; `None` if the point does not sweep it.
 pub(crate) fn setting(point: &Point, path: &str) -> Option<String> {
     let (_, written) = point.params.iter().find(|(known, _)| known == path)?;
-    Some(format!("{}={}", key(point, path), value(point, path, written)))
+    let value = value(point, path, written);
+    // Names of agents are long, and say what they are.
+    Some(match path {
+        panel::PANEL if value == "all" => format!("all {}", point.simulation.setup().nodes),
+        panel::PANEL => value,
+        _ => format!("{}={value}", key(point, path)),
+    })
 }
 
 /// The shortest word that sets `path` on the command line.
@@ -60,7 +69,8 @@ pub(crate) fn key(point: &Point, path: &str) -> String {
             let document = point.document();
             let kind = document.at(fault).and_then(|it| it.get("kind")).and_then(text_of);
             let is_main = |kind: &&str| form::kind(kind).and_then(form::main_key) == Some(key);
-            return clean(kind.filter(is_main).unwrap_or(key));
+            let name = kind.filter(is_main).unwrap_or(key);
+            return clean(if name == FaultKind::Corrupt.name() { form::LIE } else { name });
         }
         Some((_, key)) if is_reserved(first_step(key)) => path,
         Some(("adversary", "strategy")) => "strategy",

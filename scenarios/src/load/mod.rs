@@ -11,10 +11,11 @@ pub mod grid;
 pub(crate) mod regions;
 pub(crate) mod presets;
 pub(crate) mod pace;
+pub mod tolerance;
 pub(crate) mod derived;
 pub(crate) mod draft;
 pub mod layers;
-pub mod tolerance;
+pub(crate) mod template;
 pub mod point;
 #[cfg(feature = "command-line")]
 pub(crate) mod label;

@@ -9,6 +9,7 @@ use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
 
+use protocols::problem::decision::Answers;
 use serde_json::{Value as Json, json};
 use sim_core::adversary::AttackSpec;
 use sim_core::edition::Edition;
@@ -30,6 +31,7 @@ use crate::draft::Draft;
 use crate::draft::point::{Context, prepare};
 use crate::grid::{Axis, combination};
 use crate::guard::shielded;
+use crate::load::template::{self, Template};
 use crate::program::PROGRAM;
 pub use crate::program::protocol_of;
 use crate::tolerance::Tolerance;
@@ -65,6 +67,10 @@ pub struct Point {
     pub(crate) defaults: Defaults,
     /// What the scenario left open.
     pub(crate) derived: Derived,
+    /// The recorded answers that its agents give.
+    pub(crate) answers: Option<Answers>,
+    /// The sentences in which its scenario wants to be answered.
+    pub(crate) sentences: Vec<Template>,
 }
 
 /// The document of a point. The points of a sweep share theirs, since there may be many.
@@ -142,6 +148,12 @@ impl Point {
         self.defaults.0
     }
 
+    /// Whether it asks one agent of recorded answers alone.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn is_alone(&self) -> bool {
+        self.answers.is_some() && self.simulation.setup().nodes == 1
+    }
+
     /// The kind of its faults, if they are all of one.
     pub(crate) fn only_fault(&self) -> Option<FaultKind> {
         let mut kinds = self.simulation.setup().faults.iter().map(|spec| spec.fault.kind());
@@ -189,10 +201,11 @@ pub fn build(
     params: Vec<(String, Settings)>,
 ) -> Result<Point, Vec<Diagnostic>> {
     let Draft { root: document, mut errors, context } = prepare(document)?;
-    let Context { defaults, edition, entry, derived } = context;
+    let Context { defaults, edition, entry, derived, answers } = context;
     let root = &document;
     let (setup, places) = setup(root, defaults, &mut errors).unzip();
     let places = places.unwrap_or_default();
+    let sentences = template::read(root, &mut errors);
     let allow_unsafe = section(root, "allow_unsafe", &mut errors).unwrap_or(false);
     let Some(entry) = entry else {
         return Err(errors);
@@ -259,6 +272,8 @@ pub fn build(
         places,
         defaults,
         derived,
+        answers,
+        sentences,
     })
 }
 

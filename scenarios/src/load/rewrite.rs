@@ -6,8 +6,8 @@ use crate::phrase::{is_free, short_name};
 use crate::setting_names::short_setting;
 
 /// The keys at the top of a file that come first, in this order.
-const FIRST: [&str; 8] =
-    ["name", "title", "known", "extends", "protocol", "nodes", "regions", "duration"];
+const FIRST: [&str; 9] =
+    ["name", "title", "answer", "known", "extends", "protocol", "nodes", "regions", "duration"];
 
 /// The text in the short form, with `defaults` if that is given; `None` if it is no TOML.
 pub(crate) fn shortened(text: &str, defaults: Option<u32>) -> Option<String> {

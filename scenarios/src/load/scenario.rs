@@ -19,6 +19,7 @@ use crate::defaults::edition;
 use crate::derived::Timing;
 use crate::diagnostic::{Diagnostic, draw, nearest};
 use crate::document::{table, take, text_of};
+use crate::draft::panel;
 use crate::draft::scenario::{Context, prepare};
 use crate::draw::MOST_DRAWS;
 use crate::error::Error;
@@ -402,6 +403,7 @@ fn read(
             Err(more) => errors.extend(more),
         }
     }
+    panel::add_axes(&root, &mut axes);
     let sweeps = |path: &str| axes.iter().find(|axis| axis.path == path);
     if let (Some(_), Some(axis)) = (sweeps("protocol.nodes"), sweeps(grid::TOLERATES)) {
         let title = "`tolerates` and `protocol.nodes` both set the number of nodes";

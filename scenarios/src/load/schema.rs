@@ -74,7 +74,8 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
     or(&mut top["expect"], &lines);
     or(&mut top["append"]["properties"]["expect"], &lines);
     let named = {
-        let region = json!({ "type": "string", "pattern": "^([A-Za-z0-9_.-]+|each region)$" });
+        let region =
+            json!({ "type": "string", "pattern": "^([A-Za-z0-9_.-]+|each region|f\\+1)$" });
         json!({ "anyOf": [region, { "type": "integer" }, { "type": "array", "items": region }] })
     };
     let more = [
@@ -82,6 +83,7 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
         ("FaultSpec", "target", named.clone()),
         ("FaultSpec", "from", named.clone()),
         ("FaultSpec", "to", named),
+        ("FaultSpec", "groups", json!({ "const": "each" })),
         ("NetworkSpec", "round_trip", json!({ "type": "string" })),
     ];
     for (definition, key, other) in more {
@@ -126,6 +128,11 @@ fn allow_files(definitions: &mut Map<String, Json>) {
     };
     if let Some(voting) = definitions.get_mut("workload decision") {
         voting["properties"]["ballots"] = or_name(file::<crate::ballots::Options>());
+    }
+    if let Some(store) = definitions.get_mut("protocol quorum-store") {
+        for key in crate::derived::sizes::COUNTS {
+            widen(&mut store["properties"][key], json!({ "enum": ["majority", "all"] }));
+        }
     }
     if let Some(network) = definitions.get_mut("NetworkSpec") {
         widen(&mut network["properties"]["round_trip"], file::<Trips>());
@@ -289,6 +296,11 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
     let expectation = expect::schema(generator).to_value();
     let timeout = said(&time, "Liveness timeout after GST.");
     json!({
+        "answer": {
+            "type": ["string", "array"],
+            "items": { "type": "string" },
+            "description": "Sentences that answer the title, with metrics, properties, settings, {agents}, {byzantine} or {outcome} in braces.",
+        },
         "title": { "type": "string", "description": "Title of the scenario, in one line." },
         "name": { "type": "string", "description": "Name; the name of the file by default." },
         "extends": {
@@ -319,7 +331,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "check": {
             "type": "array",
             "items": { "type": "string" },
-            "description": "Properties that are checked whether the protocol promises them or not; those of which something is expected always are.",
+            "description": "Properties that are checked whether the protocol guarantees them or not; those of which something is expected always are.",
         },
         "corrections": section(
             generator.subschema_for::<Vec<Correction>>(),
@@ -375,7 +387,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "timing": section(generator.subschema_for::<crate::derived::Timing>(), "Least values from which open times follow; a command gives all its points the same."),
         "per_year": {
             "type": "object",
-            "description": "How often each kind of fault happens in a year, by which the answer tells the minutes without an answer in time.",
+            "description": "How often each kind of fault happens in a year, by which the answer tells the minutes without an answer within the deadline.",
             "additionalProperties": false,
             "properties": FaultKind::ALL
                 .iter()

@@ -14,7 +14,7 @@ use crate::expect::Stat;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
-use crate::findings::yearly;
+use crate::findings::{sentences, yearly};
 use crate::label::with_protocol;
 pub use crate::label::{label, protocol_name};
 pub use crate::numbers::capitalised;
@@ -39,6 +39,8 @@ pub(crate) struct Summary {
     pub(crate) text: String,
     /// How the runs ended, if `text` does not say it.
     pub(crate) runs: Option<String>,
+    /// The outcome in the words of the scenario, or what its agents decided.
+    pub(crate) outcome: Vec<String>,
     /// The sentence with the main figure.
     pub(crate) headline: Option<String>,
     /// The same figure for programs.
@@ -54,6 +56,7 @@ impl Summary {
             mark,
             runs: runs(findings, &text),
             text: text + ".",
+            outcome: [sentences::of(findings), super::panels::sentences(findings)].concat(),
             headline: headline(findings),
             figure: json!(findings.headline.map(|estimate| figure(findings, &estimate))),
             caveats: findings.caveats.clone(),
@@ -62,14 +65,15 @@ impl Summary {
 
     /// The sentences together.
     pub(crate) fn answer(&self) -> String {
-        let sentences = [Some(&self.text), self.runs.as_ref(), self.headline.as_ref()];
-        sentences.into_iter().flatten().cloned().collect::<Vec<_>>().join(" ")
+        let headline = self.headline.iter().filter(|_| self.outcome.is_empty());
+        let sentences =
+            [&self.text].into_iter().chain(&self.runs).chain(&self.outcome).chain(headline);
+        sentences.cloned().collect::<Vec<_>>().join(" ")
     }
 
     /// Adds `conclusion` and `caveats` to a document.
     pub(crate) fn add_to(&self, document: &mut Json) {
-        document["conclusion"] =
-            json!({ "kind": self.kind, "text": self.text, "headline": self.figure });
+        document["conclusion"] = json!({ "kind": self.kind, "text": self.text, "headline": self.figure, "outcome": self.outcome });
         document["caveats"] = caveat::json(&self.caveats);
     }
 }

@@ -19,6 +19,9 @@ impl fmt::Display for Caveat {
             Self::NotGuaranteed { property, violated, runs } => {
                 write!(f, "{property} is not guaranteed, violated in {violated} of {runs} runs.")
             }
+            Self::IgnoredVeto { rule } => {
+                write!(f, "voters.veto has no effect under {rule}: write 'rule=veto({rule})'.")
+            }
             Self::LoadTooShort => {
                 write!(
                     f,
@@ -37,7 +40,7 @@ impl fmt::Display for Caveat {
                 write!(f, "No request was answered in {silent_runs} of {runs} runs.")
             }
             Self::IdleFault { entry, fault, first, points, idle, faults } => {
-                write!(f, "fault[{entry}] ({fault}) ")?;
+                write!(f, "Fault {} ({fault}) ", entry + 1)?;
                 if *faults > 1 {
                     let most = if *points > 1 { "up to " } else { "" };
                     write!(f, "{most}{idle} of its {faults} entries ")?;

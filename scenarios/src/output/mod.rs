@@ -4,6 +4,7 @@ pub mod progress;
 pub(crate) mod caveat;
 pub(crate) mod check;
 pub(crate) mod verdict;
+pub(crate) mod panels;
 pub mod answer;
 pub mod suite;
 pub mod manifest;

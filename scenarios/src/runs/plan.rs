@@ -73,6 +73,17 @@ impl Plan {
             points.append(&mut scenario.points);
             ranges.push(start..points.len());
         }
+        let questions = points
+            .iter()
+            .filter_map(|point| Some(point.answers.as_ref()?.table().questions.len() as u64));
+        if let Some(count) = questions.min()
+            && (0..seeds.len()).any(|at| seeds.get(at) >= count)
+        {
+            let message = format!(
+                "each seed is one of {count} recorded questions, so the seeds {seeds} would repeat some"
+            );
+            return Err(usage(message, &format!("use --seeds 0..{count}")));
+        }
         let parameters = Parameter::of(&points);
         let cells = all(0..points.len(), |at| point_cells(&points[at], &parameters));
         let faults = points.iter().flat_map(|point| &point.simulation.setup().faults);

@@ -8,6 +8,7 @@ use std::path::Path;
 use clap::Command;
 
 use super::positionals;
+use super::word::AGENTS;
 use crate::error::Error;
 use crate::point::entry;
 use crate::setting_names::SHORT;
@@ -15,7 +16,7 @@ use crate::terminal::quoted;
 use crate::{catalog, form, registry};
 
 /// Words that people use, and the names that they stand for.
-const ALIASES: [(&str, &str); 2] = [("agents", "nodes"), ("paxos", "multi-paxos")];
+const ALIASES: [(&str, &str); 1] = [("paxos", "multi-paxos")];
 
 const UNITS: [&str; 6] = ["%", "s", "ms", "us", "m", "/s"];
 
@@ -26,7 +27,7 @@ fn known(word: &str) -> String {
 }
 
 fn is_setting(word: &str) -> bool {
-    SHORT.iter().any(|(name, _)| *name == known(word))
+    known(word) == AGENTS || SHORT.iter().any(|(name, _)| *name == known(word))
 }
 
 fn is_key(word: &str) -> bool {

@@ -12,13 +12,17 @@ use sim_core::workload::Pace;
 use super::fault_defaults::defaults;
 use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
-use crate::form::{kind, main_key};
+use crate::form::{LIE, kind, main_key};
 use crate::point::{Point, inline, text};
+use crate::registry::services;
 use crate::setting_names::KEYS;
 use crate::setting_names::{SHORT, first_step, short_setting, stored};
 
 /// The word for a link that is cut in both directions: `cut=frankfurt:london`.
 const CUT: &str = "cut";
+
+/// The number of nodes without those that only serve the agents.
+pub(super) const AGENTS: &str = "agents";
 
 /// What a word means that is no scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -148,6 +152,24 @@ impl Word {
     /// Makes a setting of a plain key, if the protocol of the scenario has it, or else its workload.
     pub(super) fn find_section(&mut self, first: Option<&Point>) -> Result<(), Error> {
         let Self::Key { key, value } = self else { return Ok(()) };
+        if key == AGENTS {
+            let services = first.map_or(0, |point| services(point.entry));
+            let nodes = |count: &str| {
+                count
+                    .trim()
+                    .parse::<u32>()
+                    .map_or(count.to_owned(), |it| it.saturating_add(services).to_string())
+            };
+            let (ends, step) = value.split_at(value.find(':').unwrap_or(value.len()));
+            let ranges = ends
+                .split(',')
+                .map(|range| range.split("..").map(nodes).collect::<Vec<_>>().join(".."));
+            *self = Self::Setting {
+                path: "protocol.nodes".to_owned(),
+                value: ranges.collect::<Vec<_>>().join(",") + step,
+            };
+            return Ok(());
+        }
         let section = first.and_then(|point| section_of(first_step(key), point.entry));
         let path = match section {
             Some(section) => format!("{section}.{key}"),
@@ -175,14 +197,19 @@ impl Word {
         })
     }
 
+    /// Whether it is a fault that makes nodes Byzantine.
+    pub(super) fn is_byzantine(&self) -> bool {
+        let Self::Fault { keys, .. } = self else { return false };
+        keys.get("kind")
+            .and_then(Json::as_str)
+            .and_then(kind)
+            .is_some_and(|info| info.kind == FaultKind::Corrupt)
+    }
+
     /// Gives liars a strategy if they have none of their own. A strategy on a fault overrides all of `[adversary]`.
     pub(super) fn arm(&mut self) {
-        if let Self::Fault { keys, .. } = self
-            && keys
-                .get("kind")
-                .and_then(Json::as_str)
-                .and_then(kind)
-                .is_some_and(|info| info.kind == FaultKind::Corrupt)
+        if self.is_byzantine()
+            && let Self::Fault { keys, .. } = self
         {
             keys.entry("strategy").or_insert(json!("equivocate"));
         }
@@ -255,7 +282,10 @@ impl fmt::Display for Word {
                     (None, value) => Some(text(value)),
                 };
                 let first = ["profile", "kind", "target"];
-                f.write_str(&first.into_iter().filter_map(value).collect::<Vec<_>>().join(" "))?;
+                let named = |word: String| if word == LIE { "Byzantine".to_owned() } else { word };
+                f.write_str(
+                    &first.into_iter().filter_map(value).map(named).collect::<Vec<_>>().join(" "),
+                )?;
                 if keys.get("target").is_some_and(Json::is_number) {
                     f.write_str(" of the nodes")?;
                 }

@@ -25,13 +25,15 @@ fn read(text: &str) -> Scenario {
     of_text("a relation", text).unwrap_or_else(|_| panic!("invalid:\n{text}"))
 }
 
-/// Fails with everything that `wrong` says of any set-up.
-fn holds_for_all(wrong: impl Fn(&str) -> Vec<String> + Sync) {
+/// Fails with everything that `wrong` says of any set-up, or if it applies to fewer than `least`.
+#[track_caller]
+fn holds_for_all(least: usize, wrong: impl Fn(&str) -> Option<Vec<String>> + Sync) {
     let told = |text: &String| {
-        wrong(text).iter().map(|why| format!("{why} in {text:?}")).collect::<Vec<_>>()
+        Some(wrong(text)?.iter().map(|why| format!("{why} in {text:?}")).collect::<Vec<_>>())
     };
-    let wrong: Vec<String> = setups().par_iter().flat_map_iter(told).collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    let checked: Vec<Vec<String>> = setups().par_iter().filter_map(told).collect();
+    assert!(checked.iter().all(Vec::is_empty), "{}", checked.concat().join("\n"));
+    assert!(checked.len() >= least, "only {} set-ups were checked", checked.len());
 }
 
 fn censored(run: &Outcome) -> Vec<&'static str> {
@@ -41,7 +43,7 @@ fn censored(run: &Outcome) -> Vec<&'static str> {
 
 #[test]
 fn without_a_fault_the_default_load_is_carried() {
-    holds_for_all(|text| {
+    holds_for_all(setups().len(), |text| {
         let scenario = read(text);
         let (point, mut wrong) = (&scenario.points[0], Vec::new());
         let run = point.simulation.run(0);
@@ -60,18 +62,18 @@ fn without_a_fault_the_default_load_is_carried() {
         if missed > 0 {
             wrong.push(format!("{missed} requests that fell due are open"));
         }
-        wrong
+        Some(wrong)
     });
 }
 
 #[test]
 fn no_time_is_censored_for_a_crashed_node_that_is_tolerated() {
-    holds_for_all(|text| {
+    holds_for_all(44, |text| {
         let plain = read(text);
         let simulation = &plain.points[0].simulation;
         let (contract, last) = (simulation.contract(), simulation.setup().nodes - 1);
         if contract.liveness.faulty == 0 || contract.safety.faulty == 0 || last == 0 {
-            return Vec::new();
+            return None;
         }
         let anyway = censored(&simulation.run(0));
         // Before the first request, and at the default moment.
@@ -83,18 +85,20 @@ fn no_time_is_censored_for_a_crashed_node_that_is_tolerated() {
             open.retain(|metric| !anyway.contains(metric));
             (run.assumptions_held && !open.is_empty()).then(|| format!("{open:?} censored, {at:?}"))
         });
-        wrong.collect()
+        Some(wrong.collect())
     });
 }
 
 #[test]
 fn the_first_leader_that_is_named_leads_first() {
-    holds_for_all(|text| {
+    holds_for_all(14, |text| {
+        let ([keys, _], _) = scenarios::schema::own_keys(read(text).points[0].entry);
+        keys.get("first_leader")?;
         let text = format!(
             "{}rate = \"2/s\"\nworkload.until = \"2s\"\n",
             text.replace(" }\n", ", first_leader = 2 }\n")
         );
-        let Ok(scenario) = of_text("a relation", &text) else { return Vec::new() };
+        let scenario = read(&text);
         let wrong = (0..3).filter_map(|seed| {
             let (_, trace) = scenario.points[0].simulation.trace(seed);
             let leads = trace
@@ -104,26 +108,27 @@ fn the_first_leader_that_is_named_leads_first() {
             let first = leads.and_then(|step| step.node);
             (first != Some(NodeId(2))).then(|| format!("{first:?} leads first with seed {seed}"))
         });
-        wrong.collect()
+        Some(wrong.collect())
     });
 }
 
 #[test]
 fn the_nodes_liars_and_groups_that_are_named_are_those_of_the_run() {
-    holds_for_all(|text| {
+    holds_for_all(45, |text| {
         let faults = "[[fault]]\nkind = \"lie\"\ntarget = 3\nat = \"0s\"\n\
                       [[fault]]\nkind = \"partition\"\ngroups = [\"a\", [\"b\", \"c\"]]\nat = \"0s\"\nfor = \"10ms\"\n";
         let text = format!(
             "{text}nodes = 6\nregions = [\"a\", \"b\", \"c\"]\nround_trip = \"2ms\"\nlimits.events = 2000\n{faults}"
         );
-        let Ok(scenario) = of_text("a relation", &text) else { return Vec::new() };
+        // Bargains have two parties.
+        let scenario = of_text("a relation", &text).ok()?;
         let run = scenario.points[0].simulation.run(0);
         let labels: Vec<&str> = run.strikes.iter().map(|strike| strike.label.as_str()).collect();
         let is_right = labels
             .iter()
             .any(|label| label.starts_with("corrupt") && label.matches('n').count() == 3)
             && labels.contains(&"partition {n0, n3} | {n1, n2, n4, n5}");
-        if is_right { Vec::new() } else { vec![format!("{labels:?}")] }
+        Some(if is_right { Vec::new() } else { vec![format!("{labels:?}")] })
     });
 }
 

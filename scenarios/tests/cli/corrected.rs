@@ -98,6 +98,30 @@ fn a_synced_record_that_is_damaged_is_not_dropped_as_torn() {
                 { at = \"3s\", kind = \"crash\", target = \"n0\", keeps = \"torn\", for = \"100ms\" }]\n";
     let rotten = run(text, 0);
     assert!(value(&rotten, "ops_refused_count") > 0.0, "{rotten:?}");
+    // Nodes that have synced while apart go on after a restart, unless what they synced is damaged.
+    for (kind, nodes, at) in [
+        ("viewstamped-replication", 3, 3_000),
+        ("bracha", 4, 20),
+        ("ben-or", 3, 20),
+        ("voting", 3, 20),
+    ] {
+        let answered = |damage: &str| {
+            let text = format!(
+                "protocol = \"{kind}\"\nnodes = {nodes}\nsync = \"1ms\"\nfault = [{damage}\
+                 {{ at = \"{}ms\", kind = \"partition\", groups = \"each\", for = \"50ms\" }},\
+                 {{ at = \"{}ms\", kind = \"crash\", target = \"all\", keeps = \"torn\", for = \"100ms\" }}]\n",
+                at - 20,
+                at + 10
+            );
+            let run = run(&text, 0);
+            assert_ne!(run.verdict, Verdict::Unsafe, "{text}");
+            value(&run, "ops_ok_count") - value(&run, "undecided_nodes_count")
+        };
+        let damage = format!(
+            "{{ at = \"{at}ms\", kind = \"disk-corrupt\", target = \"all\", records = 1 }},"
+        );
+        assert!(answered(&damage) < answered(""), "{kind}");
+    }
 }
 
 #[test]
@@ -127,7 +151,7 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
         "5 of 7 nodes are Byzantine",
     );
     desk.says(
-        "byzantine-coordinator nodes=7 seeds=0..10 --no-figures",
+        "coordinators/byzantine-coordinator nodes=7 seeds=0..10 --no-figures",
         0,
         "expects a failure only with its own nodes",
     );
@@ -142,6 +166,69 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
     );
     desk.says("own.toml crash=n1 --seed 0", 0, "the scenario also has: crash n0");
     assert_eq!(json(&desk, "own.toml crash=n1 --seed 0")["metrics"]["crashes_count"]["value"], 2.0);
+}
+
+#[test]
+fn a_veto_that_the_rule_does_not_count_is_named() {
+    let desk = Desk::new("ignored-veto");
+    let vote = "voting nodes=3 voters.veto=2 options=a,r opinions=a,a,r";
+    desk.says(
+        &format!("{vote} rule=majority --seed 0"),
+        0,
+        "voters.veto has no effect under majority",
+    );
+    desk.says(
+        &format!("{vote} rule=majority seeds=0..2 --no-figures"),
+        0,
+        "write 'rule=veto(majority)'",
+    );
+    let counted = desk.says(
+        &format!("{vote} rule=veto(majority) seeds=0..2 --no-figures"),
+        0,
+        "reach no decision",
+    );
+    assert!(!counted.out.contains("no effect"), "{}", counted.out);
+}
+
+#[test]
+fn a_preset_keeps_the_first_leader_and_its_timeouts() {
+    let etcd = "nodes = 5\nrate = \"20/s\"\nprotocol = { kind = \"raft\", like = \"etcd\" }\n\
+                regions = [\"dc1\", \"dc2\", \"witness\"]\nround_trip = \"10ms\"\n";
+    let outage = |text: String| value(&run(&text, 0), "unavailable_ms");
+    let lost = ["dc1", "dc2", "witness"]
+        .map(|it| outage(format!("{etcd}fault = [{{ kind = \"crash\", target = \"{it}\" }}]")));
+    assert!(lost[0] > 900.0 && lost[1].max(lost[2]) < 600.0, "{lost:?}");
+    let latency = [0, 2].map(|leader| {
+        let text = format!(
+            "protocol = {{ kind = \"raft\", like = \"etcd\", first_leader = {leader} }}\nnodes = 3\nrate = \"20/s\"\n\
+             regions = [\"frankfurt\", \"london\", \"sydney\"]\n"
+        );
+        value(&run(&text, 0), "decide_p50_ms")
+    });
+    assert!(latency[0] < 60.0 && latency[1] > 400.0, "{latency:?}");
+    let delayed = run(
+        "protocol = { kind = \"raft\", like = \"consul\" }\nnodes = 3\nrate = \"20/s\"\n\
+         fault = [{ kind = \"delay\", from = \"leader\", add = \"600ms\", for = \"30s\" }]\n",
+        0,
+    );
+    assert!(
+        value(&delayed, "unavailable_ms") < 2_000.0 && value(&delayed, "leaders_count") == 1.0,
+        "{:?}",
+        delayed.metrics
+    );
+}
+
+#[test]
+fn stale_reads_of_unsafe_runs_are_in_the_table() {
+    let line = "coordinators/quorum-manager seeds=0..5 --no-fail --no-figures";
+    let said = Desk::new("stale-shares").says(line, 0, "stale reads");
+    // The table goes on below, and ends with this column.
+    let row = |label: &str| {
+        said.out.lines().rfind(|line| line.trim_start().starts_with(label)).expect(label)
+    };
+    assert!(row("read_quorum=3 write_quorum=3").ends_with(" 0 %"), "{}", said.out);
+    let unsafe_row = row("read_quorum=1 write_quorum=1");
+    assert!(unsafe_row.ends_with('%') && !unsafe_row.ends_with(" 0 %"), "{}", said.out);
 }
 
 #[test]
@@ -434,6 +521,9 @@ fn the_model_of_a_history_follows_from_its_operations() {
     desk.says("check h.edn --model register", 2, "a register has no `add`");
     history(&[("add", "1", "1")]);
     desk.says("check h.edn", 20, "Nothing to check");
+    // The balances of a bank, which nothing in the history wrote.
+    history(&[("read", "nil", "{0 10, 1 10}")]);
+    desk.says("check h.edn", 2, "--model");
 }
 
 #[test]

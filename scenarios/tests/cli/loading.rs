@@ -31,7 +31,10 @@ fn ambiguous_names_follow_one_rule() {
             // A long note goes on in an indented line.
             let unwrapped = said.err.replace("\n  ", " ");
             let first = unwrapped.lines().next().unwrap_or_default();
-            if is_protocol && name != "consensus-builder" {
+            if name == "consensus-builder" {
+                // The role runs the protocol of its name, so there is nothing to tell apart.
+                assert!(!first.contains(" is the "), "{line}: {first}");
+            } else if is_protocol {
                 assert!(
                     first.starts_with(&format!("{name} is the protocol; the scenario is catalog:")),
                     "{line}: {first}"

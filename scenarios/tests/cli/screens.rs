@@ -3,6 +3,7 @@
 use rayon::prelude::*;
 use scenarios::registry;
 use scenarios::scenario::of_text;
+use sim_core::outcome::Measure;
 
 use crate::driver::{Desk, Said};
 
@@ -98,13 +99,18 @@ fn every_protocol_has_the_screen_of_its_family() {
             let said = run(&desk, &format!("protocol:{name} {fault} seeds=0..2 --no-figures"));
             let mut flaws = flaws(name, &said);
             let mut words = next(&said);
-            // The parser reads all words before it finds the request for help.
-            let is_run = fault == "crash=1" && COMPARISONS.iter().any(|(first, _)| first == name);
-            words.extend((!is_run).then(|| "--help".to_owned()));
+            // Without a seed, a sweep loads its scenario and has nothing to run.
+            let is_run = words.first().is_some_and(|it| it == "trace")
+                || fault.is_empty() && COMPARISONS.iter().any(|(first, _)| first == name);
+            words.extend((!is_run).then(|| "--seeds=0..0".to_owned()));
             let followed = desk.synod(&words.iter().map(String::as_str).collect::<Vec<_>>());
+            let is_understood = if is_run {
+                !(2..=4).contains(&followed.code)
+            } else {
+                followed.err.contains("is empty")
+            };
             flaws.extend(
-                (words.len() < 2 || (2..=4).contains(&followed.code))
-                    .then(|| format!("next: {}", followed.err)),
+                (words.len() < 2 || !is_understood).then(|| format!("next: {}", followed.err)),
             );
             wrong.extend(
                 (!flaws.is_empty()).then(|| format!("{name} {fault}: {flaws:?}\n{}", said.out)),
@@ -238,4 +244,36 @@ fn a_word_is_explained_once() {
             said.out
         );
     }
+}
+
+#[test]
+fn what_is_lost_has_a_column_where_it_occurs() {
+    let desk = Desk::new("losses");
+    for (line, label, is_shown) in [
+        ("raft nodes=3 disk-lie=all at=0s crash=all for=1s", "lost writes", true),
+        ("raft nodes=3 crash=all for=1s", "lost writes", false),
+        ("register/last-write-wins-skew", "lost writes", true),
+        ("crdt type=lww-register partition=minority for=2s", "updates discarded", true),
+        ("crdt type=mv-register partition=minority for=2s", "updates discarded", false),
+        ("tendermint crash=1", "failover", false),
+    ] {
+        let said = run(&desk, &format!("{line} seeds=0..3 --no-figures"));
+        assert!(
+            said.out.contains("median") && said.out.contains(label) == is_shown,
+            "{line}: {said:?}"
+        );
+    }
+    let missed = |fault: &str| {
+        let scenario =
+            of_text("a broadcast", &format!("protocol = \"bracha\"\nnodes = 4\n{fault}"));
+        let run = scenario.unwrap_or_else(|_| panic!("{fault}")).points[0].simulation.run(0);
+        ["missed_ratio", "msgs_per_node_ratio"]
+            .map(|name| run.measures().find(|it| it.0.name == name).expect(name).1)
+    };
+    // Each node broadcasts once: 3 first messages, then 12 echoes and 12 readies.
+    assert_eq!(missed(""), [0.0, 27.0].map(Measure::Value));
+    assert_eq!(
+        missed("fault = [{ kind = \"partition\", target = \"n3\", at = \"0s\" }]")[0],
+        Measure::Value(0.25)
+    );
 }

@@ -147,5 +147,5 @@ fn fuzzing_keeps_a_test_that_fails_until_the_bug_is_mended() {
     assert_eq!(desk.text("store-regularity.toml"), kept);
     assert_eq!(desk.text("store-regularity-2.toml"), kept);
     let said = desk.synod(&["fuzz", "voting", "--events", "200000"]).exits(0);
-    assert!(said.out.contains("proves nothing"), "{}", said.out);
+    assert!(said.out.contains("No violation"), "{}", said.out);
 }

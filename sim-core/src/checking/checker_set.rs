@@ -63,6 +63,8 @@ pub struct Chain<S, C> {
     property: (&'static str, Class),
     /// `None` if the property is not checked in this run.
     number: Option<usize>,
+    /// Whether its checker is still shown entries: only the first violation of a property is reported.
+    is_active: bool,
     checker: C,
 }
 
@@ -80,7 +82,7 @@ impl<S, C> Chain<S, C> {
         C: Checker<Q, I>,
     {
         let number = checked.contains(&name).then(|| before.names().len());
-        Self { before, property: (name, class), number, checker }
+        Self { before, property: (name, class), number, is_active: number.is_some(), checker }
     }
 }
 
@@ -88,9 +90,11 @@ impl<Q, I, S: CheckerSet<Q, I>, C: Checker<Q, I> + 'static> CheckerSet<Q, I> for
     #[inline(always)]
     fn observe(&mut self, entry: &Entry<Q, I>, found: &mut Found) {
         self.before.observe(entry, found);
-        if let Some(number) = self.number
+        if self.is_active
             && let Some(witness) = self.checker.observe(entry)
+            && let Some(number) = self.number
         {
+            self.is_active = false;
             keep(found, number, witness);
         }
     }
@@ -114,7 +118,7 @@ impl<Q, I, S: CheckerSet<Q, I>, C: Checker<Q, I> + 'static> CheckerSet<Q, I> for
     }
 
     fn into_properties(self: Box<Self>) -> Vec<Property<Q, I>> {
-        let Self { before, property: (name, class), number, checker } = *self;
+        let Self { before, property: (name, class), number, checker, .. } = *self;
         let mut properties = Box::new(before).into_properties();
         if number.is_some() {
             properties.push(Property { name, class, checker: Box::new(checker) });

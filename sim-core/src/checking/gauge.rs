@@ -8,6 +8,7 @@
 use crate::checking::checker::End;
 use crate::checking::history::Entry;
 use crate::values::id::NodeId;
+use crate::values::time::Time;
 
 /// A metric: name and description of a column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -108,6 +109,18 @@ pub trait Gauge<Q, I>: Send {
         self.weigh(traffic);
     }
 
+    /// Receives what the kernel counted, before `conclude`. Runs of the third edition and earlier omit this call.
+    fn record_totals(&mut self, _totals: &Totals) {}
+
+    /// Hears that a node's agent thinks about a round, under a protocol that
+    /// [calls its model in each](crate::protocol::Protocol::THINKS_EACH_ROUND).
+    fn record_round(&mut self, _node: NodeId, _round: u64) {}
+
+    /// Returns the tokens that the agents' model calls used, which are added to those of messages.
+    fn tokens(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns the metrics at the end of the run.
     fn conclude(&mut self, end: &End) -> Reading;
 
@@ -115,4 +128,14 @@ pub trait Gauge<Q, I>: Send {
     #[doc(hidden)]
     #[deprecated = "renamed to `record_traffic`"]
     fn weigh(&mut self, _traffic: Traffic) {}
+}
+
+/// What the kernel knows of the measured part of a run.
+#[derive(Clone, Copy, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct Totals {
+    /// Messages sent over the network, per node of the cluster.
+    pub messages_per_node: f64,
+    /// When clients began.
+    pub start: Time,
 }

@@ -133,6 +133,8 @@ pub struct Column {
     pub has_worst: bool,
     /// What a cell says where no run has a value; `None` if the column appears only where its metric occurs.
     pub absent: Option<&'static str>,
+    /// Whether `metric` names a property, and cells count the runs that violate it.
+    pub is_property: bool,
 }
 
 impl Column {
@@ -146,6 +148,8 @@ impl Column {
     ];
     /// The messages of a run.
     pub const MESSAGES: Self = Self::fixed("messages", "msgs_count", "none");
+    /// The messages of a run per node, for problems that measure them.
+    pub const MESSAGES_PER_NODE: Self = Self::fixed("messages/node", "msgs_per_node_ratio", "none");
     /// The time until an agent has its outcome.
     pub const TIME: Self = Self::fixed("time", "decide_p50_ms", "no outcome");
 
@@ -156,7 +160,12 @@ impl Column {
 
     /// Returns a column that is shown only where its metric occurs.
     pub const fn occasional(label: &'static str, metric: &'static str) -> Self {
-        Self { label, metric, is_mean: false, has_worst: false, absent: None }
+        Self { label, metric, is_mean: false, has_worst: false, absent: None, is_property: false }
+    }
+
+    /// Returns a column of the runs that violate a property, which is shown only where some do.
+    pub const fn violations(label: &'static str, property: &'static str) -> Self {
+        Self { is_property: true, ..Self::occasional(label, property) }
     }
 
     /// Returns the same with the worst run.

@@ -7,7 +7,7 @@ use std::hash::Hash;
 
 use crate::checking::checker::{Checker, Class, End, Proof, Property, Violation};
 use crate::checking::checker_set::Found;
-use crate::checking::gauge::{Reading, Traffic};
+use crate::checking::gauge::{Reading, Totals, Traffic};
 use crate::checking::history::{Entry, Event};
 use crate::checking::obligations::{Answers, Counts, Obligations};
 use crate::checking::report::Section;
@@ -24,7 +24,7 @@ use crate::values::edition::Edition;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::{ChaCha, Stream, Streams};
-use crate::values::time::Time;
+use crate::values::time::{DurationRange, Time};
 
 /// The clients, and what each requested so far.
 pub(crate) struct Clients<Pr: Problem>(Vec<Requests<Pr>>);
@@ -151,6 +151,7 @@ pub(crate) struct ProblemApplication<Pr: Problem> {
     last: Option<VecDeque<Option<Pr::Request>>>,
     are_disks_intact: bool,
     gauge: Option<ProblemGauge<Pr>>,
+    thinking: Vec<DurationRange>,
     /// `None` if nobody will read it.
     history: Option<ProblemHistory<Pr>>,
     /// Digests of what was seen, if an exploration wants them.
@@ -221,6 +222,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         application.clients = Clients(clients.collect());
         application.are_disks_intact = extras.edition() >= Edition::V4;
         application.gauge = Pr::gauge_with(load, cluster, extras);
+        application.thinking = Pr::thinking(cluster, extras);
         application.history = keeps_history.then(Vec::new);
         application
     }
@@ -241,6 +243,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             are_tested: false,
             last: None,
             gauge: None,
+            thinking: Vec::new(),
             are_disks_intact: true,
             history: None,
             digests: None,
@@ -255,12 +258,13 @@ impl<Pr: Problem> ProblemApplication<Pr> {
     #[inline(never)]
     pub(crate) fn report(
         &self,
-        load: &Pr::Load,
+        (load, extras): (&Pr::Load, &Extras),
         cluster: Cluster,
         seed: u64,
         minutes: Vec<Section>,
     ) -> Vec<Section> {
-        let load = &*Pr::drawn(load, cluster, Streams::new(seed).key(Stream::Load));
+        let key = Streams::new(seed).key(Stream::Load);
+        let load = &*Pr::drawn_with(load, cluster, key, &extras.for_seed(seed));
         let history = self.history.as_deref().unwrap_or_default();
         Pr::report(ReportInput { load, cluster, history, minutes })
     }
@@ -547,6 +551,22 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
 
     fn expect_faults(&mut self) {
         self.gauge.iter_mut().for_each(|gauge| gauge.expect_faults());
+    }
+
+    fn take_thinking(&mut self) -> Vec<DurationRange> {
+        std::mem::take(&mut self.thinking)
+    }
+
+    fn record_round(&mut self, node: NodeId, round: u64) {
+        if let Some(gauge) = &mut self.gauge {
+            gauge.record_round(node, round);
+        }
+    }
+
+    fn record_totals(&mut self, totals: &Totals) -> Option<u64> {
+        let gauge = self.gauge.as_mut()?;
+        gauge.record_totals(totals);
+        gauge.tokens()
     }
 
     fn keep_digests(&mut self) {

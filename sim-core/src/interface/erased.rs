@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use crate::checking::checker::{Class, End, Violation};
+use crate::checking::gauge::Totals;
 use crate::checking::gauge::{Metric, Reading, Traffic};
 use crate::checking::obligations::{Answers, Counts};
 use crate::interface::coverage::CoverageMark;
@@ -20,6 +21,7 @@ use crate::values::corrections::Corrections;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
+use crate::values::time::DurationRange;
 use crate::values::time::{Duration, Time};
 
 /// A message in the store of its protocol: its slot, and its kind as an index into
@@ -205,6 +207,7 @@ pub(crate) struct Facts {
     pub(crate) is_service: bool,
     pub(crate) has_agents: bool,
     pub(crate) has_commit_markers: bool,
+    pub(crate) thinks_each_round: bool,
 }
 
 /// What is known at the end of a run, for the judgement of each property.
@@ -305,6 +308,12 @@ pub(crate) trait ErasedApplication {
     fn lose_data(&mut self);
     /// The run has a fault schedule.
     fn expect_faults(&mut self);
+    /// How long each client thinks, as far as the problem says so.
+    fn take_thinking(&mut self) -> Vec<DurationRange>;
+    /// A node's agent thinks about a round.
+    fn record_round(&mut self, node: NodeId, round: u64);
+    /// Hands the totals to the gauge. Returns the tokens of model calls.
+    fn record_totals(&mut self, totals: &Totals) -> Option<u64>;
 
     /// Has digests made of what checkers see from here on.
     fn keep_digests(&mut self);

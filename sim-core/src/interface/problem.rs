@@ -22,6 +22,7 @@ use crate::interface::workload::{GivenOperation, Workload};
 use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::rng::{ChaCha, Key};
+use crate::values::time::DurationRange;
 
 #[expect(deprecated, reason = "programs may use the old names")]
 pub use crate::renamed::Material;
@@ -95,6 +96,27 @@ pub trait Problem: Sized + Send + 'static {
     ) -> Option<ProblemGauge<Self>> {
         Self::gauge(load, cluster)
     }
+    /// The same as [`drawn`](Self::drawn), for loads that depend on additional keys.
+    fn drawn_with<'a>(
+        load: &'a Self::Load,
+        cluster: Cluster,
+        key: Key,
+        _extras: &Extras,
+    ) -> Cow<'a, Self::Load> {
+        Self::drawn(load, cluster, key)
+    }
+
+    /// Returns how long each agent thinks before its first request, by client. Those that are not listed go by
+    /// `ready_after`.
+    fn thinking(_cluster: Cluster, _extras: &Extras) -> Vec<DurationRange> {
+        Vec::new()
+    }
+
+    /// Returns the columns for this load.
+    fn columns(_load: &Self::Load, _extras: &Extras) -> &'static [Column] {
+        Self::COLUMNS
+    }
+
     /// Whether a client that sits at a node is the agent there, whose open requests no metric counts once it has
     /// crashed permanently. Otherwise the node is a server, and they are unanswered.
     const HAS_AGENTS: bool = !matches!(Self::SPAN, Span::Requests);

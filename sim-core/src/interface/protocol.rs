@@ -98,6 +98,12 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// [`Stored::Damaged`] that [`boot`](Self::boot) reads had been durable.
     const HAS_COMMIT_MARKERS: bool = false;
 
+    /// Whether the leader changes with every block. The time to the next leader is then no failover time.
+    const ROTATES_LEADER: bool = false;
+
+    /// Whether each round that a node announces is another call of its agent's model.
+    const THINKS_EACH_ROUND: bool = false;
+
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
     /// Returns the contract for a workload, where requests ask for other guarantees than the

@@ -120,7 +120,7 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
             }
         }
         let minutes = P::report(&self.config, cluster, &survivors);
-        host.application.report(&self.load, cluster, seed, minutes)
+        host.application.report((&self.load, extras), cluster, seed, minutes)
     }
 }
 
@@ -134,7 +134,8 @@ fn application<Pr: Problem>(
     keeps_history: bool,
 ) -> ProblemApplication<Pr> {
     let (cluster, streams) = (setup.cluster(), Streams::new(seed));
-    let load = &*Pr::drawn(load, cluster, streams.key(Stream::Load));
+    let extras = &extras.for_seed(seed);
+    let load = &*Pr::drawn_with(load, cluster, streams.key(Stream::Load), extras);
     let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
     ProblemApplication::new((load, extras), cluster, workload, promise, &streams, keeps_history)
 }
@@ -239,6 +240,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             is_service: P::Problem::ABOUT.is_service,
             has_agents: P::Problem::HAS_AGENTS,
             has_commit_markers: P::HAS_COMMIT_MARKERS,
+            thinks_each_round: P::THINKS_EACH_ROUND,
         }
     }
 

@@ -206,7 +206,7 @@ metrics! {
     diverged_ms true Run Less => "time in which nodes reflect different updates" "total time during which nodes reflected different updates",
     redundant_bytes false Run Less => "redundant bytes" "redundant bytes: data that the receiver already had",
     bytes_sent false Run Less => "bytes sent" "bytes sent over the network",
-    tokens_count false Run Less => "tokens" "token cost of messages, as set in `[cost.tokens]`",
+    tokens_count false Run Less => "tokens" "tokens of model calls, and of messages as set in `[cost.tokens]`",
     msgs_lost_count false Run Neither(NETWORK) => "messages lost at random" "messages lost at random",
     msgs_cut_count false Run Neither(NETWORK) => "messages lost at a partition" "messages lost at a partition",
     msgs_duplicated_count false Run Neither(NETWORK) => "duplicates of messages" "duplicates of messages made by the network",

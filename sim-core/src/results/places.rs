@@ -68,7 +68,7 @@ fn metrics_of(region: &str) -> [&'static OfPlace; 3] {
             "in_time_ratio",
             false,
             Better::More,
-            "requests answered in time",
+            "requests within the deadline",
         ),
         metric(
             Place::Outage,
@@ -84,7 +84,7 @@ fn metrics_of(region: &str) -> [&'static OfPlace; 3] {
             "decide_p50_ms",
             true,
             Better::Less,
-            "time to an answer",
+            "latency",
         ),
     ];
     known.insert(region.to_owned(), metrics);

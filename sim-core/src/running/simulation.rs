@@ -368,7 +368,10 @@ macro_rules! simulate {
         }
 
         fn columns(&self) -> &'static [Column] {
-            P::Problem::COLUMNS
+            match P::Problem::columns(&self.experiment().load, &self.extras()) {
+                [rest @ .., last] if P::ROTATES_LEADER && last.metric == "failover_ms" => rest,
+                all => all,
+            }
         }
 
         fn liveness(&self) -> Vec<&'static str> {

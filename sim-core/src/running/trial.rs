@@ -191,7 +191,7 @@ fn told(outcome: &Outcome) -> String {
         let assumed = if breach.assumptions_held { "held" } else { "exceeded" };
         let _ = writeln!(
             text,
-            "  seed {}  {} broke at {} s, assumptions {assumed}\n          {}",
+            "  seed {}  {} violated at {} s, assumptions {assumed}\n          {}",
             outcome.seed, breach.property, breach.at, breach.witness
         );
     }

@@ -21,6 +21,7 @@ type Typed = Arc<dyn Any + Send + Sync>;
 #[derive(Clone, Debug)]
 pub struct Extras {
     edition: Edition,
+    seed: u64,
     settings: Vec<Typed>,
 }
 
@@ -29,7 +30,8 @@ impl std::panic::RefUnwindSafe for Extras {}
 
 impl Extras {
     /// Those of a new run without additional settings.
-    pub(crate) const LATEST: Self = Self { edition: Edition::LATEST, settings: Vec::new() };
+    pub(crate) const LATEST: Self =
+        Self { edition: Edition::LATEST, seed: 0, settings: Vec::new() };
 
     /// Those of an experiment that a program builds: the latest edition, unless it lacks a correction.
     pub(crate) fn of(corrections: &[Correction]) -> Self {
@@ -41,6 +43,17 @@ impl Extras {
     #[inline]
     pub const fn edition(&self) -> Edition {
         self.edition
+    }
+
+    /// The same for the run with this seed.
+    pub(crate) fn for_seed(&self, seed: u64) -> Self {
+        Self { seed, ..self.clone() }
+    }
+
+    /// Returns the seed in the methods of a [`Problem`](crate::problem::Problem) that prepare a run, so that
+    /// it can select a recorded case. Elsewhere it is 0.
+    pub const fn seed(&self) -> u64 {
+        self.seed
     }
 
     pub(crate) const fn set_edition(&mut self, edition: Edition) {

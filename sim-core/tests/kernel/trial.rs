@@ -43,7 +43,7 @@ fn a_failing_trial_names_property_witness_seeds_and_the_command() {
     for part in [
         &format!("{count} of 40 runs failed: {count} unsafe (memory)"),
         &format!("  seeds   {first}, "),
-        &format!("  seed {first}  memory broke at 0."),
+        &format!("  seed {first}  memory violated at 0."),
         "n0 forgot before life 1",
         &format!(
             "again   SYNOD_SEED={first} cargo test \
@@ -73,7 +73,7 @@ fn one_seed_is_run_again_alone_with_its_last_events() {
     let bad = Trial::of(&experiment).seeds(0..40).breaks("memory");
     let (passed, said) = child(&bad.to_string());
     assert!(!passed, "{said}");
-    for part in [&format!("seed {bad}: unsafe"), "memory broke at", " ✗ memory"] {
+    for part in [&format!("seed {bad}: unsafe"), "memory violated at", " ✗ memory"] {
         assert!(said.contains(part), "no `{part}` in:\n{said}");
     }
     assert!(!said.contains("of 40 runs"), "only one run was asked for:\n{said}");

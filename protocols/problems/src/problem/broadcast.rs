@@ -10,6 +10,7 @@
 //! makes n0 the only sender, and by default every node broadcasts once.
 
 mod checkers;
+mod gauge;
 
 use std::fmt;
 
@@ -18,9 +19,10 @@ use super::reported::{self, Agreement};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::gauge::Metric;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::meaning::{About, Column};
-use sim_core::problem::{self, Answer, Problem, Promise, Span};
+use sim_core::meaning::{About, Column, Meaning};
+use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::workload::Workload;
 
@@ -106,7 +108,8 @@ impl Problem for ReliableBroadcast {
     const SPAN: Span = Span::Outcome;
     const COLUMNS: &'static [Column] = &[
         Column::fixed("delivery time", "decide_p50_ms", "no delivery"),
-        Column::MESSAGES,
+        Column::fixed("nodes missed", "missed_ratio", "no broadcast"),
+        Column::MESSAGES_PER_NODE,
         Column::fixed("bytes", "bytes_sent", "none"),
     ];
     const ABOUT: About = About {
@@ -124,6 +127,13 @@ impl Problem for ReliableBroadcast {
 
     fn client(_: &Load, _: Cluster, client: ClientId) -> Box<dyn problem::Client<Self>> {
         Box::new(Numbering { client, count: 0 })
+    }
+
+    const METRICS: &'static [Metric] = gauge::METRICS;
+    const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
+
+    fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::Reach::new(cluster)))
     }
 
     fn answer(_: &Delivered) -> Answer {

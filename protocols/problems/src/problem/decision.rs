@@ -11,10 +11,13 @@ mod commander;
 mod opinion;
 mod agents;
 mod deviants;
+mod answers;
+mod panel;
 mod gauge;
 mod record;
 
 pub use agents::{Agent, Case, Truth};
+pub use answers::{AnswerTable, Answers, folded};
 pub use behavior::AgentBehavior;
 pub use commander::COMMANDER;
 pub use deviants::Deviants;
@@ -27,7 +30,6 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
-use sim_core::edition::Edition;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId};
@@ -35,6 +37,7 @@ use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput, Span};
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Draw, Key, Random, Ratio};
+use sim_core::time::DurationRange;
 use sim_core::workload::Workload;
 
 use super::ending::Termination;
@@ -42,6 +45,7 @@ use super::properties::{liveness, safety};
 use super::reported::{Agreement, Durability, Integrity};
 pub use crate::renamed::decision::*;
 use commander::CommanderValidity;
+use panel::ExtraLoad;
 
 /// No two nodes decide different choices.
 pub const AGREEMENT: &str = "agreement";
@@ -245,14 +249,19 @@ impl Load {
 /// The metric that tells which option was decided.
 pub const DECIDED_OPTION: &str = "decided_option_index";
 
-/// The keys of `[workload]` that came after [`Load`] was released.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-struct ExtraLoad {
-    /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
-    /// the outcome.
-    default: Option<String>,
-}
+const TOKENS: Column = Column::occasional("tokens", "tokens_count").as_mean();
+const PRICE: Column = Column::occasional("cost", "price_units").as_mean();
+
+/// The columns where a decision is right or wrong.
+const WITH_TRUTH: &[Column] = &[
+    Column::fixed("right", "right_ratio", "no truth"),
+    Column::fixed("wrong", "wrong_ratio", "no truth"),
+    Column::fixed("open", "undecided_ratio", "not measured"),
+    Column::fixed("time", "decision_ms", "no decision"),
+    Column::occasional("best agent alone", "best_agent_right_ratio"),
+    TOKENS,
+    PRICE,
+];
 
 /// A client that asks for what its agent says, again and again.
 struct Speaker {
@@ -271,14 +280,14 @@ impl Problem for Decision {
     const PROPERTIES: &'static [&'static str] =
         &[AGREEMENT, VALIDITY, UNANIMITY, COMMANDER_VALIDITY, INTEGRITY, DURABILITY, TERMINATION];
     const SPAN: Span = Span::Outcome;
-    // Only where the scenario says what is right can a decision be that.
     const COLUMNS: &'static [Column] = &[
         Column::fixed("decided", DECIDED_OPTION, "nothing"),
         Column::fixed("no decision", "undecided_ratio", "not measured"),
         Column::TIME,
         Column::MESSAGES,
-        Column::occasional("right", "right_ratio"),
         Column::occasional("Condorcet winner", "condorcet_ratio"),
+        TOKENS,
+        PRICE,
     ];
     const ABOUT: About = About {
         answers: "one-time decisions",
@@ -318,28 +327,42 @@ impl Problem for Decision {
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<ExtraLoad>(&["default"]));
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<ExtraLoad>(ExtraLoad::KEYS));
 
     fn load_error_with(
         load: &Load,
         cluster: Cluster,
         extras: &Extras,
     ) -> Option<(&'static str, String)> {
-        let unknown =
-            extras.settings::<ExtraLoad>().default.filter(|name| !load.options.contains(name));
-        let unknown = unknown.map(|name| {
-            ("default", format!("`{name}` is none of the options: {}", load.options.join(", ")))
-        });
-        load.error(cluster).or(unknown)
+        load.error(cluster).or_else(|| extras.settings::<ExtraLoad>().error(load, cluster))
     }
 
-    fn gauge(load: &Load, _cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Worth::of(load, Edition::LATEST, None)))
+    fn drawn_with<'a>(
+        load: &'a Load,
+        cluster: Cluster,
+        key: Key,
+        extras: &Extras,
+    ) -> Cow<'a, Load> {
+        let drawn = extras.settings::<ExtraLoad>().drawn(load, cluster, key, extras.seed());
+        drawn.map_or(Cow::Borrowed(load), Cow::Owned)
     }
 
-    fn gauge_with(load: &Load, _cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        let default = extras.settings::<ExtraLoad>().default.map(|name| load.choice(&name));
-        Some(Box::new(gauge::Worth::of(load, extras.edition(), default)))
+    fn thinking(cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
+        extras.settings::<ExtraLoad>().thinking(cluster, extras.seed())
+    }
+
+    fn columns(load: &Load, extras: &Extras) -> &'static [Column] {
+        if extras.settings::<ExtraLoad>().has_truth(load) { WITH_TRUTH } else { Self::COLUMNS }
+    }
+
+    fn gauge(load: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
+        let panel = ExtraLoad::default().panel(load, cluster, 0);
+        Some(Box::new(gauge::Worth::of(load, sim_core::edition::Edition::LATEST, panel)))
+    }
+
+    fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+        let panel = extras.settings::<ExtraLoad>().panel(load, cluster, extras.seed());
+        Some(Box::new(gauge::Worth::of(load, extras.edition(), panel)))
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

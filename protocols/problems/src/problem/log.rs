@@ -78,7 +78,14 @@ pub struct Log;
 impl Problem for Log {
     const NAME: &'static str = "log";
     const SUMMARY: &'static str = "a replicated log: the same operations in the same order, once";
-    const COLUMNS: &'static [Column] = &Column::OF_SERVICES;
+    const COLUMNS: &'static [Column] = &[
+        Column::OF_SERVICES[0],
+        Column::OF_SERVICES[1],
+        Column::OF_SERVICES[2],
+        Column::OF_SERVICES[3],
+        Column::violations("lost writes", DURABILITY),
+        Column::OF_SERVICES[4],
+    ];
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["unavailable_ms"],

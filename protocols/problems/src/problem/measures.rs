@@ -72,3 +72,11 @@ impl Crashes {
         self.down.iter().filter(|node| !end.core.contains(*node)).collect()
     }
 }
+
+/// The traffic of problems whose cost grows with the cluster.
+pub(super) const MESSAGES_PER_NODE: Described = amount(
+    "msgs_per_node_ratio",
+    Better::Less,
+    "messages per node",
+    "messages sent over the network, divided by the number of nodes",
+);

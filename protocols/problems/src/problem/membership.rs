@@ -79,6 +79,18 @@ pub struct Belief {
     pub status: Status,
 }
 
+impl std::fmt::Display for Belief {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let status = match self.status {
+            Status::Alive => "alive",
+            Status::Suspect => "suspected",
+            Status::Dead => "dead",
+            Status::Left => "left",
+        };
+        write!(f, "{status} (incarnation {})", self.incarnation)
+    }
+}
+
 impl Belief {
     /// Alive under this incarnation.
     pub const fn alive(incarnation: u64) -> Self {
@@ -210,7 +222,7 @@ impl Problem for Membership {
     const COLUMNS: &'static [Column] = &[
         Column::fixed("detection time", "detect_all_ms", "no crash").with_worst(),
         Column::fixed("false positives", "false_deaths_count", "none").as_mean(),
-        Column::MESSAGES,
+        Column::MESSAGES_PER_NODE,
     ];
     const ABOUT: About = About { answers: "", metrics: &["detect_all_ms"], is_service: false };
     type Request = Request;

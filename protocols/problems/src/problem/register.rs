@@ -309,6 +309,7 @@ impl Problem for Register {
         Column::OF_SERVICES[2],
         Column::OF_SERVICES[3],
         Column::occasional("stale reads", "stale_reads_ratio"),
+        Column::violations("lost writes", NO_LOST_UPDATE),
     ];
     const ABOUT: About = About {
         answers: "replicated logs and stores",

@@ -286,6 +286,7 @@ impl Problem for ReplicatedData {
     const COLUMNS: &'static [Column] = &[
         Column::fixed("convergence time", "convergence_ms", "no update"),
         Column::fixed("bytes per update", "bytes_per_update", "no update"),
+        Column::occasional("updates discarded", "updates_discarded_count"),
         Column::occasional("updates lost", "updates_lost_count").as_mean(),
     ];
     const ABOUT: About = About {

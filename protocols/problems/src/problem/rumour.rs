@@ -86,7 +86,7 @@ impl Problem for Rumour {
     const COLUMNS: &'static [Column] = &[
         Column::fixed("dissemination time", "informed_99_ms", "rumour lost"),
         Column::fixed("nodes missed", "residue_ratio", "rumour lost"),
-        Column::MESSAGES,
+        Column::MESSAGES_PER_NODE,
     ];
     const ABOUT: About = About {
         answers: "updates that spread later",

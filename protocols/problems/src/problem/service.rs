@@ -108,11 +108,7 @@ impl Checker<Job, Served> for Order {
                         (Some(op), Some((first, since))) => format!(
                             "{node} served {op} at {at} s, before {first}, which came at {since} s"
                         ),
-                        _ => {
-                            format!(
-                                "{node} served {answers:?} at {at} s, which no client waited for"
-                            )
-                        }
+                        _ => format!("{node} gave an answer at {at} s that no client waited for"),
                     });
                 }
             }

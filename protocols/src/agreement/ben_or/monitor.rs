@@ -44,7 +44,7 @@ impl Invariants {
         let proposal = heard.proposals.get(&node)?;
         let before = self.proposals.entry((round, node)).or_insert(*proposal);
         (before != proposal)
-            .then(|| format!("{node} proposed both {before:?} and {proposal:?} in round {round}"))
+            .then(|| format!("{node} made two different proposals in round {round}"))
     }
 
     fn proposal_agreement(&mut self, node: NodeId, round: u64, heard: &Heard) -> Option<String> {

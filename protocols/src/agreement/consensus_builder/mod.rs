@@ -91,6 +91,7 @@ pub enum Timer {
 
 impl Protocol for ConsensusBuilder {
     const NAME: &'static str = "consensus-builder";
+    const THINKS_EACH_ROUND: bool = true;
     const SUMMARY: &'static str = "consensus building: proposals, criteria and rounds of voting, \
                                    led by rotating facilitators";
     const MARKS: &'static [CoverageMark] = marks::MARKS;

@@ -54,9 +54,9 @@ impl Invariants {
         };
         let differs = |(path, choice): &(&Vec<NodeId>, Choice)| told(path) != Some(*choice);
         let (path, choice) = of_writer.into_iter().find(differs)?;
-        let ground = told(path);
+        let ground = told(path).map_or_else(|| "nothing".to_owned(), |choice| choice.to_string());
         Some(format!(
-            "{reader} stored {choice} for {path:?}, but {writer} should have sent {ground:?}"
+            "{reader} stored {choice} for {path:?}, but {writer} should have sent {ground}"
         ))
     }
 }
@@ -132,7 +132,7 @@ mod tests {
             let kept = [&honest[..3], &[lie]].concat();
             let violation = check(&Config::default(), &kept).expect("an invention");
             assert_eq!(violation.property, FAITHFUL_RELAYS);
-            let words = format!("n{reader} stored B for [n0, n1], but n1 should have sent Some(A)");
+            let words = format!("n{reader} stored B for [n0, n1], but n1 should have sent A");
             assert_eq!(violation.witness, words);
         }
         // Also if the one who is quoted comes to its end later than the reader.

@@ -135,6 +135,18 @@ pub struct Config {
     pub tie: Tie,
 }
 
+/// The keys of `[protocol]` that came after [`Config`] was released.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct ExtraConfig {
+    /// Time since the start of the run at which the collector counts the ballots that have arrived; by
+    /// default it waits for a result that no missing ballot can change. It implies the form `collector`.
+    pub(super) deadline: Option<Duration>,
+    /// Agents that may vote, such as `["n0", "n1"]`; all by default. Ballots of others count for nothing, and
+    /// majorities are of the roster. A scenario's roster is stored as the weights or the quorum that it stands for.
+    roster: Option<Vec<NodeId>>,
+}
+
 impl Default for Config {
     fn default() -> Self {
         Self {
@@ -350,7 +362,7 @@ impl Config {
                 }
             }
         }
-        if self.electorate == Electorate::Reachable {
+        if self.electorate == Electorate::Reachable && self.form != Form::Collector {
             let reason =
                 "electorate = \"reachable\" lets each side of a partition decide: write \"all\"";
             errors.add("electorate", reason, true);

@@ -46,14 +46,17 @@ use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Pr
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::report::Section;
 
+use crate::algorithms::election::{Kind, OPTIONS_MAX};
 use crate::dissemination::bracha::Step;
 use crate::problem::decision::{AGREEMENT, Choice, Conclusion, Decision, INTEGRITY, Load, Propose};
 pub use crate::renamed::voting::*;
 use crate::support::awaited::answer_all;
-use config::Needs;
+use config::{ExtraConfig, Needs};
 use marks::{DUPLICATE_BALLOT, EARLY_FINALISATION, EQUIVOCATION, LATE_BALLOT, MISSING_BALLOT, TIE};
 use reliable::Broadcasts;
 use sim_core::edition::Edition;
+use sim_core::extras::ExtraKeys;
+use sim_core::time::{Duration, Time};
 use tally::{Lead, Tally};
 
 /// One agent.
@@ -91,6 +94,8 @@ struct Settled {
 enum Basis {
     /// It counted ballots, or waited for them in vain.
     Count,
+    /// It counted the ballots that had arrived at the deadline.
+    Deadline,
     /// The collector said so.
     Announcement,
     /// An earlier life wrote it down.
@@ -112,6 +117,15 @@ pub enum Timer {
     Resend,
     /// When to push what it has.
     Push,
+}
+
+/// Whether a rule reads nothing of a ballot but its first choice.
+fn counts_first_choices(rule: &Kind) -> bool {
+    match rule {
+        Kind::Majority(_) | Kind::Supermajority(..) | Kind::Unanimity(_) | Kind::Plurality => true,
+        Kind::Quorum(_, of) => counts_first_choices(of),
+        _ => false,
+    }
 }
 
 impl Protocol for Voting {
@@ -142,6 +156,8 @@ impl Protocol for Voting {
         },
     ];
     const HAS_COMMIT_MARKERS: bool = true;
+    const EXTRA_KEYS: Option<ExtraKeys> =
+        Some(ExtraKeys::of::<ExtraConfig>(&["deadline", "roster"]));
     type Problem = Decision;
     type Config = Config;
     type Message = Message;
@@ -166,7 +182,10 @@ impl Protocol for Voting {
     }
 
     fn load_error(config: &Config, load: &Load) -> Option<(&'static str, String)> {
-        let (key, reason) = load.unranked().filter(|_| config.rule.is_some())?;
+        let reads_rankings =
+            |rule: &Kind| !counts_first_choices(rule) || load.options.len() > OPTIONS_MAX;
+        let (key, reason) =
+            load.unranked().filter(|_| config.rule.as_ref().is_some_and(reads_rankings))?;
         Some((key, format!("{reason}: list fewer, or remove `rule`")))
     }
 
@@ -207,6 +226,9 @@ impl Protocol for Voting {
             }
         } else if let Some(vote) = agent.ballot {
             agent.cast(vote, ctx);
+        }
+        if agent.outcome.is_none() && Self::deadline(ctx).is_some() {
+            agent.wait(ctx);
         }
         agent
     }
@@ -267,6 +289,10 @@ impl Protocol for Voting {
         match timer {
             Timer::Push => self.push_again(ctx),
             _ if self.outcome.is_some() => {}
+            Timer::GiveUp if Self::deadline(ctx).is_some() && ctx.config().counts(ctx.me()) => {
+                self.miss(ctx);
+                self.conclude(self.among_received(ctx), Basis::Deadline, ctx);
+            }
             Timer::GiveUp => {
                 self.miss(ctx);
                 let of_reachable = ctx.config().electorate == Electorate::Reachable;
@@ -340,11 +366,24 @@ impl Voting {
     fn wait(&mut self, ctx: &mut Context<'_, Self>) {
         if !self.is_waiting {
             self.is_waiting = true;
-            ctx.set_timer(Timer::GiveUp, ctx.config().patience(ctx.me()));
+            ctx.set_timer(Timer::GiveUp, Self::patience(ctx));
             if ctx.config().form == Form::Gossip {
                 self.start_pushing(ctx);
             }
         }
+    }
+
+    /// When the collector counts what has arrived. Agents that all count would disagree about that.
+    fn deadline(ctx: &Context<'_, Self>) -> Option<Duration> {
+        let deadline = ctx.extras().settings::<ExtraConfig>().deadline;
+        deadline.filter(|_| ctx.config().form == Form::Collector)
+    }
+
+    /// How long it waits from now on.
+    fn patience(ctx: &Context<'_, Self>) -> Duration {
+        let Some(deadline) = Self::deadline(ctx) else { return ctx.config().patience(ctx.me()) };
+        let left = deadline.saturating_sub(ctx.elapsed().since(Time::ZERO));
+        if ctx.config().counts(ctx.me()) { left } else { left.saturating_add(ctx.config().timeout) }
     }
 
     /// Tells of the ballots for which it has waited in vain.
@@ -388,7 +427,7 @@ impl Voting {
         }
     }
 
-    /// What would win if the ballots that are in were all: the wrong question, but for a control.
+    /// What would win if the ballots that are in were all. That is safe only where one agent counts.
     fn among_received(&self, ctx: &Context<'_, Self>) -> Option<Choice> {
         if ctx.config().rule.is_some() {
             return self.tally.standing(ctx.config(), ctx.cluster())?.decided;

@@ -57,18 +57,24 @@ impl Invariants {
         Self { config, cluster, needs, outcomes: SortedMap::new() }
     }
 
-    /// Why `choice` may not have been decided on this count, if it may not.
-    fn protest(&self, state: &Voting, choice: Choice) -> Option<String> {
+    /// Why `choice` may not have been decided on this count, if it may not. With `of_reachable`, missing
+    /// ballots do not matter.
+    fn protest(&self, state: &Voting, choice: Choice, of_reachable: bool) -> Option<String> {
         match &self.config.rule {
-            Some(rule) => self.protest_by_rule(rule, state, choice),
-            None => self.protest_by_quorum(state, choice),
+            Some(rule) => self.protest_by_rule(rule, state, choice, of_reachable),
+            None => self.protest_by_quorum(state, choice, of_reachable),
         }
     }
 
     /// The rule must find the choice on the ballots that were counted, and on all that are out too.
-    fn protest_by_rule(&self, rule: &Kind, state: &Voting, choice: Choice) -> Option<String> {
+    fn protest_by_rule(
+        &self,
+        rule: &Kind,
+        state: &Voting,
+        choice: Choice,
+        of_reachable: bool,
+    ) -> Option<String> {
         let standing = state.tally.standing(&self.config, self.cluster);
-        let of_reachable = self.config.electorate == Electorate::Reachable;
         let is_right = standing.is_some_and(|standing| {
             standing.decided == Some(choice) && (standing.is_settled || of_reachable)
         });
@@ -81,7 +87,12 @@ impl Invariants {
         })
     }
 
-    fn protest_by_quorum(&self, state: &Voting, choice: Choice) -> Option<String> {
+    fn protest_by_quorum(
+        &self,
+        state: &Voting,
+        choice: Choice,
+        of_reachable: bool,
+    ) -> Option<String> {
         let (tally, n) = (&state.tally, self.cluster.n);
         let votes = tally.votes(choice);
         let choices = || Choice::all(choice.of());
@@ -89,7 +100,6 @@ impl Invariants {
         let is_tied = choices().any(|rival| rival != choice && tally.votes(rival) == votes);
         let may_win_a_tie = self.config.tie == Tie::First && tally.voters() == n;
         let won_a_tie = may_win_a_tie && is_tied && first_leader == Some(choice);
-        let of_reachable = self.config.electorate == Electorate::Reachable;
         let won_here = of_reachable && 2 * votes > tally.ballots();
         (!tally.suffices(choice, &self.needs) && !won_a_tie && !won_here).then(|| {
             let rule = &self.config.quorum;
@@ -104,7 +114,10 @@ impl Invariants {
             .rule
             .as_ref()
             .filter(|rule| heeds_vetoes(rule) && !state.tally.spares_last)?;
-        let choice = state.outcome.filter(|outcome| outcome.basis == Basis::Count)?.decided?;
+        let choice = state
+            .outcome
+            .filter(|outcome| matches!(outcome.basis, Basis::Count | Basis::Deadline))?
+            .decided?;
         let options = usize::from(choice.of());
         let is_overruled = |voter: &NodeId| match state.heard.get(voter) {
             Some(Vote::Ballot { ballot, of, .. })
@@ -129,7 +142,10 @@ impl Invariants {
         let Settled { decided, basis } = outcome;
         let before = self.outcomes.insert(node, (incarnation, decided));
         match basis {
-            Basis::Count => decided.and_then(|choice| self.protest(state, choice)),
+            Basis::Count => decided.and_then(|choice| {
+                self.protest(state, choice, self.config.electorate == Electorate::Reachable)
+            }),
+            Basis::Deadline => decided.and_then(|choice| self.protest(state, choice, true)),
             Basis::Announcement => self
                 .config
                 .counts(node)
@@ -138,7 +154,9 @@ impl Invariants {
             Basis::Disk => before
                 .filter(|(life, earlier)| life + 1 == incarnation && *earlier != decided)
                 .map(|(_, earlier)| {
-                    format!("restarted with the outcome {decided:?}, but had decided {earlier:?}")
+                    let [decided, earlier] = [decided, earlier]
+                        .map(|it| it.map_or_else(|| "nothing".to_owned(), |it| it.to_string()));
+                    format!("has decided {decided} after its restart, but had decided {earlier}")
                 }),
         }
     }
@@ -232,6 +250,30 @@ mod tests {
             let property = violation.map_or(QUORUM_OF_ELECTORATE, |violation| violation.property);
             assert_eq!(property, QUORUM_OF_ELECTORATE);
         }
+    }
+
+    #[test]
+    fn a_decision_against_a_counted_veto_is_a_violation() {
+        use crate::algorithms::election::Electorate as Voters;
+        use crate::problem::decision::Opinion;
+        let voters = Voters { weights: Vec::new(), veto: vec![2] };
+        let config = Config { rule: "veto(majority)".parse().ok(), voters, ..Config::default() };
+        let decides_a = |holder: Choice| {
+            let mut state = agent(&[], settled(Some(A), Basis::Count));
+            for (voter, choice) in (0..).map(NodeId).zip([A, A, holder]) {
+                let vote = config
+                    .vote(choice, &Opinion::plain(choice).with_ends(choice, Some(A)))
+                    .unwrap();
+                state.heard.insert(voter, vote);
+                state.tally.take(voter, vote, &config, Cluster { n: 3 });
+            }
+            check(config.clone(), &[state]).map(|it| (it.property, it.witness))
+        };
+        assert_eq!(decides_a(A), None);
+        assert_eq!(
+            decides_a(B),
+            Some((VETO_RESPECTED, "n0 decided A against the veto of n2".to_owned()))
+        );
     }
 
     #[test]

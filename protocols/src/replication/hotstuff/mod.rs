@@ -78,6 +78,7 @@ pub enum HotStuff {
 
 impl Protocol for HotStuff {
     const NAME: &'static str = "hotstuff";
+    const ROTATES_LEADER: bool = true;
     const SUMMARY: &'static str =
         "chained HotStuff: a Byzantine fault-tolerant log with linear messages (Yin et al. 2019)";
     const MUTANTS: &'static [Mutant] = &[

@@ -80,6 +80,7 @@ pub enum Mysticeti {
 
 impl Protocol for Mysticeti {
     const NAME: &'static str = "mysticeti";
+    const ROTATES_LEADER: bool = true;
     const SUMMARY: &'static str =
         "Mysticeti-C: a Byzantine fault-tolerant log from a graph of blocks (Babel et al. 2023)";
     const MUTANTS: &'static [Mutant] = &[

@@ -250,3 +250,25 @@ fn only_a_lease_makes_assumptions_about_clocks() {
     assert_eq!(bound(&leased()), Some(Ratio::new(1, 2)));
     assert_eq!(bound(&Config { reads: Reads::ReadIndex, ..leased() }), None);
 }
+
+#[test]
+fn a_heartbeat_of_an_old_term_renews_no_lease_and_confirms_no_read() {
+    for config in [leased(), Config { reads: Reads::ReadIndex, ..Config::default() }] {
+        let mut test = written(3, config);
+        test.fire(0, Timer::Heartbeat);
+        let Message::Append(old) = test.in_flight()[0].message.clone() else {
+            panic!("no heartbeat")
+        };
+        test.lose_all();
+        test.inject(1, 2, Message::Append(Append { term: old.term + 1, ..old.clone() }));
+        test.inject(0, 2, Message::Append(old));
+        let confirms = |to: u32| {
+            let mut replies = test.in_flight().iter().filter(|it| it.to.0 == to);
+            replies.find_map(|it| match it.message {
+                Message::AppendReply { heartbeat, .. } => Some(heartbeat.is_some()),
+                _ => None,
+            })
+        };
+        assert_eq!([confirms(1), confirms(0)], [Some(true), Some(false)]);
+    }
+}

@@ -66,6 +66,7 @@ pub enum Tendermint {
 
 impl Protocol for Tendermint {
     const NAME: &'static str = "tendermint";
+    const ROTATES_LEADER: bool = true;
     const SUMMARY: &'static str =
         "Tendermint: a Byzantine fault-tolerant log in rounds of votes (Buchman et al. 2018)";
     const MUTANTS: &'static [Mutant] = &[

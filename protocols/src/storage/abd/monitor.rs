@@ -28,8 +28,8 @@ impl Monitor<Abd> for Invariants {
             let before = tags.insert(*key, held.tag);
             if let Some(before) = before.filter(|before| *before > held.tag) {
                 let witness = format!(
-                    "{node} replaced the tag {before:?} of k{key} with the older {:?}",
-                    held.tag
+                    "{node} replaced write {} of k{key} (by {}) with the older write {} (by {})",
+                    before.number, before.writer, held.tag.number, held.tag.writer
                 );
                 return Some(Violation { property: TAGS_RISE, witness });
             }

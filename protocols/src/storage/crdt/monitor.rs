@@ -79,7 +79,7 @@ impl Invariants {
         if join(data, data) != *data {
             return broken(
                 IDEMPOTENCE,
-                format!("the join of {node} is not idempotent: x ⊔ x ≠ x for x = {data:?}"),
+                format!("the join of {node} is not idempotent: x ⊔ x ≠ x for its state x"),
             );
         }
         if let Some((before, earlier)) = self.last.get(&node)
@@ -88,7 +88,7 @@ impl Invariants {
         {
             return broken(
                 INFLATION,
-                format!("{node} went from {earlier:?} to {data:?}, which is not above it"),
+                format!("the state of {node} no longer contains an earlier one of its own"),
             );
         }
         let joined: Vec<Data> =
@@ -96,8 +96,7 @@ impl Invariants {
         for ((other, _, sample), joined) in self.samples.iter().zip(&joined) {
             if join(data, sample) != *joined {
                 let witness = format!(
-                    "the join is not commutative: x ⊔ y ≠ y ⊔ x for x = {data:?} of {node} and y \
-                     = {sample:?} of {other}"
+                    "the join is not commutative: x ⊔ y ≠ y ⊔ x for the states x of {node} and y of {other}"
                 );
                 return broken(COMMUTATIVITY, witness);
             }
@@ -108,8 +107,7 @@ impl Invariants {
             state.planted.join(&mut all, data);
             if all != join(x, y_and_z) {
                 let witness = format!(
-                    "the join is not associative for x = {x:?} of {one}, y = {y:?} of {other} and \
-                     z = {data:?} of {node}"
+                    "the join is not associative for the states of {one}, {other} and {node}"
                 );
                 return broken(ASSOCIATIVITY, witness);
             }

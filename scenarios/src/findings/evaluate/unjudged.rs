@@ -39,7 +39,7 @@ pub(super) fn property_text(name: &str, rate: Proportion, aggregate: &Aggregate)
     let why = if aggregate.cut > 0 && aggregate.count(Verdict::Unsafe) > 0 {
         let first = aggregate.broken.iter().filter(|(_, it)| it.class == Class::Safety);
         let first: Vec<&str> = first.map(|(name, _)| *name).take(2).collect();
-        format!("{} broke first", first.join(" or "))
+        format!("{} was violated first", first.join(" or "))
     } else if is_liveness && !aggregate.checks_liveness {
         "liveness is not checked: needs another `gst` than \"never\"".to_owned()
     } else if aggregate.count(Verdict::Inconclusive) >= others {

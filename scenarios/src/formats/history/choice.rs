@@ -79,6 +79,8 @@ impl Object {
             (_, true, false) if are_lists => Some(Self::Set),
             (_, false, true) if are_lists => Some(Self::Log),
             (_, false, true) if all_are(|value| matches!(value, Value::Text(_))) => Some(Self::Kv),
+            // What is read was there before the history began, so the initial state is unknown.
+            (_, false, false) if !reads.is_empty() && !has(Verb::Write) && !has(Verb::Swap) => None,
             (_, false, false) if has_keys || has(Verb::Remove) => Some(Self::Kv),
             (_, false, false) => Some(Self::Register),
             _ => None,

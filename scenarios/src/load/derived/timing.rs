@@ -12,7 +12,7 @@ use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::Workload;
 
-use super::{Derivation, spoken};
+use super::{Derivation, spoken, spoken_range};
 use crate::document::{items, text_of};
 use crate::pace;
 use crate::program::PROGRAM;
@@ -126,6 +126,13 @@ impl Derivation<'_> {
         }
         // A client may have to ask every node once.
         let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
+        // Its agents take over as facilitator in turn, each one period after the one before.
+        let is_current = crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4);
+        let round = if self.entry.name == "consensus-builder" && is_current {
+            round.max(times(period, 2 * nodes))
+        } else {
+            round
+        };
         let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
         let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         self.assume("patience", json!(wait), "", "from the longest timeout");
@@ -134,7 +141,7 @@ impl Derivation<'_> {
             "horizon",
             json!(horizon),
             "",
-            "from the last request and the time to judge it",
+            "from the last request and the time to check it",
         );
 
         let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
@@ -151,7 +158,9 @@ impl Derivation<'_> {
         let time = |key: &String| Some(config[key].as_str()?.parse::<DurationRange>().ok()?.max);
         let keys = || config.as_object().into_iter().flat_map(serde_json::Map::keys);
         let is_timeout = |key: &&String| {
-            pace::is_timeout(self.entry, key) || (self.entry.name == PROGRAM && *key == "timeout")
+            pace::is_timeout(self.entry, key)
+                || [(PROGRAM, "timeout"), ("voting", "deadline")]
+                    .contains(&(self.entry.name, key.as_str()))
         };
         let timeouts = keys().filter(is_timeout).filter_map(time);
         // What grew with the time that agents think is waited for, however long.
@@ -205,7 +214,7 @@ impl Derivation<'_> {
         DurationRange { min, max: min + Duration::from_nanos(span.as_nanos() / 2) }
     }
 
-    fn faults(&self) -> Vec<Settings> {
+    pub(super) fn faults(&self) -> Vec<Settings> {
         self.root.get("fault").map(items).unwrap_or_default().to_vec()
     }
 
@@ -223,7 +232,13 @@ impl Derivation<'_> {
                     .and_then(text_of)
                     .is_some_and(|it| it.contains("leader") || it == "followers");
                 let at = if lies && !has_role { json!("0s") } else { json!(moment) };
-                self.assume(&format!("fault[{place}].at"), at, "", "from the longest timeout");
+                // Whether a fault comes before or after a ballot decides a vote.
+                let words = if self.entry.problem == "decision" && at != "0s" {
+                    format!("faults begin at {} (at=0s: before any ballot)", spoken_range(moment))
+                } else {
+                    String::new()
+                };
+                self.assume(&format!("fault[{place}].at"), at, &words, "from the longest timeout");
             }
         }
     }

@@ -136,6 +136,8 @@ fn extended_by(
     // A built-in scenario extends built-in ones, whatever files lie around.
     let is_built_in = chain.files.last().is_some_and(|shown| shown.starts_with("catalog:"));
     let reference = if is_built_in { format!("catalog:{reference}") } else { reference.clone() };
+    let is_file = folder.unwrap_or(Path::new("")).join(&reference).is_file();
+    let reference = if is_file { reference } else { catalog::extended_name(&reference) };
     let base_found = find(&reference, folder).or_else(|error| {
         let own = chain.files.last().map(Path::new);
         let stored = own.and_then(catalog::stored_base).ok_or(error)?;

@@ -1,5 +1,6 @@
 //! The passes over one point of a scenario.
 
+use protocols::problem::decision::Answers;
 use serde_json::json;
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings};
@@ -23,12 +24,27 @@ pub(crate) struct Context {
     /// Its protocol, unless that is among the errors.
     pub(crate) entry: Option<&'static Entry>,
     pub(crate) derived: Derived,
+    /// The recorded answers that its agents give.
+    pub(crate) answers: Option<Answers>,
+}
+
+impl Draft<Context> {
+    /// Sets a value unless the scenario has one, and names it in these words.
+    pub(super) fn assume(&mut self, path: &str, value: &serde_json::Value, words: &str) {
+        if self.root.at(path).is_none() {
+            self.set_default(path, value);
+            let assumed =
+                Assumed { path: path.to_owned(), words: words.to_owned(), reason: "assumed" };
+            self.context.derived.assumed.push(assumed);
+        }
+    }
 }
 
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
     let (defaults, edition) = (Defaults(DEFAULTS), Edition::LATEST);
-    let context = Context { defaults, edition, entry: None, derived: Derived::default() };
+    let context =
+        Context { defaults, edition, entry: None, derived: Derived::default(), answers: None };
     Draft::run(root, context, POINT).map_err(|error| match error {
         LayerError::Wrong(errors) => errors,
         LayerError::Error(error) => vec![Diagnostic::new("E0900", error.to_string(), Origin(0))],
@@ -125,7 +141,9 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
         section::<Duration>(&draft.root, "horizon", &mut draft.errors);
         return draft.stop_at_errors();
     };
-    draft.context.derived = derived::fill_in(&mut draft.root, entry, &mut draft.errors);
+    let Derived { assumed, timing } = derived::fill_in(&mut draft.root, entry, &mut draft.errors);
+    draft.context.derived.assumed.extend(assumed);
+    draft.context.derived.timing = timing;
     Ok(())
 }
 

@@ -7,6 +7,7 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
+use crate::draft::panel;
 use crate::draw::Draw;
 use crate::exclude::Exclusion;
 use crate::grid::{self, Axis};
@@ -88,7 +89,11 @@ impl Grid<'_> {
         let (document, params, misplaced) = self.document(index, sources, &mut wrong);
         let covered: Vec<bool> =
             self.exclusions.iter().map(|it| it.covers(&document, &params)).collect();
-        if covered.contains(&true) {
+        let is_repeated = panel::is_alone(&document)
+            && self.axes.iter().zip(grid::combination(self.axes, index)).any(|(axis, value)| {
+                panel::needs_several(&axis.path) && !std::ptr::eq(value, &axis.values[0])
+            });
+        if covered.contains(&true) || is_repeated {
             return Combination { points, covered, wrong };
         }
         let drawn_from = (self.draws > 0).then(|| (document.clone(), params.clone()));

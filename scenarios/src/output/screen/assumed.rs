@@ -15,7 +15,7 @@ pub(crate) fn assumed<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String
     let mut named: Vec<&Assumed> = Vec::new();
     for point in points {
         for it in point.derived.assumed.iter().filter(|it| !it.words.is_empty()) {
-            if !named.contains(&it)
+            if named.iter().all(|known| known.words != it.words)
                 && named.iter().filter(|known| known.path == it.path).count() < VALUES
             {
                 named.push(it);

@@ -3,7 +3,7 @@
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::setup::Gst;
 
-use crate::diagnostic::clean;
+use crate::diagnostic::{clean, clipped};
 use crate::label::protocol_name;
 use crate::numbers::spoken_range;
 use crate::point::Point;
@@ -32,13 +32,13 @@ fn fault(spec: &FaultSpec, stays: bool) -> String {
         matches!(spec.fault, Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. });
     let words =
         clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
-    let words = words.strip_suffix(" | rest").unwrap_or(&words);
+    let words = clipped(words.strip_suffix(" | rest").unwrap_or(&words), 56);
     match spec.lasts {
         Some(lasts) => format!("{words} for {}", spoken_range(lasts)),
         None if can_stay && stays && spec.every.is_none() && spec.rate.is_none() => {
             format!("{words}, permanently")
         }
-        None => words.to_owned(),
+        None => words,
     }
 }
 
@@ -72,7 +72,11 @@ pub(crate) fn setup(points: &[Point], link: &str, seeds: u64) -> String {
     }];
     let mut nodes = distinct(points, |point| point.simulation.setup().nodes.to_string());
     nodes.sort_by_key(|count| (count.len(), count.clone()));
-    if nodes.len() <= 2 * NAMED {
+    let recorded = points.first().and_then(|point| point.answers.as_ref());
+    if let Some(answers) = recorded {
+        let agents = answers.table().agents.len();
+        parts.push(format!("{agents} recorded agent{}", plural(agents as u64)));
+    } else if nodes.len() <= 2 * NAMED {
         parts.push(format!("{} node{}", nodes.join(", "), if nodes == ["1"] { "" } else { "s" }));
     }
     let regions = |point: &Point| match point.simulation.setup().network.regions.len() {
@@ -83,6 +87,10 @@ pub(crate) fn setup(points: &[Point], link: &str, seeds: u64) -> String {
     {
         parts.extend(values.pop().filter(|value| values.is_empty() && !value.is_empty()));
     }
-    parts.push(format!("{seeds} seed{}", plural(seeds)));
+    parts.push(format!(
+        "{seeds} {}{}",
+        if recorded.is_some() { "question" } else { "seed" },
+        plural(seeds)
+    ));
     parts.join(" · ")
 }

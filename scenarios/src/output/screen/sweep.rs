@@ -19,6 +19,7 @@ use crate::findings::table::Table;
 use crate::findings::yearly;
 use crate::numbers::{capitalised, short};
 use crate::output::answer::{Summary, checked};
+use crate::output::panels;
 use crate::scenario::Overrides;
 
 /// The most expectations that get a line.
@@ -33,11 +34,20 @@ pub(crate) fn screen(
     let (mut screen, table) = opening(findings, summary, true);
     if let Some(failure) = cause {
         explain(findings, failure, &mut screen);
-    } else if let Some(sentence) = remark(findings, summary, &table) {
+    } else if let Some(sentence) =
+        remark(findings, summary, &table).filter(|_| summary.outcome.is_empty())
+    {
         screen.say(" ", &sentence);
     }
     screen.caveats(other_caveats(summary).collect());
     screen.gap();
+    if let Some(held_out) = findings.held_out() {
+        let (rows, legend) = panels::rows(held_out);
+        screen.say(" ", &panels::heading(held_out));
+        screen.lines.extend(table::laid_out(&rows, 1));
+        screen.say(" ", &legend);
+        screen.gap();
+    }
     screen.lines.extend(assumed(findings.plan.points.iter()));
     screen
 }
@@ -68,6 +78,9 @@ fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (
     let (lines, table) = table::lines(findings, with_baseline);
     screen.block(lines);
     screen.gap();
+    for sentence in &summary.outcome {
+        screen.say(" ", sentence);
+    }
     (screen, table)
 }
 
@@ -87,6 +100,13 @@ fn remark(findings: &Findings<'_>, summary: &Summary, table: &Table) -> Option<S
     if has_capacity || findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty())
     {
         return summary.headline.clone();
+    }
+    let is_lossy =
+        findings.plan.points.iter().any(|point| !point.simulation.setup().network.loss.is_never());
+    if let (Conclusion::LivenessUndecided { property }, true) = (&findings.conclusion, is_lossy) {
+        return Some(format!(
+            "The loss never ends, so {property} has no deadline that could be checked."
+        ));
     }
     let worst = findings.headline?;
     let metric = if worst.metric == OUTAGE || outage::is_part(worst.metric) {
@@ -143,7 +163,12 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
             }
             _ => clipped(&failure.what, 3 * WITNESS),
         };
-        screen.say(" ", &format!("{text} (seed {}).", failure.seed));
+        let question =
+            point.answers.as_ref().and_then(|it| it.table().questions.get(failure.seed as usize));
+        let question = question
+            .map(|name| format!("question {}, ", clipped(&clean(name), 40)))
+            .unwrap_or_default();
+        screen.say(" ", &format!("{text} ({question}seed {}).", failure.seed));
     }
     if is_beyond {
         screen.say(" ", &beyond(blamed, point));
@@ -156,9 +181,10 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
 fn checks(findings: &Findings<'_>, screen: &mut Screen) {
     let rest = findings.checks.iter().skip(usize::from(findings.unmet().is_some()));
     let all: Vec<&Check<'_>> = rest.filter(|it| !it.is_usual() && !it.claim.is_control()).collect();
+    let has_sentences = findings.plan.points.iter().all(|point| !point.sentences.is_empty());
     let is_named = |check: &&&Check<'_>| match check.claim {
         _ if check.answer != Answer::Holds => true,
-        Claim::Metric { min, .. } => min.is_none() || check.points == 1,
+        Claim::Metric { min, .. } => !has_sentences && (min.is_none() || check.points == 1),
         _ => false,
     };
     let named: Vec<_> = all.iter().filter(is_named).take(CHECKS).collect();
@@ -205,6 +231,10 @@ pub(crate) fn next(
     let horizon = findings.aggregates.iter().filter_map(longer_horizon).max();
     if let (Conclusion::LivenessUndecided { .. }, Some(horizon)) = (&findings.conclusion, horizon) {
         return format!("{again} duration={horizon}");
+    }
+    let is_recorded = plan.points[0].answers.is_some();
+    if is_recorded && findings.is_fault_free() {
+        return format!("{again} lie=1");
     }
     if !findings.is_fault_free() {
         return trace(findings.headline.and_then(|estimate| estimate.run).unwrap_or(0));

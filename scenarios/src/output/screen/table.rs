@@ -10,7 +10,7 @@ use crate::evaluate::Answer;
 use crate::findings::columns::{Cell, is_mean};
 use crate::findings::sweep::Findings;
 use crate::findings::table::Table;
-use crate::numbers::{observed, short};
+use crate::numbers::{amount, observed, short};
 use crate::output::check::name;
 use crate::terminal::{SHOWN, aligned, columns, painted};
 
@@ -45,13 +45,20 @@ pub(crate) fn text(column: &Column, cell: &Cell) -> String {
         Cell::Value { middle, worst: Some(worst) } => {
             format!("{} ({})", observed(column.metric, *middle), observed(column.metric, *worst))
         }
+        Cell::Questions { hits: 0, .. } => "0".to_owned(),
+        Cell::Questions { hits, of } => {
+            format!("{hits} ({})", amount(column.metric, *hits as f64 / *of as f64))
+        }
+        Cell::Violations { hits: 0, .. } => "none".to_owned(),
+        Cell::Violations { hits, of } => format!("in {hits} of {of} runs"),
+        Cell::Split { hits, of } => format!("split in {hits} of {of}"),
         Cell::Options(options) => {
             let option = |(name, share): &(String, f64)| match clipped(&clean(name), 14) {
-                name if options.len() == 1 => name,
+                name if options.len() == 1 && *share == 1.0 => name,
                 name => format!("{name} {} %", short(share * 100.0)),
             };
-            let more = if options.len() > 2 { ", …" } else { "" };
-            options.iter().take(2).map(option).collect::<Vec<_>>().join(", ") + more
+            let more = if options.len() > 3 { ", …" } else { "" };
+            options.iter().take(3).map(option).collect::<Vec<_>>().join(", ") + more
         }
     }
 }
@@ -152,7 +159,9 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
         let cells = table.columns.iter().zip(cells).map(|(column, cell)| text(column, cell));
         head.into_iter().chain(cells).collect::<Vec<_>>()
     };
-    let head = std::iter::once(corner(table.columns.iter())).chain((!is_single).then(String::new));
+    let is_recorded = findings.plan.points.iter().all(|point| point.answers.is_some());
+    let corner = if is_recorded { "questions".to_owned() } else { corner(table.columns.iter()) };
+    let head = std::iter::once(corner).chain((!is_single).then(String::new));
     let mut rows = vec![head.chain(table.columns.iter().map(heading)).collect()];
     if let Some((seeds, cells)) = &table.baseline {
         rows.push(row(vec![format!("no fault (n={seeds})")], cells));

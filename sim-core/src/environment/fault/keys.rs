@@ -65,7 +65,7 @@ keys! {
         "duration of the fault, or a range from which it is drawn", "until GST";
     permanent: bool, "whether the fault continues after GST", "false";
     tolerated: bool,
-        "whether it strikes no more nodes than the protocol tolerates, as a profile does", "false";
+        "whether it affects no more nodes than the protocol tolerates, as a profile does", "false";
     chance: Ratio, "probability that the fault is part of a run", "100%";
     restart_after: DurationRange, "time until crashed nodes restart", "never, or at GST";
     target: Targets,

@@ -6,6 +6,7 @@
 use super::World;
 use crate::checking::checker::{Class, End};
 use crate::checking::gauge::CurvePoint;
+use crate::checking::gauge::Totals;
 use crate::environment::setup::Gst;
 use crate::interface::problem::Span;
 use crate::kernel::clients::Served;
@@ -134,6 +135,16 @@ impl World<'_> {
         let end = self.moment_of_look();
         self.ledger.counts.in_flight = self.in_flight();
         self.ledger.counts.authenticators = self.protocol.messages().authenticators();
+        if self.is_at_least(Edition::V4) {
+            let totals = Totals {
+                messages_per_node: self.ledger.counts.messages as f64 / f64::from(self.setup.nodes),
+                start: self.clients.start(),
+            };
+            if let Some(calls) = self.protocol.application().record_totals(&totals) {
+                let tokens = self.ledger.counts.tokens.get_or_insert(0);
+                *tokens = tokens.saturating_add(calls);
+            }
+        }
         let reading = self.protocol.application().measure(self.ledger.traffic(), &end);
         let own = self.facts.metrics.iter().zip(reading.measures);
         let (books, served) = self.books(&end);

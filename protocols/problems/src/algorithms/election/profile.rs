@@ -59,7 +59,9 @@ impl Voter {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Electorate {
-    /// Weights of the voters, by node; those beyond the end of the list weigh 1.
+    /// Weights of the voters, by node; those beyond the end of the list weigh 1. Fractions in a scenario are
+    /// scaled to whole numbers.
+    #[schemars(with = "Vec<f64>")]
     pub weights: Vec<u32>,
     /// Nodes with a veto.
     pub veto: Vec<u32>,

@@ -24,7 +24,7 @@ const ALL: &[Described] = &[
         "one_sided_ratio",
         Less,
         "one-sided agreements",
-        "1 if one party agreed and another broke down, else 0",
+        "1 if one party agreed and another gave up, else 0",
     ),
     amount(
         "nash_product_ratio",

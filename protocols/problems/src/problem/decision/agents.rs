@@ -62,6 +62,13 @@ pub struct Agent {
     pub says: Opinion,
 }
 
+impl Agent {
+    /// What it thinks best; `None` if the call of its model failed.
+    pub(super) fn opinion(&self) -> Option<Choice> {
+        (!self.thinks.abstains()).then(|| self.thinks.favourite())
+    }
+}
+
 /// What one run has.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Case {
@@ -74,12 +81,25 @@ pub struct Case {
 /// The member of the family that belongs to no agent.
 const COMMON: u64 = u64::MAX;
 
+/// What a run does not draw, because it was recorded or is always the same.
+#[derive(Default)]
+pub(super) struct Given {
+    /// By node: what it thinks.
+    pub(super) opinions: Vec<Option<Opinion>>,
+    pub(super) truth: Option<Choice>,
+}
+
 impl Case {
     /// Draws what a run has.
     ///
     /// # Panics
     /// If the load is one that [`super::Decision`] objects to.
     pub(super) fn draw(load: &Load, cluster: Cluster, key: Key) -> Self {
+        Self::draw_given(load, cluster, key, &Given::default())
+    }
+
+    /// The same, with some of it given.
+    pub(super) fn draw_given(load: &Load, cluster: Cluster, key: Key, given: &Given) -> Self {
         let mut common = key.member(COMMON);
         let reading = load.truth.as_ref().map(|truth| Reading::draw(truth, load, &mut common));
         let mut agents: Vec<Agent> = cluster
@@ -87,7 +107,8 @@ impl Case {
             .map(|node| {
                 let mut draw = key.member(u64::from(node.0));
                 let conduct = load.conduct(node, cluster);
-                let thinks = load.thinks(node, reading.as_ref(), &mut draw);
+                let own = given.opinions.get(node.index()).copied().flatten();
+                let thinks = own.unwrap_or_else(|| load.thinks(node, reading.as_ref(), &mut draw));
                 let sure = by_node(&load.confidence, node).map_or(100, |sure| sure.of(100) as u8);
                 let thinks = thinks.sure(sure);
                 let says = match conduct {
@@ -116,7 +137,7 @@ impl Case {
         }
         follow(&mut agents);
         copy(&mut agents);
-        Self { truth: reading.map(|reading| reading.truth), agents }
+        Self { truth: reading.map(|reading| reading.truth).or(given.truth), agents }
     }
 }
 

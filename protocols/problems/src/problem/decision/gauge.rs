@@ -2,16 +2,19 @@
 
 use sim_core::checker::End;
 use sim_core::edition::Edition;
-use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading};
+use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Totals};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::map::SortedMap;
 use sim_core::meaning::Better::{Less, More, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
+use sim_core::time::Time;
 
 use super::super::measures::{LOAD, amount, measure, point};
 use super::agents::Agent;
 use super::behavior::AgentBehavior;
 use super::opinion::WORTH_MAX;
+use super::panel::Panel;
 use super::{Case, Choice, Conclusion, Load, Propose};
 
 /// The measurements, in the order of [`Worth::measures`].
@@ -70,7 +73,7 @@ const ALL: &[Described] = &[
         super::DECIDED_OPTION,
         Neither("it names an option"),
         "decided option",
-        "place in `workload.options`, from 0, of the first option that a correct agent decided",
+        "place in `workload.options`, from 0, or among the recorded answers, of the first option that a correct agent decided, or else of `default`",
     ),
     amount(
         "undecided_ratio",
@@ -78,6 +81,19 @@ const ALL: &[Described] = &[
         "runs without a decision",
         "1 if no correct agent decided, else 0",
     ),
+    amount(
+        "decision_ms",
+        Less,
+        "time to a decision",
+        "time from the question until the first correct agent decided; empty if none did",
+    ),
+    amount(
+        "best_agent_right_ratio",
+        More,
+        "right answers of the best agent",
+        "1 if the honest agent with the highest competence, or the most right answers in `answers`, was right, else 0",
+    ),
+    amount("price_units", Less, "cost of model calls", "sum of the prices of all model calls"),
 ];
 
 /// The metrics.
@@ -123,19 +139,73 @@ pub(super) struct Worth {
     /// How many options have a stated worth: all or none.
     valued: u8,
     edition: Edition,
-    /// The option that holds if no agent decides.
-    default: Option<Choice>,
+    panel: Panel,
+    /// By node: the rounds for which it called its model; one if it is not listed.
+    rounds: SortedMap<NodeId, u64>,
+    /// When the question was put.
+    start: Time,
     corrupt: NodeSet,
     /// What the nodes that decided did, in order.
-    decided: Vec<(NodeId, Choice)>,
+    decided: Vec<(NodeId, Choice, Time)>,
 }
 
 impl Worth {
     /// The gauge of a load that was drawn. Without a case it measures only what was decided.
-    pub(super) fn of(load: &Load, edition: Edition, default: Option<Choice>) -> Self {
+    pub(super) fn of(load: &Load, edition: Edition, panel: Panel) -> Self {
         let valued = if load.worth.is_empty() || load.case.is_none() { 0 } else { load.count() };
         let case = load.case.clone().unwrap_or(Case { truth: None, agents: Vec::new() });
-        Self { case, valued, edition, default, corrupt: NodeSet::EMPTY, decided: Vec::new() }
+        let (rounds, start) = (SortedMap::new(), Time::ZERO);
+        Self {
+            case,
+            valued,
+            edition,
+            panel,
+            rounds,
+            start,
+            corrupt: NodeSet::EMPTY,
+            decided: Vec::new(),
+        }
+    }
+
+    /// The number of the option that was decided, or that holds by default.
+    fn outcome(&self) -> Option<u32> {
+        let number = |choice: Choice| {
+            self.panel.options.get(choice.index()).copied().unwrap_or(choice.index() as u32)
+        };
+        self.decisions().next().map(number).or(self.panel.default)
+    }
+
+    /// The choice that holds by default.
+    fn default(&self) -> Option<Choice> {
+        let (number, options) = (self.panel.default?, &self.panel.options);
+        let place = if options.is_empty() {
+            number as usize
+        } else {
+            options.iter().position(|it| *it == number)?
+        };
+        Some(Choice::new(place as u8, self.case.agents.first()?.thinks.favourite().of()))
+    }
+
+    /// How often a node's agent called its model. The first call is made when the question is put, and is paid
+    /// for even if its answer comes too late.
+    fn calls(&self, node: u32) -> u64 {
+        self.rounds.get(&NodeId(node)).copied().unwrap_or(1)
+    }
+
+    /// The metrics that came with the fourth edition, from the decided option on.
+    fn of_outcome(&self) -> [Option<f64>; 5] {
+        let share = |hit: bool| if hit { 1.0 } else { 0.0 };
+        let first = self.decided.iter().find(|(node, ..)| !self.corrupt.contains(*node));
+        let best = self.panel.best.and_then(|node| self.case.agents.get(node.index()));
+        let prices =
+            (0..).zip(&self.panel.prices).map(|(node, price)| price * self.calls(node) as f64);
+        [
+            self.outcome().map(f64::from),
+            Some(share(first.is_none())),
+            first.map(|(.., at)| at.since(self.start).as_millis_f64()),
+            best.zip(self.case.truth).map(|(agent, truth)| share(agent.opinion() == Some(truth))),
+            prices.reduce(|sum, price| sum + price),
+        ]
     }
 
     /// Whether more sincere agents prefer `one` to `other` than the reverse.
@@ -152,7 +222,9 @@ impl Worth {
     fn sincere(&self) -> impl Iterator<Item = &Agent> {
         let agents = self.case.agents.iter().enumerate();
         let honest = agents.filter(|(node, _)| !self.corrupt.contains(NodeId(*node as u32)));
-        honest.map(|(_, agent)| agent).filter(|agent| agent.conduct.is_sincere())
+        honest
+            .map(|(_, agent)| agent)
+            .filter(|agent| agent.conduct.is_sincere() && agent.opinion().is_some())
     }
 
     /// How many sincere agents want an option most.
@@ -175,8 +247,8 @@ impl Worth {
 
     /// What correct agents decided, in order.
     fn decisions(&self) -> impl Iterator<Item = Choice> {
-        let correct = self.decided.iter().filter(|(node, _)| !self.corrupt.contains(*node));
-        correct.map(|(_, choice)| *choice)
+        let correct = self.decided.iter().filter(|(node, ..)| !self.corrupt.contains(*node));
+        correct.map(|(_, choice, _)| *choice)
     }
 
     /// The points of all curves.
@@ -207,7 +279,7 @@ impl Worth {
     }
 
     fn measures(&self) -> Vec<Measure> {
-        let decided = self.decisions().next().or(self.default);
+        let decided = self.decisions().next().or(self.default());
         let of_decided = |of: &dyn Fn(Choice) -> Option<f64>| measure(decided.and_then(of));
         let truth = self.case.truth;
         let share = |hit: bool| if hit { 1.0 } else { 0.0 };
@@ -218,14 +290,16 @@ impl Worth {
         };
         let is_sybil = |agent: &&Agent| matches!(agent.conduct, AgentBehavior::Copies(_));
         let sybils = self.case.agents.iter().filter(is_sybil).count();
-        let thought = self.case.agents.iter().map(|agent| Some(agent.thinks.favourite()));
+        let thought = self.case.agents.iter().map(Agent::opinion);
         let right_opinions = thought.filter(|favourite| *favourite == truth).count() as f64;
         let beats_all = |one: &Choice| all().all(|other| other == *one || self.beats(*one, other));
         let condorcet_winner =
             if self.edition >= Edition::V4 { all().find(beats_all) } else { None };
         vec![
-            measure(truth.map(|_| share(decided == truth))),
-            measure(truth.map(|_| share(decided.is_some() && decided != truth))),
+            measure(self.panel.truth.map(|truth| share(self.outcome() == Some(truth)))),
+            measure(
+                self.panel.truth.map(|truth| share(self.outcome().is_some_and(|it| it != truth))),
+            ),
             measure(Some(sybils as f64)),
             measure(truth.map(|_| right_opinions / self.case.agents.len() as f64)),
             of_decided(&|decided| {
@@ -250,20 +324,30 @@ impl Gauge<Propose, Conclusion> for Worth {
         match &entry.event {
             Event::Corrupted => _ = self.corrupt.insert(entry.node),
             Event::Indicated { indication: Conclusion::Decided(choice), .. } => {
-                self.decided.push((entry.node, *choice));
+                self.decided.push((entry.node, *choice, entry.at));
             }
             _ => {}
         }
     }
 
+    fn record_totals(&mut self, totals: &Totals) {
+        self.start = totals.start;
+    }
+
+    fn record_round(&mut self, node: NodeId, round: u64) {
+        self.rounds.insert(node, round.max(self.calls(node.0)));
+    }
+
+    fn tokens(&self) -> Option<u64> {
+        let each = (0..).zip(&self.panel.tokens);
+        each.map(|(node, tokens)| tokens.saturating_mul(self.calls(node)))
+            .reduce(u64::saturating_add)
+    }
+
     fn conclude(&mut self, _end: &End) -> Reading {
         let mut measures = if self.case.agents.is_empty() { Vec::new() } else { self.measures() };
-        measures.resize(ALL.len() - 2, Measure::None);
-        let decided = self.decisions().next();
-        let outcome = [
-            decided.map(|choice| choice.index() as f64),
-            Some(if decided.is_none() { 1.0 } else { 0.0 }),
-        ];
+        let outcome = self.of_outcome();
+        measures.resize(ALL.len() - outcome.len(), Measure::None);
         measures
             .extend(outcome.map(|value| measure(value.filter(|_| self.edition >= Edition::V4))));
         Reading { measures, points: self.points() }
@@ -301,7 +385,9 @@ mod tests {
             case: case(),
             valued,
             edition: Edition::LATEST,
-            default: None,
+            panel: Panel::default(),
+            rounds: SortedMap::new(),
+            start: Time::ZERO,
             corrupt,
             decided,
         };
@@ -315,7 +401,11 @@ mod tests {
         let gauge = observed(0, events);
         assert!(gauge.points().is_empty(), "no option has a stated worth");
         let measures = gauge.measures();
-        assert_eq!(measures.len() + 2, METRICS.len(), "all but what was decided");
+        assert_eq!(
+            measures.len() + 5,
+            METRICS.len(),
+            "all but the outcome, its time and its price"
+        );
         let value = |measure| if let Measure::Value(value) = measure { Some(value) } else { None };
         measures.into_iter().map(value).collect()
     }

@@ -79,8 +79,9 @@ impl Checker<Command, Indication> for Agreement {
         if (earlier.op, *agreed) == (saying.op, command) {
             return None;
         }
-        against(entry, move |saying, command| {
-            format!("{saying} ({command:?}), but {earlier} ({agreed:?})")
+        against(entry, move |saying, _| {
+            let differs = if earlier.op == saying.op { " with another command" } else { "" };
+            format!("{saying}, but {earlier}{differs}")
         })
     }
 }
@@ -126,8 +127,8 @@ impl Checker<Command, Indication> for Validity {
         let (saying, command) = delivery(entry)?;
         match self.requested.get(saying.op) {
             Some(requested) if *requested == command => None,
-            Some(requested) => against(entry, move |saying, command| {
-                format!("{saying} with {command:?}, but its client had requested {requested:?}")
+            Some(_) => against(entry, |saying, _| {
+                format!("{saying}, but its client had requested another command")
             }),
             None => against(entry, |saying, _| format!("{saying}, but no client had requested it")),
         }
@@ -389,6 +390,9 @@ mod tests {
                 chain.observe(entry, &mut found[0]);
                 list.observe(entry, &mut found[1]);
             }
+            // A run keeps the first witness of each property, so the chain looks for no second one.
+            let mut seen = std::collections::BTreeSet::new();
+            found[1].retain(|(number, _)| seen.insert(*number));
             assert_eq!(found[0], found[1]);
             let end = end(100_000, Some(0), &[0, 1, 2]);
             for number in 0..list.len() {
@@ -445,8 +449,8 @@ mod tests {
             let found = check(&history, &end(0, None, &[]));
             let at = history.len() - 1;
             let witness = format!(
-                "n{second} delivered c1.5 at position 1 at {at} s (Command(4294967301)), \
-                 but n0 delivered c0.0 at position 1 at 2 s (Command(0))"
+                "n{second} delivered c1.5 at position 1 at {at} s, \
+                 but n0 delivered c0.0 at position 1 at 2 s"
             );
             assert_eq!(found, [(AGREEMENT, witness)]);
         }

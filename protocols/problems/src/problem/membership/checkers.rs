@@ -32,7 +32,13 @@ impl Checker<Request, Indication> for NoResurrection {
                     .believed
                     .get_or_insert_with(node, NodeMap::new)
                     .insert(member, (belief, at))?;
-                (belief < before).then(move || rarely(move || format!("{node} saw {member} as {before:?} at {when} s, but as {belief:?} at {at} s")))
+                (belief < before).then(move || {
+                    rarely(move || {
+                        format!(
+                            "{node} saw {member} as {before} at {when} s, but as {belief} at {at} s"
+                        )
+                    })
+                })
             }
             _ => None,
         }
@@ -77,7 +83,7 @@ impl Checker<Request, Indication> for StrongAccuracy {
         let is_false = belief.status == Status::Dead
             && self.0.with(|standings| standings.slanders(member, belief.incarnation));
         let (node, at) = (entry.node, entry.at);
-        is_false.then(|| format!("{node} saw {member} as {belief:?} at {at} s, but it was alive"))
+        is_false.then(|| format!("{node} saw {member} as {belief} at {at} s, but it was alive"))
     }
 }
 

@@ -4,7 +4,7 @@ mod detection;
 mod divergence;
 
 use sim_core::checker::End;
-use sim_core::gauge::{Curve, Gauge, Measure, Metric, Reading};
+use sim_core::gauge::{Curve, Gauge, Measure, Metric, Reading, Totals};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{Cluster, NodeId};
 use sim_core::map::SortedSet;
@@ -12,7 +12,7 @@ use sim_core::meaning::Better::{Less, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
 use sim_core::time::{Duration, Time};
 
-use super::super::measures::{amount, measure, time};
+use super::super::measures::{MESSAGES_PER_NODE, amount, measure, time};
 use super::standing::Standings;
 use super::{Indication, Request, Status};
 use detection::Detection;
@@ -80,6 +80,7 @@ const ALL: &[Described] = &[
         "time with unequal views",
         "time during which the views of any two members differed",
     ),
+    MESSAGES_PER_NODE,
 ];
 
 /// The metrics.
@@ -110,6 +111,7 @@ pub(super) struct Views {
     /// How long members were there, together, up to `at`.
     presence_ms: f64,
     at: Time,
+    messages_per_node: Option<f64>,
 }
 
 impl Views {
@@ -124,6 +126,7 @@ impl Views {
             period: Duration::ZERO,
             presence_ms: 0.0,
             at: Time::ZERO,
+            messages_per_node: None,
         }
     }
 
@@ -189,6 +192,10 @@ impl Gauge<Request, Indication> for Views {
         self.divergence.observe(entry, &self.standings, has_turned);
     }
 
+    fn record_totals(&mut self, totals: &Totals) {
+        self.messages_per_node = Some(totals.messages_per_node);
+    }
+
     fn conclude(&mut self, end: &End) -> Reading {
         self.pass(end.at);
         let period = self.period.as_millis_f64();
@@ -206,6 +213,7 @@ impl Gauge<Request, Indication> for Views {
             self.unanswered(),
             Measure::Value(divergence.area_ms),
             Measure::Value(divergence.diverged_ms),
+            measure(self.messages_per_node),
         ];
         Reading { measures, points: divergence.points }
     }

@@ -29,13 +29,13 @@ macro_rules! metrics {
             metric(
                 concat!("read_latency_at_", $name, "_p50_ms"),
                 Less,
-                concat!("time to the answer of a read at level ", $level),
+                concat!("read latency at level ", $level),
                 concat!("median time from the first request of a read at level ", $level, " to its answer"),
             ),
             metric(
                 concat!("write_latency_at_", $name, "_p50_ms"),
                 Less,
-                concat!("time to the answer of a write at level ", $level),
+                concat!("write latency at level ", $level),
                 concat!("median time from the first request of a write at level ", $level, " to its answer"),
             ),
         )*]
@@ -60,14 +60,14 @@ const ALL: &[Described] = metrics!(
             "staleness_p99_ms", Less, "99th percentile of the age of what a stale read missed",
             "99th percentile of the time for which a newer value had been available",
         ),
-        metric("read_latency_p50_ms", Less, "time to the answer of a read", "median time from the first request of a read to its answer"),
+        metric("read_latency_p50_ms", Less, "read latency", "median time from the first request of a read to its answer"),
         metric(
-            "read_latency_p99_ms", Less, "99th percentile of the time to the answer of a read",
+            "read_latency_p99_ms", Less, "p99 read latency",
             "99th percentile of the time from the first request of a read to its answer",
         ),
-        metric("write_latency_p50_ms", Less, "time to the answer of a write", "median time from the first request of a write to its answer"),
+        metric("write_latency_p50_ms", Less, "write latency", "median time from the first request of a write to its answer"),
         metric(
-            "write_latency_p99_ms", Less, "99th percentile of the time to the answer of a write",
+            "write_latency_p99_ms", Less, "p99 write latency",
             "99th percentile of the time from the first request of a write to its answer",
         ),
         metric("sibling_reads_count", Less, "reads that found several values", "reads that found several concurrent values"),

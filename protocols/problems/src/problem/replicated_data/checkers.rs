@@ -45,7 +45,7 @@ impl Checker<Request, Indication> for StrongConvergence {
         };
         (!before.is_same(value)).then(|| {
             format!(
-                "having seen {seen:?}, {node} showed {before:?} at {at} s and {} shows {value:?} \
+                "after the same updates, {node} showed {before} at {at} s and {} shows {value} \
                  at {} s",
                 entry.node, entry.at
             )
@@ -68,7 +68,10 @@ impl Checker<Request, Indication> for Meaningful {
         }
         let (seen, value) = view(entry)?;
         if let Some(dot) = seen.last_dots().find(|dot| self.meaning.update(*dot).is_none()) {
-            return Some(format!("{} has seen {dot}, which no node made", entry.node));
+            return Some(format!(
+                "{} has seen update {} of {}, which no node made",
+                entry.node, dot.sequence, dot.node
+            ));
         }
         if let Value::Text(text) = value
             && self.texts.entry(entry.node).or_default().is_shown(&self.meaning, seen, text)

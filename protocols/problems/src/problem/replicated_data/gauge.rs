@@ -6,6 +6,8 @@
 //! however much alike they are. Replicas that have crashed permanently need not converge, and an update
 //! that only they had is lost.
 
+use std::cmp::Reverse;
+
 use sim_core::checker::End;
 use sim_core::digest::Digest;
 use sim_core::edition::Edition;
@@ -15,11 +17,12 @@ use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::meaning::Better::{Less, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
+use sim_core::order::Order as _;
 use sim_core::time::Time;
 
 use super::super::measures::{Crashes, LOAD, amount, point, time};
 use super::checkers::{Entry, update, view};
-use super::{Dot, Indication, Request, Value, VersionVector};
+use super::{Action, Dot, Indication, Request, Value, VersionVector};
 
 /// The measurements, in the order of [`Replicas::conclude`].
 const ALL: &[Described] = &[
@@ -28,7 +31,7 @@ const ALL: &[Described] = &[
         Less,
         "convergence time",
         "time from the last update, or the end of the faults if later, until all replicas \
-         showed all updates and the same value for good",
+         showed all updates and the same value permanently",
     ),
     amount(
         "states_max_count",
@@ -54,6 +57,12 @@ const ALL: &[Described] = &[
         Less,
         "updates lost with crashed replicas",
         "updates that none of the replicas that are up at the end ever had; empty if all are up",
+    ),
+    amount(
+        "updates_discarded_count",
+        Less,
+        "discarded updates",
+        "writes of a last-write-wins register that lost to a write whose replica had not seen them",
     ),
 ];
 
@@ -108,12 +117,18 @@ pub(super) struct Replicas {
     crashes: Crashes,
     /// By node: all that it ever had, and when its state changed last.
     pasts: Vec<(VersionVector, Time)>,
+    /// The writes of a register with their timestamps, and what their replicas had seen.
+    writes: Vec<(u64, Dot, VersionVector)>,
+    /// Whether the latest write wins; `None` under editions that do not count the others.
+    latest_wins: Option<bool>,
 }
 
 impl Replicas {
     pub(super) fn new(cluster: Cluster, edition: Edition) -> Self {
         Self {
             crashes: Crashes::new(edition),
+            writes: Vec::new(),
+            latest_wins: (edition >= Edition::V4).then_some(false),
             pasts: vec![(VersionVector::EMPTY, Time::ZERO); cluster.n as usize],
             states: cluster.nodes().map(|node| (node, State::default())).collect(),
             sharers: SortedMap::from([(0, cluster.n)]),
@@ -204,6 +219,23 @@ impl Replicas {
         (are_together.then_some(since), self.made.total().saturating_sub(had.total()))
     }
 
+    /// The writes that some later write had not seen.
+    fn discarded(&mut self) -> u64 {
+        self.writes.order_by_key(|(time, dot, _)| Reverse((*time, dot.node, dot.sequence)));
+        // By node: how many of its updates all later writes had seen.
+        let mut seen_by_all = vec![u64::MAX; self.pasts.len()];
+        let mut count = 0;
+        for (_, dot, seen) in &self.writes {
+            let sequence = u64::from(dot.sequence);
+            count +=
+                u64::from(seen_by_all.get(dot.node.index()).is_some_and(|least| *least < sequence));
+            for (node, least) in (0..).zip(&mut seen_by_all) {
+                *least = (*least).min(seen.of(NodeId(node)).into());
+            }
+        }
+        count
+    }
+
     fn convergence(&self, together_since: Option<Time>, end: &End) -> Measure {
         let Some(last_update) = self.last_update else { return Measure::None };
         // Faults that never end have no end to count from.
@@ -230,8 +262,14 @@ impl Gauge<Request, Indication> for Replicas {
     fn observe(&mut self, entry: &Entry) {
         self.crashes.observe(entry);
         if let Some(updated) = update(entry) {
+            if let Action::Write { time, .. } = updated.action
+                && !self.made.has(updated.dot)
+            {
+                self.writes.push((time, updated.dot, updated.seen.clone()));
+            }
             self.made(updated.dot, entry.at);
         } else if let Some((seen, value)) = view(entry) {
+            self.latest_wins = self.latest_wins.map(|_| matches!(value, Value::Latest(_)));
             self.show(entry.node, State::of(seen, value), entry.at);
         } else {
             match entry.event {
@@ -257,6 +295,7 @@ impl Gauge<Request, Indication> for Replicas {
         let gone = self.crashes.permanent(end);
         let left = (!gone.is_empty()).then(|| self.without(&gone));
         let lost = left.map(|(_, lost)| lost);
+        let discarded = (self.latest_wins == Some(true)).then(|| self.discarded());
         let measures = vec![
             match left {
                 Some((_, lost)) if lost == updates => Measure::None,
@@ -268,6 +307,7 @@ impl Gauge<Request, Indication> for Replicas {
             per(self.traffic.bytes, updates),
             per(self.traffic.redundant, self.traffic.bytes),
             lost.map_or(Measure::None, |lost| Measure::Value(lost as f64)),
+            discarded.map_or(Measure::None, |count| Measure::Value(count as f64)),
         ];
         Reading { measures, points: self.points(end.at) }
     }

@@ -78,7 +78,7 @@ fn the_same_updates_show_the_same_value_even_if_it_is_wrong() {
     accepts(STRONG_CONVERGENCE, &[shows(0, [1, 1], count(1)), shows(1, [1, 1], count(1))]);
     accepts(STRONG_CONVERGENCE, &[shows(0, [1, 1], count(1)), shows(1, [1, 2], count(2))]);
     let apart = [shows(0, [1, 1], count(1)), shows(1, [1, 1], count(2))];
-    rejects(STRONG_CONVERGENCE, &apart, "n0 showed Count(1)");
+    rejects(STRONG_CONVERGENCE, &apart, "n0 showed 1 at");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_counter_shows_the_sum_of_what_was_seen() {
     let and = |entry: Entry| [made.as_slice(), &[entry]].concat();
     accepts(MEANING, &and(shows(0, [1, 0], Value::Count(3))));
     accepts(MEANING, &and(shows(0, [1, 1], Value::Count(-2))));
-    rejects(MEANING, &and(shows(0, [1, 1], Value::Count(3))), "instead of Count(-2)");
+    rejects(MEANING, &and(shows(0, [1, 1], Value::Count(3))), "instead of -2");
     rejects(MEANING, &and(shows(0, [2, 1], Value::Count(-2))), "which no node made");
 }
 

@@ -45,7 +45,7 @@ impl Meaning {
                 return match before == updated {
                     true => Ok(false),
                     false => {
-                        Err(format!("one update has two contents, {before:?} and {updated:?}"))
+                        Err(format!("one update has two contents: number {sequence} of {node}"))
                     }
                 };
             }
@@ -118,7 +118,7 @@ impl Meaning {
             Value::Siblings(_) => Value::Siblings(self.siblings(seen)),
             Value::Text(text) => return self.text_error(seen, text),
         };
-        (expected != *value).then(|| format!("shows {value:?} instead of {expected:?}"))
+        (expected != *value).then(|| format!("shows {value} instead of {expected}"))
     }
 
     fn sum(&self, seen: &VersionVector) -> i64 {
@@ -171,12 +171,15 @@ impl Meaning {
                 Some(same) if same == *character => {}
                 Some(other) => return Some(format!("shows {character:?} instead of {other:?}")),
                 None => {
-                    return Some(format!("shows {character:?} ({id:?}) twice or without reason"));
+                    return Some(format!(
+                        "shows {character:?}, typed at {}, twice or without reason",
+                        id.node
+                    ));
                 }
             }
         }
         let (id, character) = expected.first_key_value()?;
-        Some(format!("does not show {character:?} ({id:?})"))
+        Some(format!("does not show {character:?}, typed at {}", id.node))
     }
 }
 

@@ -70,7 +70,8 @@ impl Checker<Request, Indication> for ListOrder {
     fn conclude(&mut self, _: &End) -> Option<Witness> {
         let id = self.cycle()?;
         Some(format!(
-            "no single order explains all texts that were shown: {id:?} is on, or after, a cycle"
+            "no single order explains all texts that were shown: character {} of {} is on, or after, a cycle",
+            id.counter, id.node
         ))
     }
 }

@@ -6,7 +6,7 @@
 
 use sim_core::checker::End;
 use sim_core::edition::Edition;
-use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading};
+use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Totals};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
@@ -14,7 +14,7 @@ use sim_core::meaning::Better::{Less, More};
 use sim_core::meaning::{Better, Described, Meaning, meanings, metrics};
 use sim_core::time::Time;
 
-use super::super::measures::{Crashes, amount, measure, median, point, time};
+use super::super::measures::{Crashes, MESSAGES_PER_NODE, amount, measure, median, point, time};
 use super::super::operation::place;
 use super::{RumourState, Tell};
 
@@ -122,6 +122,7 @@ const ALL: &[Described] = &[
         "time of the slowest rumour",
         "longest time, over all rumours, from the start until the last node learned it",
     ),
+    MESSAGES_PER_NODE,
 ];
 
 /// The metrics.
@@ -276,6 +277,7 @@ pub(super) struct Epidemic {
     /// Where nodes may crash: when each learned it, and in which round from the telling.
     learners: Option<Vec<(Time, NodeId, u32)>>,
     crashes: Crashes,
+    messages_per_node: Option<f64>,
 }
 
 impl Epidemic {
@@ -355,6 +357,10 @@ impl Gauge<Tell, RumourState> for Epidemic {
         }
     }
 
+    fn record_totals(&mut self, totals: &Totals) {
+        self.messages_per_node = Some(totals.messages_per_node);
+    }
+
     fn conclude(&mut self, end: &End) -> Reading {
         let (first, course) = (self.first(), self.course(&self.crashes.permanent(end)));
         let learned = first.filter(|_| course.count > 0);
@@ -369,7 +375,12 @@ impl Gauge<Tell, RumourState> for Epidemic {
         let times = SHARES.map(|share| course.time_of(share, end.at));
         let rounds = SHARES.map(|share| course.round_of(share));
         let rest = of_first.map(measure).into_iter().chain(self.over_all(&end.core));
-        let measures = times.into_iter().chain(rounds).chain(rest).collect();
+        let measures = times
+            .into_iter()
+            .chain(rounds)
+            .chain(rest)
+            .chain([measure(self.messages_per_node)])
+            .collect();
         Reading { measures, points: course.points() }
     }
 }

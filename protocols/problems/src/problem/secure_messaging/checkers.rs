@@ -36,6 +36,24 @@ impl Truthful {
     }
 }
 
+/// What a node did, as the predicate of a sentence.
+fn action(indication: &Indication) -> String {
+    match indication {
+        Indication::Accepted { claim, .. } => format!("accepted a message from {}", claim.from),
+        // Attackers count the clients of the requests that they make up from the top.
+        Indication::Acted { op, presenter, .. } if op.client.0 > u32::MAX / 2 => {
+            format!("carried out an invented request for {presenter}")
+        }
+        Indication::Acted { op, presenter, .. } => format!("carried out {op} for {presenter}"),
+        Indication::Learned { content, .. } => format!("learned the content of {content}"),
+        Indication::Misused { op } => format!("was made to carry out {op}"),
+        Indication::Audited { .. } => "accepted an audit log".to_owned(),
+        Indication::Convicted { whom } => format!("convicted {whom}"),
+        Indication::Alarmed { whom } => format!("raised an alarm about {whom}"),
+        _ => "handled a message".to_owned(),
+    }
+}
+
 const fn story(breach: Breach) -> &'static str {
     match breach {
         Breach::Forged => "which no user requested in this form",
@@ -62,7 +80,7 @@ impl Checker<Request, Indication> for Truthful {
         let breach = found.into_iter().find(|breach| self.breaks.contains(breach))?;
         let Event::Indicated { indication, .. } = &entry.event else { return None };
         let (node, at) = (entry.node, entry.at);
-        Some(format!("{node} at {at} s: {indication:?}, {}", story(breach)))
+        Some(format!("at {at} s {node} {}, {}", action(indication), story(breach)))
     }
 
     /// Another attack may come at any time, so the run goes on to its end.

@@ -1,0 +1,44 @@
+//! What the default screen for a table of recorded answers costs, with its charts and its page:
+//! `cargo bench -p benches --bench answers -- FILE`. Linux keeps the accounts.
+
+use std::process::{Command, ExitCode, Stdio};
+use std::{env, fs};
+
+/// Set for the process that is `synod`.
+const CHILD: &str = "SYNOD_BENCH_ANSWERS";
+/// The most processor seconds and megabytes for 10,000 questions and five agents.
+const LIMITS: [f64; 2] = [20.0, 300.0];
+
+/// The processor seconds and the peak memory in megabytes of this process.
+fn used() -> Option<[f64; 2]> {
+    let (stat, status) = (
+        fs::read_to_string("/proc/self/stat").ok()?,
+        fs::read_to_string("/proc/self/status").ok()?,
+    );
+    let ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).take(2);
+    let ticks: f64 = ticks.map(|it| it.parse::<f64>().ok()).sum::<Option<f64>>()?;
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    Some([ticks / 100.0, peak.split_whitespace().next()?.parse::<f64>().ok()? * 1_024.0 / 1e6])
+}
+
+fn main() -> ExitCode {
+    if env::var_os(CHILD).is_some() {
+        let code = scenarios::main_with(&[protocols::REGISTRY]);
+        let Some([seconds, megabytes]) = used() else { return code };
+        eprintln!(
+            "{seconds:.1} processor seconds of {}, {megabytes:.0} MB of {}",
+            LIMITS[0], LIMITS[1]
+        );
+        return if seconds < LIMITS[0] && megabytes < LIMITS[1] { code } else { ExitCode::FAILURE };
+    }
+    let Some(file) = env::args().skip(1).find(|word| !word.starts_with("--")) else {
+        eprintln!("skipped: name a table of answers by its full path");
+        return ExitCode::SUCCESS;
+    };
+    let folder = env::temp_dir().join(format!("synod-answers-{}", std::process::id()));
+    let mut synod = Command::new(env::current_exe().expect("this program"));
+    let status =
+        synod.env(CHILD, "1").arg(file).arg("-o").arg(&folder).stdout(Stdio::null()).status();
+    let _ = fs::remove_dir_all(&folder);
+    if status.is_ok_and(|status| status.success()) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}

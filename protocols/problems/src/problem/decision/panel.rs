@@ -1,0 +1,300 @@
+//! The agents of a vote as callers of models: what each answers, how long it thinks and what a call costs.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_core::id::{Cluster, NodeId};
+use sim_core::rng::Key;
+use sim_core::time::{Duration, DurationRange};
+
+use super::agents::{Given, by_node};
+use super::{AgentBehavior, AnswerTable, Answers, Case, Choice, Load, Opinion, WORTH_MAX};
+
+/// The keys of `[workload]` that came after [`Load`] was released.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct ExtraLoad {
+    /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
+    /// the outcome.
+    default: Option<String>,
+    /// File of recorded answers, CSV or JSON Lines: the columns `question`, `agent` and `answer`, and optionally
+    /// `truth`, `seconds`, `tokens` and `cost`; or one column for each agent. Each question is one run.
+    answers: Option<Answers>,
+    /// Agents of `answers` that vote, by name; all by default. With `tie = "first"` a tie goes to the earliest.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    panel: Vec<String>,
+    /// Agents that always give one answer, such as `{ n2 = "approve" }`; those of `answers` by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    always: BTreeMap<String, String>,
+    /// Time that each agent takes to answer, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    thinking: Vec<DurationRange>,
+    /// Tokens of one model call of each agent, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tokens: Vec<u64>,
+    /// Price of one model call of each agent in any currency, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    price: Vec<f64>,
+}
+
+/// A recorded question before a panel.
+struct Question<'a> {
+    table: &'a AnswerTable,
+    number: usize,
+    /// By node: its agent in the table.
+    agents: Vec<usize>,
+}
+
+impl Question<'_> {
+    /// The entry of each node in a list by call; `None` if nothing of the kind was recorded.
+    fn by_node<T: Copy>(&self, list: &[T]) -> Option<Vec<T>> {
+        let of = |agent: &usize| list.get(self.table.call(self.number, *agent)).copied();
+        self.agents.iter().map(of).collect()
+    }
+}
+
+/// What the metrics of a run need to know of its agents.
+#[derive(Default)]
+pub(super) struct Panel {
+    /// The number of each choice among all options of the scenario; empty if that is its own index.
+    pub(super) options: Vec<u32>,
+    /// The number of the correct option, and of that which holds if no agent decides.
+    pub(super) truth: Option<u32>,
+    pub(super) default: Option<u32>,
+    /// The agent that is most often right on its own.
+    pub(super) best: Option<NodeId>,
+    /// By node: what one call costs; empty where nobody counts.
+    pub(super) tokens: Vec<u64>,
+    pub(super) prices: Vec<f64>,
+}
+
+/// The entry of each node in a list that starts over. With recorded answers it is a list by their agents.
+fn repeated<T: Copy>(list: &[T], cluster: Cluster, question: Option<&Question<'_>>) -> Vec<T> {
+    let place = |node: NodeId| question.map_or(node, |it| NodeId(it.agents[node.index()] as u32));
+    cluster.nodes().filter_map(|node| by_node(list, place(node)).copied()).collect()
+}
+
+impl ExtraLoad {
+    pub(super) const KEYS: &[&str] =
+        &["default", "answers", "panel", "always", "thinking", "tokens", "price"];
+
+    /// Whether decisions can be right or wrong.
+    pub(super) fn has_truth(&self, load: &Load) -> bool {
+        let is_recorded = |answers: &Answers| answers.table().truths.iter().any(Option::is_some);
+        load.truth.is_some() || self.answers.as_ref().is_some_and(is_recorded)
+    }
+
+    fn question(&self, seed: u64) -> Option<Question<'_>> {
+        let table = self.answers.as_ref()?.table();
+        let place = |name: &String| table.agents.iter().position(|known| known == name);
+        let names = if self.panel.is_empty() { &table.agents } else { &self.panel };
+        let number = (seed % table.questions.len() as u64) as usize;
+        Some(Question { table, number, agents: names.iter().filter_map(place).collect() })
+    }
+
+    /// The number of an option by its name.
+    fn option(&self, load: &Load, name: &str) -> Option<u32> {
+        match &self.answers {
+            Some(answers) => answers.table().find(name),
+            None => load.options.iter().position(|known| known == name).map(|place| place as u32),
+        }
+    }
+
+    /// By node: the option that it always says.
+    fn fixed(
+        &self,
+        load: &Load,
+        cluster: Cluster,
+        question: Option<&Question<'_>>,
+    ) -> Vec<Option<u32>> {
+        if self.always.is_empty() {
+            return Vec::new();
+        }
+        let of = |node: NodeId| {
+            let name = question.map_or_else(
+                || node.to_string(),
+                |it| it.table.agents[it.agents[node.index()]].clone(),
+            );
+            self.option(load, self.always.get(&name)?)
+        };
+        cluster.nodes().map(of).collect()
+    }
+
+    /// What each node answers to a recorded question, and the options of the vote.
+    fn answered(
+        &self,
+        load: &Load,
+        cluster: Cluster,
+        question: &Question<'_>,
+    ) -> (Vec<Option<u32>>, Vec<u32>) {
+        let mut given = question.by_node(&question.table.answers).unwrap_or_default();
+        for (answer, fixed) in given.iter_mut().zip(self.fixed(load, cluster, Some(question))) {
+            *answer = fixed.or(*answer);
+        }
+        let options = question.table.options(question.number, &given);
+        (given, options)
+    }
+
+    /// The load of one run; `None` if all runs have the same.
+    pub(super) fn drawn(&self, load: &Load, cluster: Cluster, key: Key, seed: u64) -> Option<Load> {
+        let Some(question) = self.question(seed) else {
+            if !load.has_case() && self.always.is_empty() {
+                return None;
+            }
+            let opinion = |option: u32| Opinion::plain(Choice::new(option as u8, load.count()));
+            let opinions =
+                self.fixed(load, cluster, None).into_iter().map(|it| it.map(opinion)).collect();
+            let case = Case::draw_given(load, cluster, key, &Given { opinions, truth: None });
+            return Some(Load { case: Some(case), ..load.clone() });
+        };
+        let (answers, options) = self.answered(load, cluster, &question);
+        let place = |text: Option<u32>| options.iter().position(|known| Some(*known) == text);
+        let opinion = |answer: &Option<u32>| {
+            let mut worth = vec![0; options.len()];
+            let Some(place) = place(*answer) else {
+                return Some(Opinion::valuing(&worth).withheld());
+            };
+            worth[place] = WORTH_MAX;
+            Some(Opinion::valuing(&worth))
+        };
+        let truth = place(question.table.truths[question.number]);
+        let given = Given {
+            opinions: answers.iter().map(opinion).collect(),
+            truth: truth.map(|place| Choice::new(place as u8, options.len() as u8)),
+        };
+        let names = options.iter().map(|text| question.table.texts[*text as usize].clone());
+        let mut load = Load { options: names.collect(), ..load.clone() };
+        load.case = Some(Case::draw_given(&load, cluster, key, &given));
+        Some(load)
+    }
+
+    /// By node: how long it thinks; empty if `ready_after` says that.
+    pub(super) fn thinking(&self, cluster: Cluster, seed: u64) -> Vec<DurationRange> {
+        let question = self.question(seed);
+        let recorded = question.as_ref().and_then(|it| it.by_node(&it.table.nanos));
+        match recorded.filter(|_| self.thinking.is_empty()) {
+            Some(nanos) => nanos
+                .into_iter()
+                .map(|it| DurationRange::exactly(Duration::from_nanos(it)))
+                .collect(),
+            None => repeated(&self.thinking, cluster, question.as_ref()),
+        }
+    }
+
+    /// The panel of a run whose load was drawn. What the scenario sets replaces what was recorded.
+    pub(super) fn panel(&self, load: &Load, cluster: Cluster, seed: u64) -> Panel {
+        let question = self.question(seed);
+        let (default, fixed) =
+            (self.default.as_ref(), self.fixed(load, cluster, question.as_ref()));
+        let is_itself = |node: &NodeId| {
+            fixed.get(node.index()).copied().flatten().is_none()
+                && load.conduct(*node, cluster) == AgentBehavior::Honest
+        };
+        let candidates = cluster.nodes().filter(is_itself);
+        let mut panel = Panel {
+            default: default.and_then(|name| self.option(load, name)),
+            tokens: repeated(&self.tokens, cluster, question.as_ref()),
+            prices: repeated(&self.price, cluster, question.as_ref()),
+            ..Panel::default()
+        };
+        if let (Some(question), Some(answers)) = (&question, &self.answers) {
+            panel.options = self.answered(load, cluster, question).1;
+            panel.truth = question.table.truths[question.number];
+            panel.best =
+                candidates.min_by_key(|node| Reverse(answers.right(question.agents[node.index()])));
+            if panel.tokens.is_empty() {
+                panel.tokens = question.by_node(&question.table.tokens).unwrap_or_default();
+            }
+            if panel.prices.is_empty() {
+                panel.prices = question.by_node(&question.table.prices).unwrap_or_default();
+            }
+        } else if let Some(truth) = &load.truth {
+            let competence =
+                |node: &NodeId| by_node(&truth.competence, *node).map_or(0, |it| it.of(u64::MAX));
+            panel.truth =
+                load.case.as_ref().and_then(|case| case.truth).map(|it| it.index() as u32);
+            panel.best = candidates.min_by_key(|node| Reverse(competence(node)));
+        }
+        panel
+    }
+
+    /// What is wrong with these keys, as `(key, reason)`.
+    pub(super) fn error(&self, load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+        let table = self.answers.as_ref().map(Answers::table);
+        let listed = |names: &[String]| {
+            let more = if names.len() > 8 { ", …" } else { "" };
+            names[..names.len().min(8)].join(", ") + more
+        };
+        let named = self.default.iter().map(|name| ("default", name));
+        for (key, name) in named.chain(self.always.values().map(|name| ("always", name))) {
+            if self.option(load, name).is_none() {
+                let options = listed(table.map_or(&load.options, |table| &table.texts));
+                return Some((key, format!("`{name}` is none of the options: {options}")));
+            }
+        }
+        let lengths = [
+            ("thinking", self.thinking.len()),
+            ("tokens", self.tokens.len()),
+            ("price", self.price.len()),
+        ];
+        let agents = table.map_or(cluster.n as usize, |table| table.agents.len());
+        if let Some((key, length)) = lengths.into_iter().find(|(_, length)| *length > agents) {
+            return Some((
+                key,
+                format!("{key} has {length} entries, but there are only {agents} agents"),
+            ));
+        }
+        if let Some(price) = self.price.iter().find(|price| !(price.is_finite() && **price >= 0.0))
+        {
+            return Some(("price", format!("price has {price}, but must be 0 or more")));
+        }
+        let Some(table) = table else {
+            if !self.panel.is_empty() {
+                return Some((
+                    "panel",
+                    "panel names agents of recorded answers: add answers = \"FILE\"".to_owned(),
+                ));
+            }
+            let is_node = |name: &&String| {
+                name.parse::<NodeId>()
+                    .is_ok_and(|it| cluster.contains(it) && it.to_string() == **name)
+            };
+            let stray = self.always.keys().find(|name| !is_node(name))?;
+            return Some((
+                "always",
+                format!("always names `{stray}`, but the agents are n0 to n{}", cluster.n - 1),
+            ));
+        };
+        let named = self.panel.iter().map(|name| ("panel", name));
+        for (key, name) in named.chain(self.always.keys().map(|name| ("always", name))) {
+            if !table.agents.contains(name) {
+                return Some((
+                    key,
+                    format!("{key} names `{name}`, but the agents are {}", listed(&table.agents)),
+                ));
+            }
+        }
+        if let Some((_, twice)) =
+            self.panel.iter().enumerate().find(|(at, name)| self.panel[..*at].contains(name))
+        {
+            return Some(("panel", format!("panel names `{twice}` twice")));
+        }
+        if load.truth.is_some()
+            || load.impartial
+            || !load.worth.is_empty()
+            || !load.opinions.is_empty()
+        {
+            let reason = "answers says what the agents think, so remove truth, worth, impartial and opinions";
+            return Some(("answers", reason.to_owned()));
+        }
+        let size = if self.panel.is_empty() { table.agents.len() } else { self.panel.len() };
+        (size != cluster.n as usize).then(|| {
+            ("answers", format!("the panel has {size} agents, but nodes is {}: remove it, and choose agents with `panel`", cluster.n))
+        })
+    }
+}

@@ -1,0 +1,249 @@
+//! Panels of recorded agents against the best agent alone, and the choice of a panel on held-out questions.
+
+use std::cmp::Reverse;
+
+use protocols::algorithms::election::Kind;
+use protocols::problem::decision::AnswerTable;
+use rayon::prelude::*;
+use reports::stats::{Compared, Interval, paired_difference};
+use serde::Serialize;
+use serde_json::json;
+use sim_core::digest::Digest;
+use sim_core::outcome::{Measure, Outcome};
+use sim_core::settings::Origin;
+
+use super::columns::{RIGHT, UNDECIDED, has_default};
+use super::sweep::Findings;
+use crate::document::{entry_mut, splice, take};
+use crate::draft::panel::PANEL;
+use crate::guard::guarded;
+use crate::point::{Point, build, settings};
+
+/// Up to so many agents, all panels are counted; it is also the largest panel that is chosen.
+const EXHAUSTIVE: usize = 10;
+
+/// How much more often one is right than another on the same questions, with its 95 % interval.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct Gain {
+    pub(crate) share: f64,
+    pub(crate) interval: [Option<f64>; 2],
+}
+
+impl Gain {
+    pub(super) fn of(base: &[f64], other: &[f64]) -> Option<Self> {
+        let pairs: Vec<(f64, f64)> = base.iter().copied().zip(other.iter().copied()).collect();
+        let found = paired_difference(&pairs, Compared::Share)
+            .ok()
+            .filter(|_| base.len() == other.len())?;
+        let (share, Interval { lo, hi }) = found.absolute;
+        Some(Self { share, interval: [lo, hi] })
+    }
+}
+
+/// What is said of a panel beside its row.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Standing {
+    /// Its rule can stay open, so it is not ranked.
+    Open { decided: f64, right_of_decided: Option<f64> },
+    /// Against the agent that is most often right, at this point or else in its own column.
+    Ranked { alone: Option<usize>, gain: Gain },
+}
+
+/// The best panel of one size, scored on the questions that had no part in its choice.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Chosen {
+    /// In the order in which they break ties.
+    pub(crate) agents: Vec<String>,
+    pub(crate) right: u64,
+    pub(crate) tokens: Option<f64>,
+    pub(crate) cost: Option<f64>,
+    /// Against the panel of one.
+    pub(crate) gain: Option<Gain>,
+}
+
+/// The choice of panels.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct HeldOut {
+    pub(crate) chosen_on: usize,
+    pub(crate) scored_on: usize,
+    pub(crate) is_greedy: bool,
+    pub(crate) panels: Vec<Chosen>,
+}
+
+/// Whether the settings give every question an answer, as long as any agent has one.
+fn always_decides(point: &Point) -> bool {
+    let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
+    let can_stay_open = matches!(
+        config["rule"].as_str().and_then(|rule| rule.parse().ok()),
+        None | Some(
+            Kind::Majority(_)
+                | Kind::Supermajority(..)
+                | Kind::Unanimity(_)
+                | Kind::Condorcet
+                | Kind::Quorum(..)
+                | Kind::Veto(_)
+        )
+    );
+    has_default(point) || !can_stay_open && config["tie"] == "first"
+}
+
+/// The standing of each point that is a panel of recorded agents.
+pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
+    let points = &findings.plan.points;
+    let values = |at: usize, metric: &str| -> Vec<f64> {
+        findings.aggregates[at]
+            .samples
+            .get(metric)
+            .into_iter()
+            .flatten()
+            .map(|seen| seen.value)
+            .collect()
+    };
+    let mean = |at: usize, metric: &str| {
+        let values = values(at, metric);
+        (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
+    };
+    let singles = (0..points.len()).rev().filter(|at| points[*at].is_alone());
+    let alone = singles
+        .filter_map(|at| Some((at, mean(at, RIGHT)?)))
+        .max_by(|one, other| one.1.total_cmp(&other.1));
+    let alone = alone.map(|(at, _)| at);
+    let standing = |at: usize| {
+        let (right, wrong) = (mean(at, RIGHT)?, mean(at, "wrong_ratio")?);
+        if !always_decides(&points[at]) {
+            let right_of_decided = (right + wrong > 0.0).then(|| right / (right + wrong));
+            return Some((
+                at,
+                Standing::Open { decided: 1.0 - mean(at, UNDECIDED)?, right_of_decided },
+            ));
+        }
+        let base = alone
+            .map_or_else(|| values(at, "best_agent_right_ratio"), |alone| values(alone, RIGHT));
+        Some((at, Standing::Ranked { alone, gain: Gain::of(&base, &values(at, RIGHT))? }))
+    };
+    (0..points.len())
+        .filter(|at| points[*at].answers.is_some() && !points[*at].is_alone())
+        .filter_map(standing)
+        .collect()
+}
+
+/// On how many questions the plurality of a panel is right. A tie goes to the earliest agent.
+fn count(table: &AnswerTable, questions: &[usize], panel: &[usize]) -> usize {
+    let is_right = |question: &&usize| {
+        let answers = || panel.iter().filter_map(|agent| table.answer(**question, *agent));
+        let winner = answers()
+            .min_by_key(|answer| Reverse(answers().filter(|other| other == answer).count()));
+        winner == table.truths[**question]
+    };
+    questions.iter().filter(is_right).count()
+}
+
+/// The panel of each size that is most often right on these questions, with its better agents first.
+fn choose(table: &AnswerTable, questions: &[usize]) -> Vec<Vec<usize>> {
+    let mut order: Vec<usize> = (0..table.agents.len()).collect();
+    order.sort_by_cached_key(|agent| Reverse(count(table, questions, &[*agent])));
+    let mut chosen: Vec<Vec<usize>> = Vec::new();
+    for size in 1..=order.len().min(EXHAUSTIVE) {
+        let candidates: Vec<Vec<usize>> = if order.len() <= EXHAUSTIVE {
+            let members = |set: u32| {
+                (0..order.len()).filter(|at| set >> at & 1 == 1).map(|at| order[at]).collect()
+            };
+            (1..1_u32 << order.len())
+                .filter(|set| set.count_ones() as usize == size)
+                .map(members)
+                .collect()
+        } else {
+            let last = chosen.last().cloned().unwrap_or_default();
+            let with = |new: &usize| {
+                order.iter().copied().filter(|it| it == new || last.contains(it)).collect()
+            };
+            order.iter().filter(|agent| !last.contains(agent)).map(with).collect()
+        };
+        let counts: Vec<usize> =
+            candidates.par_iter().map(|panel| count(table, questions, panel)).collect();
+        chosen.extend(
+            candidates
+                .into_iter()
+                .zip(counts)
+                .min_by_key(|(_, right)| Reverse(*right))
+                .map(|(panel, _)| panel),
+        );
+    }
+    chosen
+}
+
+/// The point with another panel, by plurality, and without what names single nodes.
+fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
+    let mut document = point.document().into_owned();
+    take(&mut document, "fault");
+    for (section, key) in crate::draft::panel::OF_SEVERAL
+        .iter()
+        .flat_map(|(it, keys)| keys.iter().map(move |key| (it, key)))
+    {
+        take(entry_mut(&mut document, section)?, key);
+    }
+    for (path, value) in [
+        (PANEL, json!(agents)),
+        ("protocol.rule", json!("plurality")),
+        ("protocol.tie", json!("first")),
+    ] {
+        splice(&mut document, path, Origin(0), settings(&value)).ok()?;
+    }
+    build(&point.scenario, document, Vec::new()).ok()
+}
+
+fn value(outcome: &Outcome, metric: &str) -> Option<f64> {
+    match outcome.measures().find(|(known, _)| known.name == metric)? {
+        (_, Measure::Value(value)) => Some(value),
+        _ => None,
+    }
+}
+
+/// Chooses panels by counting one half of the questions, and simulates them on the other. These runs are neither
+/// stored nor part of the verdict. `None` unless the sweep leaves the choice of agents open.
+pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
+    let (plan, first) = (findings.plan, &findings.plan.points[0]);
+    let table = first.answers.as_ref()?.table();
+    let is_open =
+        plan.scenarios[0].axes.iter().any(|axis| axis.path == PANEL && axis.origin == Origin(0));
+    if !is_open || first.entry.name != "voting" || findings.runs() < plan.runs() {
+        return None;
+    }
+    let asked = (0..plan.seeds.len())
+        .map(|at| plan.seeds.get(at) as usize)
+        .filter(|it| table.truths[*it].is_some());
+    let (choosing, scoring): (Vec<usize>, Vec<usize>) = asked.partition(|question| {
+        Digest::of(table.questions[*question].as_str()).count_ones().is_multiple_of(2)
+    });
+    if choosing.is_empty() || scoring.is_empty() {
+        return None;
+    }
+    let (mut panels, mut alone) = (Vec::new(), Vec::new());
+    for panel in choose(table, &choosing) {
+        let agents: Vec<String> = panel.iter().map(|agent| table.agents[*agent].clone()).collect();
+        let point = with_panel(first, &agents)?;
+        let run = |question: &usize| {
+            let outcome = guarded(point.simulation.as_ref(), *question as u64);
+            [RIGHT, "tokens_count", "price_units"].map(|metric| value(&outcome, metric))
+        };
+        let runs: Vec<[Option<f64>; 3]> = scoring.par_iter().map(run).collect();
+        let right: Vec<f64> = runs.iter().map(|run| run[0].unwrap_or(0.0)).collect();
+        let [tokens, cost] = [1, 2].map(|at| runs.iter().map(|run| run[at]).sum());
+        panels.push(Chosen {
+            agents,
+            right: right.iter().sum::<f64>() as u64,
+            tokens,
+            cost,
+            gain: Gain::of(&alone, &right),
+        });
+        if alone.is_empty() {
+            alone = right;
+        }
+    }
+    Some(HeldOut {
+        chosen_on: choosing.len(),
+        scored_on: scoring.len(),
+        is_greedy: table.agents.len() > EXHAUSTIVE,
+        panels,
+    })
+}

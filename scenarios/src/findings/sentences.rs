@@ -1,0 +1,222 @@
+//! The sentences of a scenario's `answer`, filled in with what its runs showed.
+
+use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use sim_core::fault::Fault;
+use sim_core::meaning::Column;
+
+use super::columns::{self, Cell, NO_OUTAGE, RIGHT, UNDECIDED, has_default, has_truth};
+use super::judged::size;
+use super::panels::Gain;
+use super::sweep::Findings;
+use super::table::cell;
+use crate::diagnostic::{clean, clipped};
+use crate::load::template::{Part, Template};
+use crate::numbers::{amount, observed};
+use crate::point::Point;
+use crate::registry::services;
+use crate::terminal::plural;
+use crate::values::{at, text};
+
+/// The most times that one sentence is said.
+const MOST: usize = 8;
+/// The most configurations for which sentences are made.
+const MOST_POINTS: usize = 500;
+/// The most options that a sentence names.
+const OPTIONS: usize = 4;
+
+/// The sentences. A vote among agents with opinions has one even if its scenario has none.
+pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
+    let points = &findings.plan.points;
+    if findings.plan.scenarios.len() > 1 || points.len() > MOST_POINTS {
+        return Vec::new();
+    }
+    let first = &points[0];
+    let all_agree = first.derived.assumed.iter().any(|it| it.words == "all agents agree");
+    let is_vote = first.entry.problem == "decision" && first.answers.is_none() && !all_agree;
+    let usual = (is_vote && first.sentences.is_empty() && (points.len() == 1 || has_truth(first)))
+        .then(|| {
+            Template(vec![
+                Part::Text("The agents ".to_owned()),
+                Part::Outcome,
+                Part::Text(".".to_owned()),
+            ])
+        });
+    first.sentences.iter().chain(&usual).flat_map(|template| said(findings, template)).collect()
+}
+
+/// A sentence for each combination of the settings that it names, over the points that have all its values.
+fn said(findings: &Findings<'_>, template: &Template) -> Vec<String> {
+    let mut groups: Vec<(Vec<Option<String>>, Vec<usize>)> = Vec::new();
+    for (at, point) in findings.plan.points.iter().enumerate() {
+        if template.metrics().any(|metric| matches!(measured(findings, at, metric), Cell::Absent(why) if Cell::Absent(why) != NO_OUTAGE)) {
+            continue;
+        }
+        let settings: Vec<Option<String>> =
+            template.0.iter().map(|part| setting(point, part)).collect();
+        match groups.iter_mut().find(|(known, _)| *known == settings) {
+            Some((_, points)) => points.push(at),
+            None => groups.push((settings, vec![at])),
+        }
+    }
+    let sentence = |(settings, points): (Vec<Option<String>>, Vec<usize>)| {
+        let words = template.0.iter().zip(settings).map(|(part, setting)| match part {
+            Part::Text(text) => Some(clean(text)),
+            Part::Metric(metric) => range(findings, &points, metric),
+            Part::Property(property) => {
+                let (hits, runs) = violations(findings, &points, property)?;
+                Some(format!("{hits} of {runs} runs"))
+            }
+            Part::Outcome => outcome(findings, &points),
+            Part::Agents | Part::Byzantine | Part::Setting(_) => setting,
+        });
+        words.collect::<Option<String>>()
+    };
+    groups.into_iter().filter_map(sentence).take(MOST).collect()
+}
+
+fn setting(point: &Point, part: &Part) -> Option<String> {
+    let setup = point.simulation.setup();
+    match part {
+        Part::Agents => Some(setup.nodes.saturating_sub(services(point.entry)).to_string()),
+        Part::Byzantine => {
+            let counts = setup.faults.iter().map(|spec| match &spec.fault {
+                Fault::Corrupt { target, .. } => size(target, point),
+                _ => Some(0),
+            });
+            Some(counts.sum::<Option<u32>>()?.to_string())
+        }
+        Part::Setting(path) => point
+            .param(path)
+            .or_else(|| at(&point.resolved(), path).cloned())
+            .map(|value| match value.as_array() {
+                Some(items) => items.iter().map(text).collect::<Vec<_>>().join(", "),
+                None => text(&value),
+            }),
+        _ => None,
+    }
+}
+
+fn measured(findings: &Findings<'_>, at: usize, metric: &'static str) -> Cell {
+    let point = &findings.plan.points[at];
+    let declared = columns::declared(point).into_iter().find(|column| column.metric == metric);
+    let mut column: Column = declared.unwrap_or_else(|| columns::of_metric(metric));
+    column.absent = Some("not measured");
+    cell(&column, (point, &findings.aggregates[at]), true)
+}
+
+/// The value of a metric, or its lowest and highest one.
+fn range(findings: &Findings<'_>, points: &[usize], metric: &'static str) -> Option<String> {
+    let mut values = Vec::new();
+    for at in points {
+        match measured(findings, *at, metric) {
+            Cell::Value { middle, .. } => values.push((middle.value, observed(metric, middle))),
+            other => values.extend(other.value().map(|value| (value, amount(metric, value)))),
+        }
+    }
+    values.sort_by(|one, other| one.0.total_cmp(&other.0));
+    let ((_, lowest), (_, highest)) = (values.first()?, values.last()?);
+    Some(if lowest == highest { lowest.clone() } else { format!("{lowest} to {highest}") })
+}
+
+fn violations(findings: &Findings<'_>, points: &[usize], property: &str) -> Option<(u64, u64)> {
+    let tested = points.iter().filter_map(|at| findings.aggregates[*at].properties.get(property));
+    let (hits, runs) =
+        tested.fold((0, 0), |(hits, runs), it| (hits + it.broken, runs + it.broken + it.kept));
+    (runs > 0).then_some((hits, runs))
+}
+
+/// What the agents decide, as the predicate of a sentence.
+fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
+    if let Some((hits @ 1.., runs)) = violations(findings, points, AGREEMENT) {
+        return Some(format!("disagree in {hits} of {runs} runs"));
+    }
+    let point = &findings.plan.points[points[0]];
+    if has_truth(point) {
+        return rightness(findings, points);
+    }
+    let mut shares: Vec<(String, f64)> = Vec::new();
+    for at in points {
+        let Cell::Options(options) = measured(findings, *at, DECIDED_OPTION) else { continue };
+        for (name, share) in options {
+            let (name, share) = (clipped(&clean(&name), 40), share / points.len() as f64);
+            match shares.iter_mut().find(|(known, _)| *known == name) {
+                Some((_, known)) => *known += share,
+                None => shares.push((name, share)),
+            }
+        }
+    }
+    let open =
+        points.iter().map(|at| measured(findings, *at, UNDECIDED).value()).sum::<Option<f64>>()?
+            / points.len() as f64;
+    let by_default = if has_default(point) && open > 0.0 {
+        format!(", by default in {}", percent(open))
+    } else {
+        String::new()
+    };
+    shares.sort_by(|one, other| other.1.total_cmp(&one.1));
+    let others: f64 = shares.iter().skip(OPTIONS).map(|(_, share)| share).sum();
+    shares.truncate(OPTIONS);
+    shares.extend((others > 0.0).then(|| ("something else".to_owned(), others)));
+    shares.extend((open > 0.0 && by_default.is_empty()).then(|| ("nothing".to_owned(), open)));
+    Some(match &shares[..] {
+        [_] if open == 1.0 && by_default.is_empty() => "reach no decision".to_owned(),
+        [(name, _)] if is_unanimous(findings, points) => format!("all decide {name}"),
+        [(name, _)] => format!("decide {name}{by_default}"),
+        all => {
+            let mut each: Vec<String> =
+                all.iter().map(|(name, share)| format!("{name} in {}", percent(*share))).collect();
+            *each.first_mut()? += " of the runs";
+            format!("decide {}{by_default}", each.join(", "))
+        }
+    })
+}
+
+/// Whether no agent ended without the decision.
+fn is_unanimous(findings: &Findings<'_>, points: &[usize]) -> bool {
+    points.iter().all(|at| {
+        let sample = findings.aggregates[*at].samples.get("undecided_nodes_count");
+        sample.is_some_and(|all| all.iter().all(|seen| seen.value == 0.0))
+    })
+}
+
+fn percent(share: f64) -> String {
+    amount(RIGHT, share)
+}
+
+fn rightness(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
+    let share = |at: usize, metric| measured(findings, at, metric).value();
+    let all = points.iter().rev().filter_map(|at| Some((*at, share(*at, RIGHT)?)));
+    let (best, right) = all.max_by(|one, other| one.1.total_cmp(&other.1))?;
+    let alone = share(best, "best_agent_right_ratio")
+        .map(|it| format!("; the best one alone is right in {}", percent(it)));
+    let (alone, right) = (alone.unwrap_or_default(), percent(right));
+    if points.len() > 1 {
+        let values = |at: usize| {
+            findings.aggregates[at]
+                .samples
+                .get(RIGHT)
+                .into_iter()
+                .flatten()
+                .map(|seen| seen.value)
+                .collect::<Vec<_>>()
+        };
+        let is_behind = |at: usize| {
+            Gain::of(&values(at), &values(best)).is_some_and(|gain| gain.interval[0] > Some(0.0))
+        };
+        let close = match points.iter().filter(|at| **at != best && !is_behind(**at)).count() {
+            0 => String::new(),
+            count => format!(
+                " (not significantly more than in {count} other row{})",
+                plural(count as u64)
+            ),
+        };
+        return Some(format!(
+            "are right most often with {}, in {right} of the runs{close}{alone}",
+            findings.labels.get(best)
+        ));
+    }
+    Some(format!(
+        "are right in {right} of the runs and wrong in {}{alone}",
+        percent(share(best, "wrong_ratio")?)
+    ))
+}

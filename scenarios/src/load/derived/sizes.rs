@@ -1,0 +1,86 @@
+//! Words for numbers that follow from the number of nodes, so that one scenario fits clusters of any size.
+
+use serde_json::json;
+use sim_core::fault::FaultKind;
+use sim_core::id::{Cluster, NodeId};
+use sim_core::settings::Value;
+use sim_core::setup::MAX_NODES;
+
+use super::Derivation;
+use crate::document::{entry_mut, items_mut, text_of};
+use crate::guard::shielded;
+use crate::tolerance::Tolerance;
+use crate::values::settings_at;
+
+/// The keys of a protocol that take "majority" and "all" for a number.
+pub(crate) const COUNTS: [&str; 3] = ["copies", "read_quorum", "write_quorum"];
+
+impl Derivation<'_> {
+    pub(super) fn sizes(&mut self) {
+        let Some(n) = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes))
+        else {
+            return;
+        };
+        self.counts(n);
+        self.targets(n);
+    }
+
+    /// Copies are of the nodes, and quorums of the copies.
+    fn counts(&mut self, nodes: u32) {
+        if self.entry.name != "quorum-store" {
+            return;
+        }
+        for key in COUNTS {
+            let usual = protocols::storage::quorum_store::Config::default().copies;
+            let n =
+                if key == "copies" { nodes } else { self.read("protocol.copies").unwrap_or(usual) };
+            let Some(count) = entry_mut(self.root, "protocol").and_then(|it| entry_mut(it, key))
+            else {
+                continue;
+            };
+            match text_of(count) {
+                Some("all") => count.value = Value::Integer(n.into()),
+                Some("majority") => count.value = Value::Integer(Cluster { n }.majority().into()),
+                _ => {}
+            }
+        }
+    }
+
+    /// `last` is the last node, `f` the last so many as the protocol tolerates, `f+1` one more; the groups `each`
+    /// separate all nodes. A fault of no node is left out.
+    fn targets(&mut self, n: u32) {
+        let names =
+            |first: u32| (first..n).map(|node| NodeId(node).to_string()).collect::<Vec<_>>();
+        let needs_bound = self
+            .faults()
+            .iter()
+            .any(|it| matches!(it.get("target").and_then(text_of), Some("f" | "f+1")));
+        let trial = needs_bound.then(|| self.trial(n)).flatten();
+        let tolerance = trial.and_then(|it| shielded(|| Tolerance::of(&it.contract())).ok());
+        let Some(Value::List(faults)) = entry_mut(self.root, "fault").map(|it| &mut it.value)
+        else {
+            return;
+        };
+        faults.retain_mut(|fault| {
+            if let Some(groups) =
+                entry_mut(fault, "groups").filter(|it| text_of(it) == Some("each"))
+            {
+                *groups = settings_at(&json!(names(1)), groups.origin);
+            }
+            let lies = fault.get("kind").and_then(text_of) == Some(FaultKind::Corrupt.name());
+            let tolerated = tolerance.map_or(0, |it| if lies { it.byzantine } else { it.crashed });
+            let Some(target) = entry_mut(fault, "target") else { return true };
+            for node in items_mut(target).iter_mut().filter(|it| text_of(it) == Some("last")) {
+                node.value = Value::Text(NodeId(n - 1).to_string());
+            }
+            let count = match text_of(target) {
+                Some("last") => 1,
+                Some("f") => tolerated,
+                Some("f+1") => tolerated.saturating_add(1),
+                _ => return true,
+            };
+            *target = settings_at(&json!(names(n.saturating_sub(count))), target.origin);
+            count > 0
+        });
+    }
+}

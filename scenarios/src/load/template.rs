@@ -1,0 +1,105 @@
+//! The key `answer`: sentences in the user's words, with names in braces for what the runs show.
+
+use sim_core::settings::Settings;
+
+use crate::diagnostic::{Diagnostic, clean, nearest};
+use crate::document::{items, text_of};
+use crate::setting_names::stored;
+use crate::{phrase, registry};
+
+/// A piece of a sentence.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Part {
+    Text(String),
+    /// The number of agents.
+    Agents,
+    /// The number of Byzantine nodes.
+    Byzantine,
+    /// What the agents decide, as a predicate: "all decide React".
+    Outcome,
+    /// The value of the setting with this path.
+    Setting(String),
+    /// The median or mean of a metric.
+    Metric(&'static str),
+    /// The number of runs that violate a property.
+    Property(&'static str),
+}
+
+/// One sentence. It is said once for each combination of the settings that it names.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Template(pub(crate) Vec<Part>);
+
+fn part(name: &str) -> Result<Part, String> {
+    let properties = || registry::entries().iter().flat_map(|entry| entry.properties).copied();
+    let setting = (name.contains('.') || stored(name) != name)
+        .then(|| Part::Setting(stored(name).to_owned()));
+    let known = match name {
+        "agents" => Some(Part::Agents),
+        "byzantine" => Some(Part::Byzantine),
+        "outcome" => Some(Part::Outcome),
+        _ => phrase::metric(name).map(Part::Metric).or(setting),
+    };
+    known.or_else(|| properties().find(|it| *it == name).map(Part::Property)).ok_or_else(|| {
+        let names: Vec<&str> = registry::metrics().iter().map(|(it, _)| phrase::short_name(it.name)).collect();
+        let near = nearest(name, &names).map(|it| format!("; did you mean `{it}`?")).unwrap_or_default();
+        format!("`{}` is no metric, property or path of a setting, nor agents, byzantine or outcome{near}", clean(name))
+    })
+}
+
+impl Template {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        let (mut parts, mut rest) = (Vec::new(), text);
+        while let Some((before, after)) = rest.split_once('{') {
+            let (name, after) = after.split_once('}').ok_or("a `{` lacks its `}`")?;
+            parts.extend([Part::Text(before.to_owned()), part(name.trim())?]);
+            rest = after;
+        }
+        parts.push(Part::Text(rest.to_owned()));
+        Ok(Self(parts))
+    }
+
+    /// The metrics that it names.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn metrics(&self) -> impl Iterator<Item = &'static str> {
+        self.0
+            .iter()
+            .filter_map(|part| if let Part::Metric(metric) = part { Some(*metric) } else { None })
+    }
+}
+
+/// The sentences of a document.
+pub(crate) fn read(root: &Settings, errors: &mut Vec<Diagnostic>) -> Vec<Template> {
+    let Some(written) = root.get("answer") else { return Vec::new() };
+    let is_list = matches!(written.value, sim_core::settings::Value::List(_));
+    let mut all = Vec::new();
+    for sentence in if is_list { items(written) } else { std::slice::from_ref(written) } {
+        let text = text_of(sentence)
+            .ok_or_else(|| "a sentence such as \"The work stops for {outage}.\"".to_owned());
+        match text.and_then(Template::parse) {
+            Ok(template) => all.push(template),
+            Err(label) => errors.push(
+                Diagnostic::new("E0302", "invalid value for `answer`", sentence.origin)
+                    .label(label),
+            ),
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #![proptest_config(crate::input::seeded())]
+
+        #[test]
+        fn text_stays_and_braces_become_parts(before in "[^{]{0,8}", after in "[^{]{0,8}", any in ".{0,12}") {
+            let parts = vec![Part::Text(before.clone()), Part::Agents, Part::Text(after.clone())];
+            prop_assert_eq!(Template::parse(&format!("{before}{{ agents }}{after}")), Ok(Template(parts)));
+            prop_assert!(Template::parse(&any).is_ok() || any.contains('{'), "{}", any);
+        }
+    }
+}
