@@ -84,6 +84,11 @@ pub fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Resul
 /// The folder within `figures` that has each picture for a page on a phone.
 pub(crate) const NARROW: &str = "narrow";
 
+/// The place of a chart on a phone.
+fn phone() -> Frame {
+    Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() }
+}
+
 /// A chart that is to be drawn.
 #[derive(Clone, Copy)]
 enum Wanted<'a> {
@@ -201,7 +206,7 @@ impl<'a> Charts<'a> {
         let Rendered { mut figures, mut skipped, mut warnings } = Rendered::default();
         let drawings = Wanted::draw(&self.wanted, self.tables.framed(Frame::default()), None)?;
         let pictures = self.named(drawings, &mut skipped);
-        let phone = Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() };
+        let phone = phone();
         let tables = self.tables.framed(phone);
         let narrow = || Wanted::draw(&self.wanted, tables, Some(phone));
         let formats = || {
@@ -298,6 +303,25 @@ pub fn contact_sheets(dir: &Path, asked: &[Asked]) -> Result<(Vec<PathBuf>, Vec<
 /// [`Error::Write`] when the folder cannot be written to, [`Error::Draw`] when there are no pixels.
 pub fn save(dir: &Path, chart: &'static str, picture: Picture) -> Result<Figure, Error> {
     written(&folder(dir.join("figures"))?, (chart, ""), &picture, &formats(&picture, None)?)
+}
+
+/// The same for a page, which also needs the picture at the width of a phone. `draw` gives it for a frame, or
+/// `None` if it would be empty.
+///
+/// # Errors
+///
+/// As [`save`], and whatever `draw` fails with.
+pub fn save_for_page(
+    dir: &Path,
+    chart: &'static str,
+    draw: impl Fn(Frame) -> Result<Option<Picture>, Error>,
+) -> Result<Option<Figure>, Error> {
+    let (Some(wide), Some(narrow)) = (draw(Frame::default())?, draw(phone())?) else {
+        return Ok(None);
+    };
+    let path = folder(dir.join("figures").join(NARROW))?.join(format!("fig-{}.svg", narrow.name));
+    write_atomically(&path, |file| file.write_all(narrow.svg.as_bytes()))?;
+    save(dir, chart, wide).map(Some)
 }
 
 /// The files of a picture, by their extension.

@@ -12,6 +12,7 @@ use sim_core::simulation::Entry;
 use crate::cli::flags::Flags;
 use crate::cli::{Cli, Color, Command, Format};
 use crate::error::Error;
+use crate::terminal::Stdout;
 use crate::terminal::{Terminal, Volume, wrapped};
 use crate::{cli, command, guard, registry, short_form};
 
@@ -47,7 +48,7 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let command = cli::command();
     let written = short_form::repaired(words, &command)
         .and_then(|words| Ok((short_form::write_out(&words, &command)?, words)));
-    let words = match written {
+    let (words, plain) = match written {
         Ok((Some(written), _)) => {
             written
                 .notes
@@ -57,9 +58,9 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
             let heads = ["asked"].into_iter().chain(std::iter::repeat(""));
             let asked = heads.zip(&written.asked).map(|(head, asked)| format!("{head:9}{asked}"));
             asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
-            written.words
+            (written.words, written.plain)
         }
-        Ok((None, words)) => words,
+        Ok((None, words)) => (words, None),
         Err(error) => {
             tell(&error, &terminal);
             return ExitCode::from(error.code());
@@ -68,17 +69,17 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let matches = command.get_matches_from(words);
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let flags = Flags::of(&matches).unwrap_or_else(|error| error.exit());
-    let code = run_with(cli, &flags);
+    let code = run_with(cli, &flags, plain);
     command::threads::end_as_interrupted();
     ExitCode::from(code)
 }
 
 /// Does what the command line asks and returns the exit code.
 pub fn run(cli: Cli) -> u8 {
-    run_with(cli, &Flags::default())
+    run_with(cli, &Flags::default(), None)
 }
 
-fn run_with(cli: Cli, flags: &Flags) -> u8 {
+fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
     let volume = match (cli.quiet, cli.verbose) {
         (true, _) => Volume::Quiet,
         (_, true) => Volume::Verbose,
@@ -91,11 +92,21 @@ fn run_with(cli: Cli, flags: &Flags) -> u8 {
     }
     .write_global();
     quiet_panics();
-    let mut terminal = Terminal::new(volume);
-    let is_list = matches!(cli.command, Command::List(_));
-    if cli.format == Format::Markdown && !is_list {
-        let message = "--format markdown works only with the command list".to_owned();
-        let error = Error::Usage { message, next: "synod list --format markdown".to_owned() };
+    let has_result = matches!(
+        cli.command,
+        Command::Sweep(_) | Command::Merge(_) | Command::Test(_) | Command::Compare(_)
+    );
+    let stdout = match cli.format {
+        Format::Json => Stdout::Json,
+        Format::Markdown if has_result => Stdout::Markdown,
+        Format::Human | Format::Markdown => Stdout::Text,
+    };
+    let mut terminal = Terminal::new(volume).with(stdout, plain);
+    if cli.format == Format::Markdown && !has_result && !matches!(cli.command, Command::List(_)) {
+        let message =
+            "--format markdown works only with sweep, merge, test, compare and list".to_owned();
+        let error =
+            Error::Usage { message, next: "synod raft crash=leader --format markdown".to_owned() };
         tell(&error, &terminal);
         return error.code();
     }

@@ -46,6 +46,8 @@ pub(crate) struct WrittenOut {
     pub(crate) notes: Vec<String>,
     /// What was understood, if it is more than a name, and what follows from it.
     pub(crate) asked: Vec<String>,
+    /// The plain words for a shell, unless options also change the scenarios.
+    pub(crate) plain: Option<String>,
 }
 
 /// Writes a command line out; `None` if it has no short form in it.
@@ -92,6 +94,7 @@ pub(crate) fn write_out(
             words: [words, &[missing.into()]].concat(),
             notes: Vec::new(),
             asked: Vec::new(),
+            plain: None,
         }));
     }
     let has_words = named.is_none() || !meant.is_empty();
@@ -172,7 +175,15 @@ pub(crate) fn write_out(
         .flat_map(|it| it.points.first())
         .flat_map(|point| meant.iter().filter_map(|word| word.clash(point)));
     let asked = asked.into_iter().chain(clashes).chain(inherited.notes).collect();
-    Ok(Some(WrittenOut { words: long, notes, asked }))
+    let is_override = |word: &OsString| {
+        ["--set", "--over", "--profile", "--resume"]
+            .iter()
+            .any(|it| word.to_string_lossy().starts_with(it))
+    };
+    let plain: Vec<String> =
+        places.iter().map(|at| crate::terminal::quoted(&words[*at].to_string_lossy())).collect();
+    let plain = (!meant.is_empty() && !words.iter().any(is_override)).then(|| plain.join(" "));
+    Ok(Some(WrittenOut { words: long, notes, asked, plain }))
 }
 
 /// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.

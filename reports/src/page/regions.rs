@@ -23,9 +23,9 @@ pub(super) fn html(runs: &Runs) -> String {
         return String::new();
     }
     let mut text =
-        "<h2>By region</h2>\n<p>What the clients of each region got: the mean share over runs, \
+        "<h2>What did each region get?</h2>\n<p>What the clients of each region got: the mean share over runs, \
         and the median of the times.</p>\n<div class=\"wide\" tabindex=\"0\" role=\"region\" \
-        aria-label=\"By region\"><table id=\"regions\">\n<thead><tr><th scope=\"col\">point</th>"
+        aria-label=\"By region\"><table id=\"regions\">\n<thead><tr><th scope=\"col\">configuration</th>"
             .to_owned();
     for region in regions.keys() {
         _ = write!(text, "<th scope=\"col\" class=\"region\">{}</th>", escaped(region));

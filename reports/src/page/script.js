@@ -305,7 +305,7 @@
       const x0 = x(Math.min(at, run.end));
       pen.strokeStyle = bad; pen.lineWidth = 2; line(x0, TOP - 6, x0, bottom);
       pen.fillStyle = bad; pen.textAlign = x0 > wide - 200 ? "right" : "left";
-      pen.fillText(" ✗ " + property + " found broken ", x0, bottom - 8); pen.textAlign = "left";
+      pen.fillText(" ✗ " + property + " violated ", x0, bottom - 8); pen.textAlign = "left";
     }
     if (chosen >= 0) {
       const x0 = x(run.at[chosen]);
@@ -351,7 +351,7 @@
     for (const { property, witness, held } of run.violations.slice(0, 2)) {
       add(detail, "h3", "✗ " + property);
       add(detail, "p", witness);
-      if (!held) add(detail, "p", "The faults went beyond what the protocol assumes.");
+      if (!held) add(detail, "p", "The faults were outside the fault model.");
     }
     if (chosen < 0) { add(detail, "p", "Choose an event in the diagram, or press n."); return; }
     const number = run.event[chosen], node = run.steps.lane[chosen];

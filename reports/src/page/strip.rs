@@ -21,7 +21,7 @@ pub(super) fn html(runs: &Runs) -> String {
     points.sort_by_key(|point| std::cmp::Reverse(count(point, |run| rank(run.verdict) > 1)));
     let others = points.split_off(points.len().min(MOST_POINTS));
     let labels = labels(runs, &points, &[]);
-    let mut text = "<table class=\"strips\">\n<thead><tr><th scope=\"col\">point</th>\
+    let mut text = "<table class=\"strips\">\n<thead><tr><th scope=\"col\">configuration</th>\
         <th scope=\"col\">runs in the order of their seeds</th><th scope=\"col\">result</th></tr></thead>\n\
         <tbody>\n"
         .to_owned();

@@ -53,7 +53,7 @@ pub(super) fn of_metric<'a>(
     metric(runs, name)?;
     let mut places = 0..;
     Ok(with_metric(runs, name, SERIES_MAX).map(|(point, label)| {
-        let place = places.next().unwrap_or(0);
+        let place = super::series::colour_of(runs, point, places.next().unwrap_or(0));
         let sample = CensoredSample::new(runs.observations(point, name));
         Distribution { point, name: label, sample, color: SERIES[place], dash: DASHES[place] }
     }))

@@ -3,8 +3,8 @@
 //! Check mark, cross and the like are missing from many fonts, and a box in their place would say
 //! the same for every verdict. Each has a shape of its own, so that colour only repeats it.
 
-use super::palette::{HATCH, MUTED, SERIES};
-use super::sheet::{Drawn, Sheet};
+use super::palette::{ALARM, HATCH, INK, MUTED, PAPER, SERIES};
+use super::sheet::{Drawn, Failed, Rect, Sheet};
 use plotters::style::RGBColor;
 
 /// What a cell shows.
@@ -27,15 +27,28 @@ impl Glyph {
     pub(super) fn color(self) -> RGBColor {
         match self {
             Self::Pass => SERIES[2],
-            Self::Fail => SERIES[1],
-            Self::Exceeded | Self::Unknown => HATCH,
+            Self::Fail | Self::Exceeded => ALARM,
+            Self::Unknown => HATCH,
             Self::Stalled => SERIES[3],
         }
     }
 
+    /// Fills a cell, draws the glyph at its left end, and returns the colours of first and second text. A violation
+    /// has a solid cell, so that it is seen first.
+    pub(super) fn cell(self, sheet: &Sheet<'_>, rect: Rect) -> Result<[RGBColor; 2], Failed> {
+        let is_solid = matches!(self, Self::Fail | Self::Exceeded | Self::Stalled);
+        sheet.fill(&rect.outline(), self.color(), if is_solid { 1.0 } else { 0.09 })?;
+        let ink = if is_solid { PAPER } else { self.color() };
+        self.paint_in(sheet, (rect.left + 13.0, rect.middle().1), ink)?;
+        Ok(if is_solid { [PAPER; 2] } else { [INK, MUTED] })
+    }
+
     /// Draws it around a centre, some 14 pixels wide.
-    pub(super) fn paint(self, sheet: &Sheet<'_>, (x, y): (f64, f64)) -> Drawn {
-        let ink = self.color();
+    pub(super) fn paint(self, sheet: &Sheet<'_>, at: (f64, f64)) -> Drawn {
+        self.paint_in(sheet, at, self.color())
+    }
+
+    fn paint_in(self, sheet: &Sheet<'_>, (x, y): (f64, f64), ink: RGBColor) -> Drawn {
         let cross = |width: f64| {
             sheet.line(&[(x - 6.0, y - 6.0), (x + 6.0, y + 6.0)], ink, width)?;
             sheet.line(&[(x + 6.0, y - 6.0), (x - 6.0, y + 6.0)], ink, width)

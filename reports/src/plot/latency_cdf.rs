@@ -147,7 +147,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
         ),
         slice: slice(all),
     };
-    PLOT.draw(&shown, told, (&x, &Scale::share()), |panel| paint(panel, all))
+    PLOT.draw(&shown, told, (&x, &Scale::share()), |panel| paint(panel, all, &tables.runs))
 }
 
 fn series<'a>(tables: &Tables, point: &'a Point, label: String) -> Series<'a> {
@@ -167,8 +167,9 @@ fn series<'a>(tables: &Tables, point: &'a Point, label: String) -> Series<'a> {
     Series { point, label, steps, begins, started }
 }
 
-fn paint(panel: &mut Panel<'_, '_>, all: &[Series<'_>]) -> Drawn {
+fn paint(panel: &mut Panel<'_, '_>, all: &[Series<'_>], runs: &crate::row::Runs) -> Drawn {
     for (index, s) in all.iter().enumerate() {
+        let index = super::series::colour_of(runs, s.point, index);
         let color = SERIES[index];
         let mut outline = s.outline();
         let end = outline[outline.len() - 1];

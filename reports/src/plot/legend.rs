@@ -2,7 +2,7 @@
 
 use super::label::{shorten, width};
 use super::palette::{DASHES, INK, MARKERS, SERIES, SERIES_MAX};
-use super::sheet::{Anchor, Drawn, MARGIN, SMALL, Sheet};
+use super::sheet::{Anchor, Drawn, MARGIN, Rect, SMALL, Sheet};
 
 const ROW: f64 = 18.0;
 const SAMPLE: f64 = 22.0;
@@ -28,6 +28,16 @@ impl Legend {
 
     pub(super) fn height(&self) -> f64 {
         self.0.last().map_or(0.0, |(_, at)| at.1 + ROW / 2.0)
+    }
+
+    /// The same for bars, which follow each other in the order of the names.
+    pub(super) fn paint_bars(&self, sheet: &Sheet<'_>, top: f64) -> Drawn {
+        for ((name, (x, y)), colour) in self.0.iter().zip(SERIES) {
+            let sample = Rect::within((*x, top + y - 6.0), (SAMPLE, 12.0), 0.0);
+            sheet.fill(&sample.outline()[..4], colour, 0.8)?;
+            sheet.text((x + SAMPLE + 6.0, top + y), name, SMALL, INK, Anchor::Start)?;
+        }
+        Ok(())
     }
 
     /// Series are told apart by their markers if they have some, and else by their dashes.

@@ -46,6 +46,9 @@ mod verdicts;
 mod visibility;
 mod waits;
 mod welfare;
+
+pub mod deployment;
+pub mod summary;
 #[cfg(test)]
 mod tests;
 

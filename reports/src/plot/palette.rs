@@ -16,6 +16,9 @@ pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
 /// The hatching of faults and of cells without data.
 pub(super) const HATCH: RGBColor = RGBColor(0x8a, 0x8a, 0x8a);
 
+/// Violations, and nothing else.
+pub(super) const ALARM: RGBColor = RGBColor(0xc0, 0x1c, 0x1c);
+
 /// The colours of the series, in their order.
 pub(super) const SERIES: [RGBColor; 6] = [
     RGBColor(0x00, 0x72, 0xb2),
@@ -30,12 +33,13 @@ pub(super) const SERIES: [RGBColor; 6] = [
 pub(super) const SERIES_MAX: usize = SERIES.len();
 
 /// Every colour above as it stands in an SVG, its CSS variable, and its value on a dark ground.
-const THEME: [(&str, &str, &str); 11] = [
+const THEME: [(&str, &str, &str); 12] = [
     ("#222222", "--synod-ink", "#e8e8e8"),
     ("#595959", "--synod-muted", "#b0b0b0"),
     ("#E2E2E2", "--synod-grid", "#3a3a3a"),
     ("#FFFFFF", "--synod-paper", "#161616"),
     ("#8A8A8A", "--synod-hatch", "#8a8a8a"),
+    ("#C01C1C", "--synod-alarm", "#ff8a80"),
     ("#0072B2", "--synod-series-1", "#56b4e9"),
     ("#B34700", "--synod-series-2", "#f0a35e"),
     ("#00755A", "--synod-series-3", "#3fc59c"),

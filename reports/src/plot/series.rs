@@ -316,6 +316,13 @@ pub(super) fn counts(values: impl Iterator<Item = u64> + Clone) -> String {
     if min == max { min } else { format!("{min}–{max}") }
 }
 
+/// The place of a point's colour. It is the same in all charts if every point of the sweep can have its own, and
+/// otherwise the `place` of the point among those that are drawn.
+pub(super) fn colour_of(runs: &Runs, point: &Point, place: usize) -> usize {
+    let own = || runs.points.iter().position(|known| known.id == point.id);
+    (runs.points.len() <= super::palette::SERIES_MAX).then(own).flatten().unwrap_or(place)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -240,6 +240,21 @@ impl Sheet<'_> {
         Ok(())
     }
 
+    /// Lines of text, of which the first has its middle height at `y`.
+    pub(super) fn lines(
+        &self,
+        (x, y): (f64, f64),
+        lines: &[String],
+        size: f64,
+        color: RGBColor,
+        anchor: Anchor,
+    ) -> Drawn {
+        for (at, line) in lines.iter().enumerate() {
+            self.text((x, y + at as f64 * LINE), line, size, color, anchor)?;
+        }
+        Ok(())
+    }
+
     /// A line through these points.
     pub(super) fn line(&self, points: &[(f64, f64)], color: RGBColor, width: f64) -> Drawn {
         self.root.draw(&PathElement::new(all_units(points), stroke(color, width)))?;
@@ -307,6 +322,12 @@ impl Sheet<'_> {
     pub(super) fn censor_mark(&self, (x, y): (f64, f64), color: RGBColor) -> Drawn {
         self.line(&[(x, y - 5.0), (x + 8.0, y), (x, y + 5.0), (x, y - 5.0)], color, 1.6)
     }
+}
+
+/// The corners of a circle, the first one again at the end.
+pub(super) fn circle((x, y): (f64, f64), radius: f64) -> Vec<(f64, f64)> {
+    let angles = (0..=20).map(|step| f64::from(step) * std::f64::consts::TAU / 20.0);
+    angles.map(|angle| (x + radius * libm::cos(angle), y + radius * libm::sin(angle))).collect()
 }
 
 pub(super) fn units(pixels: f64) -> i32 {

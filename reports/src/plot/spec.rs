@@ -109,6 +109,10 @@ pub enum Statistic {
     Quantile(f64),
 }
 
+/// The columns of the data of a chart.
+pub(super) const COLUMNS: [&str; 9] =
+    ["point_id", "panel", "series", "x", "runs_count", "censored_count", "value", "ci_lo", "ci_hi"];
+
 /// The most panels of a picture, and the most pictures of a chart.
 const MOST: [usize; 2] = [12, 6];
 
@@ -473,17 +477,7 @@ impl<'a> View<'a> {
     }
 
     fn slice(&self, plots: &[Plot<'a>]) -> String {
-        let mut csv = CsvText::new(&[
-            "point_id",
-            "panel",
-            "series",
-            "x",
-            "runs_count",
-            "censored_count",
-            "value",
-            "ci_lo",
-            "ci_hi",
-        ]);
+        let mut csv = CsvText::new(&COLUMNS);
         for (plot, curve, mark) in Self::marks(plots).filter(|(.., mark)| mark.runs > 0) {
             let x = match self.categories.get(mark.x as usize) {
                 Some(name) => Cell::text(name),

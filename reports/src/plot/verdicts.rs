@@ -324,13 +324,12 @@ fn paint_cell(sheet: &Sheet<'_>, rect: Rect, cell: Option<&Tally>) -> Drawn {
     };
     let (glyph, _) = cell.headline();
     let (_, middle) = rect.middle();
-    sheet.fill(&rect.outline(), glyph.color(), 0.09)?;
-    glyph.paint(sheet, (rect.left + 13.0, middle))?;
+    let [first, second] = glyph.cell(sheet, rect)?;
     let x = rect.left + 26.0;
     let [count, word, bound] = cell.lines();
     let room = rect.right - x - 2.0;
     for (index, (line, size, ink)) in
-        [(count, 13.0, INK), (word, 11.0, INK), (bound, 11.0, MUTED)].into_iter().enumerate()
+        [(count, 13.0, first), (word, 11.0, first), (bound, 11.0, second)].into_iter().enumerate()
     {
         let at = (x, middle + (index as f64 - 1.0) * 15.5);
         sheet.text(at, &label::shorten(&line, size, room), size, ink, Anchor::Start)?;
@@ -342,7 +341,7 @@ fn paint_cell(sheet: &Sheet<'_>, rect: Rect, cell: Option<&Tally>) -> Drawn {
 const LEGEND: [(Glyph, &str); 5] = [
     (Glyph::Pass, "all runs pass"),
     (Glyph::Fail, "unsafe, panicked or irreproducible"),
-    (Glyph::Exceeded, "unsafe only beyond its assumptions"),
+    (Glyph::Exceeded, "unsafe only outside the fault model"),
     (Glyph::Stalled, "stalled"),
     (Glyph::Unknown, "inconclusive"),
 ];

@@ -34,12 +34,54 @@ pub struct Terminal {
     volume: Volume,
     plain: bool,
     closed: bool,
+    stdout: Stdout,
+    words: Option<String>,
+}
+
+/// What stdout is for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Stdout {
+    Text,
+    Json,
+    /// One document. Lines for people go to stderr.
+    Markdown,
 }
 
 impl Terminal {
     /// The terminal of this process.
     pub fn new(volume: Volume) -> Self {
-        Self { volume, plain: is_plain(|key| std::env::var(key).ok()), closed: false }
+        Self {
+            volume,
+            plain: is_plain(|key| std::env::var(key).ok()),
+            closed: false,
+            stdout: Stdout::Text,
+            words: None,
+        }
+    }
+
+    /// The same with stdout reserved for this, for a command line that had these plain words.
+    pub(crate) fn with(self, stdout: Stdout, words: Option<String>) -> Self {
+        Self { stdout, words, ..self }
+    }
+
+    /// The scenarios, settings and faults as they were typed, if all of them were plain words.
+    pub(crate) fn plain_words(&self) -> Option<&str> {
+        self.words.as_deref()
+    }
+
+    pub(crate) fn wants_markdown(&self) -> bool {
+        self.stdout == Stdout::Markdown
+    }
+
+    /// Names a file that was written, unless it is a stream such as stdout.
+    pub(crate) fn wrote(&mut self, what: &str, path: &std::path::Path) -> Result<(), Error> {
+        let line = format!("{what:<8} {}", crate::diagnostic::clean(&path.to_string_lossy()));
+        match self.stdout {
+            _ if !path.is_file() || path.starts_with("/dev") || path.starts_with("/proc") => {}
+            Stdout::Text => self.exact(&line)?,
+            Stdout::Json | Stdout::Markdown => self.note(&line),
+        }
+        Ok(())
     }
 
     /// How many columns results may take: those of the terminal, or 100 where it is none.
@@ -87,6 +129,17 @@ impl Terminal {
     /// # Errors
     /// As [`Terminal::line`].
     pub fn exact(&mut self, text: &str) -> Result<(), Error> {
+        if !self.wants_markdown() {
+            return self.out(text);
+        }
+        if !self.is_quiet() {
+            let _ = writeln!(anstream::stderr().lock(), "{text}");
+        }
+        Ok(())
+    }
+
+    /// Writes to stdout, whatever it is for.
+    pub(crate) fn out(&mut self, text: &str) -> Result<(), Error> {
         if self.closed {
             return Ok(());
         }
@@ -291,7 +344,13 @@ mod tests {
 
     #[test]
     fn a_terminal_without_unicode_gets_words_that_it_can_show() {
-        let terminal = Terminal { volume: Volume::Normal, plain: true, closed: false };
+        let terminal = Terminal {
+            volume: Volume::Normal,
+            plain: true,
+            closed: false,
+            stdout: Stdout::Text,
+            words: None,
+        };
         assert_eq!(terminal.fit("✓ 0 of 200 (≤ 1.9 %) é"), "+ 0 of 200 (<= 1.9 %) é");
         let command = terminal.fit("✗ Holm's ≥ 2  synod trace 'a → b.toml' --seed 3  ✓");
         assert_eq!(command, "x Holm's >= 2  synod trace 'a → b.toml' --seed 3  +");

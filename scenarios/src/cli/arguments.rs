@@ -127,7 +127,8 @@ pub struct KeepArgs {
     /// Write the scenario that this command line stands for.
     #[arg(long, value_name = "FILE")]
     pub save: Option<PathBuf>,
-    /// Draw the metric of this name, or else the answer, e.g. latency.pdf; also .svg and .png.
+    /// Draw the table of the answer, or the metric that the file is named after, e.g. latency.pdf; also .svg
+    /// and .png.
     #[cfg(feature = "charts")]
     #[arg(long, value_name = "FILE", value_parser = picture)]
     pub chart: Option<PathBuf>,

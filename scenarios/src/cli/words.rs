@@ -11,7 +11,7 @@ pub enum Format {
     Human,
     /// One JSON document.
     Json,
-    /// Markdown tables; only for `list`.
+    /// Markdown; for `sweep`, `merge`, `test`, `compare` and `list`.
     Markdown,
 }
 

@@ -18,6 +18,8 @@ use crate::scenario::Overrides;
 use crate::terminal::Terminal;
 
 mod sides;
+#[cfg(feature = "charts")]
+mod pictures;
 mod running;
 
 use self::sides::Prepared;
@@ -50,6 +52,30 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     let compared = Compared::of(&sides, &rows, labels, &named);
     let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
     let code = worst(limits.chain(is_unsafe.then_some(10)));
+    let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
+    let mut screen = brief::screen(&compared, plan.as_ref());
+    screen.notes(print::held(&compared, &thresholds));
+    if terminal.is_verbose() {
+        screen.block(print::human(&compared, terminal.width()));
+    }
+    screen.assume(points.iter());
+    let again = again(args, &laid, terminal);
+    let command = format!("{} {again}", crate::registry::program());
+    if format != Format::Json {
+        screen.show(&command, terminal)?;
+    }
+    // The answer does not depend on the files, so their errors come last.
+    let table = args.out.as_ref().map(|dir| {
+        fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
+        let file = dir.join("compare.csv");
+        crate::text_file::write(&file, print::table(&rows))?;
+        terminal.wrote("table", &file)
+    });
+    #[cfg(feature = "charts")]
+    let (page, pictures) =
+        pictures::write(args, (&compared, plan.as_ref()), (screen, &command), terminal);
+    #[cfg(not(feature = "charts"))]
+    let (page, pictures) = (None::<std::path::PathBuf>, Ok(()));
     if format == Format::Json {
         let mut document = json!({
             "schema": "synod.compare/1",
@@ -57,36 +83,28 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
             "sides": sides.iter().map(|side| &side.label).collect::<Vec<_>>(),
             "rows": rows.iter().map(|row| print::object(row, &thresholds)).collect::<Vec<_>>(),
             "exit_code": code,
+            "page": page,
         });
         answer::add_to(&compared, &mut document);
         terminal.document(&document)?;
     } else {
-        let mut screen = brief::screen(&compared, plan.as_ref());
-        screen.block(print::held(&compared, &thresholds));
-        if terminal.is_verbose() {
-            screen.block(print::human(&compared, terminal.width()));
-        }
-        let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
-        screen.block(screen::assumed(points.iter()));
-        screen.print(terminal)?;
+        page.iter().try_for_each(|page| terminal.wrote("report", page))?;
         let is_calm = points.iter().all(|it| it.simulation.setup().faults.is_empty());
         if is_calm && plan.is_some() && args.faults.is_none() && args.by.is_none() {
-            screen::next(&format!("{} crash=n0", again(args, &laid)), terminal)?;
+            screen::next(&format!("{again} crash=n0"), terminal)?;
         } else if !terminal.is_verbose() {
-            screen::next(&format!("{} -v", again(args, &laid)), terminal)?;
+            screen::next(&format!("{again} -v"), terminal)?;
         }
     }
-    if let Some(dir) = &args.out {
-        fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
-        let file = dir.join("compare.csv");
-        crate::text_file::write(&file, print::table(&rows))?;
-    }
-    Ok(code)
+    table.transpose()?;
+    pictures.map(|()| code)
 }
 
 /// The words of the same comparison.
-fn again(args: &CompareArgs, overrides: &Overrides) -> String {
-    let mut words = format!("compare {}", screen::typed(args.sides.iter(), overrides));
+fn again(args: &CompareArgs, overrides: &Overrides, terminal: &Terminal) -> String {
+    let stored = || screen::typed(args.sides.iter(), overrides);
+    let mut words =
+        format!("compare {}", terminal.plain_words().map_or_else(stored, str::to_owned));
     let seeds = args.seeds.as_ref().map(ToString::to_string);
     let options = [("faults", &args.faults), ("by", &args.by), ("seeds", &seeds)];
     let given = options.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));

@@ -6,6 +6,8 @@ use sim_core::settings::{Settings, Value};
 use crate::cli::{EndingArgs, Format, OverArgs};
 use crate::error::Error;
 use crate::findings::caveat;
+use crate::findings::failure::Failure;
+use crate::findings::panels::{self, HeldOut};
 use crate::findings::sweep::Findings;
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::output::answer::Summary;
@@ -20,7 +22,7 @@ use crate::terminal::{SHOWN, Terminal, plural, wrapped};
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest};
-use super::screen;
+use super::screen::{self, Screen};
 use super::summary;
 use crate::precision::{Adaptive, Found};
 
@@ -76,11 +78,13 @@ pub fn conclude(
     };
     let manifest = Manifest::with(plan, &ending, Some(&findings), jobs);
     let cause = findings.cause(&result.failures.first);
+    let held_out = pool(jobs)?.install(|| panels::held_out(&findings));
+    let command = screen::command(plan_file, &plan.seeds, terminal.plain_words());
     let (written, screen) = pool(jobs)?.join(
         || manifest.write(folder),
-        || (format != Format::Json).then(|| screen::sweep::screen(&findings, &summary, cause)),
+        || first_screen(&findings, &summary, (cause, held_out.as_ref()), (folder, &command)),
     );
-    written?;
+    let screen = written.and(screen)?;
     // An interrupted sweep should end at once, and an expected failure needs no fix.
     let is_unexpected = !args.no_figures && findings.unmet().is_some();
     let shrinks = match (result.made == plan.runs(), args.shrink) {
@@ -91,16 +95,16 @@ pub fn conclude(
     let events = result.failures.events_each();
     let store = FailureStore { plan, folder, shrinks, events, jobs };
     let kept = result.failures.keep(&store, terminal);
-    let Some(screen) = screen else {
+    if format == Format::Json {
         let mut document = json!(manifest);
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
-        if let Some(held_out) = pool(jobs)?.install(|| findings.held_out()) {
+        if let Some(held_out) = held_out {
             document["held_out"] = json!(held_out);
         }
         return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
-    };
-    screen.print(terminal)?;
+    }
+    screen.show(&command, terminal)?;
     let dir = super::quoted(&folder.dir().to_string_lossy());
     let is_complete = result.made == plan.runs();
     let next =
@@ -123,6 +127,33 @@ pub fn conclude(
         terminal.exact(&format!("results  {}", folder.dir().display()))?;
     }
     Ok(Judged { code, document: None, next, jobs, planned: None })
+}
+
+/// The first screen of a sweep, which its folder keeps for the page.
+#[cfg(feature = "charts")]
+pub(super) fn first_screen(
+    findings: &Findings<'_>,
+    summary: &Summary,
+    details: (Option<&Failure>, Option<&HeldOut>),
+    (folder, command): (&Folder, &str),
+) -> Result<Screen, Error> {
+    let (screen, table) = screen::sweep::screen(findings, summary, details);
+    let brief = crate::output::brief::Brief {
+        screen,
+        chart: crate::output::table_chart::of_sweep(findings, &table),
+        command: command.to_owned(),
+    };
+    brief.write(folder.dir()).map(|()| brief.screen)
+}
+
+#[cfg(not(feature = "charts"))]
+pub(super) fn first_screen(
+    findings: &Findings<'_>,
+    summary: &Summary,
+    details: (Option<&Failure>, Option<&HeldOut>),
+    _: (&Folder, &str),
+) -> Result<Screen, Error> {
+    Ok(screen::sweep::screen(findings, summary, details).0)
 }
 
 impl Judged {

@@ -65,6 +65,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
     }
     kept?;
     if let Some(out) = &args.out {
+        terminal.wrote("wrote", out)?;
         let file = super::quoted(&out.to_string_lossy());
         terminal.hint(&format!("synod trace {file} --seed {}", shrunk.after.seed));
     }

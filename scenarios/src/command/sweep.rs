@@ -63,11 +63,16 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
         None => {
             let judged = conclude(&finished, args.ending, format, terminal)?;
             #[cfg(feature = "charts")]
-            if let Some(file) = &args.keep.chart {
-                pool(jobs)?.install(|| super::figure::write(file, &plan, folder.dir()))?;
-            }
+            let chart = args.keep.chart.as_ref().map(|file| {
+                pool(jobs)?.install(|| super::figure::of_sweep(file, &plan, folder.dir()))?;
+                terminal.wrote("chart", file)
+            });
             drop(result);
-            judged.with(recipe, plan).draw(args.ending, &folder, terminal)?
+            let code = judged.with(recipe, plan).draw(args.ending, &folder, terminal)?;
+            // The answer and its page do not depend on the chart.
+            #[cfg(feature = "charts")]
+            chart.transpose()?;
+            code
         }
     };
     if made < planned {

@@ -26,7 +26,7 @@ use crate::terminal::Terminal;
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
-use super::screen::{self, suite::Single};
+use super::screen::{self, Screen};
 use super::tables::Tables;
 use crate::reproduce::traced;
 
@@ -113,8 +113,22 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             "scenarios": suites.iter().zip(&wordings).map(scenario).collect::<Vec<_>>(),
         }))?;
     } else {
-        screen::suite::screen(&suites, &wordings, plans.len(), terminal.is_verbose(), single)
-            .print(terminal)?;
+        let is_verbose = terminal.is_verbose() && !terminal.wants_markdown();
+        let mut screen = screen::suite::screen(&suites, &wordings, plans.len(), is_verbose, single);
+        if plans.len() == 1 && !is_verbose || terminal.wants_markdown() {
+            screen.assume(plans.iter().flat_map(|plan| &plan.points));
+        }
+        screen.show(&again(args, &overrides, terminal), terminal)?;
+    }
+    // What was found is told by now, whether or not a file takes it.
+    let junit = args.junit.as_ref().map(|path| {
+        crate::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
+        terminal.wrote("junit", path)
+    });
+    if format != Format::Json {
+        args.out
+            .iter()
+            .try_for_each(|out| terminal.exact(&format!("results  {}", out.display())))?;
         next((&suites, &wordings), &plans, &overrides, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
@@ -122,14 +136,27 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             ))?;
         }
     }
-    // What was found is told by now, whether or not a file takes it.
-    if let Some(path) = &args.junit {
-        crate::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
-    }
+    junit.transpose()?;
     if args.github {
         tell_github(&suites, &wordings, &plans, terminal)?;
     }
     Ok(code)
+}
+
+/// The command that repeats a test.
+fn again(args: &TestArgs, overrides: &Overrides, terminal: &Terminal) -> String {
+    let mut words = vec![format!("{} test", crate::registry::program())];
+    if let Some(plain) = terminal.plain_words() {
+        words.push(plain.to_owned());
+    } else {
+        words.extend(args.paths.iter().map(|path| super::quoted(path)));
+        words.push(screen::typed(std::iter::empty(), overrides));
+    }
+    words.extend(args.filter.iter().map(|filter| format!("--filter {}", super::quoted(filter))));
+    words.extend(args.seeds.iter().map(|seeds| format!("--seeds {seeds}")));
+    words.extend(args.quick.then(|| "--quick".to_owned()));
+    words.retain(|word| !word.is_empty());
+    words.join(" ")
 }
 
 /// The scenarios that these paths name: files, folders with all that is below them, names of the
@@ -202,7 +229,7 @@ fn one(
     (folder, terminal): (Option<&Folder>, &Terminal),
     jobs: usize,
     interrupted: &AtomicBool,
-) -> Result<(Suite, Wording, Single), Error> {
+) -> Result<(Suite, Wording, Screen), Error> {
     let begin = |folder| {
         let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
         super::gather::begin(&job, terminal)
@@ -236,6 +263,13 @@ fn one(
             code: Some(code),
         };
         folder.write_manifest(&json!(Manifest::with(plan, &ending, Some(&findings), jobs)))?;
+        let command = screen::command(recipe, &plan.seeds, None);
+        super::conclude::first_screen(
+            &findings,
+            &wording.summary,
+            (None, None),
+            (folder, &command),
+        )?;
     }
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
     let (folds, evidence) = (&folds[..], &evidence[..]);

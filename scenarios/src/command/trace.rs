@@ -295,7 +295,12 @@ fn exported(
 
 fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<u8, Error> {
     match out {
-        Some(path) => crate::text_file::write(path, text)?,
+        Some(path) => {
+            crate::text_file::write(path, text)?;
+            if path.is_file() {
+                terminal.note(&format!("wrote    {}", path.display()));
+            }
+        }
         None => text.lines().try_for_each(|line| terminal.exact(line))?,
     }
     Ok(0)

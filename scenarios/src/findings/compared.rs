@@ -140,6 +140,51 @@ impl<'a> Compared<'a> {
         compared
     }
 
+    /// The columns that only a chart has: those of the regions, and metrics that its file is named after.
+    #[cfg(feature = "charts")]
+    pub(crate) fn further_columns(&self, named: &[&'static str]) -> Vec<super::ranking::Measured> {
+        use sim_core::places::{Place, of_place};
+
+        use super::columns::{Cell, is_mean, of_metric};
+        use crate::expect::Stat;
+
+        let sides = self.sides;
+        let has_outage = self.ranking.columns.iter().any(|it| {
+            it.column.metric == records::outage::UNAVAILABLE
+                && it.cells.iter().flatten().any(|cell| matches!(cell, Cell::Value { .. }))
+        });
+        let is_latency_named = named.contains(&Metrics::LATENCY);
+        let what = if has_outage && !is_latency_named { Place::Outage } else { Place::Latency };
+        let places = sides[0]
+            .metrics
+            .iter()
+            .filter_map(|name| of_place(name))
+            .filter(|place| place.what == what);
+        let mut metrics: Vec<&'static str> =
+            places.map(|place| place.described.metric.name).collect();
+        metrics.extend(named);
+        metrics.retain(|metric| self.ranking.columns.iter().all(|it| it.column.metric != *metric));
+        let measured = |metric: &'static str| {
+            let column = of_metric(metric);
+            let cell = |side: &Side, point: usize| {
+                let runs = &side.points[point].1;
+                if runs.values().any(|run| run.verdict == Verdict::Unsafe.word()) {
+                    return Cell::Absent("unsafe");
+                }
+                Cell::of(&column, &sample(side, point, metric), (None, runs.len() as u64))
+            };
+            let cells = (0..self.labels.len())
+                .map(|point| sides.iter().map(|side| cell(side, point)).collect())
+                .collect();
+            super::ranking::Measured {
+                column,
+                stat: if is_mean(&column) { Stat::Mean } else { Stat::P50 },
+                cells,
+            }
+        };
+        metrics.into_iter().map(measured).collect()
+    }
+
     /// The label of the point of a row.
     pub(crate) fn label(&self, row: &Row) -> &str {
         let point = self.sides[0].points.iter().position(|(key, _)| *key == row.point);

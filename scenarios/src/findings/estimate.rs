@@ -9,7 +9,7 @@ use sim_core::places::of_place;
 use super::columns::{badness, has_no_outage};
 use crate::aggregate::Aggregate;
 use crate::capacity::is_overloaded;
-use crate::expect::Claim;
+use crate::expect::{Claim, Stat};
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::question::{expected, is_latency, usual};
@@ -50,6 +50,22 @@ pub(super) fn meaningless(
     (is_latency(metric) && is_overloaded(point, aggregate)).then_some("overloaded")
 }
 
+/// The 95 % confidence interval of a statistic, if the runs give both its ends.
+pub(crate) fn interval(metric: &str, stat: Stat, sample: &[Observation]) -> Option<[f64; 2]> {
+    let of_quantile =
+        |share: f64| CensoredSample::new(sample.iter().copied()).quantile_interval(share);
+    let Interval { lo, hi } = match stat {
+        Stat::Mean => {
+            metric_mean(metric, &sample.iter().map(|seen| seen.value).collect::<Vec<_>>())?.interval
+        }
+        Stat::P50 => of_quantile(0.5),
+        Stat::P90 => of_quantile(0.9),
+        Stat::P99 => of_quantile(0.99),
+        Stat::Min | Stat::Max => return None,
+    };
+    Some([lo?, hi?])
+}
+
 impl Estimate {
     /// The estimate; `None` if no run has a meaningful value.
     pub(crate) fn of(
@@ -85,13 +101,7 @@ impl Estimate {
     /// The 95 % confidence interval of `middle`, if the runs give both its ends.
     pub(crate) fn interval(&self, aggregates: &[Aggregate]) -> Option<[f64; 2]> {
         let sample = aggregates[self.point].samples.get(self.metric)?;
-        let Interval { lo, hi } = if self.is_mean {
-            let values: Vec<f64> = sample.iter().map(|seen| seen.value).collect();
-            metric_mean(self.metric, &values)?.interval
-        } else {
-            CensoredSample::new(sample.iter().copied()).quantile_interval(0.5)
-        };
-        Some([lo?, hi?])
+        interval(self.metric, if self.is_mean { Stat::Mean } else { Stat::P50 }, sample)
     }
 
     /// Orders estimates of one metric from best to worst.

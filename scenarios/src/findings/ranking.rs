@@ -59,7 +59,7 @@ fn is_sooner(Row { pairs, metric, .. }: &Row, is_base: bool, tests: usize) -> bo
     2.0 * (wins..=all).map(chance).sum::<f64>() * (tests as f64) < 1.0 - reports::stats::LEVEL
 }
 
-pub(super) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
+pub(crate) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {
     let column = side.metrics.iter().position(|name| name == metric);
     side.points[point].1.values().filter_map(|run| run.values[column?]).collect()
 }

@@ -1,7 +1,5 @@
 //! What a sweep showed. It is computed once, and every output only formats it.
 
-use std::sync::OnceLock;
-
 use reports::stats::Proportion;
 use sim_core::outcome::Verdict;
 
@@ -11,7 +9,6 @@ use super::columns::{has_default, has_truth};
 use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::judged::properties;
-use super::panels::{self, HeldOut};
 use crate::aggregate::{Aggregate, Requests};
 use crate::capacity::{is_overloaded, keeps_up};
 use crate::diagnostic::clean;
@@ -44,7 +41,6 @@ pub(crate) struct Findings<'a> {
     pub(crate) caveats: Vec<Caveat>,
     /// The exit code.
     pub(crate) code: u8,
-    held_out: OnceLock<Option<HeldOut>>,
 }
 
 /// The answer to the question of a sweep.
@@ -166,7 +162,6 @@ impl<'a> Findings<'a> {
             headline: None,
             caveats: Vec::new(),
             code: forgiven(code, no_fail),
-            held_out: OnceLock::new(),
         };
         if findings.runs() < plan.runs() {
             // What an interrupted sweep leaves open is open because it was interrupted.
@@ -187,11 +182,6 @@ impl<'a> Findings<'a> {
         }
         findings.caveats = findings.find_caveats(&leading);
         findings
-    }
-
-    /// The best panels of recorded agents. They take runs of their own, which are made when first asked for.
-    pub(crate) fn held_out(&self) -> Option<&HeldOut> {
-        self.held_out.get_or_init(|| panels::held_out(self)).as_ref()
     }
 
     /// The number of runs that were made.

@@ -14,7 +14,6 @@ use crate::plan::Plan;
 use crate::point::Point;
 use crate::question::short;
 use crate::scenario::Scenario;
-use crate::terminal::aligned;
 
 use crate::label::with_protocol;
 use crate::terminal::SHOWN;
@@ -106,11 +105,11 @@ pub(crate) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
 }
 
 /// The minutes of each kind of fault, as a table for each scenario.
-pub(crate) fn table(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
-    let mut lines = Vec::new();
+pub(crate) fn tables(plan: &Plan, folds: &[Aggregate]) -> Vec<Vec<Vec<String>>> {
+    let mut tables = Vec::new();
     for (index, years) in years(plan, folds) {
         let times: &Scenario = &plan.scenarios[index];
-        let mut rows = vec![vec!["  minutes a year".to_owned()]];
+        let mut rows = vec![vec!["minutes a year".to_owned()]];
         let kinds: Vec<FaultKind> = years[0].costs.iter().map(|(kind, _)| *kind).collect();
         rows[0].extend(kinds.iter().map(|kind| {
             let times = times.per_year.iter().find(|(known, _)| known == kind);
@@ -118,7 +117,7 @@ pub(crate) fn table(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
         }));
         rows[0].push("all".to_owned());
         for year in years.into_iter().take(SHOWN) {
-            let mut row = vec![format!("  {}", year.whose)];
+            let mut row = vec![year.whose.clone()];
             row.extend(kinds.iter().map(|kind| {
                 let cost = year.costs.iter().find(|(known, _)| known == kind);
                 cost.map_or_else(|| "·".to_owned(), |(_, cost)| minutes(*cost))
@@ -126,8 +125,7 @@ pub(crate) fn table(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
             row.push(minutes(year.all()));
             rows.push(row);
         }
-        lines.push(String::new());
-        lines.extend(aligned(&rows));
+        tables.push(rows);
     }
-    lines
+    tables
 }

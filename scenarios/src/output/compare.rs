@@ -3,3 +3,5 @@
 pub(crate) mod answer;
 pub(crate) mod print;
 pub(crate) mod brief;
+#[cfg(feature = "charts")]
+pub(crate) mod page;

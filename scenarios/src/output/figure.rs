@@ -1,37 +1,112 @@
-//! `--chart FILE`: one chart of a sweep or a comparison, in a file that a paper can take as it is.
+//! `--chart FILE`: the chart of a sweep or a comparison, in a file that a slide or a paper can take as it is.
 
 use std::fs;
 use std::path::Path;
 
-use reports::plot::Size;
+use records::outage::{OUTAGE, UNAVAILABLE};
+use reports::plot::summary::{Row, Summary};
+use reports::plot::{Frame, Picture, Size};
+use reports::row::Runs;
+use sim_core::outcome::Verdict;
 
-use super::charts;
+use super::brief::Brief;
+use super::table_chart::{self, Sampled};
 use crate::diagnostic::clean;
 use crate::error::Error;
-use crate::phrase::{self, OUTAGE};
+use crate::findings::columns::{self, Cell};
+use crate::phrase;
 use crate::plan::Plan;
 use crate::question::asked;
 
-/// Draws the metric that the name of the file is, or else the one of the answer, from the tables in `dir`.
-pub(crate) fn write(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
-    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
-    let usual =
-        || asked(&plan.scenarios[0].expectations, &plan.points).first().map(|it| it.metric.name);
-    let nothing = || Error::Nothing {
-        message: format!("no run has a value for the chart {}", clean(&file.to_string_lossy())),
-        next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
-    };
-    let named = if stem == OUTAGE { Some(OUTAGE) } else { phrase::metric(&stem) };
-    let metric = named.or_else(usual).ok_or_else(nothing)?;
-    let ending = file.extension().unwrap_or_default();
-    let chart = charts::argument(&format!("y = \"{metric}\", width = \"85mm\""), &plan.points)?;
-    let mut asked = charts::specs(plan, &[chart]).0.swap_remove(0);
-    // All scenarios stand in the one chart.
-    (asked.spec.points, asked.spec.name) = (None, metric.to_owned());
-    if ending != "pdf" {
-        asked.spec.size = Size::SCREEN;
+/// The metric that a file is named after.
+pub(crate) fn named(file: &Path) -> Option<&'static str> {
+    phrase::metric(&file.file_stem()?.to_string_lossy())
+}
+
+/// The metric that the answer to a plan is about.
+pub(crate) fn usual(plan: &Plan) -> Option<&'static str> {
+    asked(&plan.scenarios[0].expectations, &plan.points).first().map(|it| it.metric.name)
+}
+
+/// Writes the chart of a sweep whose tables are in `dir`.
+pub(crate) fn of_sweep(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
+    let whole = Brief::read(dir).unwrap_or_default().chart;
+    let metric = named(file).or_else(|| usual(plan));
+    let single = metric.map(|metric| of_metric(&whole, metric, plan, dir)).transpose()?;
+    let chart = single.as_ref().filter(|_| named(file).is_some()).unwrap_or(&whole);
+    write(file, chart, metric.zip(single.as_ref()), dir)
+}
+
+/// The rows of a chart with one metric: as in its table, or else from the runs in `dir`.
+fn of_metric(
+    whole: &Summary,
+    metric: &'static str,
+    plan: &Plan,
+    dir: &Path,
+) -> Result<Summary, Error> {
+    let mut measures = whole.measures.clone();
+    measures.retain(|measure| table_chart::shows(measure, metric));
+    if measures.is_empty() {
+        let runs = Runs::read(&dir.join("runs.csv"))?;
+        let column = columns::merged([metric].into_iter(), &columns::declared(&plan.points[0]))[0];
+        let sampled = |row: &Row| -> Sampled {
+            let mut point = runs.points.iter().find(|point| point.id == row.id).cloned();
+            // As in the table, times are of runs that are safe.
+            point.iter_mut().for_each(|it| {
+                it.runs.retain(|run| run.verdict != Verdict::Unsafe || !metric.ends_with("_ms"))
+            });
+            let name = if metric == UNAVAILABLE { OUTAGE } else { metric };
+            let sample = point.map(|point| runs.observations(&point, name)).unwrap_or_default();
+            (Cell::of(&column, &sample, (None, row.runs)), sample)
+        };
+        let cells: Vec<Sampled> = whole.rows.iter().map(sampled).collect();
+        measures = table_chart::measures(&column, table_chart::statistic(&column), &cells);
     }
-    let rendered = charts::read_tables(dir, plan, &[asked], false)?.write()?;
-    let drawn = rendered.figures.first().ok_or_else(nothing)?.svg.with_extension(ending);
-    crate::text_file::write(file, fs::read(&drawn).map_err(Error::io("read", &drawn))?)
+    let mut chart = whole.clone();
+    table_chart::fill(
+        &mut chart,
+        measures,
+        (&super::screen::setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
+    );
+    chart.is_about_measures = true;
+    Ok(chart)
+}
+
+/// Writes a chart to `file`, and that of a `single` metric to `figures/fig-METRIC` in `dir`.
+pub(crate) fn write(
+    file: &Path,
+    chart: &Summary,
+    single: Option<(&str, &Summary)>,
+    dir: &Path,
+) -> Result<(), Error> {
+    let ending = file.extension().unwrap_or_default();
+    // A column of a paper, with text of 8 pt.
+    let size = if ending == "pdf" { Frame::PRESETS[1].1.size } else { Size::SCREEN };
+    let frame = Frame { size, ..Frame::default() };
+    let convert = |picture: &Picture, to: fn(&str) -> Result<Vec<u8>, String>| {
+        to(&picture.svg).map_err(Error::Internal)
+    };
+    if let Some((metric, single)) = single {
+        let name =
+            if file.file_stem().is_some_and(|stem| stem == OUTAGE) { OUTAGE } else { metric };
+        if let Some(picture) = single.picture(name, frame)? {
+            let pdf = convert(&picture, reports::plot::pdf)?;
+            let path = reports::save(dir, "asked", picture)?.svg.with_extension("pdf");
+            fs::write(&path, pdf).map_err(Error::io("write", &path))?;
+        }
+    }
+    let has_values =
+        !chart.is_about_measures || !chart.measures.is_empty() || named(file).is_none();
+    let Some(picture) = chart.picture("chart", frame)?.filter(|_| has_values) else {
+        return Err(Error::Nothing {
+            message: format!("no run has a value for the chart {}", clean(&file.to_string_lossy())),
+            next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
+        });
+    };
+    let bytes = match ending.to_str() {
+        Some("pdf") => convert(&picture, reports::plot::pdf)?,
+        Some("png") => convert(&picture, reports::plot::png)?,
+        _ => picture.svg.into_bytes(),
+    };
+    crate::text_file::write(file, bytes)
 }

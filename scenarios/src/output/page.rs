@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use reports::page::{Expected, Page, View};
+use reports::page::{Expected, View};
 use reports::row::Runs;
 use serde::Deserialize;
 
@@ -14,12 +14,13 @@ use crate::expect::Claim;
 use crate::label::{self, Labels};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
-use crate::registry;
 use crate::results::MANIFEST;
 use crate::seeds::Seeds;
 
+use super::brief::{Brief, Pictures, Story, spelled};
+use super::deployment;
+use super::screen::{self, Block};
 use super::views::{Viewer, ordinary, row};
-use crate::terminal::quoted;
 
 /// The file in the folder of a sweep.
 pub const REPORT: &str = "report.html";
@@ -92,9 +93,10 @@ pub fn write(
     rendered: &reports::Rendered,
 ) -> Result<PathBuf, Error> {
     let runs = &Runs::read(&dir.join("runs.csv"))?;
-    let (report, viewer) = (Report { dir, plan, recipe, runs }, Viewer { dir, plan, recipe });
-    let (views, manifest) = viewer.views(&ordinary(plan, runs), || Manifest::read(dir))?;
-    report.write(&manifest?, rendered, &views)
+    let (report, viewer) = (Report { dir, plan, runs }, Viewer { dir, plan });
+    let (views, opening) =
+        viewer.views(&ordinary(plan, runs), || Opening::read(dir, plan, recipe))?;
+    report.write(&opening?, rendered, &views)
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
@@ -103,11 +105,43 @@ pub(crate) fn write_with(
     (recipe, plan): (&PlanFile, &Plan),
     mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
-    let (viewer, chosen) = (Viewer { dir, plan, recipe }, ordinary(plan, charts.runs()));
-    let others = || rayon::join(|| charts.write(), || Manifest::read(dir));
-    let (views, (rendered, manifest)) = viewer.views(&chosen, others)?;
-    let (report, rendered) = (Report { dir, plan, recipe, runs: charts.runs() }, rendered?);
-    report.write(&manifest?, &rendered, &views).map(|page| (rendered, page))
+    let (viewer, chosen) = (Viewer { dir, plan }, ordinary(plan, charts.runs()));
+    let others = || rayon::join(|| charts.write(), || Opening::read(dir, plan, recipe));
+    let (views, (rendered, opening)) = viewer.views(&chosen, others)?;
+    let (mut rendered, opening) = (rendered?, opening?);
+    let page = Report { dir, plan, runs: charts.runs() }.write(&opening, &rendered, &views)?;
+    rendered.figures.extend(opening.pictures.answer.into_iter().chain(opening.pictures.setup));
+    Ok((rendered, page))
+}
+
+/// What a folder says of its answer, with the pictures of that.
+struct Opening {
+    manifest: Manifest,
+    brief: Brief,
+    pictures: Pictures,
+}
+
+impl Opening {
+    fn read(dir: &Path, plan: &Plan, recipe: &PlanFile) -> Result<Self, Error> {
+        let manifest = Manifest::read(dir)?;
+        let brief = Brief::read(dir).unwrap_or_else(|| earlier(&manifest, plan, recipe));
+        Ok(Self { pictures: brief.draw(dir, &plan.points)?, manifest, brief })
+    }
+}
+
+/// The brief of a folder of an earlier release, which has its answer in the words of then and no table.
+fn earlier(manifest: &Manifest, plan: &Plan, recipe: &PlanFile) -> Brief {
+    let mut brief = Brief::default();
+    if let [StoredScenario { title: Some(title), .. }] = &manifest.scenarios[..] {
+        brief.screen.add(Block::Title(title.clone()));
+    }
+    let seeds: Seeds = manifest.seeds.parse().unwrap_or_else(|_| plan.seeds.clone());
+    brief.command = screen::command(recipe, &seeds, None);
+    brief.screen.add(Block::Setup(screen::setup(&plan.points, ", ", seeds.len())));
+    let unknown = "These runs were stored by an earlier release; their results are below.";
+    brief.screen.say(" ", manifest.answer.as_deref().unwrap_or(unknown));
+    brief.screen.assume(plan.points.iter());
+    brief
 }
 
 /// The caveats. Of an earlier release, only those about the settings are known.
@@ -126,46 +160,61 @@ fn warnings(manifest: &Manifest) -> Vec<String> {
 }
 
 /// A folder, and what was run there.
+#[derive(Clone, Copy)]
 struct Report<'a> {
     dir: &'a Path,
     plan: &'a Plan,
-    recipe: &'a PlanFile,
     runs: &'a Runs,
 }
 
 impl Report<'_> {
     fn write(
         &self,
-        manifest: &Manifest,
+        opening: &Opening,
         rendered: &reports::Rendered,
         views: &[View],
     ) -> Result<PathBuf, Error> {
-        let Self { dir, runs, .. } = *self;
-        let titles: Vec<&str> =
-            manifest.scenarios.iter().map(|it| it.title.as_deref().unwrap_or(&it.name)).collect();
-        let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
-        let answer = manifest.answer.clone().unwrap_or_else(|| {
-            format!("{made} runs, stored by an earlier release; their results are below.")
-        });
-        let skipped: Vec<String> =
-            rendered.skipped.iter().map(|it| format!("{}: {}", it.chart, it.reason)).collect();
+        let (Self { dir, runs, plan }, Opening { manifest, brief, pictures }) = (*self, opening);
         let seeds = manifest.seeds.parse().map_err(|error| {
             Error::Internal(format!("{} has invalid seeds: {error}", dir.join(MANIFEST).display()))
         })?;
-        let page = Page {
-            title: &titles.join(" · "),
-            answer: &answer,
-            warnings: &warnings(manifest),
-            expectations: &self.expectations(manifest)?,
-            figures: &rendered.figures,
-            skipped: &skipped,
-            runs,
-            views,
-            method: &self.method(manifest, made, &seeds),
-            command: &self.command(&seeds),
-        };
+        // The chart that a scenario asks for is its answer. So is the first one of a folder that has no other.
+        let mut others = rendered.figures.clone();
+        others.retain(|figure| !["summary", "setup"].contains(&figure.chart));
+        let is_asked = plan.scenarios.iter().any(|scenario| !scenario.charts.is_empty());
+        let mut pictures =
+            Pictures { answer: pictures.answer.clone(), setup: pictures.setup.clone() };
+        let first =
+            others.iter().position(|figure| figure.chart != "verdicts" || runs.points.len() > 1);
+        if let Some(first) = first.filter(|_| is_asked || brief.chart.rows.is_empty()) {
+            let summary = pictures.answer.replace(others.remove(first));
+            others.splice(0..0, summary);
+        }
+        let has_failure = views.first().is_some_and(|view| view.name.starts_with("failure"));
+        let mut page = brief.page(&Story {
+            question: &deployment::question(&plan.points),
+            points: &plan.points,
+            pictures: &pictures,
+            caveats: &warnings(manifest),
+            failures: if has_failure { views } else { &[] },
+        })?;
+        let expectations = self.expectations(manifest)?;
+        if !expectations.is_empty() {
+            let held = expectations.iter().filter(|it| it.holds == Some(true)).count();
+            let summary = format!("Which expectations hold? {held} of {}", expectations.len());
+            page.fold(&summary, |page| page.expectations(&expectations));
+        }
+        page.fold("What else was measured?", |page| page.figures(&others, runs))?;
+        page.fold("How did each run end?", |page| page.runs(runs));
+        if !has_failure && !views.is_empty() {
+            page.fold("What happens in a run, event by event?", |page| page.viewer(views));
+        }
+        let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
+        page.fold("How were the figures computed?", |page| {
+            page.sentence("", &self.method(manifest, made, &seeds))
+        });
         let path = dir.join(REPORT);
-        crate::text_file::write(&path, page.html()?)?;
+        crate::text_file::write(&path, page.finish())?;
         Ok(path)
     }
 
@@ -214,7 +263,11 @@ impl Report<'_> {
                 } else {
                     String::new()
                 };
-                all.push(Expected { claim: format!("{name}{expected}"), holds, found });
+                all.push(Expected {
+                    claim: format!("{name}{}", spelled(expected)),
+                    holds,
+                    found: found.iter().map(|it| spelled(it)).collect(),
+                });
             }
         }
         Ok(all)
@@ -287,7 +340,7 @@ impl Report<'_> {
         };
         format!(
             "{made} runs of {} were simulated with Synod {}, a deterministic discrete-event simulator: {} \
-             seeds ({}) at each of {} points, with a horizon of {} of simulated time.{varied} Intervals \
+             seeds ({}) for each of {} configurations, with a horizon of {} of simulated time.{varied} Intervals \
              are 95 % confidence intervals over runs: exact (Clopper–Pearson) for shares of runs, \
              Student's t with Hall's correction for skewness for means, and order statistics for \
              percentiles. The scenario file has all settings.",
@@ -298,17 +351,6 @@ impl Report<'_> {
             plan.points.len(),
             setup.horizon,
         )
-    }
-
-    fn command(&self, seeds: &Seeds) -> String {
-        let crate::scenario::Overrides { set, over, profile } = &self.recipe.overrides;
-        let mut words = vec![format!("{} sweep", registry::program())];
-        words.extend(self.recipe.scenarios.iter().map(|it| quoted(&it.reference)));
-        words.push(format!("--seeds {seeds}"));
-        words.extend(profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
-        words.extend(set.iter().map(|set| format!("--set {}", quoted(set))));
-        words.extend(over.iter().map(|over| format!("--over {}", quoted(over))));
-        words.join(" ")
     }
 }
 

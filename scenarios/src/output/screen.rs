@@ -8,34 +8,79 @@ pub(crate) mod table;
 pub(crate) mod sweep;
 pub(crate) mod suite;
 
+use serde::{Deserialize, Serialize};
+
+use super::markdown;
 use crate::catalog::shortest;
 use crate::error::Error;
+use crate::plan_file::PlanFile;
+use crate::point::Point;
 use crate::registry;
 use crate::scenario::Overrides;
+use crate::seeds::Seeds;
 use crate::setting_names::short_setting;
-use crate::terminal::{Terminal, painted, wrapped};
+use crate::terminal::{Terminal, aligned, painted, wrapped};
 
-pub(crate) use assumed::assumed;
 pub(crate) use setup::setup;
+#[cfg(feature = "charts")]
+pub(crate) use setup::{fault, stays};
 
 /// The columns of a first screen.
 pub(crate) const WIDTH: usize = 80;
 
-/// What is printed, from the top.
-#[derive(Clone, Default)]
-pub(crate) struct Screen {
-    lines: Vec<String>,
+/// A part of a screen. The terminal, Markdown and the page each have their own form of it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Block {
+    /// The question in the words of the scenario.
+    Title(String),
+    /// What ran.
+    Setup(String),
+    /// A mark or a blank, and a sentence. The first is the verdict.
+    Sentence(String, String),
+    /// The same about a failed run.
+    Cause(String, String),
+    /// A header and rows, of which the first `kept` cells name the row.
+    Table { rows: Vec<Vec<String>>, kept: usize },
+    /// A table whose header the terminal leaves out.
+    List(Vec<Vec<String>>),
+    /// A remark on a table.
+    Note(String),
+    /// What the scenario left open.
+    Assumed(Vec<String>),
+    /// Lines that only the terminal shows.
+    Lines(Vec<String>),
+    /// An empty line.
+    Gap,
+}
+
+/// What is shown, from the top.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Screen(Vec<Block>);
+
+/// A text with the mark that it begins with in colour.
+fn with_painted_mark(text: &str) -> String {
+    let (mark, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
+    painted(mark) + rest
+}
+
+fn with_painted_marks(rows: &[Vec<String>]) -> Vec<Vec<String>> {
+    rows.iter().map(|row| row.iter().map(|cell| with_painted_mark(cell)).collect()).collect()
 }
 
 impl Screen {
-    /// Adds a sentence behind a mark, or behind a blank.
-    pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
-        self.lines.extend(wrapped(&format!("{} {sentence}", painted(mark)), "  ", WIDTH));
+    #[cfg(feature = "charts")]
+    pub(crate) fn blocks(&self) -> &[Block] {
+        &self.0
     }
 
-    /// Adds a text from the left margin.
-    pub(crate) fn head(&mut self, text: &str) {
-        self.lines.extend(wrapped(text, "  ", WIDTH));
+    pub(crate) fn add(&mut self, block: Block) {
+        self.0.push(block);
+    }
+
+    /// Adds a sentence behind a mark, or behind a blank.
+    pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
+        self.add(Block::Sentence(mark.to_owned(), sentence.to_owned()));
     }
 
     /// Adds the first caveats, and how many more there are.
@@ -52,20 +97,105 @@ impl Screen {
 
     /// Adds an empty line, unless the last one is empty.
     pub(crate) fn gap(&mut self) {
-        if self.lines.last().is_some_and(|line| !line.is_empty()) {
-            self.lines.push(String::new());
-        }
+        self.add(Block::Gap);
     }
 
     /// Adds lines as they are, after an empty one.
     pub(crate) fn block(&mut self, lines: Vec<String>) {
-        self.lines.extend((!lines.is_empty()).then(String::new));
-        self.lines.extend(lines);
+        if !lines.is_empty() {
+            self.0.extend([Block::Gap, Block::Lines(lines)]);
+        }
+    }
+
+    /// Adds remarks, after an empty line.
+    pub(crate) fn notes(&mut self, notes: Vec<String>) {
+        self.0.extend((!notes.is_empty()).then_some(Block::Gap));
+        self.0.extend(notes.iter().map(|note| Block::Note(note.trim_start().to_owned())));
+    }
+
+    /// Adds what these points assume, after an empty line.
+    pub(crate) fn assume<'a>(&mut self, points: impl Iterator<Item = &'a Point>) {
+        let words = assumed::words(points);
+        if !words.is_empty() {
+            self.0.extend([Block::Gap, Block::Assumed(words)]);
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let mut lines: Vec<String> = Vec::new();
+        for block in &self.0 {
+            let more = match block {
+                Block::Title(text) | Block::Setup(text) => wrapped(text, "  ", WIDTH),
+                Block::Sentence(mark, text) | Block::Cause(mark, text) => {
+                    wrapped(&format!("{} {text}", painted(mark)), "  ", WIDTH)
+                }
+                Block::Table { rows, kept } => table::laid_out(&with_painted_marks(rows), *kept),
+                Block::List(rows) => aligned(&with_painted_marks(&rows[1..]))
+                    .iter()
+                    .map(|line| format!("  {line}"))
+                    .collect(),
+                Block::Note(text) => {
+                    wrapped(&format!("  {}", with_painted_mark(text)), "    ", WIDTH)
+                }
+                Block::Assumed(words) => assumed::lines(words),
+                Block::Lines(lines) => lines.clone(),
+                Block::Gap if lines.last().is_some_and(|line| !line.is_empty()) => {
+                    vec![String::new()]
+                }
+                Block::Gap => Vec::new(),
+            };
+            lines.extend(more);
+        }
+        lines
+    }
+
+    /// The screen for a design document or a pull request.
+    fn markdown(&self, command: &str) -> String {
+        let (mut parts, mut has_verdict) = (Vec::new(), false);
+        for block in &self.0 {
+            parts.push(match block {
+                Block::Title(title) => format!("### {}", markdown::escaped(title)),
+                Block::Sentence(mark, text) if !std::mem::replace(&mut has_verdict, true) => {
+                    format!("{mark} **{}**", markdown::escaped(text.trim()))
+                }
+                Block::Sentence(mark, text) | Block::Cause(mark, text) => {
+                    markdown::line(&format!("{} {text}", mark.replace('!', "Note:")))
+                }
+                Block::Setup(text) | Block::Note(text) => markdown::line(text),
+                Block::Table { rows, .. } | Block::List(rows) => markdown::table(rows),
+                Block::Assumed(all) => {
+                    let items = all.iter().map(|words| format!("\n- {}", markdown::line(words)));
+                    format!("Assumed:\n{}", items.collect::<String>())
+                }
+                Block::Lines(_) | Block::Gap => continue,
+            });
+        }
+        parts.push(markdown::command(command));
+        parts.join("\n\n")
     }
 
     pub(crate) fn print(&self, terminal: &mut Terminal) -> Result<(), Error> {
-        self.lines.iter().try_for_each(|line| terminal.line(line))
+        self.lines().iter().try_for_each(|line| terminal.line(line))
     }
+
+    /// Prints the result of `command` in the form that is wanted.
+    pub(crate) fn show(&self, command: &str, terminal: &mut Terminal) -> Result<(), Error> {
+        if terminal.wants_markdown() {
+            terminal.out(&self.markdown(command))
+        } else {
+            self.print(terminal)
+        }
+    }
+}
+
+/// The command that repeats the runs of a plan, in the `plain` words that were typed if there are any.
+pub(crate) fn command(recipe: &PlanFile, seeds: &Seeds, plain: Option<&str>) -> String {
+    let stored =
+        || typed(recipe.scenarios.iter().map(|scenario| &scenario.reference), &recipe.overrides);
+    let words = plain.map_or_else(stored, str::to_owned);
+    let has_seeds = words.split(' ').any(|word| word == format!("seeds={seeds}"));
+    let seeds = if has_seeds { String::new() } else { format!(" --seeds {seeds}") };
+    format!("{} {words}{seeds}", registry::program())
 }
 
 /// Prints the last line. A command is never broken, so that it can be copied.

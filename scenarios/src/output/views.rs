@@ -13,9 +13,8 @@ use crate::guard::guarded;
 use crate::label::Labels;
 use crate::numbers::amount;
 use crate::plan::Plan;
-use crate::plan_file::PlanFile;
 use crate::point::Point;
-use crate::question::{asked, words};
+use crate::question::{asked, label};
 use crate::run_file::{RunFile, one_point};
 
 use crate::reproduce::traced;
@@ -61,7 +60,7 @@ pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
                 median_run(&of(point).collect::<Vec<_>>()).unwrap_or((most, seed));
             let name = |what: &str, seed: u64, value: f64| {
                 let metric = asked.metric.name;
-                format!("{what}, seed {seed}: {} {}", words(metric), amount(metric, value))
+                format!("{what}, seed {seed}: {} {}", label(metric), amount(metric, value))
             };
             let slowest = Chosen { point, seed, name: name("highest", seed, most.value) };
             if typical == seed {
@@ -78,7 +77,6 @@ pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
 pub(crate) struct Viewer<'a> {
     pub(crate) dir: &'a Path,
     pub(crate) plan: &'a Plan,
-    pub(crate) recipe: &'a PlanFile,
 }
 
 impl Viewer<'_> {
@@ -126,15 +124,19 @@ impl Viewer<'_> {
 
     fn view(&self, chosen: &Chosen, most: usize) -> Result<Option<View>, Error> {
         let point = &self.plan.points[chosen.point];
-        let command = crate::reproduce::trace_command(
-            self.plan.scenario_of(chosen.point),
-            point,
-            &self.recipe.overrides,
-            chosen.seed,
-        );
+        let at = (0..self.plan.seeds.len())
+            .find(|at| self.plan.seeds.get(*at) == chosen.seed)
+            .unwrap_or(0);
+        let run = at * self.plan.points.len() as u64 + chosen.point as u64;
+        let command = format!("{} trace . --run {run}", crate::registry::program());
         let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
-        view((point, chosen.seed), most, (name, format!("In a terminal: {command}")))
+        view((point, chosen.seed), most, (name, format!("In the folder of this page: {command}")))
     }
+}
+
+/// A failed run that no folder has; `None` if it is too long.
+pub(crate) fn failure(point: &Point, seed: u64, label: &str) -> Result<Option<View>, Error> {
+    view((point, seed), FEW_STEPS, (format!("failure, seed {seed} ({label})"), String::new()))
 }
 
 /// The smaller scenario that was found for a failure, if one was.
@@ -142,7 +144,7 @@ fn smaller(folder: &Path, most: usize) -> Option<View> {
     let text = fs::read_to_string(folder.join("shrunk.toml")).ok()?;
     let seed = RunFile::load(&folder.join("shrunk.trace")).ok()?.head.seed;
     let (_, point) = one_point(&text).ok()?;
-    let name = format!("failure made small, seed {seed} ({})", point.entry.name);
+    let name = format!("failure, shrunk, seed {seed} ({})", point.entry.name);
     let note = "This scenario is shrunk.toml in the folder of the failure.".to_owned();
     view((&point, seed), most, (name, note)).ok().flatten()
 }

@@ -49,7 +49,7 @@ async function open(file, options = {}) {
 
 /** Chooses the failure as it was; what was made small of it comes first. */
 async function original(page) {
-  assert.match(await page.locator("#run option").first().textContent(), /made small/);
+  assert.match(await page.locator("#run option").first().textContent(), /shrunk/);
   await page.selectOption("#run", "1");
   await page.waitForTimeout(300);
 }
@@ -145,10 +145,11 @@ test("a chart tells values and runs, hides a protocol, shows a region alone and 
   for (const width of [1000, 420]) {
     const permissions = ["clipboard-read", "clipboard-write"];
     const { page, wrong } = await open(file, { viewport: { width, height: 900 }, permissions });
+    await page.getByText("What else was measured?").click();
     const figure = text => page.locator("figure", { hasText: text }).first();
     const lines = of => of.locator("svg:visible").evaluate(svg => new Set([...svg.querySelectorAll("[stroke*=series]")]
       .filter(line => line.style.opacity !== "0").map(line => line.getAttribute("stroke"))).size);
-    const [cdf, availability, regions] = ["How long do operations", "How available", "fig-regions"].map(figure);
+    const [cdf, availability, regions] = [figure("How long do operations"), figure("How available"), page.locator("#fig-regions")];
     assert.deepEqual([await lines(cdf), await lines(availability)], [2, 3]);
     await cdf.getByRole("button", { name: "raft" }).click();
     await page.locator("#regions").getByRole("button", { name: "tokyo" }).press("Enter");
@@ -185,7 +186,18 @@ test("a phone needs no scrolling sideways, and paper shows the charts", async ()
   const [inner, content] = await page.evaluate(() => [innerWidth, document.documentElement.scrollWidth]);
   assert.ok(content <= inner, `${content} > ${inner}`);
   await page.emulateMedia({ media: "print" });
-  assert.ok(!await page.isVisible("#viewer") && await page.isVisible("figure svg"));
+  assert.ok(!await page.isVisible("#run") && await page.isVisible("#canvas") && await page.isVisible("figure svg"));
+});
+
+test("the first example of the README prints on two pages", async () => {
+  const [, scenario] = readFileSync(resolve(__dirname, "../../../README.md"), "utf8").match(/```toml title.*\n([^`]*)```/);
+  const { page, wrong } = await open(page_of("readme", scenario));
+  const pdf = await page.pdf({ format: "A4", margin: { top: "1cm", right: "1cm", bottom: "1cm", left: "1cm" } });
+  assert.equal(pdf.toString("latin1").match(/\/Type\s*\/Page\b/g).length, 2);
+  // A diagram that was folded is drawn once it is opened.
+  await page.getByText("event by event").click();
+  await page.waitForFunction(() => document.querySelector("#canvas").width > 300);
+  assert.deepEqual(wrong, []);
 });
 
 test("axe finds nothing to object to, in the light and in the dark", async () => {

@@ -104,7 +104,7 @@ fn faults_weights_and_vetoes_name_agents() {
         "agents alone run without the faults",
     );
     assert!(said.out.contains("(question q") && !said.err.contains("cannot"), "{said:?}");
-    desk.says("trace results/latest", 10, "agreement");
+    desk.says("trace results/latest", 0, "agreement");
 }
 
 #[test]

@@ -49,6 +49,10 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
             outputs::agree_with_junit(&desk, &manifest, &[name, "--profile", "ci", "-j", "1"]);
         }
         let mut failure = String::new();
+        if is_final && !flags.contains(&"--no-figures") {
+            let raw = crate::story::raw_text(&desk.text(&format!("{out}/latest/report.html")));
+            failure.extend(raw.iter().map(|text| format!("the page of {name} shows: {text}\n")));
+        }
         if said.code != 0 && !(said.code == 20 && is_drawn) {
             let _ = writeln!(failure, "{name} exits with {}\n{}{}", said.code, said.out, said.err);
         }

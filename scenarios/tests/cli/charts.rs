@@ -108,8 +108,8 @@ fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
     assert!(svg("chart").contains("Median latency (ms)") && svg("mine").contains("Messages by"));
     assert_eq!([svg("latency-cdf-screen"), svg("chart2")], [wide, svg("chart-2")]);
     let page = desk.text("results/latest/report.html");
-    let times = ["fig-chart<", "fig-chart-2<", "fig-chart-3<", "fig-mine<", "fig-answer<"]
-        .map(|it| page.matches(it).count());
+    let times = ["chart", "chart-2", "chart-3", "mine", "answer"]
+        .map(|it| page.matches(&format!("id=\"fig-{it}\"")).count());
     assert_eq!(times, [1, 1, 0, 1, 1]);
 }
 

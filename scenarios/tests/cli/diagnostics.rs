@@ -48,7 +48,7 @@ fn a_misspelt_key_of_the_protocol_is_shown_with_the_keys_of_that_protocol() {
             8 | quorm = 3
               | ^^^^^ did you mean `quorum`?
               |
-              = note: expected one of: collector, confidence, electorate, equal, fanout, filling, form, period, quorum, resend, rule, strength, tie, timeout, unranked, voters
+              = note: expected one of: collector, confidence, deadline, electorate, equal, fanout, filling, form, period, quorum, resend, roster, rule, strength, tie, timeout, unranked, voters
               = help: synod list protocols -v lists the keys of voting
 
             1 error. Nothing was run.
@@ -69,7 +69,7 @@ fn a_misspelt_key_at_the_top_is_found() {
             4 | limit = 3
               | ^^^^^ did you mean `limits`?
               |
-              = note: expected one of: adversary, allow_unsafe, append, batch, budget, bug, chart, check, clients, clock, corrections, cost, defaults, delta, disk, duration, edition, expect, expect_failure, extends, fault, gst, horizon, keys, known, latency, like, limits, linger, liveness_timeout, loss, matrix, message_cost, name, network, nodes, order, patience, per_year, profile, protocol, rate, reads, recovery, regions, round_trip, seeds, sweep, sync, timeout, timing, title, workload
+              = note: expected one of: adversary, allow_unsafe, answer, append, batch, budget, bug, chart, check, clients, clock, corrections, cost, defaults, delta, disk, duration, edition, expect, expect_failure, extends, fault, gst, horizon, keys, known, latency, like, limits, linger, liveness_timeout, loss, matrix, message_cost, name, network, nodes, order, patience, per_year, profile, protocol, rate, reads, recovery, regions, round_trip, seeds, sweep, sync, timeout, timing, title, workload
               = help: after the fix: synod explain vote.toml
 
             1 error. Nothing was run.

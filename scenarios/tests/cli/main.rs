@@ -38,6 +38,7 @@ mod settings;
 mod suite;
 mod shrink;
 mod stored;
+mod story;
 mod sweeps;
 mod values;
 mod verbs;

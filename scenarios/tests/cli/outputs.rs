@@ -50,14 +50,18 @@ pub(crate) fn agree(desk: &Desk, out: &str, screen: &str) -> Json {
     // The verdict names the fault model.
     let caveats_shown =
         caveats(&manifest).into_iter().filter(|it| !it.contains("within the fault model")).take(3);
-    for sentence in sentences.into_iter().chain(caveats_shown) {
+    for sentence in sentences.iter().cloned().chain(caveats_shown) {
         assert!(screen.contains(sentence.trim_end_matches('.')), "{sentence}\n{screen}");
     }
     let page = format!("{out}/latest/report.html");
     if screen.contains("report.html") {
         let page = unescaped(&desk.text(&page));
-        for sentence in caveats(&manifest).iter().chain([&answer]) {
-            assert!(page.contains(sentence), "{out}: the page lacks {sentence}");
+        for sentence in caveats(&manifest).iter().chain(&sentences) {
+            // The page has the words of a metric where the terminal has its name.
+            let mut parts = sentence.trim_end_matches('.').split(' ').collect::<Vec<_>>();
+            parts.iter_mut().filter(|word| word.contains('_')).for_each(|word| *word = "\n");
+            let has = |part: &str| page.contains(part.trim());
+            assert!(parts.join(" ").split('\n').all(has), "{out}: the page lacks {sentence}");
         }
     }
     manifest

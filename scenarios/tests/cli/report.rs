@@ -26,7 +26,7 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
     let chart = "[[chart]]\ny = \"msgs_count\"\nx = \"loss\"\nwidth = \"85mm\"\n";
     desk.put("loss.toml", format!("{LOSS}\n{chart}"));
     let said = desk.verbose(&["sweep", "loss.toml", "-o", "out"]).exits(0);
-    assert!(said.out.contains("charts   1 drawn, 0 without data"), "{}", said.out);
+    assert!(said.out.contains("charts   3 drawn, 0 without data"), "{}", said.out);
     let series: BTreeSet<String> =
         rows(&desk, "chart").into_iter().map(|row| row[2].clone()).collect();
     assert_eq!(series.len(), 2, "a curve for each heartbeat: {series:?}");
@@ -69,7 +69,7 @@ fn a_sweep_without_charts_of_its_own_gets_its_answer_over_what_was_varied() {
     for told in [
         "How slow does it get?",
         "0 of 6 failed for each configuration",
-        "sweep loss.toml --seeds 0..6",
+        "synod loss.toml --seeds 0..6",
         "median",
     ] {
         assert!(page.contains(told), "{told}");

@@ -121,10 +121,10 @@ fn every_shell_completes_every_verb_and_every_verb_has_its_page() {
 }
 
 #[test]
-fn only_lists_are_written_in_markdown() {
+fn only_results_and_lists_are_written_in_markdown() {
     let desk = Desk::with_vote("markdown");
     let said = desk.synod(&["run", "vote.toml", "--format", "markdown"]).exits(2);
-    assert!(said.err.contains("synod list --format markdown"), "{}", said.err);
+    assert!(said.err.contains("synod raft crash=leader --format markdown"), "{}", said.err);
     assert!(
         desk.synod(&["list", "marks", "--format", "markdown"]).exits(0).out.contains("| --- |")
     );

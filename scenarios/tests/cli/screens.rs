@@ -274,6 +274,7 @@ fn what_is_lost_has_a_column_where_it_occurs() {
     assert_eq!(missed(""), [0.0, 27.0].map(Measure::Value));
     assert_eq!(
         missed("fault = [{ kind = \"partition\", target = \"n3\", at = \"0s\" }]")[0],
-        Measure::Value(0.25)
+        // Nobody gets the broadcast of n3, and n3 misses the other three.
+        Measure::Value(7.0 / 16.0)
     );
 }

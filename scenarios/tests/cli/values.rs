@@ -102,8 +102,8 @@ fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written()
     let details = out.lines().skip_while(|line| !line.contains("all runs pass"));
     let said: Vec<_> = details.filter(|line| line.contains("no effect in any")).collect();
     assert_eq!(said.len(), 2, "{out}");
-    assert!(said[0].contains("fault[0] (heal) had no effect"), "{out}");
-    assert!(said[1].contains("fault[1] (a profile) "), "{out}");
+    assert!(said[0].contains("Fault 1 (heal) had no effect"), "{out}");
+    assert!(said[1].contains("Fault 2 (a profile) "), "{out}");
     assert!(said[1].contains(" of its 24 entries had no effect"), "{out}");
 }
 

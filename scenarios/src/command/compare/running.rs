@@ -44,11 +44,6 @@ pub(super) fn run(
             }
         });
     }
-    #[cfg(feature = "charts")]
-    if args.keep.chart.is_some() && scenarios.len() < sides.len() {
-        let message = "--chart draws sides that are run, and no stored sweeps".to_owned();
-        return Err(Error::Usage { message, next: "synod report DIR --chart latency".into() });
-    }
     let plan = seeds.is_some().then(|| Plan::new(scenarios, seeds)).transpose()?;
     if let Some(plan) = &plan {
         for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
@@ -82,18 +77,14 @@ fn make(
         (crate::command::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
     terminal.detail(&format!("{} runs", plan.runs()));
     #[cfg(feature = "charts")]
-    if let Some(file) = &args.keep.chart {
-        let out = args.out.clone().unwrap_or_else(|| "results".into());
-        let folder = crate::results::Folder::create(&out, "compare", &crate::results::id(plan))?;
+    if args.keep.chart.is_some() {
+        let folder = super::pictures::folder(args, &crate::results::id(plan))?;
         let mut tables = crate::command::tables::Tables::begin(plan, &folder)?;
         sweep::run_in_memory(plan, jobs, &never, &mut |made: RunResult| {
             take(&made);
             tables.add(plan, &made)
         })?;
-        return crate::pool::pool(jobs)?.install(|| {
-            tables.finish(&[])?;
-            crate::command::figure::write(file, plan, folder.dir())
-        });
+        return crate::pool::pool(jobs)?.install(|| tables.finish(&[]));
     }
     let mut take = |made: RunResult| {
         take(&made);

@@ -5,9 +5,8 @@ use crate::diagnostic::clipped;
 use crate::expect::Stat;
 use crate::findings::compared::Compared;
 use crate::findings::ranking::Measured;
-use crate::output::screen::{Screen, WIDTH, setup, table};
+use crate::output::screen::{Block, Screen, setup, table};
 use crate::plan::Plan;
-use crate::terminal::wrapped;
 
 fn heading(measured: &Measured) -> String {
     match measured.stat {
@@ -18,10 +17,10 @@ fn heading(measured: &Measured) -> String {
     }
 }
 
-fn lines(compared: &Compared<'_>) -> Vec<String> {
+fn add_table(compared: &Compared<'_>, screen: &mut Screen) {
     let (columns, sides) = (&compared.ranking.columns, compared.sides);
     if columns.is_empty() {
-        return Vec::new();
+        return;
     }
     let corner = table::corner(columns.iter().map(|it| &it.column));
     let mut rows =
@@ -38,24 +37,24 @@ fn lines(compared: &Compared<'_>) -> Vec<String> {
             rows.push(std::iter::once(clipped(&name, 44)).chain(cells).collect());
         }
     }
-    let mut lines = table::laid_out(&rows, 1);
-    lines.extend((compared.labels.len() > shown).then(|| "  … the others with -v".to_owned()));
-    lines
+    screen.gap();
+    screen.add(Block::Table { rows, kept: 1 });
+    if compared.labels.len() > shown {
+        screen.add(Block::Note("… the others with -v".to_owned()));
+    }
 }
 
 /// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder.
 pub(crate) fn screen(compared: &Compared<'_>, plan: Option<&Plan>) -> Screen {
     let mut screen = Screen::default();
     let labels: Vec<&str> = compared.sides.iter().map(|side| side.label.as_str()).collect();
-    screen.head(
-        &plan.map_or_else(
-            || labels.join(" vs "),
-            |plan| setup(&plan.points, " vs ", plan.seeds.len()),
-        ),
-    );
+    screen.add(Block::Setup(plan.map_or_else(
+        || labels.join(" vs "),
+        |plan| setup(&plan.points, " vs ", plan.seeds.len()),
+    )));
     let (mark, text) = verdict(compared);
     screen.say(mark, &text);
-    screen.block(lines(compared));
+    add_table(compared, &mut screen);
     screen.gap();
     for (mark, sentence) in sentences(compared) {
         screen.say(mark, &sentence);
@@ -63,11 +62,6 @@ pub(crate) fn screen(compared: &Compared<'_>, plan: Option<&Plan>) -> Screen {
     for caveat in &compared.caveats {
         screen.say("!", &caveat.to_string());
     }
-    screen.block(
-        unequal(compared.sides, false)
-            .iter()
-            .flat_map(|line| wrapped(line, "    ", WIDTH))
-            .collect(),
-    );
+    screen.notes(unequal(compared.sides, false));
     screen
 }

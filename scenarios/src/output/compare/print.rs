@@ -80,7 +80,6 @@ pub(crate) fn held(compared: &Compared<'_>, thresholds: &[Threshold]) -> Vec<Str
             12 => ("✗", "limit exceeded"),
             _ => ("?", "inconclusive"),
         };
-        let mark = painted(mark);
         lines.push(format!(
             "  {mark} {}  {} {}: {word}",
             limit.written,

@@ -10,8 +10,8 @@ const INDENT: &str = "         ";
 /// The most values that are named of a setting that differs between points.
 const VALUES: usize = 2;
 
-/// The lines; none if nothing was assumed.
-pub(crate) fn assumed<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> {
+/// What these points assume.
+pub(super) fn words<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> {
     let mut named: Vec<&Assumed> = Vec::new();
     for point in points {
         for it in point.derived.assumed.iter().filter(|it| !it.words.is_empty()) {
@@ -22,8 +22,13 @@ pub(crate) fn assumed<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String
             }
         }
     }
+    named.iter().map(|it| it.words.clone()).collect()
+}
+
+/// The same in the terminal.
+pub(super) fn lines(assumed: &[String]) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    for Assumed { words, .. } in &named {
+    for words in assumed {
         match lines.last_mut() {
             Some(last) if last.chars().count() + words.chars().count() + 3 <= WIDTH => {
                 *last += &format!(" · {words}");

@@ -3,7 +3,7 @@
 use sim_core::fault::Fault;
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
-use super::{Screen, assumed};
+use super::Screen;
 use crate::diagnostic::{clean, clipped};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options};
@@ -151,6 +151,6 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, St
         },
     );
     screen.block(aligned(&figures.collect::<Vec<_>>()));
-    screen.block(assumed([point].into_iter()));
+    screen.assume([point].into_iter());
     screen
 }

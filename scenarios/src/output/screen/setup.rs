@@ -1,7 +1,7 @@
 //! The line that opens a first screen: what ran.
 
 use sim_core::fault::{Fault, FaultSpec};
-use sim_core::setup::Gst;
+use sim_core::setup::{Gst, Setup};
 
 use crate::diagnostic::{clean, clipped};
 use crate::label::protocol_name;
@@ -26,8 +26,8 @@ fn distinct(points: &[Point], of: impl Fn(&Point) -> String) -> Vec<String> {
     values
 }
 
-/// `stays` says that nothing in the schedule ends a crash or a partition that has no duration.
-fn fault(spec: &FaultSpec, stays: bool) -> String {
+/// A fault in words, in a schedule of which [`stays`] says this.
+pub(crate) fn fault(spec: &FaultSpec, stays: bool) -> String {
     let can_stay =
         matches!(spec.fault, Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. });
     let words =
@@ -42,12 +42,16 @@ fn fault(spec: &FaultSpec, stays: bool) -> String {
     }
 }
 
+/// Whether nothing in the schedule ends a crash or a partition that has no duration.
+pub(crate) fn stays(setup: &Setup) -> bool {
+    let ends = |spec: &FaultSpec| matches!(spec.fault, Fault::Restart { .. } | Fault::Heal);
+    !matches!(setup.gst, Gst::At(_)) && !setup.faults.iter().any(ends)
+}
+
 fn faults(point: &Point) -> String {
     let setup = point.simulation.setup();
-    let ends = |spec: &FaultSpec| matches!(spec.fault, Fault::Restart { .. } | Fault::Heal);
-    let stays = !matches!(setup.gst, Gst::At(_)) && !setup.faults.iter().any(ends);
     let words: Vec<String> = match setup.faults.len() {
-        0..=NAMED => setup.faults.iter().map(|spec| fault(spec, stays)).collect(),
+        0..=NAMED => setup.faults.iter().map(|spec| fault(spec, stays(setup))).collect(),
         count => vec![format!("{count} faults")],
     };
     if words.is_empty() && setup.network.loss.is_never() {

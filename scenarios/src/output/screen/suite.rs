@@ -1,13 +1,10 @@
 //! The first screen of `synod test`.
 
-use super::Screen;
+use super::{Block, Screen};
 use crate::diagnostic::clean;
 use crate::evaluate::Answer;
 use crate::suite::{self, Case, Suite, Worded, Wording, junit};
-use crate::terminal::{aligned, painted, plural};
-
-/// The screen of a single scenario, and the lines of what it assumed.
-pub(crate) type Single = (Screen, Vec<String>);
+use crate::terminal::{painted, plural};
 
 /// The most failing cases of a scenario that `-v` lists.
 const CASES: usize = 5;
@@ -22,13 +19,13 @@ pub(crate) fn screen(
     wordings: &[Wording],
     planned: usize,
     is_verbose: bool,
-    single: Option<Single>,
+    single: Option<Screen>,
 ) -> Screen {
     let (mut screen, all) = (Screen::default(), Worded::all(suites, wordings));
     let worst = MARKS.into_iter().find(|mark| all.iter().any(|worded| worded.mark() == *mark));
     let single = single.filter(|_| !is_verbose);
     match &single {
-        Some((opening, _)) => screen = opening.clone(),
+        Some(opening) => screen = opening.clone(),
         None => screen.say(worst.unwrap_or("✓"), &suite::answer(suites, wordings, planned)),
     }
     let mut caveats = Vec::new();
@@ -49,9 +46,8 @@ pub(crate) fn screen(
         let owner = if all.len() > 1 { format!("{name}: ") } else { String::new() };
         caveats.extend(summary.caveats.iter().map(|caveat| format!("{owner}{caveat}")));
     }
-    if let Some((_, assumed)) = single {
+    if single.is_some() {
         screen.gap();
-        screen.lines.extend(assumed);
         return screen;
     }
     if is_verbose {
@@ -61,12 +57,11 @@ pub(crate) fn screen(
     screen.caveats(caveats);
     let row = |worded: &Worded<'_>| {
         let Suite { name, runs, .. } = worded.suite;
-        vec![
-            format!("  {} {}", painted(worded.mark()), clean(name)),
-            format!("{runs} run{}", plural(*runs)),
-        ]
+        vec![format!("{} {}", worded.mark(), clean(name)), format!("{runs} run{}", plural(*runs))]
     };
-    screen.block(aligned(&all.iter().map(row).collect::<Vec<_>>()));
+    let header = vec!["scenario".to_owned(), "runs".to_owned()];
+    screen.gap();
+    screen.add(Block::List([header].into_iter().chain(all.iter().map(row)).collect()));
     screen
 }
 

@@ -4,7 +4,7 @@ use records::outage::{self, OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Verdict;
 
 use super::run::{WITNESS, beyond};
-use super::{Screen, assumed, setup, table, typed};
+use super::{Block, Screen, setup, table, typed};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
@@ -14,6 +14,7 @@ use crate::findings::columns::Cell;
 use crate::findings::failure::Failure;
 use crate::findings::judged::{blame, lost_quorum};
 use crate::findings::outcome::with_options;
+use crate::findings::panels::HeldOut;
 use crate::findings::sweep::{Check, Conclusion, Findings};
 use crate::findings::table::Table;
 use crate::findings::yearly;
@@ -25,12 +26,12 @@ use crate::scenario::Overrides;
 /// The most expectations that get a line.
 const CHECKS: usize = 3;
 
-/// The screen without its last lines. `cause` is the failure that it explains.
+/// The screen without its last lines, and its table. `cause` is the failure that it explains.
 pub(crate) fn screen(
     findings: &Findings<'_>,
     summary: &Summary,
-    cause: Option<&Failure>,
-) -> Screen {
+    (cause, held_out): (Option<&Failure>, Option<&HeldOut>),
+) -> (Screen, Table) {
     let (mut screen, table) = opening(findings, summary, true);
     if let Some(failure) = cause {
         explain(findings, failure, &mut screen);
@@ -41,31 +42,31 @@ pub(crate) fn screen(
     }
     screen.caveats(other_caveats(summary).collect());
     screen.gap();
-    if let Some(held_out) = findings.held_out() {
+    if let Some(held_out) = held_out {
         let (rows, legend) = panels::rows(held_out);
         screen.say(" ", &panels::heading(held_out));
-        screen.lines.extend(table::laid_out(&rows, 1));
+        screen.add(Block::Table { rows, kept: 1 });
         screen.say(" ", &legend);
         screen.gap();
     }
-    screen.lines.extend(assumed(findings.plan.points.iter()));
-    screen
+    screen.assume(findings.plan.points.iter());
+    (screen, table)
 }
 
-/// What `test` shows of a single scenario before its own lines, and after them.
-pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> (Screen, Vec<String>) {
+/// What `test` shows of a single scenario before its own lines.
+pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> Screen {
     let (mut screen, _) = opening(findings, summary, false);
     screen.caveats(other_caveats(summary).collect());
-    (screen, assumed(findings.plan.points.iter()))
+    screen
 }
 
 /// The set-up, the verdict and the table.
 fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (Screen, Table) {
     let (mut screen, plan) = (Screen::default(), findings.plan);
     if let [scenario] = &plan.scenarios[..] {
-        scenario.title.iter().for_each(|title| screen.head(&clean(title)));
+        scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
     }
-    screen.head(&setup(&plan.points, ", ", plan.seeds.len()));
+    screen.add(Block::Setup(setup(&plan.points, ", ", plan.seeds.len())));
     screen.say(summary.mark, summary.text.trim_end_matches('.'));
     if let Some(runs) = &summary.runs {
         screen.say(" ", runs);
@@ -74,9 +75,12 @@ fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (
         summary.caveats.iter().filter(|it| is_given_up(it)).map(ToString::to_string).collect(),
     );
     checks(findings, &mut screen);
-    screen.block(yearly::table(plan, findings.aggregates).into_iter().skip(1).collect());
-    let (lines, table) = table::lines(findings, with_baseline);
-    screen.block(lines);
+    for rows in yearly::tables(plan, findings.aggregates) {
+        screen.gap();
+        screen.add(Block::Table { rows, kept: 1 });
+    }
+    screen.gap();
+    let table = table::add(findings, with_baseline, &mut screen);
     screen.gap();
     for sentence in &summary.outcome {
         screen.say(" ", sentence);
@@ -139,6 +143,8 @@ fn remark(findings: &Findings<'_>, summary: &Summary, table: &Table) -> Option<S
 
 /// Says why a run failed.
 fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
+    let mut say =
+        |mark: &str, text: &str| screen.add(Block::Cause(mark.to_owned(), text.to_owned()));
     let (point, aggregate) =
         (&findings.plan.points[failure.point], &findings.aggregates[failure.point]);
     let is_beyond = failure.shown.as_ref().is_some_and(|shown| !shown.assumptions_held);
@@ -152,7 +158,7 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
     let gap = point.simulation.workload().rate.map(|rate| rate.interval(1).as_nanos());
     if is_stall && gap.is_some_and(|gap| gap <= work) {
         let text = "Probably overloaded: requests come faster than a node can handle one message from each node.";
-        screen.say("!", text);
+        say("!", text);
     }
     let lacks_nodes = is_stall && blamed.is_some();
     if !lacks_nodes {
@@ -168,12 +174,15 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
         let question = question
             .map(|name| format!("question {}, ", clipped(&clean(name), 40)))
             .unwrap_or_default();
-        screen.say(" ", &format!("{text} ({question}seed {}).", failure.seed));
+        say(" ", &format!("{text} ({question}seed {}).", failure.seed));
     }
     if is_beyond {
-        screen.say(" ", &beyond(blamed, point));
+        say(" ", &beyond(blamed, point));
     } else if is_stall && !setup.network.loss.is_never() {
-        screen.say(" ", "The loss never ends, so no latency is guaranteed: a longer liveness_timeout may see an answer.");
+        say(
+            " ",
+            "The loss never ends, so no latency is guaranteed: a longer liveness_timeout may see an answer.",
+        );
     }
 }
 

@@ -4,7 +4,7 @@ use sim_core::meaning::Column;
 use sim_core::outcome::Verdict;
 use sim_core::places::of_place;
 
-use super::WIDTH;
+use super::{Block, Screen, WIDTH};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::Answer;
 use crate::findings::columns::{Cell, is_mean};
@@ -12,7 +12,7 @@ use crate::findings::sweep::Findings;
 use crate::findings::table::Table;
 use crate::numbers::{amount, observed, short};
 use crate::output::check::name;
-use crate::terminal::{SHOWN, aligned, columns, painted};
+use crate::terminal::{SHOWN, aligned, columns};
 
 /// The most rows of the table.
 pub(crate) const ROWS: usize = 24;
@@ -119,7 +119,7 @@ fn result(findings: &Findings<'_>, point: usize) -> String {
         }
         verdict => ("✗", format!(" {} {verdict}", aggregate.count(verdict))),
     };
-    painted(mark) + &words
+    format!("{mark}{words}")
 }
 
 /// The first `most` points in their order, of which those that failed are never left out for one that passed.
@@ -177,23 +177,23 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
     rows
 }
 
-/// A row for each point, with the table behind the lines.
-pub(super) fn lines(findings: &Findings<'_>, with_baseline: bool) -> (Vec<String>, Table) {
+/// Adds a row for each point; returns the table behind them.
+pub(super) fn add(findings: &Findings<'_>, with_baseline: bool, screen: &mut Screen) -> Table {
     let count = findings.aggregates.len();
     let table =
         Table::of(findings, &shown(findings, ROWS), [count <= REGIONAL_ROWS, with_baseline]);
-    let mut lines = laid_out(&rows(findings, &table), if count == 1 { 1 } else { 2 });
+    screen.add(Block::Table { rows: rows(findings, &table), kept: if count == 1 { 1 } else { 2 } });
     let (_, keys) = labels(findings, &table);
     if !keys.is_empty() {
-        lines.push(clipped(&format!("  rows: {}", keys.join(", ")), WIDTH - 1));
+        screen.add(Block::Note(clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3)));
     }
     if count > REGIONAL_ROWS && findings.metrics.iter().any(|metric| of_place(metric).is_some()) {
-        lines.push("  with -v and in the report: each region".to_owned());
+        screen.add(Block::Lines(vec!["  with -v and in the report: each region".to_owned()]));
     }
     if count > ROWS {
-        lines.push(format!("  with -v and in points.csv: {} more rows", count - ROWS));
+        screen.add(Block::Note(format!("with -v and in points.csv: {} more rows", count - ROWS)));
     }
-    (lines, table)
+    table
 }
 
 /// The table with a column for each region, however wide; empty where there are none.

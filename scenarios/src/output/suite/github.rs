@@ -5,6 +5,7 @@
 //! ("Workflow commands for GitHub Actions"): it shows ten errors of a step, and drops a summary of
 //! more than 1 MiB whole.
 
+use crate::output::markdown::escaped as cell;
 use std::fmt::Write as _;
 use std::path::{Component, Path, PathBuf};
 
@@ -144,21 +145,6 @@ fn row(worded: Worded<'_>, name: &str) -> String {
     };
     let Suite { points, runs, .. } = worded.suite;
     format!("| {mark} | {} | {points} | {runs} | {} |\n", cell(name), lines.join("<br>"))
-}
-
-/// Text that stays in its cell, and is no markup.
-fn cell(text: &str) -> String {
-    let mut cell = String::new();
-    for c in crate::diagnostic::clean(text).chars() {
-        match c {
-            '<' => cell += "&lt;",
-            '>' => cell += "&gt;",
-            '&' => cell += "&amp;",
-            '|' | '`' | '*' | '[' | ']' | '\\' | '_' => cell.extend(['\\', c]),
-            c => cell.push(c),
-        }
-    }
-    cell
 }
 
 #[cfg(test)]

@@ -385,7 +385,7 @@ mod tests {
             case: case(),
             valued,
             edition: Edition::LATEST,
-            panel: Panel::default(),
+            panel: Panel { truth: case().truth.map(|it| it.index() as u32), ..Panel::default() },
             rounds: SortedMap::new(),
             start: Time::ZERO,
             corrupt,

@@ -481,8 +481,7 @@ mod tests {
             &[(1, other), (0, delivered(1, A))],
             &[(
                 VALIDITY,
-                "n0 delivered c0.0 at position 1 at 1 s with Command(0), \
-                 but its client had requested Command(9)",
+                "n0 delivered c0.0 at position 1 at 1 s, but its client had requested another command",
             )],
         );
     }

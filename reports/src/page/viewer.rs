@@ -1,0 +1,60 @@
+//! Runs event by event: their controls, and their data for the script.
+
+use std::fmt::Write as _;
+
+use miniz_oxide::deflate::compress_to_vec;
+use rayon::prelude::*;
+use records::codec::padded_base64 as base64;
+
+use super::{View, escaped};
+
+pub(super) fn html(views: &[View]) -> String {
+    let mut page = VIEWER[0].to_owned();
+    for (place, view) in views.iter().enumerate() {
+        _ = writeln!(page, "<option value=\"{place}\">{}</option>", escaped(&view.name));
+    }
+    page.push_str(VIEWER[1]);
+    let pack = |view: &View| base64(&compress_to_vec(view.document.as_bytes(), 3));
+    let packed: Vec<String> = views.par_iter().with_max_len(1).map(pack).collect();
+    for (View { note, .. }, packed) in views.iter().zip(packed) {
+        _ = writeln!(
+            page,
+            "<script type=\"application/octet-stream\" class=\"run\" data-note=\"{}\">{packed}</script>",
+            escaped(note)
+        );
+    }
+    page
+}
+
+/// The controls of the runs, before and after the list of them.
+const VIEWER: [&str; 2] = [
+    "<noscript><p>The runs need JavaScript.</p></noscript>\n\
+     <div id=\"viewer\" hidden>\n<div class=\"controls\">\n<label>Run <select id=\"run\">\n",
+    "</select></label>\n\
+     <label>Show <input id=\"filter\" size=\"24\" placeholder=\"Vote node:n1 -Append\" \
+     aria-describedby=\"filter-help\"></label>\n\
+     <button type=\"button\" data-key=\"v\">Violation</button>\n\
+     <button type=\"button\" data-key=\"x\">Next fault</button>\n\
+     <button type=\"button\" data-key=\"-\" aria-label=\"Zoom out\">−</button>\n\
+     <button type=\"button\" data-key=\"+\" aria-label=\"Zoom in\">+</button>\n\
+     <button type=\"button\" data-key=\"f\">Whole run</button>\n</div>\n\
+     <p id=\"note\"></p>\n\
+     <div class=\"stage\"><div id=\"stage\" tabindex=\"0\" role=\"group\" \
+     aria-label=\"Space–time diagram. Its keys are listed below.\"><canvas id=\"canvas\"></canvas></div>\n\
+     <div id=\"detail\" role=\"region\" aria-live=\"polite\" aria-label=\"Chosen event\" tabindex=\"0\">\
+     </div></div>\n\
+     <details><summary>Keys, signs and the filter</summary>\n\
+     <p><kbd>n</kbd> <kbd>p</kbd> next and previous event of the node, <kbd>↑</kbd> <kbd>↓</kbd> other node, \
+     <kbd>[</kbd> cause, <kbd>]</kbd> first consequence, <kbd>c</kbd> only causes and consequences, \
+     <kbd>←</kbd> <kbd>→</kbd> move, <kbd>+</kbd> <kbd>−</kbd> zoom, <kbd>f</kbd> whole run, \
+     <kbd>v</kbd> violation, <kbd>x</kbd> next fault.</p>\n\
+     <p>Lines are messages; a dashed one that ends in × was lost. Thick lines are leaders, with their term; \
+     gaps are nodes that are down. Triangles are requests and answers, hatched bands are faults, and \
+     rings are the events that a checker used.</p>\n\
+     <p id=\"filter-help\">The filter takes words of messages, <code>node:n1</code> and <code>lost</code>; \
+     <code>-</code> before one leaves it out.</p></details>\n\
+     <details id=\"events\"><summary>Events in view as a table</summary>\n\
+     <div class=\"wide\" tabindex=\"0\" role=\"region\" aria-label=\"Events in view\"><table>\
+     <thead><tr><th scope=\"col\">time (s)</th><th scope=\"col\">event</th>\
+     <th scope=\"col\">what</th></tr></thead><tbody id=\"rows\"></tbody></table></div></details>\n</div>\n",
+];

@@ -1,0 +1,378 @@
+//! The table of a result as a chart. Its form follows the data.
+//!
+//! The caller supplies the statistics, so that chart and table cannot disagree.
+
+mod bars;
+mod grid;
+mod histograms;
+mod lines;
+mod scatter;
+
+use plotters::style::RGBColor;
+use records::numbers::{amount, unit};
+use serde::{Deserialize, Serialize};
+
+use super::glyph::Glyph;
+use super::palette::{MUTED, SERIES, SERIES_MAX};
+use super::scale::Scale;
+use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, TOP, Told};
+use super::{Frame, Picture, label};
+use crate::cell::{Cell, CsvText};
+use crate::error::Error;
+use crate::stats::is_share;
+
+pub use histograms::Histogram;
+
+/// The most panels of a chart.
+const PANELS: usize = 6;
+
+/// Configurations, and what was measured in each.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Summary {
+    /// The set-up, the statistic and the number of runs.
+    pub subtitle: String,
+    /// What the configurations differ in, such as `protocol` or `loss`.
+    pub by: String,
+    /// The unit of [`Row::x`].
+    pub x_unit: String,
+    /// The configurations.
+    pub rows: Vec<Row>,
+    /// The columns of the table.
+    pub measures: Vec<Measure>,
+    /// The metrics of the two measures that are traded against each other, the horizontal one first.
+    pub trade_off: Option<[String; 2]>,
+    /// Whether the question is about the measures, even if runs failed.
+    pub is_about_measures: bool,
+}
+
+/// A configuration.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Row {
+    /// The id of its point in the tables.
+    pub id: String,
+    /// Its label.
+    pub label: String,
+    /// The part of the label that is its place on the axis.
+    pub tick: String,
+    /// The rest of the label.
+    pub series: String,
+    /// Its place on the axis, if that is numeric.
+    pub x: Option<f64>,
+    /// The number of its runs.
+    pub runs: u64,
+    /// The worst verdict of its runs and how many have it, unless all passed.
+    pub failed: Option<(String, u64)>,
+}
+
+/// A column of the table.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Measure {
+    /// Its name in words.
+    pub name: String,
+    /// The metric, whose name gives the unit.
+    pub metric: String,
+    /// The statistic over runs, such as `median`.
+    pub statistic: String,
+    /// The heading of the panel that it shares with others, such as the other regions; empty if there is none.
+    pub group: String,
+    /// Whether higher values are better.
+    pub is_gain: bool,
+    /// A value for each row.
+    pub values: Vec<Value>,
+    /// The value without faults, as text.
+    pub baseline: Option<String>,
+    /// The runs, if there is only one row.
+    pub histogram: Option<Histogram>,
+}
+
+/// A cell of the table.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Value {
+    /// The cell as text: the value with its unit, or why there is none.
+    pub text: String,
+    /// The statistic.
+    pub value: Option<f64>,
+    /// Whether it is only a lower bound.
+    pub is_censored: bool,
+    /// Its 95 % confidence interval.
+    pub interval: Option<[f64; 2]>,
+    /// The runs that have a value.
+    pub runs: u64,
+    /// Those of them whose value is only a lower bound.
+    pub censored_runs: u64,
+}
+
+/// Draws a part of a chart below this height.
+type Paint<'a> = Box<dyn Fn(&Sheet<'_>, f64) -> Drawn + 'a>;
+
+/// A part of a chart that takes its whole width.
+struct Band<'a> {
+    height: f64,
+    paint: Paint<'a>,
+}
+
+impl<'a> Band<'a> {
+    fn new(height: f64, paint: impl Fn(&Sheet<'_>, f64) -> Drawn + 'a) -> Self {
+        Self { height, paint: Box::new(paint) }
+    }
+
+    /// A paragraph of small text.
+    fn note(text: &str, canvas: f64) -> Self {
+        let lines = label::wrap(&label::clean(text), SMALL, canvas - 2.0 * MARGIN, 5);
+        Self::new(lines.len() as f64 * LINE + 10.0, move |sheet, top| {
+            sheet.lines((MARGIN, top + 0.4 * LINE), &lines, SMALL, MUTED, Anchor::Start)
+        })
+    }
+}
+
+/// A chart in one of its forms.
+struct Form<'a> {
+    title: String,
+    /// How to read it.
+    caption: String,
+    bands: Vec<Band<'a>>,
+}
+
+impl Row {
+    fn glyph(&self) -> Glyph {
+        match self.failed.as_ref().map(|(verdict, _)| verdict.as_str()) {
+            None => Glyph::Pass,
+            Some("inconclusive") => Glyph::Unknown,
+            Some("stalled") => Glyph::Stalled,
+            Some(_) => Glyph::Fail,
+        }
+    }
+
+    fn is_violated(&self) -> bool {
+        matches!(self.glyph(), Glyph::Fail | Glyph::Stalled)
+    }
+
+    /// The verdict, and how many runs have it.
+    fn verdict(&self) -> [String; 2] {
+        let (verdict, count) =
+            self.failed.clone().unwrap_or_else(|| ("pass".to_owned(), self.runs));
+        [verdict, format!("{count} of {}", self.runs)]
+    }
+}
+
+impl Measure {
+    /// The heading of its panel.
+    fn heading(&self, summary: &Summary) -> String {
+        let name = label::capitalised(if self.group.is_empty() { &self.name } else { &self.group });
+        let is_mixed = summary.measures.iter().any(|other| other.statistic != self.statistic);
+        if is_mixed && !self.statistic.is_empty() {
+            format!("{name}, {}", self.statistic)
+        } else {
+            name
+        }
+    }
+
+    /// The values and the ends of their intervals.
+    fn extent(&self) -> impl Iterator<Item = f64> + Clone {
+        self.values
+            .iter()
+            .flat_map(|it| it.value.into_iter().chain(it.interval.into_iter().flatten()))
+    }
+
+    /// The factor from its values to the numbers on an axis that reaches `most`, and their unit.
+    fn unit(&self, most: f64) -> (f64, &'static str) {
+        match unit(&self.metric).trim() {
+            "ms" if most >= 2_000.0 => (1e-3, "s"),
+            "ms" if most < 0.1 => (1e3, "µs"),
+            _ if is_share(&self.metric) && most <= 1.0 => (100.0, "%"),
+            unit => (1.0, unit),
+        }
+    }
+
+    fn text(&self, value: f64) -> String {
+        amount(&self.metric, value)
+    }
+}
+
+/// The name of an axis with its unit.
+fn axis_name(scale: &Scale, name: &str, unit: &str) -> String {
+    match unit {
+        "" if scale.is_logarithmic() => format!("{name} (log)"),
+        unit => scale.name(name, unit),
+    }
+}
+
+/// The different texts, in their order.
+fn distinct<'a>(texts: impl Iterator<Item = &'a String>) -> Vec<&'a String> {
+    let mut all = Vec::new();
+    for text in texts {
+        if !all.contains(&text) {
+            all.push(text);
+        }
+    }
+    all
+}
+
+/// `a`, `a and b`, `a, b and c`.
+fn listed(names: &[&String]) -> String {
+    match names.split_last() {
+        Some((last, [])) => (*last).clone(),
+        Some((last, rest)) => {
+            format!(
+                "{} and {last}",
+                rest.iter().map(|it| it.as_str()).collect::<Vec<_>>().join(", ")
+            )
+        }
+        None => String::new(),
+    }
+}
+
+impl Summary {
+    /// The chart; `None` if it would be empty.
+    ///
+    /// # Errors
+    /// When the drawing library refuses.
+    pub fn picture(&self, name: &str, frame: Frame) -> Result<Option<Picture>, Error> {
+        let canvas = frame.size.canvas();
+        let Some(Form { title, caption, mut bands }) = self.form(canvas) else { return Ok(None) };
+        bands.insert(0, Band::note(&self.subtitle, canvas));
+        let told = Told {
+            subject: String::new(),
+            description: self.description(),
+            caption,
+            slice: self.slice(),
+            frame,
+        };
+        let height = bands.iter().map(|band| band.height).sum();
+        let picture = told.picture([name, &label::capitalised(&title)], height, |sheet| {
+            let mut top = TOP;
+            for band in &bands {
+                (band.paint)(sheet, top)?;
+                top += band.height;
+            }
+            Ok(())
+        });
+        picture.map(Some)
+    }
+
+    fn form(&self, canvas: f64) -> Option<Form<'_>> {
+        let has_violation = self.rows.iter().any(Row::is_violated);
+        let has_values = self.measures.iter().any(|measure| measure.extent().next().is_some());
+        let is_whole = self.measures.iter().all(|measure| measure.values.len() == self.rows.len());
+        if !is_whole || !has_values && !has_violation {
+            return None;
+        }
+        if !has_values || has_violation && !self.is_about_measures && self.rows.len() > 1 {
+            return Some(grid::form(self, canvas));
+        }
+        let mut form = scatter::form(self, canvas)
+            .or_else(|| lines::form(self, canvas))
+            .or_else(|| histograms::form(self, canvas))
+            .unwrap_or_else(|| bars::form(self, canvas));
+        form.bands.splice(0..0, self.violations(canvas));
+        let mut values = self.measures.iter().flat_map(|measure| &measure.values);
+        if values.any(|value| value.censored_runs > 0) {
+            form.caption += " Open triangles and hatching mark lower bounds: the run ended first.";
+        }
+        Some(form)
+    }
+
+    /// A solid band for each kind of violation, which names its configurations.
+    fn violations(&self, canvas: f64) -> Vec<Band<'_>> {
+        let band = |glyph: Glyph| {
+            let rows: Vec<&Row> = self.rows.iter().filter(|row| row.glyph() == glyph).collect();
+            let each = rows.iter().map(|row| {
+                let [verdict, count] = row.verdict();
+                format!("{}: {verdict} in {count} runs", row.label)
+            });
+            let text = label::clean(&each.collect::<Vec<_>>().join("; "));
+            let lines = label::wrap(&text, 14.0, canvas - 2.0 * MARGIN - 36.0, 3);
+            let height = lines.len() as f64 * 18.0 + 14.0;
+            let paint = move |sheet: &Sheet<'_>, top: f64| {
+                let rect = Rect::within((MARGIN, top), (canvas - 2.0 * MARGIN, height), 0.0);
+                let [ink, _] = glyph.cell(sheet, rect)?;
+                for (at, line) in lines.iter().enumerate() {
+                    let y = top + 16.0 + at as f64 * 18.0;
+                    sheet.text((MARGIN + 28.0, y), line, 14.0, ink, Anchor::Start)?;
+                }
+                Ok(())
+            };
+            (!rows.is_empty()).then(|| Band::new(height + 10.0, paint))
+        };
+        [Glyph::Fail, Glyph::Stalled].into_iter().filter_map(band).collect()
+    }
+
+    /// The measures that have a panel of their own.
+    fn plain(&self) -> Vec<&Measure> {
+        let is_drawn = |it: &&Measure| it.group.is_empty() && it.extent().next().is_some();
+        self.measures.iter().filter(is_drawn).take(PANELS).collect()
+    }
+
+    fn series(&self) -> Vec<&String> {
+        distinct(self.rows.iter().map(|row| &row.series))
+    }
+
+    /// The colour of a row: its own if there are enough, or else that of its series.
+    fn colour(&self, row: usize) -> RGBColor {
+        let series = self.series();
+        let place = match series.iter().position(|name| **name == self.rows[row].series) {
+            _ if self.rows.len() <= SERIES_MAX => row,
+            Some(place) if series.len() <= SERIES_MAX => place,
+            _ => 0,
+        };
+        SERIES[place]
+    }
+
+    /// What these measures are, by what the rows differ in.
+    fn title(&self, measures: &[&Measure]) -> String {
+        match self.series().len() {
+            _ if self.rows.len() == 1 => Self::names(measures),
+            1 => format!("{} by {}", Self::names(measures), self.by),
+            _ => format!("{} by configuration", Self::names(measures)),
+        }
+    }
+
+    fn names(measures: &[&Measure]) -> String {
+        let name = |measure: &&Measure| match measure.name.as_str() {
+            _ if !measure.group.is_empty() => measure.group.clone(),
+            "latency p50" | "latency p99" if measures.len() > 1 => "latency".to_owned(),
+            name => name.to_owned(),
+        };
+        let names: Vec<String> = measures.iter().map(name).collect();
+        listed(&distinct(names.iter()))
+    }
+
+    fn description(&self) -> String {
+        const TOLD: usize = 8;
+        let row = |(at, row): (usize, &Row)| {
+            let [verdict, count] = row.verdict();
+            let values =
+                self.measures.iter().map(|it| format!(", {} {}", it.name, it.values[at].text));
+            format!("{}: {verdict} in {count} runs{}.", row.label, values.collect::<String>())
+        };
+        self.rows.iter().enumerate().take(TOLD).map(row).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The data, in the columns of any chart of metrics over a setting.
+    fn slice(&self) -> String {
+        let mut csv = CsvText::new(&super::spec::COLUMNS);
+        for measure in &self.measures {
+            let panel = if self.measures.len() > 1 { measure.name.as_str() } else { "" };
+            for (row, value) in self.rows.iter().zip(&measure.values) {
+                let x = row.x.map_or_else(|| Cell::text(&row.tick), Cell::number);
+                let [lo, hi] = [0, 1].map(|end| value.interval.map(|ends| ends[end]));
+                // As everywhere, a lower bound is the lower end of an interval, and no value.
+                let numbers = if value.is_censored {
+                    [None, value.value, None]
+                } else {
+                    [value.value, lo, hi]
+                };
+                let names = [row.id.as_str(), panel, &row.series].map(Cell::text);
+                let counts = [value.runs, value.censored_runs].map(Cell::count);
+                csv.row(
+                    names.into_iter().chain([x]).chain(counts).chain(numbers.map(Cell::number)),
+                );
+            }
+        }
+        csv.finish()
+    }
+}

@@ -1,0 +1,74 @@
+//! The page of a comparison, and the chart that was asked for.
+
+use std::path::PathBuf;
+
+use sim_core::digest::Digest;
+
+use crate::cli::CompareArgs;
+use crate::error::Error;
+use crate::findings::compared::Compared;
+use crate::output::brief::Brief;
+use crate::output::compare::page;
+use crate::output::screen::Screen;
+use crate::output::{figure, table_chart};
+use crate::plan::Plan;
+use crate::results::{self, Folder};
+use crate::terminal::Terminal;
+
+/// The folder of a comparison, which is known by this id.
+pub(super) fn folder(args: &CompareArgs, id: &str) -> Result<Folder, Error> {
+    Folder::create(&args.out.clone().unwrap_or_else(|| "results".into()), "compare", id)
+}
+
+/// Returns where the page is, and the error of a file that was asked for.
+pub(super) fn write(
+    args: &CompareArgs,
+    (compared, plan): (&Compared<'_>, Option<&Plan>),
+    (screen, command): (Screen, &str),
+    terminal: &mut Terminal,
+) -> (Option<PathBuf>, Result<(), Error>) {
+    let name = |text: &String| {
+        let text = crate::phrase::with_colons(text);
+        let name = text.split(':').next()?;
+        let of_region = sim_core::places::of_place(name).map(|place| place.described.metric.name);
+        of_region.or_else(|| crate::phrase::metric(name))
+    };
+    let named: Vec<&'static str> = args.metric.iter().filter_map(name).collect();
+    let chart_of = |named: &[&'static str]| table_chart::of_comparison(compared, plan, named);
+    let id = match plan {
+        Some(plan) if plan.scenarios.len() == compared.sides.len() => results::id(plan),
+        _ => format!("{:08x}", Digest::of(command) >> 32),
+    };
+    let pool = || {
+        crate::pool::pool(crate::command::threads::jobs(
+            args.threads.jobs,
+            &Terminal::new(crate::terminal::Volume::Quiet),
+        ))
+    };
+    let chart = args.keep.chart.as_ref().map(|file| {
+        let named = figure::named(file)
+            .filter(|_| named.is_empty())
+            .map_or_else(|| named.clone(), |metric| vec![metric]);
+        let metric = figure::named(file).or_else(|| plan.and_then(figure::usual));
+        let single = metric.map(|metric| chart_of(&[metric]));
+        figure::write(
+            file,
+            &chart_of(&named),
+            metric.zip(single.as_ref()),
+            folder(args, &id)?.dir(),
+        )?;
+        terminal.wrote("chart", file)
+    });
+    let brief = Brief { screen, chart: chart_of(&named), command: command.to_owned() };
+    let written = folder(args, &id)
+        .and_then(|folder| pool()?.install(|| page::write(folder.dir(), brief, (compared, plan))));
+    let chart = chart.unwrap_or(Ok(()));
+    match written {
+        Ok(page) => (Some(page), chart),
+        Err(error) if args.out.is_some() => (None, chart.and(Err(error))),
+        Err(error) => {
+            terminal.note(&format!("no report was written: {error}"));
+            (None, chart)
+        }
+    }
+}

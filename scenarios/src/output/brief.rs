@@ -1,0 +1,158 @@
+//! The first screen with its chart, as a folder stores them, and the part of a page that tells them.
+
+use std::fs;
+use std::path::Path;
+
+use reports::Figure;
+use reports::page::{View, Writer};
+use reports::plot::summary::Summary;
+use serde::{Deserialize, Serialize};
+
+use super::deployment;
+use super::screen::{Block, Screen};
+use crate::error::Error;
+use crate::point::Point;
+
+/// The file in the folder of a sweep. Only `synod report` reads it.
+const FILE: &str = "brief.json";
+
+/// What a sweep or a comparison answered.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Brief {
+    pub(crate) screen: Screen,
+    pub(crate) chart: Summary,
+    /// The command that repeats it.
+    pub(crate) command: String,
+}
+
+/// The pictures of the first part of a page.
+pub(crate) struct Pictures {
+    pub(crate) answer: Option<Figure>,
+    pub(crate) setup: Option<Figure>,
+}
+
+/// What a page tells beside a brief.
+pub(crate) struct Story<'a> {
+    /// The title, unless the screen has one.
+    pub(crate) question: &'a str,
+    pub(crate) points: &'a [Point],
+    pub(crate) pictures: &'a Pictures,
+    /// All caveats, of which the screen may have only the first.
+    pub(crate) caveats: &'a [String],
+    /// Failed runs, if the page shows any.
+    pub(crate) failures: &'a [View],
+}
+
+/// A text with the names of metrics in words.
+pub(crate) fn spelled(text: &str) -> String {
+    let is_letter = |letter: char| letter.is_alphanumeric() || "_=".contains(letter);
+    let spell = |piece: &str| {
+        let (word, end) = piece.split_at(piece.trim_end_matches(|it| !is_letter(it)).len());
+        let of_region = sim_core::places::of_place(word).map(|place| place.described.metric.name);
+        match of_region
+            .or_else(|| word.contains('_').then(|| crate::phrase::metric(word)).flatten())
+        {
+            Some(metric) => crate::question::label(metric) + end,
+            None => piece.to_owned(),
+        }
+    };
+    text.split_inclusive(|letter| !is_letter(letter)).map(spell).collect()
+}
+
+impl Brief {
+    pub(crate) fn write(&self, dir: &Path) -> Result<(), Error> {
+        let text =
+            serde_json::to_string(self).map_err(|error| Error::Internal(error.to_string()))?;
+        crate::text_file::write(&dir.join(FILE), text)
+    }
+
+    /// The brief of a folder; `None` if a release wrote it that had none.
+    pub(crate) fn read(dir: &Path) -> Option<Self> {
+        serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
+    }
+
+    /// Writes the pictures into `dir`.
+    pub(crate) fn draw(&self, dir: &Path, points: &[Point]) -> Result<Pictures, Error> {
+        let setup = (!points.is_empty()).then(|| deployment::picture(points));
+        let (answer, setup) = rayon::join(
+            || reports::save_for_page(dir, "summary", |frame| self.chart.picture("summary", frame)),
+            || {
+                reports::save_for_page(dir, "setup", |frame| {
+                    setup.as_ref().map(|it| it.picture(frame)).transpose()
+                })
+            },
+        );
+        Ok(Pictures { answer: answer?, setup: setup? })
+    }
+
+    /// Begins a page: question, verdict, table, chart, set-up, assumptions, failure and command.
+    pub(crate) fn page(&self, story: &Story<'_>) -> Result<Writer, Error> {
+        let blocks = self.screen.blocks();
+        let title = blocks
+            .iter()
+            .find_map(|block| if let Block::Title(title) = block { Some(title) } else { None });
+        let mut page = Writer::new(title.map_or(story.question, String::as_str));
+        let (mut assumed, mut causes, mut has_verdict) = (Vec::new(), Vec::new(), false);
+        let mut caveats: Vec<&String> = story.caveats.iter().collect();
+        for block in blocks {
+            match block {
+                Block::Setup(text) | Block::Note(text) => page.note(&spelled(text)),
+                Block::Sentence(mark, text) if !std::mem::replace(&mut has_verdict, true) => {
+                    page.verdict(mark, &spelled(text))
+                }
+                Block::Sentence(mark, text) => {
+                    let caveat =
+                        caveats.iter().position(|it| mark == "!" && text.starts_with(it.as_str()));
+                    page.sentence(mark, &spelled(caveat.map_or(text, |at| caveats.remove(at))));
+                }
+                Block::Table { rows, .. } | Block::List(rows) => {
+                    let mut rows = rows.clone();
+                    for heading in rows.iter_mut().take(1).flatten() {
+                        *heading = if heading.is_empty() {
+                            "verdict".to_owned()
+                        } else {
+                            spelled(heading)
+                        };
+                    }
+                    // As in the terminal, a wide table with few rows is transposed.
+                    if rows.len() <= 5 && rows[0].len() > 7 {
+                        rows = (0..rows[0].len())
+                            .map(|at| rows.iter().map(|row| row[at].clone()).collect())
+                            .collect();
+                    }
+                    page.table(&rows);
+                }
+                Block::Assumed(all) => assumed.extend_from_slice(all),
+                Block::Cause(mark, text) => causes.push((mark, text)),
+                Block::Title(_) | Block::Lines(_) | Block::Gap => {}
+            }
+        }
+        caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));
+        story.pictures.answer.iter().try_for_each(|figure| page.figure(figure))?;
+        if let Some(figure) = &story.pictures.setup {
+            page.heading("What was simulated?");
+            page.figure(figure)?;
+        }
+        if !story.points.is_empty() {
+            page.heading("What was assumed?");
+            if assumed.is_empty() {
+                page.sentence(
+                    "",
+                    "The settings of the scenario, and the usual defaults for all others.",
+                );
+            } else {
+                page.list(&assumed);
+            }
+            page.heading("What does the model leave out?");
+            page.list(&deployment::omissions(story.points));
+        }
+        if !causes.is_empty() || !story.failures.is_empty() {
+            page.heading("How did it fail?");
+            causes.into_iter().for_each(|(mark, text)| page.sentence(mark, text));
+            page.viewer(story.failures);
+        }
+        page.heading("How can it be reproduced?");
+        page.command(&self.command);
+        Ok(page)
+    }
+}

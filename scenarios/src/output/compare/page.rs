@@ -1,0 +1,66 @@
+//! The page of a comparison.
+
+use std::path::{Path, PathBuf};
+
+use sim_core::outcome::Verdict;
+
+use crate::error::Error;
+use crate::findings::compared::Compared;
+use crate::guard::guarded;
+use crate::output::brief::{Brief, Story};
+use crate::output::page::REPORT;
+use crate::output::screen::Block;
+use crate::output::{deployment, views};
+use crate::plan::Plan;
+use crate::point::Point;
+
+/// The first run with the worst verdict, among the sides that were run: its side, point and seed.
+fn first_failure<'a>(compared: &Compared<'a>, plan: &'a Plan) -> Option<(&'a str, &'a Point, u64)> {
+    let with = |verdict: Verdict| {
+        compared.sides.iter().find_map(|side| {
+            let first =
+                plan.ranges[plan.scenarios.iter().position(|it| it.name == side.label)?].start;
+            side.points.iter().enumerate().find_map(|(at, (_, runs))| {
+                let (seed, _) = runs.iter().find(|(_, run)| run.verdict == verdict.word())?;
+                Some((side.label.as_str(), &plan.points[first + at], *seed))
+            })
+        })
+    };
+    with(Verdict::Unsafe).or_else(|| with(Verdict::Stalled))
+}
+
+/// Writes the page and its pictures into `dir`; returns where it is.
+pub(crate) fn write(
+    dir: &Path,
+    mut brief: Brief,
+    (compared, plan): (&Compared<'_>, Option<&Plan>),
+) -> Result<PathBuf, Error> {
+    let mut failures = Vec::new();
+    let failure = plan.and_then(|plan| first_failure(compared, plan));
+    if let Some((side, point, seed)) =
+        failure.filter(|(_, point, _)| point.simulation.is_repeatable())
+    {
+        if let Some(breach) = guarded(point.simulation.as_ref(), seed).first_violation() {
+            let witness = crate::findings::outcome::with_options(&breach.witness, point);
+            let text = format!("{side} violates {}: {witness} (seed {seed}).", breach.property);
+            brief.screen.add(Block::Cause(" ".to_owned(), text));
+        }
+        failures.extend(views::failure(point, seed, side)?);
+    }
+    let points = plan.map_or(&[][..], |plan| &plan.points);
+    let sides: Vec<String> = compared.sides.iter().map(|side| side.label.clone()).collect();
+    let mut page = brief.page(&Story {
+        question: &deployment::comparing(&sides, points),
+        points,
+        pictures: &brief.draw(dir, points)?,
+        caveats: &[],
+        failures: &failures,
+    })?;
+    let method = "All sides ran the same seeds. A side is called better only if the 95 % confidence interval of the \
+                  difference, paired by seed, excludes zero after Holm's correction for the number of comparisons. \
+                  Whiskers in the chart are intervals of each side alone. With -v the command prints every difference.";
+    page.fold("How were the figures computed?", |page| page.sentence("", method));
+    let path = dir.join(REPORT);
+    crate::text_file::write(&path, page.finish())?;
+    Ok(path)
+}

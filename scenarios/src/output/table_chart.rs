@@ -1,0 +1,364 @@
+//! The table of a first screen as the data of its chart.
+
+use records::outage::{self, OUTAGE, UNAVAILABLE};
+use reports::plot::summary::{Histogram, Measure, Row, Summary, Value};
+use reports::stats::{Observation, is_share};
+use sim_core::meaning::{Better, Column};
+use sim_core::outcome::{Metrics, Verdict};
+use sim_core::places::{Place, of_place};
+use sim_core::time::Duration;
+
+use super::screen::{setup, table};
+use crate::expect::Stat;
+use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
+use crate::findings::compared::Compared;
+use crate::findings::estimate::interval;
+use crate::findings::ranking::{self, Win};
+use crate::findings::sweep::{Conclusion, Findings};
+use crate::findings::table::Table;
+use crate::numbers::{amount, observed};
+use crate::plan::Plan;
+use crate::registry::meaning;
+
+/// The most configurations of a chart.
+const ROWS: usize = 144;
+/// The most options that have a bar.
+const OPTIONS: usize = 6;
+/// The heading of what the runs of a vote ended in.
+const OUTCOMES: &str = "outcome";
+/// Stands for a metric that is a share of the runs.
+const SHARE: &str = "share_ratio";
+
+/// The cell of a row, and the values of its runs.
+pub(super) type Sampled = (Cell, Vec<Observation>);
+
+/// The number that a setting such as `loss=5%` has, with its key and its unit.
+fn numeric(word: &str) -> Option<(&str, f64, &'static str)> {
+    let (key, value) = word.split_once('=')?;
+    let with_unit = |(ending, unit): (&str, &'static str)| {
+        Some((value.strip_suffix(ending)?.parse().ok()?, unit))
+    };
+    let plain = [("", ""), ("%", "%"), ("/s", "per s")].into_iter().find_map(with_unit);
+    let (number, unit): (f64, _) =
+        plain.or_else(|| Some((value.parse::<Duration>().ok()?.as_millis_f64(), "ms")))?;
+    number.is_finite().then_some((key, number, unit))
+}
+
+/// A chart without measures. Its axis is the numeric setting with the most values, or else the last word of each
+/// label; `words` are the parts of the labels.
+fn with_rows(mut rows: Vec<Row>, words: &[Vec<String>], names: &str) -> Summary {
+    let values = |key: &str, unit: &str| -> Option<Vec<(usize, f64)>> {
+        let of = |words: &Vec<String>| {
+            let mut all =
+                words.iter().enumerate().filter_map(|(at, word)| Some((at, numeric(word)?)));
+            all.find(|(_, it)| it.0 == key && it.2 == unit).map(|(at, it)| (at, it.1))
+        };
+        words.iter().map(of).collect()
+    };
+    let count = |values: &[(usize, f64)]| {
+        values.iter().map(|(_, x)| x.to_bits()).collect::<std::collections::BTreeSet<_>>().len()
+    };
+    let axes = words[0].iter().filter_map(|word| numeric(word));
+    let axes = axes.filter_map(|(key, _, unit)| Some((key, unit, values(key, unit)?)));
+    let axis = axes.max_by_key(|(.., values)| count(values));
+    for (at, (row, words)) in rows.iter_mut().zip(words).enumerate() {
+        let mut rest = words.clone();
+        row.label = words.join(" ");
+        row.x = axis.as_ref().map(|(.., values)| values[at].1);
+        row.tick = rest.remove(axis.as_ref().map_or(words.len() - 1, |(.., values)| values[at].0));
+        row.series = rest.join(" ");
+    }
+    let key = |row: &Row| row.tick.split_once('=').map(|(key, _)| key.to_owned());
+    let is_alone = rows.iter().all(|row| row.series.is_empty() && key(row) == key(&rows[0]));
+    let mut summary = Summary::default();
+    (summary.by, summary.x_unit) = match axis {
+        Some((key, unit, _)) => (key.to_owned(), unit.to_owned()),
+        None if is_alone => (key(&rows[0]).unwrap_or_else(|| names.to_owned()), String::new()),
+        None => ("configuration".to_owned(), String::new()),
+    };
+    summary.rows = rows;
+    summary
+}
+
+fn row(id: usize, runs: u64, count: impl Fn(Verdict) -> u64) -> Row {
+    let mut row = Row::default();
+    let mut failures = Verdict::ALL.into_iter().rev().filter(|verdict| *verdict != Verdict::Pass);
+    row.failed =
+        failures.find(|verdict| count(*verdict) > 0).map(|it| (it.word().to_owned(), count(it)));
+    (row.id, row.runs) = (format!("p{id}"), runs);
+    row
+}
+
+fn value(column: &Column, stat: Stat, (cell, sample): &Sampled) -> Value {
+    let mut value = Value::default();
+    value.value = cell
+        .value()
+        .or((*cell == NO_OUTAGE && column.metric.ends_with("_ms") && !sample.is_empty())
+            .then_some(0.0));
+    value.text = match cell {
+        Cell::Value { middle, .. } => {
+            (value.value, value.is_censored) = (Some(middle.value), middle.censored);
+            observed(column.metric, *middle)
+        }
+        Cell::Questions { hits, of } | Cell::Violations { hits, of } => {
+            amount(SHARE, *hits as f64 / *of as f64)
+        }
+        cell => table::text(column, cell),
+    };
+    value.runs = sample.len() as u64;
+    if !matches!(cell, Cell::Absent(_)) {
+        value.censored_runs = sample.iter().filter(|seen| seen.censored).count() as u64;
+        // A total has no interval, and runs that all agree say nothing about one.
+        let holds =
+            |[lo, hi]: &[f64; 2]| value.value.is_some_and(|value| (*lo..=*hi).contains(&value));
+        let differ = sample.iter().any(|seen| seen.value != sample[0].value) && !value.is_censored;
+        value.interval = interval(column.metric, stat, sample).filter(|ends| differ && holds(ends));
+    }
+    value
+}
+
+/// A bar for each option that was decided.
+fn options(cells: &[Sampled]) -> Vec<Measure> {
+    let decided =
+        |cell: &Cell| if let Cell::Options(options) = cell { options.clone() } else { Vec::new() };
+    let mut measures: Vec<Measure> = Vec::new();
+    for (name, _) in cells.iter().flat_map(|(cell, _)| decided(cell)) {
+        if measures.len() == OPTIONS || measures.iter().any(|known| known.name == name) {
+            continue;
+        }
+        let mut measure = Measure::default();
+        for (cell, sample) in cells {
+            let share =
+                decided(cell).iter().find(|(known, _)| *known == name).map_or(0.0, |it| it.1);
+            let mut value = Value::default();
+            let is_known = !matches!(cell, Cell::Split { .. } | Cell::Absent("unsafe"));
+            (value.value, value.runs) = (is_known.then_some(share), sample.len() as u64);
+            value.text = if !is_known { "unsafe".to_owned() } else { amount(SHARE, share) };
+            measure.values.push(value);
+        }
+        (measure.name, measure.metric) = (name, SHARE.to_owned());
+        (measure.group, measure.statistic) = (OUTCOMES.to_owned(), "share of runs".to_owned());
+        measures.push(measure);
+    }
+    measures
+}
+
+/// The measures of one column.
+pub(super) fn measures(column: &Column, stat: Stat, cells: &[Sampled]) -> Vec<Measure> {
+    if column.metric == protocols::problem::decision::DECIDED_OPTION {
+        return options(cells);
+    }
+    if cells.iter().all(|(cell, _)| matches!(cell, Cell::Absent(_)) && *cell != NO_OUTAGE) {
+        return Vec::new();
+    }
+    let mut measure = Measure::default();
+
+    measure.name = if column.label.contains('_') {
+        crate::question::label(column.metric)
+    } else {
+        column.label.to_owned()
+    };
+    measure.metric = if column.is_property { SHARE } else { column.metric }.to_owned();
+    measure.is_gain = meaning(column.metric).better == Better::More;
+    let is_share_of_runs = column.is_property
+        || is_share(column.metric)
+            && cells.iter().flat_map(|it| &it.1).all(|it| it.value == 0.0 || it.value == 1.0)
+            && ["right", "wrong", "undecided"].iter().any(|word| column.metric.contains(word));
+    measure.statistic = match stat {
+        _ if is_share_of_runs => "share of runs",
+        _ if column.label.starts_with("total ") => "",
+        stat => super::answer::statistic(stat),
+    }
+    .to_owned();
+    measure.values = cells.iter().map(|cell| value(column, stat, cell)).collect();
+    if let Some(place) = of_place(column.metric) {
+        let what = match place.what {
+            Place::Outage => "outage",
+            Place::Latency => "latency",
+            Place::InTime => "requests within the deadline",
+        };
+        (measure.name, measure.group) = (place.region.to_owned(), format!("{what} in each region"));
+    } else if let [(cell, sample)] = cells {
+        match cell {
+            _ if is_share_of_runs && !column.is_property => OUTCOMES.clone_into(&mut measure.group),
+            Cell::Value { .. } => measure.histogram = Histogram::of(sample),
+            _ => {}
+        }
+    }
+    vec![measure]
+}
+
+/// The statistic of a column over runs.
+pub(super) fn statistic(column: &Column) -> Stat {
+    if columns::is_mean(column) { Stat::Mean } else { Stat::P50 }
+}
+
+/// Gives a chart these measures, and the subtitle that goes with them.
+pub(super) fn fill(
+    summary: &mut Summary,
+    mut measures: Vec<Measure>,
+    (setup, plan): (&str, Option<&Plan>),
+) {
+    // The names of metrics have those of regions in lower case and without dashes.
+    let regions = || {
+        plan.iter()
+            .flat_map(|plan| &plan.points)
+            .flat_map(|point| point.simulation.setup().network.regions.keys())
+    };
+    for measure in measures.iter_mut().filter(|measure| of_place(&measure.metric).is_some()) {
+        let written =
+            regions().find(|name| name.to_lowercase().replace(['-', '.'], "_") == measure.name);
+        written.into_iter().for_each(|name| measure.name.clone_from(name));
+    }
+    let mut statistics: Vec<&str> = measures.iter().map(|it| it.statistic.as_str()).collect();
+    statistics.dedup();
+    summary.subtitle = match statistics[..] {
+        [statistic] if !statistic.is_empty() => format!("{setup} · {statistic}"),
+        _ => setup.to_owned(),
+    };
+    let has = |metric: &&str| measures.iter().any(|measure| measure.metric == *metric);
+    let cost = ["price_units", "tokens_count"].into_iter().find(has).filter(|_| has(&RIGHT));
+    summary.trade_off = cost.map(|cost| [cost, RIGHT].map(str::to_owned));
+    summary.measures = measures;
+}
+
+/// Whether a measure shows a metric, for all clients or for those of a region.
+pub(super) fn shows(measure: &Measure, metric: &str) -> bool {
+    let general = of_place(&measure.metric).map(|place| match place.what {
+        Place::Outage => UNAVAILABLE,
+        Place::Latency => Metrics::LATENCY,
+        Place::InTime => Metrics::IN_TIME,
+    });
+    measure.metric == metric || general == Some(metric)
+}
+
+/// Leaves out the measures that are absent everywhere, such as an outage that never occurs.
+fn without_absent(mut measures: Vec<Measure>) -> Vec<Measure> {
+    let is_outage =
+        |measure: &Measure| measure.metric == UNAVAILABLE || outage::is_of_region(&measure.metric);
+    let occurs = |measure: &Measure| {
+        measure.values.iter().any(|it| it.value.is_some_and(|value| value > 0.0))
+    };
+    let has_outage = measures.iter().any(|measure| is_outage(measure) && occurs(measure));
+    measures.retain(|measure| {
+        occurs(measure) || !measure.metric.ends_with("_ms") || is_outage(measure) && has_outage
+    });
+    measures
+}
+
+/// The chart of a sweep whose screen has this table.
+pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
+    let Findings { plan, aggregates, .. } = *findings;
+    let whole = (aggregates.len() > table::ROWS)
+        .then(|| Table::of(findings, &table::shown(findings, ROWS), [false; 2]));
+    let table = whole.as_ref().unwrap_or(shown);
+    let points = || table.rows.iter().map(|(point, _)| *point);
+    let rows =
+        points().map(|at| row(at, aggregates[at].runs, |verdict| aggregates[at].count(verdict)));
+    let words: Vec<Vec<String>> = points().map(|at| findings.labels.words(at)).collect();
+    let are_protocols = points().all(|at| findings.labels.get(at) == plan.points[at].entry.name);
+    let mut summary =
+        with_rows(rows.collect(), &words, if are_protocols { "protocol" } else { "configuration" });
+    let mut all = Vec::new();
+    for (at, column) in table.columns.iter().enumerate() {
+        let metric = if column.metric == UNAVAILABLE { OUTAGE } else { column.metric };
+        let sampled = |(point, cells): &(usize, Vec<Cell>)| {
+            (cells[at].clone(), aggregates[*point].samples.get(metric).cloned().unwrap_or_default())
+        };
+        let mut own = measures(
+            column,
+            statistic(column),
+            &table.rows.iter().map(sampled).collect::<Vec<_>>(),
+        );
+        if let ([measure], Some((_, cells))) = (&mut own[..], &table.baseline) {
+            measure.baseline =
+                Some(value(column, statistic(column), &(cells[at].clone(), Vec::new())).text);
+        }
+        all.extend(own);
+    }
+    // The figure of the answer comes first.
+    let leading = findings.headline.map(|it| {
+        if it.metric == OUTAGE || outage::is_part(it.metric) { UNAVAILABLE } else { it.metric }
+    });
+    all.sort_by_key(|measure| {
+        Some(measure.metric.as_str()) != leading || !measure.group.is_empty()
+    });
+    fill(
+        &mut summary,
+        without_absent(all),
+        (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
+    );
+    // Stalls that the scenario allows are the price of a setting, and belong beside its gains.
+    summary.is_about_measures =
+        findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
+    summary
+}
+
+/// The chart of a comparison: of the `named` metrics, or of all columns if there are none.
+pub(crate) fn of_comparison(
+    compared: &Compared<'_>,
+    plan: Option<&Plan>,
+    named: &[&'static str],
+) -> Summary {
+    let Compared { sides, labels, ranking, .. } = compared;
+    let places =
+        (0..labels.len()).flat_map(|point| (0..sides.len()).map(move |side| (point, side)));
+    let places: Vec<(usize, usize)> = places.take(ROWS).collect();
+    let (mut rows, mut words) = (Vec::new(), Vec::new());
+    for &(point, side) in &places {
+        let runs = &sides[side].points[point].1;
+        let count = |verdict: Verdict| {
+            runs.values().filter(|run| run.verdict == verdict.word()).count() as u64
+        };
+        rows.push(row(side * labels.len() + point, runs.len() as u64, count));
+        let settings = labels[point].split(' ').filter(|word| !word.is_empty() && labels.len() > 1);
+        words.push(
+            [sides[side].label.as_str()].into_iter().chain(settings).map(str::to_owned).collect(),
+        );
+    }
+    let are_protocols = sides.iter().all(|side| crate::point::entry(&side.label).is_some());
+    let mut summary =
+        with_rows(rows, &words, if are_protocols { "protocol" } else { "configuration" });
+    let mut all = Vec::new();
+    for measured in ranking.columns.iter().chain(&compared.further_columns(named)) {
+        let column = &measured.column;
+        let sampled = |&(point, side): &(usize, usize)| {
+            (
+                measured.cells[point][side].clone(),
+                ranking::sample(&sides[side], point, column.metric),
+            )
+        };
+        all.extend(measures(
+            column,
+            measured.stat,
+            &places.iter().map(sampled).collect::<Vec<_>>(),
+        ));
+    }
+    if named.is_empty() {
+        all = without_absent(all);
+    } else {
+        all.retain(|measure| named.iter().any(|metric| shows(measure, metric)));
+    }
+    let setup = match plan {
+        Some(plan) => setup(&plan.points, " vs ", plan.seeds.len()),
+        None => format!(
+            "{} stored runs each",
+            summary.rows.iter().map(|row| row.runs).min().unwrap_or(0)
+        ),
+    };
+    let is_plain =
+        named.is_empty() && labels.len() == 1 && all.iter().all(|it| it.group.is_empty());
+    fill(&mut summary, all, (&setup, plan));
+    let is_reverse =
+        |one: &Win, other: &Win| (one.better, one.worse) == (other.worse, other.better);
+    let pair = compared
+        .wins
+        .iter()
+        .find_map(|win| Some([compared.wins.iter().find(|it| is_reverse(win, it))?, win]));
+    if is_plain && summary.trade_off.is_none() {
+        summary.trade_off =
+            pair.map(|pair| pair.map(|win| ranking.columns[win.column].column.metric.to_owned()));
+    }
+    summary.is_about_measures = true;
+    summary
+}
