@@ -1,63 +1,109 @@
-//! What the search is worth: in how many runs each planted bug is found, under each profile of faults.
+//! How many of the built-in planted bugs `synod fuzz PROTOCOL` finds, and whether each kept case passes without its
+//! bug: `cargo run --release -p benches --bin detection --features scenarios/mutants [BUG]…`.
 //!
-//! A table for `docs/validation.md`. Each run has settings of the protocol of its own, drawn around the
-//! defaults. It finds a bug if it breaks one of the properties that the bug is known to break.
+//! Each search has one thread, so the time on the clock is no less than its processor time.
+
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+use std::process::{Command, ExitCode, Stdio};
+use std::time::Instant;
+use std::{env, fs, io};
 
 use rayon::prelude::*;
-use reports::stats::Proportion;
-use scenarios::point::Point;
-use scenarios::scenario::{Overrides, load};
-use sim_core::protocol::Mutant;
-use sim_core::simulation::Entry;
 
-/// The profiles of faults, and none.
-const PROFILES: [&str; 6] = ["", "calm", "chaos", "swarm", "reactive", "liars"];
-/// The runs of each cell.
-const RUNS: u64 = 40;
+/// Set for the processes that are `synod`.
+const CHILD: &str = "SYNOD_BENCH_DETECTION";
+/// The time for each search.
+const LIMIT: &str = "30s";
+/// The settings that enable the feature in which a bug is.
+const FEATURES: [(&str, &str); 3] = [
+    (
+        "Q05",
+        "regions=eu,us nodes=6 copies=6 read_levels={local-quorum='100%'} write_levels={local-quorum='100%'}",
+    ),
+    ("S02", "attack=stolen-key"),
+    ("S08", "attack=borrowed-capability"),
+];
 
-fn main() {
-    println!("| bug | protocol | none | calm | chaos | swarm | reactive | liars |");
-    println!("|---|---|---|---|---|---|---|---|");
-    let bugs = protocols::REGISTRY
-        .iter()
-        .flat_map(|entry| entry.mutants.iter().map(move |mutant| (entry, mutant)));
-    let mut known = Vec::new();
-    for (entry, mutant) in bugs {
-        // A store over a log has the bugs of the log.
-        if known.contains(&mutant.id) {
-            continue;
-        }
-        known.push(mutant.id);
-        let cells: Vec<String> =
-            PROFILES.iter().map(|profile| found(entry, mutant, profile)).collect();
-        println!("| {} | {} | {} |", mutant.id, entry.name, cells.join(" | "));
-    }
+/// What a search found.
+struct Finding {
+    seconds: f64,
+    failure: String,
+    /// Whether the kept case passes without the bug.
+    is_test: bool,
 }
 
-/// In how many runs a bug was found under a profile; a dash if the protocol cannot run so.
-fn found(entry: &Entry, mutant: &Mutant, profile: &str) -> String {
-    let faults = match profile {
-        "" => "fault=[]".to_owned(),
-        profile => format!("fault=[{{ profile = \"{profile}\", until = \"6s\" }}]"),
+fn synod() -> io::Result<Command> {
+    let mut command = Command::new(env::current_exe()?);
+    command.env(CHILD, "1").stderr(Stdio::null());
+    Ok(command)
+}
+
+fn search(protocol: &str, bug: &str, folder: &Path) -> io::Result<Option<Finding>> {
+    let features =
+        FEATURES.iter().filter(|(id, _)| *id == bug).flat_map(|(_, words)| words.split(' '));
+    let mut command = synod()?;
+    command.args(["fuzz", protocol, &format!("mutant={bug}")]).args(features);
+    command.args(["-j1", "--max-time", LIMIT, "-o"]).arg(folder);
+    let (began, mut child) = (Instant::now(), command.stdout(Stdio::piped()).spawn()?);
+    let mut lines = BufReader::new(child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?).lines();
+    let found = lines
+        .by_ref()
+        .map_while(Result::ok)
+        .find_map(|line| Some(line.split_once("Found: ")?.1.split([' ', ':']).next()?.to_owned()));
+    let seconds = began.elapsed().as_secs_f64();
+    lines.for_each(drop);
+    let status = child.wait()?;
+    let Some(failure) = found else {
+        return if status.success() { Ok(None) } else { Err(io::Error::other(status.to_string())) };
     };
-    let set = vec![
-        "horizon=15s".to_owned(),
-        faults,
-        "disk.sync=1ms..5ms".to_owned(),
-        format!("protocol.mutant={}", mutant.id),
-        format!("sweep.draw={}", RUNS - 1),
-    ];
-    let overrides = Overrides { set, ..Overrides::default() };
-    let reference = format!("protocol:{}", entry.name);
-    let Ok((scenarios, _)) = load(&[reference], &overrides, false) else { return "–".to_owned() };
-    let finds = |(seed, point): &(usize, &Point)| {
-        let outcome = point.simulation.run(*seed as u64);
-        outcome.breaches.iter().any(|breach| mutant.breaks.contains(&breach.property))
-    };
-    let points = scenarios[0].points.par_iter().enumerate();
-    let hits = points.filter(finds).count() as u64;
-    match hits {
-        0 => "0".to_owned(),
-        hits => format!("{hits} ({})", Proportion { hits, total: RUNS }.bound()),
+    let kept = fs::read_dir(folder)?.next().ok_or(io::ErrorKind::NotFound)??.path();
+    let text = fs::read_to_string(&kept)?;
+    let fixed: Vec<&str> = text.lines().filter(|line| !line.starts_with("mutant = ")).collect();
+    let file = folder.join("fixed.toml");
+    fs::write(&file, fixed.join("\n"))?;
+    let is_test = synod()?.arg("test").arg(file).current_dir(folder).output()?.status.success();
+    Ok(Some(Finding { seconds, failure, is_test }))
+}
+
+fn main() -> ExitCode {
+    if env::var_os(CHILD).is_some() {
+        return scenarios::main_with(&[protocols::REGISTRY]);
     }
+    let wanted: Vec<String> = env::args().skip(1).collect();
+    let mut bugs: Vec<(&str, &str)> = Vec::new();
+    for entry in protocols::REGISTRY {
+        for mutant in entry.mutants {
+            // A store over a log has the bugs of the log.
+            let is_new = bugs.iter().all(|(_, bug)| *bug != mutant.id);
+            if is_new && (wanted.is_empty() || wanted.iter().any(|id| id == mutant.id)) {
+                bugs.push((entry.name, mutant.id));
+            }
+        }
+    }
+    let folder = env::temp_dir().join(format!("synod-detection-{}", std::process::id()));
+    let row = |(protocol, bug): &(&str, &str)| {
+        let result = search(protocol, bug, &folder.join(bug));
+        let words = match &result {
+            Ok(Some(Finding { seconds, failure, is_test })) => {
+                let test = if *is_test { "" } else { "; its case fails without the bug" };
+                format!("{seconds:4.1} s  {failure}{test}")
+            }
+            Ok(None) => "missed".to_owned(),
+            Err(error) => format!("error: {error}"),
+        };
+        println!("{bug}  {protocol:24} {words}");
+        result.ok().flatten()
+    };
+    let found: Vec<Finding> = bugs.par_iter().with_max_len(1).filter_map(row).collect();
+    let tests = found.iter().filter(|it| it.is_test).count();
+    let quick = found.iter().filter(|it| it.seconds < 1.0).count();
+    println!(
+        "{} of {} found within {LIMIT}, {quick} of them within 1s; {tests} kept cases pass without their bug",
+        found.len(),
+        bugs.len()
+    );
+    println!("the kept cases are in {}", folder.display());
+    let is_met = !bugs.is_empty() && tests == found.len() && found.len() * 10 >= bugs.len() * 9;
+    if is_met { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -7,6 +7,7 @@
 //! ends, and tells who is behind what it said long ago; so neither loss nor reboots change what a
 //! round was.
 
+use sim_core::audit::RestartCheck;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::message::{Forger, Lie};
@@ -128,6 +129,17 @@ pub struct Rounds {
 }
 
 impl Rounds {
+    /// A node that takes part after a restart must repeat its estimates. Under a clock it gives up instead.
+    pub(crate) fn check_restart<P: Refinement>(
+        &self,
+        after: &Self,
+        check: &mut RestartCheck<'_, P>,
+    ) {
+        if !matches!(P::pace(check.config()), Pace::Clock(_)) {
+            check.keeps("estimates", after.said.starts_with(&self.said));
+        }
+    }
+
     /// Its number of each round so far.
     pub fn said(&self) -> &[i64] {
         &self.said

@@ -12,3 +12,9 @@ pub mod epaxos;
 pub mod hotstuff;
 pub mod tendermint;
 pub mod mysticeti;
+
+/// The fewest nodes of which any two groups share a correct one, if fewer than a third are Byzantine. Audits have it
+/// apart from the protocols, whose own sizes they check.
+const fn intersecting_quorum(cluster: sim_core::id::Cluster) -> u32 {
+    (cluster.n + (cluster.n - 1) / 3) / 2 + 1
+}

@@ -20,6 +20,12 @@ pub fn guarded(simulation: &dyn Simulation, seed: u64) -> Outcome {
     shielded(|| simulation.run(seed)).unwrap_or_else(|message| Outcome::panicked(seed, message))
 }
 
+/// The same, with the number of all its events.
+pub fn counted(simulation: &dyn Simulation, seed: u64) -> (Outcome, u64) {
+    shielded(|| simulation.run_counted(seed))
+        .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
+}
+
 /// Calls `run` and turns a panic into its message.
 pub fn shielded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     RUNNING.set(true);

@@ -203,7 +203,7 @@ pub struct FuzzArgs {
     #[command(flatten)]
     /// The scenario.
     pub scenario: ScenarioArgs,
-    /// Events to simulate at the most; a sixth of them for each way.
+    /// Most events that the search simulates; default: as many as take about a minute on two cores.
     #[arg(long, default_value_t = 100_000_000, value_parser = whole)]
     pub events: u64,
     #[command(flatten)]

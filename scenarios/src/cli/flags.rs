@@ -17,9 +17,18 @@ pub(crate) struct Flags {
 // A doc comment here would replace the description of the command.
 #[derive(Args, Default)]
 pub(crate) struct FuzzFlags {
-    /// The first seed, to get other runs than last time.
+    /// Number of the first run; the last line of a search names the one to go on with.
     #[arg(long, default_value_t = 0)]
     pub(crate) seed: u64,
+    /// Search for this long by the clock, e.g. 10m; without --events there is no other limit.
+    #[arg(long, value_name = "TIME")]
+    pub(crate) max_time: Option<sim_core::time::Duration>,
+    /// Folder for kept cases; default: that of the scenario.
+    #[arg(short, long, value_name = "DIR")]
+    pub(crate) out: Option<std::path::PathBuf>,
+    /// Whether `--events` was left out. The released argument has a default, and cannot tell.
+    #[arg(skip)]
+    pub(crate) has_default_budget: bool,
 }
 
 #[derive(Args)]
@@ -34,12 +43,19 @@ impl Flags {
         // The released argument has a default, and lacks the counter.
         let hide = |model: Arg| model.long("released-model").hide(true);
         command
-            .mut_subcommand("fuzz", FuzzFlags::augment_args)
+            .mut_subcommand("fuzz", |fuzz| {
+                FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
+            })
             .mut_subcommand("check", |check| CheckFlags::augment_args(check.mut_arg("model", hide)))
     }
 
     pub(crate) fn of(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let fuzz = matches.subcommand_matches("fuzz").map(FuzzFlags::from_arg_matches);
+        let fuzz = matches.subcommand_matches("fuzz").map(|matches| {
+            let has_default_budget =
+                matches.value_source("events") == Some(clap::parser::ValueSource::DefaultValue);
+            FuzzFlags::from_arg_matches(matches)
+                .map(|flags| FuzzFlags { has_default_budget, ..flags })
+        });
         let check = matches.subcommand_matches("check").map(CheckFlags::from_arg_matches);
         Ok(Self { fuzz: fuzz.transpose()?.unwrap_or_default(), check: check.transpose()? })
     }

@@ -1,56 +1,30 @@
-//! `synod fuzz`: looks for a broken promise in one way after the other, and keeps the smallest case as a test.
+//! `synod fuzz`: searches for a violation within the fault model, and keeps the smallest case as a test.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+mod kept;
 
-use rayon::prelude::*;
-use serde_json::json;
+use std::io::{IsTerminal as _, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
+use self::kept::{Kept, Shelf};
 use super::screen::{self, Screen};
 use crate::cli::flags::FuzzFlags;
 use crate::cli::{Format, FuzzArgs, OverArgs};
-use crate::diagnostic::clean;
+use crate::debug::fuzz::{Budget, Case, Search, Swarm};
+use crate::diagnostic::{clean, clipped};
 use crate::error::Error;
-use crate::guard::guarded;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::shrink::{self, Failure, MOST_TRIES, OTHERS, Task, regression_test, sentence};
-use crate::terminal::{Terminal, plural, wrapped};
+use crate::evaluate::{verdict_code, worst};
+use crate::point::{self, at};
+use crate::scenario::{self, Overrides};
+use crate::shrink::{self, MOST_TRIES, OTHERS, Shrunk, Task, regression_test, sentence};
+use crate::stopwatch::Stopwatch;
+use crate::terminal::{Terminal, plural};
 
-/// The ways, with what each lays over the scenario; `{end}` is a third of its horizon.
-const WAYS: [(&str, &[&str]); 6] = [
-    ("as the scenario is", &[]),
-    ("delays that differ", &["network.latency=500us..80ms", "network.fifo=false"]),
-    ("faults of all kinds", &["append.fault=[{ profile = \"chaos\", until = \"{end}\" }]"]),
-    ("faults at chosen moments", &["append.fault=[{ profile = \"reactive\", until = \"{end}\" }]"]),
-    (
-        "drawn settings",
-        &["append.fault=[{ profile = \"swarm\", until = \"{end}\" }]", "sweep.draw=20"],
-    ),
-    ("liars", &["append.fault=[{ profile = \"liars\", until = \"{end}\" }]"]),
-];
-
-/// Tries for the smallest case of a program, whose runs take long.
-const FEW_TRIES: u64 = 60;
-
-/// Runs that are made before anybody looks at them, so that the result does not depend on the threads.
-const AT_ONCE: u64 = 32;
-
-/// A run that failed, and how it was found.
-struct Found {
-    way: &'static str,
-    scenario: Scenario,
-    point: usize,
-    seed: u64,
-    outcome: Outcome,
-}
-
-/// What was tried.
-#[derive(Default)]
-struct Effort {
-    runs: u64,
-    events: u64,
-}
+/// The work of a search and of shrinking, in events of Raft: about a minute and about 20 s on two cores.
+const SEARCH: u64 = 240_000_000;
+const SHRINKING: u64 = 40_000_000;
 
 /// Looks for a failure, makes it small, and keeps it beside the scenario.
 ///
@@ -66,159 +40,291 @@ pub(crate) fn fuzz_with(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = crate::pool::pool(jobs)?;
-    let mut effort = Effort::default();
-    let found = threads.install(|| search(args, flags.seed, &mut effort, terminal))?;
-    let Effort { runs, events } = effort;
-    let Some(found) = found else {
-        let said = format!(
-            "No violation within the fault model in {runs} runs with {events} events. That proves nothing; \
-             --events allows more."
-        );
-        if format == Format::Json {
-            terminal.document(&json!({
-                "schema": "synod.fuzz/1", "runs": runs, "events": events, "failure": null, "exit_code": 0,
-            }))?;
-            return Ok(0);
-        }
-        wrapped(&said, "", screen::WIDTH).iter().try_for_each(|line| terminal.line(line))?;
-        return Ok(0);
+    let OverArgs { set, profile } = args.scenario.over.clone();
+    let (overrides, names) =
+        (Overrides { set, over: Vec::new(), profile }, [args.scenario.scenario.clone()]);
+    let scenario = scenario::load(&names, &overrides, Terminal::colours_errors())?.0.pop();
+    let scenario = scenario
+        .filter(|it| !it.points.is_empty())
+        .ok_or_else(|| Error::Internal("a scenario without points".into()))?;
+    super::announce(&scenario, terminal);
+    super::repeatable(&scenario.points[0])?;
+    let pool = crate::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
+    let (stopped, swarm) = (super::threads::interruption(), Swarm::new(&scenario));
+    let shelf = Shelf::new(&scenario, flags.out.as_deref());
+    let kept = shelf.failing();
+    let budget = match (flags.has_default_budget, flags.max_time) {
+        (false, _) => Budget::Events(args.events),
+        (true, None) => Budget::Work(SEARCH),
+        (true, Some(_)) => Budget::Work(u64::MAX),
     };
-    let point = &found.scenario.points[found.point];
-    let task = Task {
-        point,
-        seed: found.seed,
-        others: OTHERS,
-        most_tries: (MOST_TRIES / point.simulation.slowness()).max(FEW_TRIES),
-        limits: Vec::new(),
-    };
-    let shrunk =
-        shrink::on_threads_until(&task, jobs, &|_, _| {}, &super::threads::interruption())?;
-    let shrunk = shrunk.map_err(|_| Error::Internal("a failing run did not fail again".into()))?;
-    let text = regression_test(point, found.seed, &shrunk, None);
-    let reason = clean(&shrunk.failure.reason);
-    let file = keep(&found.scenario, &reason, &text)?;
-    let code = crate::evaluate::verdict_code(shrunk.failure.verdict);
-    let witness = found.outcome.first_violation().map(|breach| clean(&breach.witness));
-    if format == Format::Json {
-        terminal.document(&json!({
-            "schema": "synod.fuzz/1", "runs": runs, "events": events, "way": found.way, "failure": reason,
-            "witness": witness, "file": file, "exit_code": code,
-        }))?;
-        return Ok(code);
+    let mut search =
+        Search::new(&swarm, flags.seed, budget, scenario.points[0].simulation.event_cost());
+    search.skipped.extend(kept.iter().map(|it| (it.reason.clone(), 0)));
+    let found = pool.install(|| run(&mut search, flags, &stopped, terminal));
+    let codes = kept.iter().filter(|it| !it.is_known).map(|it| verdict_code(it.verdict));
+    let is_cut = found.is_none() && stopped.load(Ordering::Relaxed);
+    let code = worst(
+        codes
+            .chain(found.iter().map(|(_, it)| verdict_code(it.verdict)))
+            .chain(is_cut.then_some(5)),
+    );
+    let mut document = json!({
+        "schema": "synod.fuzz/1", "runs": search.runs, "events": search.events, "failure": null, "exit_code": code,
+        "next_seed": search.next, "within_fault_model": search.within_model, "marks": search.marks, "checked": search.checked,
+        "skipped": Vec::from_iter(kept.iter().map(|it| json!({
+            "failure": it.reason, "file": it.file, "known": it.is_known, "runs": search.skipped[&it.reason],
+        }))),
+    });
+    let is_human = format != Format::Json;
+    let mut saved = Ok(());
+    if let Some((case, outcome)) = &found {
+        let finding =
+            Finding { case, outcome, base: swarm.base(case), runs: search.runs, is_human };
+        saved = pool.install(|| finding.keep(&shelf, &mut document, &stopped, terminal));
     }
-    let ending = plural(runs);
+    if !is_human {
+        terminal.document(&document)?;
+        return saved.map(|()| code);
+    }
+    summary(&search, &kept, found.is_some()).print(terminal)?;
+    let words = terminal
+        .plain_words()
+        .map_or_else(|| screen::typed(names.iter(), &overrides), str::to_owned);
+    let mut again = format!("fuzz {words} --seed {}", search.next);
+    again.extend(
+        flags.out.iter().map(|out| format!(" -o {}", super::quoted(&out.to_string_lossy()))),
+    );
+    again.extend((!flags.has_default_budget).then(|| format!(" --events {}", args.events)));
+    again.extend(flags.max_time.map(|time| format!(" --max-time {time}")));
+    screen::next(&again, terminal)?;
+    saved.map(|()| code)
+}
+
+/// Searches until something is found, or a limit is reached.
+fn run(
+    search: &mut Search<'_>,
+    flags: &FuzzFlags,
+    stopped: &AtomicBool,
+    terminal: &Terminal,
+) -> Option<(Case, Outcome)> {
+    let (watch, is_live) =
+        (Stopwatch::start(), std::io::stderr().is_terminal() && !terminal.is_quiet());
+    let by_clock =
+        || flags.max_time.map_or(0, |most| (100.0 * watch.millis() / most.as_millis_f64()) as u64);
+    let (mut found, mut shown) = (None, 0);
+    loop {
+        let progress = search.progress().max(by_clock());
+        if found.is_some() || progress >= 100 || stopped.load(Ordering::Relaxed) {
+            break;
+        }
+        let line = || format!("{progress:3} %  {} runs · {}", search.runs, marks(search));
+        if is_live {
+            let _ = write!(std::io::stderr(), "\r{}\u{1b}[K", terminal.fit(&line()));
+        } else if progress / 20 > shown {
+            shown = progress / 20;
+            terminal.note(&line());
+        }
+        found = search.step();
+    }
+    if is_live {
+        let _ = write!(std::io::stderr(), "\r\u{1b}[K");
+    }
+    found
+}
+
+fn marks(search: &Search<'_>) -> String {
+    format!(
+        "{} of {} coverage marks",
+        search.marks.values().filter(|is| **is).count(),
+        search.marks.len()
+    )
+}
+
+/// What was tried, and which failures were skipped.
+fn summary(search: &Search<'_>, kept: &[Kept], has_found: bool) -> Screen {
     let mut screen = Screen::default();
-    screen.say("✗", &format!("Found: {reason} is violated ({}; {runs} run{ending}).", found.way));
-    witness.iter().for_each(|witness| screen.say(" ", witness));
-    let (before, after) = (&shrunk.before, &shrunk.after);
-    screen.say(
-        " ",
-        &format!(
-            "Minimal reproduction: {}; {} requests, {} events (of {}).",
-            sentence(after),
+    for Kept { reason, file, is_known, .. } in kept {
+        let (mark, word) = if *is_known { ("!", "FAIL (known)") } else { ("✗", "FAIL") };
+        let count = search.skipped[reason];
+        let text = format!(
+            "{word}: {} shows that {} is violated; {count} such run{} skipped.",
+            file.display(),
+            clean(reason),
+            plural(count)
+        );
+        screen.say(mark, &text);
+    }
+    if has_found {
+        return screen;
+    }
+    let (other, Search { runs, events, within_model, .. }) =
+        (if kept.is_empty() { "" } else { " other" }, search);
+    let text = format!(
+        "No{other} violation in {runs} run{} ({events} events), {within_model} of them within the fault model.",
+        plural(*runs)
+    );
+    screen.say(if kept.is_empty() && *runs > 0 { "✓" } else { " " }, &text);
+    let missed: Vec<&str> =
+        search.marks.iter().filter(|(_, is)| !**is).map(|(mark, _)| *mark).collect();
+    let but =
+        if missed.is_empty() { String::new() } else { format!(", but not {}", missed.join(", ")) };
+    screen.say(" ", &format!("That proves nothing. Reached {}{but}.", marks(search)));
+    let unchecked: Vec<&str> =
+        search.checked.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| *name).collect();
+    if !unchecked.is_empty() {
+        screen.say(" ", &format!("Never checked: {}.", unchecked.join(", ")));
+    }
+    screen
+}
+
+/// A run that failed.
+struct Finding<'a> {
+    case: &'a Case,
+    outcome: &'a Outcome,
+    /// The settings of the scenario.
+    base: &'a Json,
+    runs: u64,
+    is_human: bool,
+}
+
+impl Finding<'_> {
+    /// Says and saves it at once, and then shrinks it.
+    fn keep(
+        &self,
+        shelf: &Shelf,
+        document: &mut Json,
+        stopped: &AtomicBool,
+        terminal: &mut Terminal,
+    ) -> Result<(), Error> {
+        let Case { point, seed, way, .. } = self.case;
+        let shrink = |work: u64| {
+            let task = Task {
+                point,
+                seed: *seed,
+                others: OTHERS,
+                most_tries: MOST_TRIES,
+                limits: Vec::new(),
+            };
+            shrink::for_a_test(&task, work, stopped)
+                .map_err(|_| Error::Internal("a failing run did not fail again".into()))
+        };
+        let whole = shrink(0)?;
+        let reason = clean(&whole.failure.reason);
+        let witness = self.outcome.first_violation().map(|breach| clean(&breach.witness));
+        if self.is_human {
+            let mut screen = Screen::default();
+            let what = if witness.is_some() {
+                format!("{reason} is violated")
+            } else {
+                format!("panic: {}", clean(&self.outcome.reason))
+            };
+            screen.say(
+                "✗",
+                &format!(
+                    "Found: {what} (seed {seed}, after {} run{}).",
+                    self.runs,
+                    plural(self.runs)
+                ),
+            );
+            witness.iter().for_each(|witness| screen.say(" ", &clipped(witness, 300)));
+            screen.print(terminal)?;
+        }
+        let file = shelf.add(&reason, &regression_test(point, *seed, &whole, None));
+        if let (Ok(file), true) = (&file, self.is_human) {
+            terminal.exact(&format!(
+                "kept     {}, a test that fails until this is fixed",
+                super::quoted(&file.to_string_lossy())
+            ))?;
+        }
+        terminal.note("shrinking it; Ctrl-C keeps the smallest case so far");
+        let shrunk = shrink(SHRINKING)?;
+        let (text, settings) = (regression_test(point, *seed, &shrunk, None), self.needed(&shrunk));
+        let file = file.and_then(|file| {
+            crate::text_file::write(&file, crate::program::kept_in(&file, &text)).map(|()| file)
+        });
+        for (key, value) in [
+            ("way", json!(way)),
+            ("failure", json!(reason)),
+            ("witness", json!(witness)),
+            ("file", json!(file.as_ref().ok())),
+            ("seed", json!(seed)),
+            ("settings", json!(settings)),
+            ("document", json!(text)),
+        ] {
+            document[key] = value;
+        }
+        if self.is_human {
+            self.explain(&shrunk, &settings, terminal)?;
+            match &file {
+                Ok(file) => terminal.exact(&format!(
+                    "trace    {} trace {}",
+                    crate::registry::program(),
+                    super::quoted(&file.to_string_lossy())
+                ))?,
+                // That took long to find.
+                Err(_) => {
+                    terminal.exact(&text)?;
+                    terminal.note("the case above could not be saved; -o DIR names another folder");
+                }
+            }
+        }
+        file.map(drop)
+    }
+
+    /// The drawn settings that the smallest case still has.
+    fn needed(&self, shrunk: &Shrunk) -> Vec<String> {
+        let Ok(small) = point::build("", point::settings(&shrunk.after.document), Vec::new())
+        else {
+            return Vec::new();
+        };
+        let (resolved, original) = (small.resolved(), self.case.point.resolved());
+        let is_needed = |path: &&String| {
+            at(&shrunk.after.document, path).is_some()
+                && at(&resolved, path) != at(self.base, path)
+                && at(&original, path) != at(self.base, path)
+        };
+        let word = |path: &String| {
+            Some(format!(
+                "{}={}",
+                crate::label::key(&small, path),
+                point::text(at(&resolved, path)?)
+            ))
+        };
+        let mut words: Vec<String> =
+            self.case.drawn.iter().filter(is_needed).filter_map(word).collect();
+        words.sort();
+        words.dedup();
+        words
+    }
+
+    /// Prints the smallest case, and how its run comes to fail.
+    fn explain(
+        &self,
+        Shrunk { before, after, .. }: &Shrunk,
+        settings: &[String],
+        terminal: &mut Terminal,
+    ) -> Result<(), Error> {
+        let mut screen = Screen::default();
+        let size = format!(
+            "{} request{}, {} events (of {})",
             after.operations,
+            plural(after.operations),
             after.events,
             before.events
-        ),
-    );
-    screen.print(terminal)?;
-    let name = super::quoted(&file.to_string_lossy());
-    terminal.exact(&format!("\nkept     {name}, a test that fails until this is fixed"))?;
-    screen::next(&format!("trace {name}"), terminal)?;
-    Ok(code)
-}
-
-/// Tries each way with an equal share of the events, and stops at the first failure.
-fn search(
-    args: &FuzzArgs,
-    first_seed: u64,
-    effort: &mut Effort,
-    terminal: &Terminal,
-) -> Result<Option<Found>, Error> {
-    let OverArgs { set, profile } = args.scenario.over.clone();
-    let load = |more: &[String]| {
-        let set = [&set[..], more].concat();
-        let overrides = Overrides { set, over: Vec::new(), profile: profile.clone() };
-        let name = [args.scenario.scenario.clone()];
-        scenario::load(&name, &overrides, Terminal::colours_errors())
-            .map(|(mut read, _)| read.pop())
-    };
-    let plain = load(&[])?.filter(|scenario| !scenario.points.is_empty());
-    let plain = plain.ok_or_else(|| Error::Internal("a scenario without points".into()))?;
-    super::announce(&plain, terminal);
-    super::repeatable(&plain.points[0])?;
-    let end = plain.points[0].simulation.setup().horizon.as_nanos() / 3;
-    let share = args.events / WAYS.len() as u64 / plain.points[0].simulation.slowness();
-    for (way, laid) in WAYS {
-        let laid: Vec<String> =
-            laid.iter().map(|it| it.replace("{end}", &format!("{}us", end / 1_000))).collect();
-        // A protocol may refuse what a way asks for.
-        let Ok(Some(scenario)) = load(&laid) else {
-            terminal.note(&format!("  {way}: not for this scenario"));
-            continue;
+        );
+        screen.say(" ", &format!("Minimal reproduction: {}; {size}.", sentence(after)));
+        if !settings.is_empty() {
+            screen.say(" ", &format!("Drawn settings that it needs: {}.", settings.join(" ")));
+        }
+        terminal.line("")?;
+        screen.print(terminal)?;
+        terminal.line("")?;
+        let Ok(point) = point::build("", point::settings(&after.document), Vec::new()) else {
+            return Ok(());
         };
-        let before = effort.events;
-        let found = one_way(&scenario, first_seed, share, effort);
-        terminal.note(&format!("  {way}: {} events", effort.events - before));
-        if let Some((point, seed, outcome)) = found {
-            return Ok(Some(Found { way, scenario, point, seed, outcome }));
-        }
+        let (outcome, trace) = crate::reproduce::traced(&point, after.seed)?;
+        screen::story::told(&point, &outcome, &trace.steps).0.print(terminal)?;
+        terminal.line("")
     }
-    Ok(None)
-}
-
-/// The first run that breaks a promise within its assumptions: its point, its seed, and what it showed.
-fn one_way(
-    scenario: &Scenario,
-    first_seed: u64,
-    share: u64,
-    effort: &mut Effort,
-) -> Option<(usize, u64, Outcome)> {
-    let (points, most) = (scenario.points.len() as u64, effort.events + share);
-    let mut next = 0;
-    while effort.events < most {
-        let runs = (next..next + AT_ONCE).into_par_iter().map(|run| {
-            let (point, seed) = ((run % points) as usize, first_seed.wrapping_add(run / points));
-            (point, seed, guarded(scenario.points[point].simulation.as_ref(), seed))
-        });
-        let runs: Vec<_> = runs.collect();
-        next += AT_ONCE;
-        effort.runs += AT_ONCE;
-        effort.events += runs.iter().map(|(.., outcome)| outcome.events.max(1)).sum::<u64>();
-        let fails = |(.., outcome): &(usize, u64, Outcome)| {
-            Failure::of(outcome).is_some_and(|failure| failure.assumptions_held)
-        };
-        if let Some(found) = runs.into_iter().find(fails) {
-            return Some(found);
-        }
-    }
-    None
-}
-
-/// Writes the case beside the scenario, under a name that is free.
-fn keep(scenario: &Scenario, reason: &str, text: &str) -> Result<PathBuf, Error> {
-    let file = Path::new(&scenario.shown);
-    let folder =
-        if file.is_file() { file.parent().unwrap_or(Path::new("")) } else { Path::new("") };
-    let stem = format!("{}-{reason}", clean(&scenario.name));
-    let stem = stem.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '_', "-");
-    let names = (1..).map(|copy| match copy {
-        1 => folder.join(format!("{stem}.toml")),
-        copy => folder.join(format!("{stem}-{copy}.toml")),
-    });
-    for name in names {
-        match fs::File::create_new(&name) {
-            Ok(_) => {
-                return fs::write(&name, crate::program::kept_in(&name, text))
-                    .map(|()| name.clone())
-                    .inspect_err(|_| _ = fs::remove_file(&name))
-                    .map_err(Error::io("write", &name));
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {}
-            Err(error) => return Err(Error::io("write", &name)(error)),
-        }
-    }
-    Err(Error::Internal("no name is free".into()))
 }

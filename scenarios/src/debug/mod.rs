@@ -5,3 +5,4 @@ pub(crate) mod reproduce;
 pub mod shrink;
 pub mod explore;
 pub mod export;
+pub(crate) mod fuzz;

@@ -49,7 +49,9 @@ impl Standing {
         let given_up = first.map(|point| {
             let (mut checked, promise) =
                 (point.simulation.setup().check.clone(), point.simulation.contract().promise);
-            checked.retain(|property| !promise.includes(property));
+            checked.retain(|property| {
+                !promise.includes(property) && !sim_core::audit::AUDITS.contains(&property.as_str())
+            });
             checked
         });
         let (is_unsafe, stalled) =

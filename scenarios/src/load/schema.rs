@@ -331,7 +331,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "check": {
             "type": "array",
             "items": { "type": "string" },
-            "description": "Properties that are checked whether the protocol guarantees them or not; those of which something is expected always are.",
+            "description": "Properties that are checked whether the protocol guarantees them or not; those of which something is expected always are. The audits survives_restart and justified_steps run only if they are named.",
         },
         "corrections": section(
             generator.subschema_for::<Vec<Correction>>(),

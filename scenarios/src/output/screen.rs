@@ -3,6 +3,7 @@
 mod assumed;
 mod setup;
 pub(crate) mod run;
+mod stall;
 pub(crate) mod story;
 pub(crate) mod table;
 pub(crate) mod sweep;

@@ -16,6 +16,7 @@ mod durable;
 mod explore;
 mod failures;
 mod files;
+mod fuzz;
 mod histories;
 mod hostile;
 mod judged;

@@ -128,24 +128,3 @@ fn a_run_in_which_nobody_is_answered_is_shrunk_to_one_that_stalls() {
     desk.synod(&["test", "s.toml"]).exits(11);
     desk.synod(&["test", "s.toml", "known=silent"]).exits(0);
 }
-
-#[test]
-fn fuzzing_keeps_a_test_that_fails_until_the_bug_is_mended() {
-    let desk = Desk::new("fuzz");
-    let store = "horizon = \"10s\"\nallow_unsafe = true\n[protocol]\nkind = \"quorum-store\"\nnodes = 3\n\
-                 read_quorum = 1\nwrite_quorum = 1\nclaim = \"regularity\"\n[workload]\nrate = \"50/s\"\nkeys = 2\n";
-    desk.put("store.toml", store);
-    let fuzz = ["fuzz", "store.toml", "--events", "3000000"];
-    let said = desk.synod(&fuzz).exits(10);
-    assert!(said.out.starts_with("✗ Found: regularity is violated"), "{}", said.out);
-    let kept = desk.text("store-regularity.toml");
-    desk.synod(&["test", "store-regularity.toml"]).exits(10);
-    let mended = ["--set", "protocol.read_quorum=2", "--set", "protocol.write_quorum=2"];
-    desk.synod(&[&["test", "store-regularity.toml"][..], &mended].concat()).exits(0);
-    // A second bug of that name takes no file's place.
-    desk.synod(&fuzz).exits(10);
-    assert_eq!(desk.text("store-regularity.toml"), kept);
-    assert_eq!(desk.text("store-regularity-2.toml"), kept);
-    let said = desk.synod(&["fuzz", "voting", "--events", "200000"]).exits(0);
-    assert!(said.out.contains("No violation"), "{}", said.out);
-}

@@ -10,6 +10,7 @@ use crate::checking::checker::{Class, End, Violation};
 use crate::checking::gauge::Totals;
 use crate::checking::gauge::{Metric, Reading, Traffic};
 use crate::checking::obligations::{Answers, Counts};
+use crate::interface::audit::Audited;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
@@ -145,6 +146,18 @@ pub(crate) struct Call<'a> {
     pub(crate) actions: &'a mut Vec<Action>,
 }
 
+/// A step whose actions are still to be performed.
+pub(crate) struct MadeStep<'a> {
+    pub(crate) instance: InstanceId,
+    pub(crate) node: NodeId,
+    pub(crate) cluster: Cluster,
+    pub(crate) actions: &'a [Action],
+    /// The nodes whose states say nothing.
+    pub(crate) untrusted: &'a NodeSet,
+    /// The nodes that it has heard of since an operation was first requested.
+    pub(crate) heard: &'a dyn Fn(OpId) -> NodeSet,
+}
+
 /// When and where the application saw something.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Moment {
@@ -201,6 +214,7 @@ pub(crate) struct Facts {
     pub(crate) properties: &'static [&'static str],
     /// Whether a monitor wants to see the states of nodes.
     pub(crate) is_monitored: bool,
+    pub(crate) formats_disk: bool,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,
@@ -350,6 +364,15 @@ pub(crate) trait ErasedProtocol {
         node: NodeId,
         life: Incarnation,
     ) -> Option<Box<Violation>>;
+    /// Compares an instance with a copy that boots from these records.
+    fn check_restart(&self, disk: &[Stored<RecordId>], call: &Call<'_>) -> Audited;
+
+    /// Remembers what [`check_step`](Self::check_step) needs of an instance before it handles an input.
+    fn begin_step(&mut self, instance: InstanceId, input: &Input);
+
+    /// Checks the step that was begun.
+    fn check_step(&mut self, step: &MadeStep<'_>) -> Audited;
+
     /// Reads states and messages that are needed soon, so that they come into the caches together.
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32;
 

@@ -17,6 +17,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::checking::checker::Monitor;
 use crate::checking::history::Entry;
 use crate::checking::report::Section;
+use crate::interface::audit::{RestartCheck, StepCheck};
 use crate::interface::coverage::CoverageMark;
 use crate::interface::message::{Message, Record};
 use crate::interface::problem::{Problem, Promise};
@@ -104,6 +105,14 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Whether each round that a node announces is another call of its agent's model.
     const THINKS_EACH_ROUND: bool = false;
 
+    /// Whether an operator formats the disks before a cluster starts, so that no crash loses what a node writes in its
+    /// first boot. For a protocol that takes an empty disk for a lost one.
+    const FORMATS_DISK: bool = false;
+
+    /// How many times the processor time of an event of Raft one of its events takes, roughly. `synod fuzz` divides
+    /// its default budgets by it.
+    const EVENT_COST: u32 = 1;
+
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
     /// Returns the contract for a workload, where requests ask for other guarantees than the
@@ -177,6 +186,19 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     }
     /// Reports the numbers of [`Self::RISING`] as they are now.
     fn rising(&self, _readings: &mut Readings<'_>) {}
+    /// Says what must survive a restart: the votes, acknowledgements and answers that the node has given. Under the
+    /// audit `survives_restart` it is called at drawn moments at which all writes of the node are synced.
+    fn check_restart(&self, _check: &mut RestartCheck<'_, Self>) {}
+
+    /// Says what must justify the step that led to this state. Under the audit `justified_steps` it is called after
+    /// each handler but [`boot`](Self::boot).
+    fn check_step(&self, _step: &mut StepCheck<'_, Self>) {}
+
+    /// Returns a copy of the state, if [`check_step`](Self::check_step) needs that before the step.
+    fn copy_before_step(&self) -> Option<Self> {
+        None
+    }
+
     /// Returns the monitor of the protocol's invariants, for one run.
     fn monitor(config: &Self::Config, cluster: Cluster) -> Self::Monitor;
 

@@ -14,15 +14,17 @@ use crate::environment::experiment::Experiment;
 use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
+use crate::interface::audit::{Answered, Audited, RestartCheck, StepCheck};
 use crate::interface::erased::{
-    Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input, MessageId,
-    RecordId, Subject,
+    Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input,
+    MadeStep, MessageId, RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
-use crate::interface::problem::{Problem, Promise};
+use crate::interface::problem::{Answer, Problem, Promise};
 use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::rising::RisingWatch;
+use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
 use crate::values::extras::Extras;
@@ -44,6 +46,9 @@ pub(crate) struct ProtocolHost<'a, P: Protocol> {
     pub(crate) application: ProblemApplication<P::Problem>,
     monitor: Option<P::Monitor>,
     rising: RisingWatch,
+    /// Under an audit: the state before the step at hand, and the message that it handles.
+    before: Option<Box<P>>,
+    received: Option<Box<(NodeId, P::Message)>>,
 }
 
 /// The settings with which an instance runs.
@@ -180,6 +185,8 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
             application,
             monitor,
             rising: RisingWatch::default(),
+            before: None,
+            received: None,
         }
     }
 
@@ -213,6 +220,17 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         })
     }
 
+    /// The records of a disk.
+    fn read(&self, instance: InstanceId, disk: &[Stored<RecordId>]) -> Vec<Stored<P::Record>> {
+        let read = |stored: &Stored<RecordId>| match *stored {
+            Stored::Damaged => Stored::Damaged,
+            Stored::Intact(record) => {
+                Stored::Intact(self.stores.records.get(instance, record).clone())
+            }
+        };
+        disk.iter().map(read).collect()
+    }
+
     pub(crate) fn state(&self, instance: InstanceId) -> Option<&P> {
         self.states.get(instance.index())?.as_ref()
     }
@@ -234,6 +252,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
+            formats_disk: P::FORMATS_DISK,
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
@@ -252,13 +271,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {
         let instance = call.instance;
-        let read = |stored: &Stored<RecordId>| match *stored {
-            Stored::Damaged => Stored::Damaged,
-            Stored::Intact(record) => {
-                Stored::Intact(self.stores.records.get(instance, record).clone())
-            }
-        };
-        let disk: Vec<_> = disk.iter().map(read).collect();
+        let disk = self.read(instance, disk);
         let Self { config, deployed, versions, stores, application, .. } = self;
         let indications = &mut application.indications;
         let config = settings_of(&**config, deployed, versions, instance);
@@ -322,6 +335,86 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             return self.monitor_numbers(instance, node, life);
         }
         if monitor.has_seen(node, life, state) { None } else { observe(monitor, node, life, state) }
+    }
+
+    fn check_restart(&self, disk: &[Stored<RecordId>], call: &Call<'_>) -> Audited {
+        let Call { common, instance, me, now, clock, sway, written, needed, .. } = *call;
+        let config = settings_of(&*self.config, &self.deployed, &self.versions, instance);
+        let mut boot = || {
+            let (random, actions) = (&mut call.random.clone(), &mut Vec::new());
+            let call = &mut Call {
+                common,
+                instance,
+                me,
+                now,
+                clock,
+                sway,
+                random,
+                written,
+                needed,
+                actions,
+            };
+            let (stores, indications) = (&mut Stores::new(), &mut Store::new());
+            P::boot(&self.read(instance, disk), &mut Context { call, config, stores, indications })
+        };
+        let mut check =
+            RestartCheck { config, node: me, boot: &mut boot, found: Audited::default() };
+        self.state(instance).into_iter().for_each(|state| state.check_restart(&mut check));
+        check.found
+    }
+
+    fn begin_step(&mut self, instance: InstanceId, input: &Input) {
+        self.before = self.state(instance).and_then(P::copy_before_step).map(Box::new);
+        self.received = match *input {
+            Input::Message(from, message) => {
+                Some(Box::new((from, self.stores.messages.get(message).clone())))
+            }
+            _ => None,
+        };
+    }
+
+    fn check_step(&mut self, made: &MadeStep<'_>) -> Audited {
+        let MadeStep { instance, node, cluster, actions, untrusted, heard } = *made;
+        let (mut sent, mut persisted, mut announced, mut answers) =
+            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for action in actions {
+            match *action {
+                Action::Send { to, message, .. } => {
+                    sent.push((to, self.stores.messages.get(message)))
+                }
+                Action::Persist { record } | Action::Compact { record } => {
+                    persisted.push(self.stores.records.get(instance, record));
+                }
+                Action::Announce(event) => announced.push(event),
+                Action::Indicate { answers: Some(op), slot, .. }
+                    if P::Problem::answer(self.application.indications.get(slot))
+                        == Answer::Done =>
+                {
+                    answers.push(Answered {
+                        op,
+                        request: self.application.clients.request(op),
+                        heard: heard(op),
+                    });
+                }
+                _ => {}
+            }
+        }
+        let mut step = StepCheck {
+            config: settings_of(&*self.config, &self.deployed, &self.versions, instance),
+            cluster,
+            node,
+            before: self.before.as_deref(),
+            received: self.received.as_deref().map(|(from, message)| (*from, message)),
+            sent: &sent,
+            persisted: &persisted,
+            announced: &announced,
+            answers: &answers,
+            states: &self.states,
+            untrusted,
+            found: Audited::default(),
+        };
+        self.state(instance).into_iter().for_each(|state| state.check_step(&mut step));
+        step.found
     }
 
     fn fetch(&self, soon: &[(InstanceId, Option<MessageId>)]) -> u32 {

@@ -47,6 +47,9 @@ impl StepKind {
     }
 }
 
+/// How the step of kind [`StepKind::Lose`] begins in which a crash loses records that were not synced.
+pub const UNSYNCED: &str = "unsynced writes";
+
 /// Sender and receiver of a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ends {

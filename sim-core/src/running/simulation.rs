@@ -41,6 +41,19 @@ const MOST_OPERATION_ERRORS: usize = 3;
 pub trait Simulation: Send + Sync {
     /// Runs the experiment. Never fails or panics: errors are part of the outcome.
     fn run(&self, seed: u64) -> Outcome;
+    /// Runs the experiment, and also returns the number of all its events. [`Outcome::events`] leaves out those after
+    /// the measured part.
+    fn run_counted(&self, seed: u64) -> (Outcome, u64) {
+        let outcome = self.run(seed);
+        let events = outcome.events;
+        (outcome, events)
+    }
+
+    /// Returns how many times the processor time of an event of Raft one of its events takes, roughly.
+    fn event_cost(&self) -> u64 {
+        self.slowness()
+    }
+
     /// Runs the experiment, and also returns the trace.
     fn trace(&self, seed: u64) -> (Outcome, Trace);
     /// Runs the experiment. Returns the states of the nodes that took part in these events, after each.
@@ -305,6 +318,14 @@ macro_rules! simulate {
     () => {
         fn run(&self, seed: u64) -> Outcome {
             runs::run((self.experiment(), &self.extras()), seed)
+        }
+
+        fn run_counted(&self, seed: u64) -> (Outcome, u64) {
+            runs::run_counted((self.experiment(), &self.extras()), seed)
+        }
+
+        fn event_cost(&self) -> u64 {
+            P::EVENT_COST.max(1).into()
         }
 
         fn trace(&self, seed: u64) -> (Outcome, Trace) {

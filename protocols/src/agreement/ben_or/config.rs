@@ -33,6 +33,7 @@ pub enum Coin {
 /// Settings of Ben-Or's protocols.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-features" = [{ "faults": "byzantine", "nodes": 6 }]))]
 pub struct Config {
     /// Fault model.
     pub faults: Faults,

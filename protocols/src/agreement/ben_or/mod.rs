@@ -33,6 +33,7 @@ pub use config::{Coin, Config, Faults, Thresholds};
 pub use message::{Message, Record};
 pub use monitor::{DECISION_CARRIES_OVER, Invariants, ONE_WORD, PROPOSAL_AGREEMENT};
 
+use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -213,6 +214,26 @@ impl Protocol for BenOr {
     #[inline]
     fn rising(&self, readings: &mut Readings<'_>) {
         readings.read(&ROUND, 0, self.round);
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        check.same("decision", &self.decided, &self.decided.and(after.decided));
+        if self.decided.is_none() {
+            check.at_least("round", &self.round, &after.round);
+        }
+        for (round, words) in
+            self.said.iter().filter(|_| after.round == self.round && after.decided.is_none())
+        {
+            let kept = after.said.get(round);
+            check.same(
+                format_args!("report in round {round}"),
+                &Some(words.report),
+                &kept.map(|it| it.report),
+            );
+            let proposal = kept.and_then(|it| words.proposal.and(it.proposal));
+            check.same(format_args!("proposal in round {round}"), &words.proposal, &proposal);
+        }
     }
 
     fn monitor(_: &Config, _: Cluster) -> Invariants {

@@ -36,6 +36,7 @@ pub use monitor::{FAITHFUL_RECORD, Invariants, ONE_RECORD};
 
 use std::sync::Arc;
 
+use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -244,6 +245,16 @@ impl Protocol for ConsensusBuilder {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        if let Some(Ending::Recorded(_)) = self.ended {
+            check.keeps("outcome", self.ended == after.ended);
+        } else if self.ended.is_none() {
+            check.at_least("view", &self.view, &after.view);
+            check.keeps("accepted record", self.kept == after.kept);
+        }
     }
 
     fn monitor(config: &Config, cluster: Cluster) -> Invariants {

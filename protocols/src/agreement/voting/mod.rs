@@ -37,6 +37,7 @@ pub use monitor::{Invariants, ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE, VETO_RES
 pub use record::PIVOT_TRIES;
 pub use vote::{Filling, Vote};
 
+use sim_core::audit::RestartCheck;
 use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -316,6 +317,15 @@ impl Protocol for Voting {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        check.same("ballot", &self.ballot, &after.ballot);
+        if let Some(outcome) = self.outcome {
+            check.same("outcome", &Some(outcome.decided), &after.outcome.map(|it| it.decided));
+        }
+        check.keeps("echoes and readies", self.broadcasts.is_said_in(&after.broadcasts));
     }
 
     fn monitor(config: &Config, cluster: Cluster) -> Invariants {

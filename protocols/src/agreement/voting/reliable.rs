@@ -22,6 +22,14 @@ pub(super) struct Broadcasts {
 }
 
 impl Broadcasts {
+    /// Whether `other` has said all that was said here.
+    pub(super) fn is_said_in(&self, other: &Self) -> bool {
+        let has = |voter: &NodeId, (step, vote)| {
+            other.slots.get(voter).and_then(|it| it.said(step)) == Some(vote)
+        };
+        self.slots.iter().all(|(voter, slot)| slot.words().all(|word| has(voter, word)))
+    }
+
     /// Takes up what an earlier life of `me` said.
     pub(super) fn restore(&mut self, me: NodeId, step: Step, voter: NodeId, vote: Vote) {
         let slot = self.slots.entry(voter).or_default();

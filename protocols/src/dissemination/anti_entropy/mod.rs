@@ -21,6 +21,7 @@ pub use config::{Collect, Config, Exchange};
 pub use message::{Message, Question, Record, Reply};
 pub use state::{Hashes, Version};
 
+use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -75,13 +76,22 @@ impl Protocol for AntiEntropy {
     type Monitor = NoInvariants;
 
     fn contract(config: &Config, cluster: Cluster) -> Contract {
-        let mut promise = vec![VALIDITY, NO_RESURRECTION];
+        let mut promise = vec![VALIDITY];
+        // Partners are drawn, so a deletion takes some exchanges to reach everybody.
+        if config.collect != Collect::Age || config.collect_after >= config.period * 10 {
+            promise.push(NO_RESURRECTION);
+        }
         // Whoever is away for longer than a tombstone is kept never hears of what was deleted.
         if config.collect != Collect::Age {
             promise.push(CONVERGENCE);
         }
         let stay = Assumptions::CRASH_RECOVERY;
-        let always = Assumptions { faulty: 0, synchrony: Some(config.collect_after), ..stay };
+        let always = Assumptions {
+            faulty: 0,
+            synchrony: Some(config.collect_after),
+            clock_drift: Some(sim_core::rng::Ratio::new(1, 10)),
+            ..stay
+        };
         // Nobody may be away for as long as a tombstone is kept that goes by its age.
         let safety = if config.collect == Collect::Age { always } else { stay };
         Contract {
@@ -172,6 +182,18 @@ impl Protocol for AntiEntropy {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        for (key, entry) in &self.state.entries {
+            let kept = after.state.entries.get(key).map(|it| (it.version, it.deleted));
+            check.same(
+                format_args!("version of key {key:?}"),
+                &Some((entry.version, entry.deleted)),
+                &kept,
+            );
+        }
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

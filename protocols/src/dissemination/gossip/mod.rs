@@ -25,6 +25,7 @@ pub use message::{Message, Record};
 pub use monitor::{HOP_BOUND, Invariants, MEMORY_BOUND};
 pub use topology::{Links, Topology};
 
+use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -159,6 +160,17 @@ impl Protocol for Gossip {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        // Only the node that a client told has acknowledged a rumour.
+        let after = check.restarted();
+        for item in self.known.items().filter(|item| item.hops == 0) {
+            check.keeps(
+                format_args!("rumour {}", item.rumour),
+                after.known.get(item.rumour).is_some(),
+            );
+        }
     }
 
     fn monitor(config: &Config, _: Cluster) -> Invariants {

@@ -20,6 +20,7 @@ pub enum Push {
 /// Settings of Plumtree and HyParView.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-features" = [{ "active_view": 2, "nodes": 6 }, { "nodes": 12 }]))]
 pub struct Config {
     /// Way in which rumours travel over the overlay.
     pub push: Push,

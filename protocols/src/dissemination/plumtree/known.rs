@@ -22,6 +22,14 @@ pub(super) struct Known {
 }
 
 impl Known {
+    /// The rumours that came from this node first.
+    pub(super) fn told_by(&self, node: NodeId) -> impl Iterator<Item = OpId> + '_ {
+        self.sources
+            .iter()
+            .filter(move |(_, source)| source.from == node)
+            .map(|(rumour, _)| *rumour)
+    }
+
     pub(super) fn len(&self) -> u32 {
         self.order.len() as u32
     }

@@ -29,6 +29,7 @@ pub use config::{Config, Push};
 pub use message::{LinkNumber, Message, Name};
 pub use monitor::{Invariants, LINKS_MUTUAL, SILENT_DROPPED, VIEWS_BOUNDED};
 
+use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -214,6 +215,14 @@ impl Protocol for Plumtree {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        // Only the node that a client told has acknowledged a rumour.
+        let (after, me) = (check.restarted(), check.node());
+        for rumour in self.known.told_by(me) {
+            check.keeps(format_args!("rumour {rumour}"), after.known.source(rumour).is_some());
+        }
     }
 
     fn monitor(config: &Config, _: Cluster) -> Invariants {

@@ -20,6 +20,7 @@ mod tests;
 pub use config::Config;
 pub use monitor::{CONTRACTION, Invariants, ROUND_HULL};
 
+use sim_core::audit::RestartCheck;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
@@ -125,6 +126,11 @@ impl Protocol for ApproximateAgreement {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        self.rounds.check_restart(&after.rounds, check);
     }
 
     fn monitor(config: &Config, cluster: Cluster) -> Invariants {

@@ -14,6 +14,7 @@ mod tests;
 
 pub use config::{Config, Topology};
 
+use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -81,6 +82,11 @@ impl Protocol for DeGroot {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        self.rounds.check_restart(&after.rounds, check);
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

@@ -20,6 +20,7 @@ mod tests;
 pub use config::Config;
 pub use message::{Message, Record};
 
+use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -147,6 +148,12 @@ impl Protocol for Delphi {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let after = check.restarted();
+        check.keeps("estimates", after.said.starts_with(&self.said));
+        check.keeps("closed rounds", after.closed.starts_with(&self.closed));
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

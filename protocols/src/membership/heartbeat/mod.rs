@@ -14,6 +14,7 @@ mod tests;
 pub use config::{Config, Detector, Model};
 pub use message::{Message, Record};
 
+use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -164,6 +165,13 @@ impl Protocol for Heartbeat {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        // Heartbeats of a new life must be newer than all before.
+        let after = check.restarted();
+        check.same("membership", &self.is_member, &after.is_member);
+        check.at_least("next life", &(self.life + u64::from(self.is_member)), &after.life);
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

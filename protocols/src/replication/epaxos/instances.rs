@@ -118,6 +118,11 @@ pub struct Instances {
 }
 
 impl Instances {
+    /// The number of replicas.
+    pub(super) const fn replicas(&self) -> usize {
+        self.rows.len()
+    }
+
     /// No instance, in a cluster of this size.
     pub fn new(replicas: u32) -> Self {
         Self {

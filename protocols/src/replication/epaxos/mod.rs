@@ -23,6 +23,7 @@
 //! A replica may collect commands and propose them together (`batch`), and may ask no more replicas than it
 //! needs (`thrifty`).
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -50,6 +51,7 @@ mod execution;
 pub mod monitor;
 mod agreement;
 mod prepare;
+mod audits;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
@@ -430,6 +432,14 @@ impl Protocol for Epaxos {
     fn rising(&self, readings: &mut Readings<'_>) {
         readings.read(&APPLIED, 0, self.applied);
         readings.read(&DECIDED, 0, self.instances.decided());
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        self.compare_restart(&check.restarted(), check);
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        self.justify(step);
     }
 
     fn monitor(_: &Config, _: Cluster) -> Invariants {

@@ -13,6 +13,7 @@
 
 use std::hash::{Hash, Hasher};
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -163,6 +164,22 @@ impl Protocol for HotStuff {
         if let Self::Replica(replica) = self {
             readings.read(&VIEW, 0, replica.view());
             readings.read(&HEIGHT, 0, replica.height());
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        if let Self::Replica(replica) = self
+            && let Self::Replica(after) = check.restarted()
+        {
+            replica.compare_restart(&after, check);
+        }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        let quorum = super::intersecting_quorum(step.cluster());
+        match self {
+            Self::Replica(replica) => replica.justify(step),
+            Self::Client(_) => step.require_heard(|_| quorum),
         }
     }
 

@@ -1,5 +1,7 @@
 //! The replica: blocks, votes, locks and commits (sections 4 and 5 of the paper).
 
+mod audits;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -56,7 +56,8 @@ impl Replica {
         }
     }
 
-    /// Sends the blocks that another lacks, and those of the rounds that it has not reached.
+    /// Sends the blocks that another lacks, and those of the rounds that it has not reached. One that names
+    /// none gets the last block of this replica.
     pub(super) fn on_fetch(
         &self,
         from: NodeId,
@@ -64,6 +65,9 @@ impl Replica {
         after: Round,
         ctx: &mut Context<'_>,
     ) {
+        if let Some(last) = self.last.as_ref().filter(|_| blocks.is_empty()) {
+            return ctx.send(from, Message::Block(Arc::clone(last)));
+        }
         let old = blocks.iter().filter(|it| it.round <= after);
         let old = old.filter_map(|it| self.dag.get(*it));
         let last = blocks.iter().map(|it| it.round).max().unwrap_or(0);
@@ -91,7 +95,12 @@ impl Replica {
 
     /// Repeats its last block to those whose block of that round it lacks.
     pub(super) fn repeat(&mut self, ctx: &mut Context<'_>) {
-        let Some(last) = &self.last else { return };
+        let Some(last) = &self.last else {
+            // It may have lost its disk, and the others take it to be up to date.
+            ctx.broadcast(Message::Fetch { blocks: [].into(), after: 0 });
+            self.repeats += 1;
+            return self.watch(ctx);
+        };
         let round = last.reference.round;
         let has_come = |node: NodeId| {
             self.dag.latest(node, Round::MAX).is_some_and(|latest| latest.round >= round)

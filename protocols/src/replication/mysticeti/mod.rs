@@ -14,6 +14,7 @@
 //! - Leaders take turns, whether they failed before or not; old blocks are kept. The fast path for assets
 //!   (Mysticeti-FPC) and changes of the replicas are left out.
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -188,6 +189,22 @@ impl Protocol for Mysticeti {
         if let Self::Replica(replica) = self {
             readings.read(&ROUND, 0, replica.round());
             readings.read(&HEIGHT, 0, replica.height());
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        if let Self::Replica(replica) = self
+            && let Self::Replica(after) = check.restarted()
+        {
+            replica.compare_restart(&after, check);
+        }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        let quorum = super::intersecting_quorum(step.cluster());
+        match self {
+            Self::Replica(replica) => replica.justify(step),
+            Self::Client(_) => step.require_heard(|_| quorum),
         }
     }
 

@@ -1,8 +1,11 @@
 //! The replica: it adds a block to each round, and executes what the leaders' blocks commit.
 
+mod audits;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::protocol::{DiskMark, Stored};
@@ -103,6 +106,8 @@ impl Replica {
         if let Some(last) = &replica.last {
             ctx.broadcast(Message::Repeat(Arc::clone(last)));
             replica.watch(ctx);
+        } else if ctx.elapsed() > Time::ZERO && ctx.has(Correction::AsPublished) {
+            replica.repeat(ctx);
         }
         replica.advance(ctx);
         replica

@@ -23,6 +23,7 @@
 //! a prepared certificate becomes a claim, and the new primary may have to wait for more view
 //! changes than a quorum ([`decision`]). Messages get smaller; processing time is not modelled.
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -54,6 +55,7 @@ pub mod invariants;
 pub mod marks;
 mod view_change;
 pub mod transfer;
+mod audits;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
@@ -164,6 +166,22 @@ impl<M: Machine> Protocol for Pbft<M> {
         if let Self::Replica(replica) = self {
             readings.read(&VIEW, 0, replica.view());
             readings.read(&EXECUTED, 0, replica.executed());
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        if let Self::Replica(replica) = self
+            && let Self::Replica(after) = check.restarted()
+        {
+            replica.compare_restart(&after, check);
+        }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        let quorum = super::intersecting_quorum(step.cluster());
+        match self {
+            Self::Replica(replica) => replica.justify(step),
+            Self::Client(_) => step.require_heard(|_| quorum),
         }
     }
 

@@ -17,6 +17,15 @@ use crate::support::config_errors::ConfigErrors;
 /// Settings of Raft.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-features" = [
+    { "reads": "read_index" },
+    { "reads": "lease", "check_quorum": true, "clock_drift_bound": "30%" },
+    { "max_staleness": "200ms", "clock_drift_bound": "10%" },
+    { "ttl": "300ms", "clock_drift_bound": "10%" },
+    { "members": 3, "member_changes_at": "apply" },
+    { "snapshot_after": 2 },
+    { "pre_vote": true, "check_quorum": true },
+]))]
 pub struct Config {
     /// Time without a message from a leader after which a server stands for election, drawn anew
     /// from this range, such as `150ms..300ms`, each time the timer is set (§5.2); greater than 0.

@@ -8,6 +8,7 @@
 //! - A height begins when somebody has a request: no empty blocks are made.
 //! - All replicas have one vote each.
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -155,6 +156,22 @@ impl Protocol for Tendermint {
         if let Self::Replica(replica) = self {
             readings.read(&HEIGHT, 0, replica.height());
             readings.read(&ROUND, replica.height(), replica.round().into());
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        if let Self::Replica(replica) = self
+            && let Self::Replica(after) = check.restarted()
+        {
+            replica.compare_restart(&after, check);
+        }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        let quorum = super::intersecting_quorum(step.cluster());
+        match self {
+            Self::Replica(replica) => replica.justify(step),
+            Self::Client(_) => step.require_heard(|_| quorum),
         }
     }
 

@@ -1,5 +1,7 @@
 //! The replica: rounds of a proposal and two votes for each height (Algorithm 1 of the paper).
 
+mod audits;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -535,7 +537,13 @@ impl Replica {
                 }
             }
             // Lines 57 to 67.
-            Timer::Step(Step::Precommit) => self.start_round(self.round + 1, ctx),
+            Timer::Step(Step::Precommit) => {
+                // The others may need its precommit to leave the round too; so does CometBFT (`handleTimeout`).
+                if self.step != Step::Precommit && ctx.has(Correction::AsPublished) {
+                    self.vote(Phase::Precommit, None, None, ctx);
+                }
+                self.start_round(self.round + 1, ctx);
+            }
             Timer::Step(step) if step == self.step => {
                 let phase = if step == Step::Propose { Phase::Prevote } else { Phase::Precommit };
                 self.vote(phase, None, None, ctx);

@@ -47,6 +47,7 @@ pub use evidence::{Evidence, SignedHead};
 pub use message::{Body, Envelope, Message, News, Record, Sealed, Seen, Warning};
 pub use statement::Statement;
 
+use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -290,6 +291,24 @@ impl Protocol for SecureMessaging {
             && let Some(list) = &agent.list
         {
             readings.read(&REVOCATION_LIST, 0, list.issued().as_nanos());
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        match (&self.part, &check.restarted().part) {
+            (Part::Agent(agent), Part::Agent(after)) => {
+                check.keeps(
+                    "record of accepted requests",
+                    agent.taken.is_within(&after.taken, check.config().window),
+                );
+            }
+            (Part::Authority(registry), Part::Authority(after)) => {
+                registry.check_restart(after, check)
+            }
+            (Part::Keeper(ledger), Part::Keeper(after)) => {
+                check.keeps("audit log", ledger.entries == after.entries)
+            }
+            _ => {}
         }
     }
 

@@ -1,6 +1,7 @@
 //! The service nodes: the authority certifies keys, the keeper stores the audit log, the broker
 //! forwards messages.
 
+use sim_core::audit::RestartCheck;
 use sim_core::id::NodeId;
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::protocol::Stored;
@@ -32,6 +33,15 @@ pub(super) struct Registry {
 }
 
 impl Registry {
+    pub(super) fn check_restart(
+        &self,
+        after: &Self,
+        check: &mut RestartCheck<'_, super::SecureMessaging>,
+    ) {
+        check.same("next generations of keys", &self.next, &after.next);
+        check.keeps("revocations", self.revoked == after.revoked);
+    }
+
     pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
         let key = SecretKey::of(ctx.signer(), 0);
         let mut registry = Self {

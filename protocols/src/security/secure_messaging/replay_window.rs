@@ -15,6 +15,15 @@ pub(super) struct ReplayWindow {
 }
 
 impl ReplayWindow {
+    /// Whether `other` refuses all requests that this one has seen.
+    pub(super) fn is_within(&self, other: &Self, window: u32) -> bool {
+        self.seen.iter().all(|((from, client), numbers)| {
+            numbers.iter().all(|sequence| {
+                other.has(*from, OpId { client: *client, sequence: *sequence }, window)
+            })
+        })
+    }
+
     /// Notes a letter, of which the last `window` of each sender are remembered.
     pub(super) fn note(&mut self, from: NodeId, op: OpId, seen: Seen, window: u32) {
         let sequences = self.seen.entry((from, op.client)).or_default();

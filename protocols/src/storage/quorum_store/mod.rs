@@ -32,6 +32,7 @@ pub use config::{Claim, Config, CoordinatedBy, Hints, ReadRepair, Versions};
 pub use message::{Cause, Message, Record};
 pub use version::{Siblings, Vector, Version, Versioned};
 
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -195,6 +196,28 @@ impl Protocol for QuorumStore {
 
     fn state_digest(&self) -> Option<u64> {
         Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        if let Part::Replica(replica, _) = &self.0 {
+            replica.compare_restart(check);
+        }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        let &Config { read_quorum, write_quorum, .. } = step.config();
+        match &self.0 {
+            Part::Replica(replica, _) => replica.justify(step),
+            Part::Client(_) => step.require_heard(|request| match request.level() {
+                Some(_) => 1,
+                None if request.is_write() => write_quorum,
+                None => read_quorum,
+            }),
+        }
+    }
+
+    fn copy_before_step(&self) -> Option<Self> {
+        matches!(&self.0, Part::Replica(replica, _) if replica.has_hints()).then(|| self.clone())
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

@@ -1,5 +1,7 @@
 //! The replica: it stores values, keeps hints for other nodes, and runs anti-entropy.
 
+mod audits;
+
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::map::SortedMap;

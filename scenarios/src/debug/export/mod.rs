@@ -12,6 +12,7 @@ pub mod perfetto;
 pub mod schedule;
 pub mod history;
 pub mod record;
+pub(crate) mod stall;
 
 use std::collections::BTreeSet;
 

@@ -18,7 +18,7 @@ mod simpler;
 mod settings;
 mod written;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use rayon::iter::{
     IndexedParallelIterator as _, IntoParallelRefIterator as _, ParallelIterator as _,
@@ -29,7 +29,7 @@ use sim_core::time::{Duration, Time};
 
 use self::document::{Step, below, without};
 use crate::error::Error;
-use crate::guard::guarded;
+use crate::guard::{counted, guarded};
 use crate::point::{self, Point};
 use crate::seeds::Seeds;
 
@@ -150,11 +150,44 @@ pub fn shrink(
     task: &Task<'_>,
     progress: &(dyn Fn(&Case, u64) + Sync),
 ) -> Result<Shrunk, Box<Outcome>> {
-    shrink_until(task, progress, &AtomicBool::new(false))
+    shrink_until(task, None, progress, &AtomicBool::new(false))
+}
+
+/// The work of a run, in events of Raft: to set it up takes about as long as so many of them.
+pub(crate) const fn cost(events: u64, event_cost: u64) -> u64 {
+    events.saturating_mul(event_cost).saturating_add(SET_UP)
+}
+
+/// The work of building a scenario and beginning its run.
+const SET_UP: u64 = 2_000;
+
+/// Shrinks a case that is to become a regression test, with at most so much work; see [`cost`].
+///
+/// A smaller case must not fail for a reason of its own, or it would go on failing once the bug is fixed. So no fault
+/// of links becomes endless, a stall keeps the timeouts that it has or their defaults, and a request is left.
+pub(crate) fn for_a_test(
+    task: &Task<'_>,
+    work: u64,
+    stopped: &AtomicBool,
+) -> Result<Shrunk, Box<Outcome>> {
+    shrink_until(task, Some(work), &|_, _| {}, stopped)
+}
+
+/// The link faults of a point that never end.
+fn endless(point: &Point) -> usize {
+    let faults = point.simulation.setup().faults.iter();
+    faults
+        .filter(|spec| {
+            spec.lasts.is_none()
+                && !spec.fault.kind().info().knobs.contains(&"restart_after")
+                && spec.fault.kind().lasts()
+        })
+        .count()
 }
 
 fn shrink_until(
     task: &Task<'_>,
+    work: Option<u64>,
     progress: &(dyn Fn(&Case, u64) + Sync),
     stopped: &AtomicBool,
 ) -> Result<Shrunk, Box<Outcome>> {
@@ -175,8 +208,17 @@ fn shrink_until(
     });
     let before = Case::new(document, task.point, &outcome, limit.as_ref());
     let best = before.clone();
-    let mut shrinker =
-        Shrinker { task, failure, limit, is_planted: true, best, tries: 0, progress, stopped };
+    let mut shrinker = Shrinker {
+        task,
+        failure,
+        limit,
+        is_planted: true,
+        best,
+        tries: 0,
+        work,
+        progress,
+        stopped,
+    };
     shrinker.is_planted =
         task.point.simulation.setup().mutant.is_some() && shrinker.is_its_doing(&before);
     shrinker.all();
@@ -205,7 +247,7 @@ pub(crate) fn on_threads_until(
     stopped: &AtomicBool,
 ) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
     let pool = crate::pool::pool(jobs)?;
-    Ok(pool.install(|| shrink_until(task, progress, stopped)))
+    Ok(pool.install(|| shrink_until(task, None, progress, stopped)))
 }
 
 /// The other seeds that most candidates are tried on; all of them only where one strike or one node
@@ -238,6 +280,8 @@ struct Shrinker<'a> {
     is_planted: bool,
     best: Case,
     tries: u64,
+    /// The work that is left, if a regression test is made.
+    work: Option<u64>,
     progress: &'a (dyn Fn(&Case, u64) + Sync),
     stopped: &'a AtomicBool,
 }
@@ -318,7 +362,7 @@ impl Shrinker<'_> {
     }
 
     fn tries_left(&self) -> usize {
-        if self.stopped.load(Ordering::Relaxed) {
+        if self.stopped.load(Ordering::Relaxed) || self.work == Some(0) {
             return 0;
         }
         let left = self.task.most_tries.saturating_sub(self.tries);
@@ -333,14 +377,31 @@ impl Shrinker<'_> {
 
     /// The same on so many seeds, beside those of the run and of the best case.
     fn try_on(&mut self, candidates: &[Json], allow: Allow, seeds: u64) -> Option<usize> {
-        let candidates = &candidates[..candidates.len().min(self.tries_left())];
-        let tried =
-            |(at, candidate): (usize, &Json)| Some((at, self.fails(candidate, allow, seeds)?));
-        let found = candidates.par_iter().enumerate().with_max_len(1).find_map_first(tried);
-        self.tries += found.as_ref().map_or(candidates.len(), |(at, _)| at + 1) as u64;
-        let (at, case) = found?;
-        self.best = case;
-        Some(at)
+        // A budget is looked at between fixed numbers of candidates, and not when a thread happens to end.
+        let at_once = if self.work.is_some() { 4 } else { usize::MAX };
+        let mut first = 0;
+        while first < candidates.len() && !self.is_spent() {
+            let some = &candidates[first..];
+            let some = &some[..some.len().min(self.tries_left()).min(at_once)];
+            let work: Vec<AtomicU64> = some.iter().map(|_| AtomicU64::new(SET_UP)).collect();
+            let tried = |(at, candidate): (usize, &Json)| {
+                Some((at, self.fails(candidate, allow, (seeds, &work[at]))?))
+            };
+            let found = some.par_iter().enumerate().with_max_len(1).find_map_first(tried);
+            let count = found.as_ref().map_or(some.len(), |(at, _)| at + 1);
+            self.tries += count as u64;
+            self.spend(work[..count].iter().map(|it| it.load(Ordering::Relaxed)).sum());
+            if let Some((at, case)) = found {
+                self.best = case;
+                return Some(first + at);
+            }
+            first += some.len();
+        }
+        None
+    }
+
+    fn spend(&mut self, work: u64) {
+        self.work = self.work.map(|left| left.saturating_sub(work));
     }
 
     fn build(&self, document: &Json) -> Option<Point> {
@@ -348,24 +409,56 @@ impl Shrinker<'_> {
     }
 
     /// The case that this candidate makes, if some seed of it fails alike.
-    fn fails(&self, candidate: &Json, allow: Allow, seeds: u64) -> Option<Case> {
+    fn fails(
+        &self,
+        candidate: &Json,
+        allow: Allow,
+        (seeds, work): (u64, &AtomicU64),
+    ) -> Option<Case> {
         // Whoever allowed one thing that is unsafe did not allow another.
         let allowed = self.task.point.allowed.len();
         let point = self.build(candidate).filter(|point| point.allowed.len() <= allowed)?;
+        if self.work.is_some() && endless(&point) > endless(self.task.point) {
+            return None;
+        }
         let most = match allow {
             Allow::Any => u64::MAX,
             Allow::About => self.best.events + self.best.events / 16,
             // Who fails in the beginning fails after no event.
             Allow::Fewer => self.best.events.checked_sub(1)?,
         };
-        let case = |seed| self.case(candidate, &point, seed);
+        let case = |seed| self.case(candidate, &point, (seed, work));
         let mut small = self.seeds(seeds).filter_map(case).filter(|case| case.events <= most);
-        small.find(|case| self.is_its_doing(case))
+        small.find(|case| self.is_its_doing(case) && self.can_be_judged(case, work))
+    }
+
+    /// Whether a case that is to become a test leaves something to check once its bug is fixed: a request, and time.
+    fn can_be_judged(&self, case: &Case, work: &AtomicU64) -> bool {
+        if self.work.is_none() {
+            return true;
+        }
+        let needs_time = self.failure.verdict == Verdict::Unsafe
+            && case.horizon < self.task.point.simulation.setup().horizon;
+        let has_time = || {
+            let longer = written::lengthened(case, &self.failure);
+            work.fetch_add(cost(longer.as_ref().map_or(0, |it| it.events), 1), Ordering::Relaxed);
+            longer.is_some()
+        };
+        (case.operations > 0 || self.best.operations == 0) && (!needs_time || has_time())
     }
 
     /// The case of this seed, if it fails alike.
-    fn case(&self, document: &Json, point: &Point, seed: u64) -> Option<Case> {
-        let outcome = guarded(point.simulation.as_ref(), seed);
+    fn case(
+        &self,
+        document: &Json,
+        point: &Point,
+        (seed, work): (u64, &AtomicU64),
+    ) -> Option<Case> {
+        let (outcome, events) = counted(point.simulation.as_ref(), seed);
+        work.fetch_add(
+            events.saturating_mul(point.simulation.event_cost()) + SET_UP / 8,
+            Ordering::Relaxed,
+        );
         let limit = self.limit.as_ref();
         self.fails_alike(&outcome).then(|| Case::new(document.clone(), point, &outcome, limit))
     }
@@ -412,14 +505,15 @@ impl Shrinker<'_> {
             return;
         }
         let Some(point) = self.build(&self.best.document) else { return };
-        let seeds: Vec<u64> = self.seeds(u64::MAX).collect();
+        let (seeds, work) = (Vec::from_iter(self.seeds(u64::MAX)), AtomicU64::new(0));
         let case = |seed: &u64| {
             // The seeds can be millions, and an interruption must not wait for them.
             let seed = Some(*seed).filter(|_| !self.stopped.load(Ordering::Relaxed))?;
-            self.case(&self.best.document, &point, seed)
+            self.case(&self.best.document, &point, (seed, &work))
         };
         let mut cases: Vec<Case> = seeds.par_iter().with_max_len(1).filter_map(case).collect();
         self.tries += 1;
+        self.spend(work.into_inner());
         cases.sort_by_key(|case| case.events);
         if let Some(shortest) = cases.into_iter().find(|case| self.is_its_doing(case)) {
             self.best = shortest;
@@ -454,6 +548,7 @@ mod tests {
             is_planted: false,
             best,
             tries: 0,
+            work: None,
             progress,
         };
         shrinker.take_another_seed();

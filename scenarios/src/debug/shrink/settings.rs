@@ -59,7 +59,11 @@ impl Shrinker<'_> {
     /// Takes rounder, smaller and constant values.
     pub(super) fn take_simpler_values(&mut self) {
         for path in leaves(&self.best.document) {
-            if path == [Step::Key("horizon".into())] {
+            let is_of_stall =
+                self.work.is_some() && self.failure.verdict == sim_core::outcome::Verdict::Stalled;
+            if path == [Step::Key("horizon".into())]
+                || is_of_stall && path[0] != Step::Key("fault".into())
+            {
                 continue;
             }
             while let Some(value) = get(&self.best.document, &path) {

@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value as Json, json};
 use sim_core::corrections::Correction;
-use sim_core::fault::{FaultSpec, When};
-use sim_core::outcome::Verdict;
+use sim_core::fault::{CrashKeeps, Fault, FaultSpec, When};
+use sim_core::outcome::{Measure, Verdict};
 use sim_core::time::Duration;
 
 use super::limit::measured;
@@ -11,7 +11,7 @@ use super::schedule::{entries, spec};
 use super::{Case, Failure, Shrunk};
 use crate::defaults::DEFAULTS;
 use crate::diagnostic::clean;
-use crate::guard::guarded;
+use crate::guard::{counted, guarded};
 use crate::point::{self, Point};
 use crate::results::ENGINE;
 use crate::seeds::Seeds;
@@ -53,7 +53,20 @@ fn strike(spec: &FaultSpec) -> String {
         }
     };
     let lasts = spec.lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default();
-    format!("{} {when}{lasts}", spec.fault)
+    let detail = match &spec.fault {
+        Fault::Crash { keeps: Some(CrashKeeps::Torn), .. } => " (torn write)".to_owned(),
+        Fault::Crash { keeps: Some(CrashKeeps::Nothing), .. } => {
+            " (unsynced writes lost)".to_owned()
+        }
+        Fault::Crash { keeps: Some(CrashKeeps::Everything), .. } => {
+            " (unsynced writes kept)".to_owned()
+        }
+        Fault::Weather { messages, .. } if !messages.is_empty() => {
+            format!(" ({} only)", messages.join(", "))
+        }
+        _ => String::new(),
+    };
+    format!("{}{detail} {when}{lasts}", spec.fault)
 }
 
 /// The scenario file of a failure that is known: it expects what it shows.
@@ -67,28 +80,57 @@ const SEEDS: u64 = 20;
 /// The time that a regression test has after the failure, unless the liveness timeout is longer.
 const REST: Duration = Duration::from_secs(10);
 
-/// The smallest case with the time to be judged once its failure is mended, if it still fails so.
-fn lengthened(shrunk: &Shrunk) -> Option<Json> {
-    let Shrunk { after, failure, .. } = shrunk;
-    let mut root = after.document.clone();
+/// A case with the time to be judged once its bug is fixed.
+pub(super) struct Lengthened {
+    document: Json,
+    point: Point,
+    /// All events of its run.
+    pub(super) events: u64,
+}
+
+/// Lengthens a case, if it still fails so.
+pub(super) fn lengthened(case: &Case, failure: &Failure) -> Option<Lengthened> {
+    let mut root = case.document.clone();
     let read = |root: &Json| point::build("", point::settings(root), Vec::new()).ok();
     let short =
         read(&root).filter(|_| failure.verdict == Verdict::Unsafe && root["order"].is_null())?;
     let (setup, workload) = (short.simulation.setup(), short.simulation.workload());
-    root["horizon"] = json!(after.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
+    root["horizon"] = json!(case.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
     if workload.until.is_none() && workload.requests.is_none() && workload.operations.is_empty() {
-        root["workload"]["until"] = json!(after.horizon);
+        root["workload"]["until"] = json!(case.horizon);
     }
-    let outcome = guarded(read(&root)?.simulation.as_ref(), after.seed);
-    (Failure::of(&outcome).as_ref() == Some(failure)).then_some(root)
+    let point = read(&root)?;
+    let (outcome, events) = counted(point.simulation.as_ref(), case.seed);
+    (Failure::of(&outcome).as_ref() == Some(failure)).then_some(Lengthened {
+        document: root,
+        point,
+        events,
+    })
+}
+
+/// The seed that fails, and those of the next ones that leave something to check. In so small a case some do not.
+fn seeds_of_test(point: &Point, first: u64) -> Seeds {
+    let Some(end) = first.checked_add(SEEDS) else { return Seeds::List(vec![first]) };
+    let is_judged = |seed: &u64| {
+        let outcome = guarded(point.simulation.as_ref(), *seed);
+        outcome.verdict != Verdict::Inconclusive && outcome.metrics.ops_count != Measure::Value(0.0)
+    };
+    // Runs of a program are too slow to be tried.
+    let others = (first + 1..end).filter(|seed| point.simulation.slowness() > 1 || is_judged(seed));
+    let seeds: Vec<u64> = [first].into_iter().chain(others).collect();
+    if seeds.len() as u64 == SEEDS { Seeds::Range(first, end) } else { Seeds::List(seeds) }
 }
 
 /// The smallest case as a test. It fails as long as the failure is there, or, if that is `known`, when it is gone.
 pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<&str>) -> String {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
-    let longer = lengthened(shrunk);
-    let count = if longer.is_some() { SEEDS } else { 1 };
-    let mut root = longer.unwrap_or_else(|| after.document.clone());
+    let longer = lengthened(after, failure);
+    let seeds = match (&longer, after.seed.checked_add(1)) {
+        (Some(longer), _) => seeds_of_test(&longer.point, after.seed),
+        (None, Some(next)) => Seeds::Range(after.seed, next),
+        (None, None) => Seeds::List(vec![after.seed]),
+    };
+    let mut root = longer.map_or_else(|| after.document.clone(), |it| it.document);
     // A test is for the program as it will be.
     if let Some(keys) =
         root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::program::PROGRAM)
@@ -98,13 +140,10 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     known.into_iter().for_each(|known| root["known"] = json!(known));
     let name = clean(&point.scenario);
     root["name"] = json!(format!("{name}-shrunk"));
-    let seeds = match after.seed.checked_add(count) {
-        Some(next) => Seeds::Range(after.seed, next),
-        None => Seeds::List(vec![after.seed]),
-    };
     root["sweep"] = json!({ "seeds": seeds.to_string() });
     let missed = shrunk.limit.as_ref().zip(after.value);
-    let names = [point.entry.properties, &point.entry.all_invariants()].concat();
+    let names =
+        [point.entry.properties, &point.entry.all_invariants(), &sim_core::audit::AUDITS].concat();
     let mut expectations = vec![match missed {
         Some((limit, _)) => limit.expectation(),
         None if names.contains(&failure.reason.as_str()) => json!({ "property": failure.reason }),
@@ -115,7 +154,7 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
         expectations.push(json!({ "verdict": failure.verdict.word(), "min": "0%" }));
     }
     // Other seeds of so small a case may stall, which is not what it is about.
-    if count > 1 {
+    if seeds.len() > 1 {
         expectations.push(json!({ "verdict": "pass", "above": "0%" }));
     }
     root["expect"] = expectations.into();

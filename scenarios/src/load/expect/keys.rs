@@ -370,7 +370,7 @@ fn known_property(
     entries: &[&'static Entry],
 ) -> Result<(), Diagnostic> {
     for entry in entries {
-        let known = [entry.properties, &entry.all_invariants()].concat();
+        let known = [entry.properties, &entry.all_invariants(), &sim_core::audit::AUDITS].concat();
         if !known.contains(&name) {
             let title = format!("{} has no {subject} `{}`", entry.name, clean(name));
             return Err(Diagnostic::unknown("E0402", title, origin, name, &known)

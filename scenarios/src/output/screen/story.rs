@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{Step, StepKind};
 
-use super::{Screen, WIDTH, run};
+use super::{Screen, WIDTH, run, stall};
 use crate::diagnostic::{clean, clipped};
+use crate::export::stall::Stall;
 use crate::export::witness;
 use crate::point::Point;
 
@@ -18,16 +19,32 @@ const FEW_ANSWERS: usize = 12;
 
 /// The screen, and the options that show all steps around its most telling moment.
 pub(crate) fn screen(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen, String) {
+    let (mut screen, window) = told(point, outcome, steps);
+    let what = if outcome.verdict == Verdict::Unsafe {
+        "steps that led to the failure"
+    } else {
+        "main events"
+    };
+    screen.block(vec![format!("Only the {what}; all {} steps: --all", steps.len())]);
+    (screen, window)
+}
+
+/// The same without its last line.
+pub(crate) fn told(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen, String) {
     let mut screen = run::verdict(point, outcome);
     let breach = outcome.first_violation();
     if breach.is_none() {
         run::served(outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
     let is_unsafe = outcome.verdict == Verdict::Unsafe;
-    let places = match breach {
+    let mut places = match breach {
         Some(breach) if is_unsafe => witness::story(steps, Some(breach.at)),
         _ => turning_points(steps),
     };
+    let is_before = |step: &Step| breach.is_some_and(|breach| step.at <= breach.at);
+    let lost =
+        steps.iter().enumerate().rev().filter(|(_, step)| is_before(step) && is_lost_write(step));
+    places.extend(lost.take(STEPS / 4).map(|(place, _)| place));
     // A message is told where it arrives, and the violation in the first line.
     let is_told = |step: &&Step| match step.kind {
         StepKind::Send | StepKind::Violation => false,
@@ -42,8 +59,9 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Scree
     }
     lines.splice(0..0, (!told.is_empty()).then(|| format!("{:>10}", "seconds")));
     screen.block(lines);
-    let what = if is_unsafe { "steps that led to the failure" } else { "main events" };
-    screen.block(vec![format!("Only the {what}; all {} steps: --all", steps.len())]);
+    if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Stalled) {
+        stall::add(&Stall::of(point, outcome.seed, steps, breach.at), &mut screen);
+    }
 
     let fault = told.iter().find(|step| step.kind == StepKind::Fault);
     let millis = |step: &&Step| step.at.as_nanos() / 1_000_000;
@@ -53,6 +71,11 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Scree
         _ => "--all".to_owned(),
     };
     (screen, window)
+}
+
+/// Whether a crash loses or tears records in this step.
+fn is_lost_write(step: &Step) -> bool {
+    step.kind == StepKind::Lose && step.what.starts_with(sim_core::trace::UNSYNCED)
 }
 
 /// The term, if a node becomes leader in this step.
@@ -86,7 +109,8 @@ fn line(step: &Step) -> String {
         (StepKind::Deliver, _) => format!("{node}gets {}", step.words()),
         (StepKind::Request, _) => format!("{node}is asked {}", step.what),
         (StepKind::Indicate, _) => format!("{node}reports {}", step.what),
-        (StepKind::Lose, _) => format!("lost: {node}{}", step.words()),
+        _ if is_lost_write(step) => format!("{node}loses {}", step.what),
+        (StepKind::Lose, _) => format!("lost: {node}{}", step.words().trim_end_matches(" lost")),
         (StepKind::Timer, _) => format!("{node}timer {}", step.what),
         (StepKind::Durable, _) => format!("{node}has synced {}", step.what),
         _ => format!("{node}{}", step.words()),

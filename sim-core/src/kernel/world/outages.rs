@@ -7,6 +7,8 @@ use crate::interface::message::DiskMark;
 use crate::interface::protocol::Assumptions;
 use crate::kernel::nemesis::{DrawId, Nemesis};
 use crate::kernel::node::Output;
+use crate::results::trace::{StepKind, UNSYNCED};
+use crate::values::edition::Edition;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
 use crate::values::time::DurationRange;
@@ -40,10 +42,26 @@ impl World<'_> {
             self.protocol.stop(instance);
             self.drop_outputs(unsent);
             unhandled.into_iter().flatten().for_each(|input| self.discard(input));
+            let formats = self.facts.formats_disk && self.is_at_least(Edition::V4);
             let node = &mut self.nodes[instance.index()];
+            let is_format = formats && node.incarnation == 0 && node.disk.durable().is_empty();
+            let keeps = if is_format { Some(CrashKeeps::Everything) } else { keeps };
             let place = u64::from(identity.0);
             let bits = self.disk_key.at(place, u64::MAX, u64::from(node.incarnation));
+            let (written, is_torn) = (node.disk.written(), node.disk.tears(&self.disks, keeps));
             let lied_about = node.disk.crash(&self.disks, keeps, bits);
+            let unsynced = written.0 - node.disk.written().0 - lied_about;
+            if (is_torn || unsynced > 0) && self.is_at_least(Edition::V4) {
+                let is_left = is_torn && !self.disks.drops_torn;
+                self.step(StepKind::Lose, Some(instance), || {
+                    let count = unsynced + u64::from(is_left);
+                    let (records, torn) = (
+                        if count == 1 { "record" } else { "records" },
+                        if is_torn { "; the first is torn" } else { "" },
+                    );
+                    format!("{UNSYNCED}: {count} {records}{torn}")
+                });
+            }
             if lied_about > 0 {
                 self.witness_lie(identity, lied_about);
             }
@@ -221,6 +239,8 @@ impl World<'_> {
         };
         if delayed_crash.blown && node.is_up() {
             let victims = NodeSet::from_iter([node.identity]);
+            // Others will act on the messages that left, so the monitor has to know the state that sent them.
+            self.show_to_monitor(instance);
             self.crash(&victims, delayed_crash.active);
         }
     }

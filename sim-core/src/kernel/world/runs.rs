@@ -63,6 +63,7 @@ impl Ended {
             contents: 0,
             corrupt: NodeSet::EMPTY,
             judged_from: None,
+            events: 0,
         }
     }
 }
@@ -70,6 +71,12 @@ impl Ended {
 /// Keeps the outcome alone.
 pub(crate) fn run(experiment: Runnable<'_>, seed: u64) -> Outcome {
     complete(experiment, seed, Keep::Nothing, false).0.outcome
+}
+
+/// Keeps the outcome, and counts all events.
+pub(crate) fn run_counted(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
+    let (Ended { outcome, events, .. }, _) = complete(experiment, seed, Keep::Nothing, false);
+    (outcome, events)
 }
 
 /// Returns the horizon from which on liveness can be judged.

@@ -66,8 +66,16 @@ impl World<'_> {
         match class {
             _ if self.is_beyond_premises() => false,
             Class::Safety => !self.safety_exceeded,
+            Class::Liveness if sound.is_empty() && self.is_at_least(Edition::V4) => false,
             Class::Liveness => {
-                let faulty = self.setup.nodes - sound.len() + self.without_request(sound);
+                // A node that lost its disk may need all the others to recover.
+                let is_bounded =
+                    liveness.forgetful < self.setup.nodes && self.is_at_least(Edition::V4);
+                let blank =
+                    self.forgetful.iter().filter(|node| is_bounded && sound.contains(*node));
+                let faulty = self.setup.nodes - sound.len()
+                    + self.without_request(sound)
+                    + blank.count() as u32;
                 let has_quorums =
                     self.shortfalls(sound).map_or(faulty <= liveness.faulty, |all| all.is_empty());
                 self.is_trusted_enough(&liveness) && has_quorums && !self.has_lost()
@@ -185,7 +193,8 @@ impl World<'_> {
         let application = self.protocol.application();
         let (shown, is_undecided) = (application.shown(&closing), application.is_undecided());
         let (verdict, reason) = self.verdict(panicked, &ending, &shown, is_undecided);
-        let properties: Vec<PropertyOutcome> = shown.iter().map(property_of).collect();
+        let properties: Vec<PropertyOutcome> =
+            shown.iter().copied().chain(self.audited()).map(|it| property_of(&it)).collect();
         let Ending { end, held, strikes, events, fingerprint, excuses, is_cut, out_of_use, .. } =
             ending;
         let ending_books = ending.books;
@@ -263,6 +272,7 @@ impl World<'_> {
             states,
             contents: contents.map_or(0, Digest::value),
             corrupt: self.corrupt,
+            events: self.event,
             judged_from: end.gst.and_then(|gst| gst.checked_add(end.patience)),
         }
     }

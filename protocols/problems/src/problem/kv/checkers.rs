@@ -174,11 +174,21 @@ impl<Pr: Accesses> Checker<Pr::Request, Pr::Indication> for Linearizability<Pr> 
 
     fn conclude(&mut self, _: &End) -> Option<Witness> {
         let all: Vec<(OpId, &AskedOf<Pr>)> = self.asked.iter().collect();
-        let asked = all.iter().map(|(op, asked)| operation::<Pr>(*op, asked));
-        let mut history: Vec<_> = asked.collect();
+        let asked = || all.iter().map(|(op, asked)| operation::<Pr>(*op, asked));
+        let mut history: Vec<_> = asked().collect();
         history.iter_mut().for_each(|operation| self.deletions.name(operation));
         history.extend(self.deletions.operations());
-        match check(&KeyValue::<u32, Value>::default(), &history, BUDGET) {
+        let model = KeyValue::<u32, Value>::default();
+        let mut verdict = check(&model, &history, BUDGET);
+        // An operation that was answered late may have found an earlier deletion than the one that it is given.
+        if matches!(verdict, Verdict::Violation(_)) && !self.deletions.values.is_empty() {
+            let unnamed = self
+                .deletions
+                .operations()
+                .map(|it| Operation { call: (it.call.0, CasOp::Write(None)), ..it });
+            verdict = check(&model, &asked().chain(unnamed).collect::<Vec<_>>(), BUDGET);
+        }
+        match verdict {
             Verdict::Linearizable => None,
             Verdict::Inconclusive => {
                 self.undecided = true;

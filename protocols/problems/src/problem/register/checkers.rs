@@ -375,13 +375,16 @@ impl Checker<Request, Indication> for Convergence {
 /// Checks [`super::NO_LOST_UPDATE`] when clients have been quiet for long enough.
 ///
 /// A client knows of a write if it made it, or read it. Its next write of that key takes the place
-/// of all that it knows of, and of what had taken the place of that.
+/// of all that it knows of, and of what had taken the place of that. A write that waits at a busy client may also
+/// know of what the client reads meanwhile.
 pub(super) struct NoLostUpdate {
     copies: Copies,
     requested: PerOp<Request>,
     acknowledged: SortedMap<u32, Vec<OpId>>,
     /// What each client knows of a key and has not written over.
     known: SortedMap<(ClientId, u32), SortedSet<Value>>,
+    /// The writes of each client to a key that have no answer yet.
+    open: SortedMap<(ClientId, u32), Vec<OpId>>,
     /// What each write took the place of.
     replaced: SortedMap<OpId, Vec<Value>>,
 }
@@ -393,6 +396,7 @@ impl NoLostUpdate {
             requested: PerOp::empty(),
             acknowledged: SortedMap::new(),
             known: SortedMap::new(),
+            open: SortedMap::new(),
             replaced: SortedMap::new(),
         }
     }
@@ -452,17 +456,27 @@ impl Checker<Request, Indication> for NoLostUpdate {
                     let replaced = std::mem::take(known).into_iter().collect();
                     known.insert(Value(*op));
                     self.replaced.insert(*op, replaced);
+                    self.open.entry((op.client, request.key())).or_default().push(*op);
                 }
                 asked.get_or_insert(*request);
             }
             Event::Indicated { answers: Some(op), indication } => {
                 let key = self.requested.get(*op)?.key();
+                let open = self.open.entry((op.client, key)).or_default();
+                open.retain(|write| write != op);
                 match indication {
                     Indication::Found { values, .. } => {
                         self.known.entry((op.client, key)).or_default().extend(values);
+                        for write in open.iter() {
+                            self.replaced.entry(*write).or_default().extend(values);
+                        }
                     }
                     _ => self.acknowledged.entry(key).or_default().push(*op),
                 }
+            }
+            Event::Abandoned { op } => {
+                let key = self.requested.get(*op)?.key();
+                self.open.entry((op.client, key)).or_default().retain(|write| write != op);
             }
             _ => {}
         }

@@ -164,7 +164,7 @@ impl Checker<Request, Indication> for Convergence {
         let (at, owing) = (obligations.now(), obligations.owing().clone());
         for node in owing.iter() {
             // What it showed before it restarted must be shown again.
-            if let Some(since) = self.blank.get(&node) {
+            if let Some(since) = self.blank.get(&node).filter(|_| !self.made.is_empty()) {
                 let made = self.made.values().map(Vec::len).sum::<usize>();
                 obligations.owed(node, *since, || {
                     format!(

@@ -1,0 +1,53 @@
+//! What must survive a restart, and what must justify a step.
+
+use sim_core::audit::{RestartCheck, StepCheck};
+
+use super::super::HotStuff;
+use super::super::message::{Message, Record};
+use super::Replica;
+use crate::replication::intersecting_quorum;
+
+impl Replica {
+    pub(crate) fn compare_restart(&self, after: &Self, check: &mut RestartCheck<'_, HotStuff>) {
+        check.at_least("last vote", &self.voted, &after.voted);
+        check.at_least("last proposal", &self.proposed, &after.proposed);
+        // Only a vote promises a lock: that on the grandparent of its block.
+        let voted = self.blocks.values().filter(|block| block.header.view == self.voted);
+        let parents = voted.filter_map(|block| self.blocks.get(&block.justify.block.id()));
+        let promised = parents.map(|parent| parent.justify.block.view).min().unwrap_or(0);
+        check.at_least("lock", &promised, &after.locked);
+    }
+
+    pub(crate) fn justify(&self, step: &mut StepCheck<'_, HotStuff>) {
+        for (_, sent) in step.sent() {
+            let Message::Vote { block: header, .. } = sent else { continue };
+            let view = header.view;
+            let is_first = step
+                .persisted()
+                .iter()
+                .any(|it| matches!(it, Record::Vote { voted, .. } if *voted == view));
+            step.require(view <= self.voted, || {
+                format!("voted in view {view}, but does not hold that vote")
+            });
+            // The record of the vote has the lock of that moment.
+            for record in step.persisted().iter().filter(|_| is_first) {
+                if let (Record::Vote { voted, locked }, Some(block)) =
+                    (record, self.blocks.get(&header.id()))
+                {
+                    let justify = block.justify.block.view;
+                    step.require(*voted != view || justify >= *locked, || {
+                format!("voted in view {view} for a block that extends view {justify}, but is locked on view {locked}")
+            });
+                }
+            }
+        }
+        let view = self.high.block.view;
+        let did = format_args!("holds a certificate of view {view}");
+        step.require_quorum(
+            intersecting_quorum(self.cluster),
+            did,
+            "have voted in it or later",
+            |it| matches!(it, HotStuff::Replica(it) if it.voted >= view),
+        );
+    }
+}

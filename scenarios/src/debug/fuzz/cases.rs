@@ -1,0 +1,452 @@
+//! The scenario of each run: its size, its settings, its load and its faults.
+
+use serde_json::{Value as Json, json};
+use sim_core::audit::AUDITS;
+use sim_core::protocol_event::ProtocolEventKind;
+use sim_core::setup::Setup;
+use sim_core::simulation::Simulation;
+use sim_core::time::Duration;
+
+use super::dice::{Dice, part, time};
+use super::faults::Stage;
+use crate::draw::Draw;
+use crate::guard::{guarded, shielded};
+use crate::point::{self, Point};
+use crate::scenario::Scenario;
+use sim_core::outcome::Verdict;
+
+/// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
+const FEATURES: &str = "x-features";
+
+/// The setting by which a protocol chooses among its own attacks.
+const ATTACK: &str = "protocol.attack";
+
+/// The way of a case that is the scenario itself.
+const AS_WRITTEN: &str = "as the scenario is";
+
+/// One run of a search.
+pub(crate) struct Case {
+    pub(crate) point: Point,
+    pub(crate) seed: u64,
+    /// The point of the scenario that it was drawn around.
+    pub(crate) base: usize,
+    /// How it differs from that.
+    pub(crate) way: &'static str,
+    /// The paths of the settings that were drawn.
+    pub(crate) drawn: Vec<String>,
+}
+
+/// The cases of a scenario.
+pub(crate) struct Swarm<'a> {
+    scenario: &'a Scenario,
+    bases: Vec<Base<'a>>,
+}
+
+/// A point of the scenario, and what can be drawn around it.
+struct Base<'a> {
+    point: &'a Point,
+    document: Json,
+    draw: Draw,
+    features: Vec<Json>,
+    /// The paths that the scenario sets, and that stay as they are.
+    is_set: Box<dyn Fn(&str) -> bool + Sync + 'a>,
+    changes_members: bool,
+    timeout: Duration,
+    patience: Duration,
+}
+
+/// The most points of a scenario that cases are drawn around.
+const BASES: usize = 64;
+
+/// Protocol events that faults wait for. One that a protocol never announces costs a fault that does not happen.
+fn events(has_leader: bool) -> Vec<Json> {
+    use ProtocolEventKind as Kind;
+    let of_leaders = [
+        Kind::Candidate,
+        Kind::VoteGranted,
+        Kind::Leader,
+        Kind::Leader,
+        Kind::Follower,
+        Kind::ViewChanged,
+        Kind::Prepared,
+        Kind::Committed,
+    ];
+    let others = [
+        Kind::Round,
+        Kind::Agreed,
+        Kind::Updated,
+        Kind::Merged,
+        Kind::Learned,
+        Kind::Suspected,
+        Kind::Decided,
+        Kind::Decided,
+    ];
+    let kinds = if has_leader { of_leaders } else { others };
+    kinds.into_iter().chain([Kind::Recovered, Kind::Marked]).map(|kind| json!(kind)).collect()
+}
+
+fn set(document: &mut Json, path: &str, value: Json) {
+    *path.split('.').fold(document, |table, key| &mut table[key]) = value;
+}
+
+impl<'a> Swarm<'a> {
+    pub(crate) fn new(scenario: &'a Scenario) -> Self {
+        let step = scenario.points.len().div_ceil(BASES);
+        Self { scenario, bases: scenario.points.iter().step_by(step).map(Base::new).collect() }
+    }
+
+    /// The resolved settings of the point that a case was drawn around.
+    pub(crate) fn base(&self, case: &Case) -> &Json {
+        &self.bases[case.base].document
+    }
+
+    /// The case with this number, whose run has at most so many events.
+    pub(crate) fn case(&self, number: u64, events: u64) -> Option<Case> {
+        let count = self.bases.len() as u64;
+        let (at, turn) = ((number % count) as usize, number / count);
+        let base = &self.bases[at];
+        let (mut document, way, drawn) = base.document(turn, &mut Dice::new(number));
+        let limit = base.point.simulation.setup().limits.events;
+        document["limits"]["events"] = json!(limit.min(events));
+        let point =
+            point::build(&self.scenario.name, point::settings(&document), Vec::new()).ok()?;
+        // A recorded question is selected by the seed.
+        let seeds = &self.scenario.seeds;
+        let seed =
+            if base.point.answers.is_some() { seeds.get(number % seeds.len()) } else { number };
+        (point.allowed.len() <= base.point.allowed.len()).then_some(Case {
+            point,
+            seed,
+            base: at,
+            way,
+            drawn,
+        })
+    }
+
+    /// Whether a run that stalled was only slow: it passes with a longer liveness timeout. Drawn timers may need that.
+    pub(crate) fn is_slow(&self, case: &Case) -> bool {
+        const LONGER: u64 = 4;
+        // What the scenario itself asks for is judged as it asks.
+        if case.way == AS_WRITTEN || (self.bases[case.base].is_set)("patience") {
+            return false;
+        }
+        let setup = case.point.simulation.setup();
+        let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * LONGER;
+        let mut document = case.point.resolved();
+        document["patience"] = json!(patience);
+        document["horizon"] = json!(setup.horizon + patience * 2);
+        // Requests end when they did.
+        if document["workload"]["until"].is_null() && !document["workload"]["rate"].is_null() {
+            document["workload"]["until"] = json!(setup.horizon);
+        }
+        point::build(&self.scenario.name, point::settings(&document), Vec::new()).is_ok_and(
+            |point| guarded(point.simulation.as_ref(), case.seed).verdict == Verdict::Pass,
+        )
+    }
+
+    /// The same case without the limit of the search on its events.
+    pub(crate) fn unlimited(&self, case: Case) -> Case {
+        let mut document = case.point.resolved();
+        document["limits"] = self.base(&case)["limits"].clone();
+        let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
+        Case { point: point.unwrap_or(case.point), ..case }
+    }
+}
+
+impl<'a> Base<'a> {
+    fn new(point: &'a Point) -> Self {
+        let setup = point.simulation.setup();
+        let written = point.document();
+        let is_set = move |path: &str| {
+            written.at(path).is_some() && point.derived.assumed.iter().all(|it| it.path != path)
+        };
+        let mut document = point.resolved();
+        let mut check = setup.check.clone();
+        check.extend(
+            AUDITS.map(str::to_owned).into_iter().filter(|audit| !setup.check.contains(audit)),
+        );
+        document["check"] = json!(check);
+        let mut with_member = document.clone();
+        with_member["fault"] = json!([{ "kind": "remove", "target": "n0", "at": "0s" }]);
+        let [schema, _] = (point.entry.keys)(&mut schemars::SchemaGenerator::default());
+        let patience = setup.patience.unwrap_or_else(|| part(setup.horizon, 2));
+        Self {
+            point,
+            draw: Draw::around(point.entry, &document, crate::defaults::NEWEST, &is_set),
+            features: schema.get(FEATURES).and_then(Json::as_array).cloned().unwrap_or_default(),
+            is_set: Box::new(is_set),
+            changes_members: point::build("", point::settings(&with_member), Vec::new()).is_ok(),
+            // The liveness timeout is at least twenty of the longest timers.
+            timeout: part(patience, 20).max(Duration::from_millis(1)),
+            patience,
+            document,
+        }
+    }
+
+    /// The scenario of a case, how it was drawn, and the paths of its drawn settings.
+    fn document(&self, turn: u64, dice: &mut Dice) -> (Json, &'static str, Vec<String>) {
+        let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
+        // Runs of full length take ten times as long as the others. Those of a schedule that somebody wrote are worth it.
+        let is_written = !setup.faults.is_empty() || !workload.operations.is_empty();
+        let place = turn % if is_written { 5 } else { 59 };
+        if place == 0 {
+            return (self.document.clone(), AS_WRITTEN, Vec::new());
+        }
+        let is_short = place != 3 && workload.operations.is_empty() && setup.order.is_none();
+        let (mut document, mut drawn, simulation) = self.settings(is_short, dice);
+        let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
+        let window = if is_short {
+            document["fault"] = json!([]);
+            self.shorten(&mut document, &mut drawn, dice)
+        } else {
+            [
+                workload.start,
+                part(workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start), 2),
+            ]
+        };
+        let (contract, premises) = (simulation.contract(), simulation.premises());
+        if contract.safety.synchrony.is_none()
+            && !premises.in_order
+            && !(self.is_set)("network.fifo")
+        {
+            set(&mut document, "network.fifo", json!(dice.one_in(3)));
+            drawn.push("network.fifo".to_owned());
+        }
+        let has_leader = self
+            .point
+            .entry
+            .marks
+            .iter()
+            .any(|mark| mark.name.contains("leader") || mark.name.contains("view"));
+        let stage = Stage {
+            contract,
+            premises,
+            nodes: simulation.setup().nodes,
+            messages: self.point.entry.messages,
+            events: &events(has_leader),
+            has_leader,
+            has_program: (self.is_set)(ATTACK) || drawn.iter().any(|path| path == ATTACK),
+            has_disk: !self.point.entry.records.is_empty(),
+            has_rate: !document["workload"]["rate"].is_null(),
+            changes_members: self.changes_members,
+            window,
+            timeout: self.timeout,
+        };
+        let own = document["fault"].as_array().cloned().unwrap_or_default();
+        document["fault"] = json!([own, stage.schedule(turn, dice)].concat());
+        (
+            document,
+            if is_short {
+                "drawn settings and faults"
+            } else {
+                "drawn settings and faults, at full length"
+            },
+            drawn,
+        )
+    }
+
+    /// The scenario with drawn settings that are valid together, their paths, and its protocol without any fault.
+    fn settings(
+        &self,
+        is_short: bool,
+        dice: &mut Dice,
+    ) -> (Json, Vec<String>, Option<Box<dyn Simulation>>) {
+        let own = self.point.simulation.setup().nodes;
+        for attempt in 0..8 {
+            let mut settings = self.draw.settings(dice.below(u64::MAX));
+            // Some bugs need several rare settings, and most need the protocol to make progress.
+            let share = dice.pick(&[1, 1, 2, 4]) + attempt / 2;
+            settings.retain(|(path, _)| {
+                path != "protocol.nodes" && path != "workload.rate" && dice.one_in(share)
+            });
+            if !self.features.is_empty() && dice.one_in(3) {
+                let feature = dice.pick(&self.features);
+                let keys = feature.as_object().into_iter().flatten();
+                settings
+                    .extend(keys.map(|(key, value)| (format!("protocol.{key}"), value.clone())));
+            }
+            if self.point.entry.problem == "decision"
+                && !crate::derived::OPINIONS
+                    .iter()
+                    .any(|key| (self.is_set)(&format!("workload.{key}")))
+            {
+                settings.push(("workload.impartial".to_owned(), json!(!dice.one_in(5))));
+            }
+            settings.retain(|(path, _)| !(self.is_set)(path));
+            let is_fixed = !is_short
+                || (self.is_set)("protocol.nodes")
+                || !self.point.simulation.setup().network.regions.is_empty();
+            let services = crate::registry::services(self.point.entry);
+            let few: &[u32] = match self.point.simulation.contract().safety.byzantine {
+                0 => &[3, 3, 3, 3, 4, 4, 5, 5],
+                _ => &[4, 4, 4, 4, 4, 3, 5, 6, 7],
+            };
+            let needed = settings.iter().position(|(path, _)| path == "protocol.nodes");
+            let needed = needed.and_then(|at| u32::try_from(settings.remove(at).1.as_u64()?).ok());
+            let nodes = if is_fixed || attempt > 4 {
+                own
+            } else {
+                needed.unwrap_or_else(|| dice.pick(few)) + services
+            };
+            let mut document = self.document.clone();
+            document["protocol"]["nodes"] = json!(nodes);
+            // Where each node has its client, that stays so.
+            for key in ["clients", "requests"]
+                .into_iter()
+                .filter(|key| self.document["workload"][key] == own - services)
+            {
+                document["workload"][key] = json!(nodes - services);
+            }
+            for (path, value) in &settings {
+                set(&mut document, path, value.clone());
+            }
+            if let Some(simulation) = self.trial(&document, nodes) {
+                return (
+                    document,
+                    settings.into_iter().map(|(path, _)| path).collect(),
+                    Some(simulation),
+                );
+            }
+        }
+        (self.document.clone(), Vec::new(), None)
+    }
+
+    /// The protocol with these settings, if it accepts them.
+    fn trial(&self, document: &Json, nodes: u32) -> Option<Box<dyn Simulation>> {
+        let protocol = point::settings(&document["protocol"]).split(&["kind", "nodes", "mutant"]).1;
+        let own = self.point.simulation.setup();
+        let mut setup = Setup::new(nodes, own.horizon);
+        setup.network.regions.clone_from(&own.network.regions);
+        let built = shielded(|| {
+            (self.point.entry.build)(&protocol, &point::settings(&document["workload"]), setup)
+        });
+        let simulation = built.ok()?.ok()?;
+        let errors = shielded(|| simulation.config_errors()).ok()?;
+        (errors.len() <= self.point.allowed.len() && errors.iter().all(|error| error.runnable))
+            .then_some(simulation)
+    }
+
+    /// Gives a scenario a short load and the time to be judged after it. Returns when faults may begin, and for how long.
+    fn shorten(
+        &self,
+        document: &mut Json,
+        drawn: &mut Vec<String>,
+        dice: &mut Dice,
+    ) -> [Duration; 2] {
+        let (workload, timeout) = (self.point.simulation.workload(), self.timeout);
+        let is_once = workload.rate.is_none() && workload.requests.is_some();
+        let span = match is_once {
+            true => dice.pick(&[
+                part(timeout, 50),
+                part(timeout, 50),
+                part(timeout, 10),
+                timeout,
+                timeout * 4,
+            ]),
+            false => dice.pick(&[
+                part(timeout, 5),
+                timeout,
+                timeout * 2,
+                timeout * 2,
+                timeout * 4,
+                timeout * 8,
+            ]),
+        };
+        let start =
+            if is_once { workload.start } else { dice.pick(&[Duration::ZERO, part(timeout, 5)]) };
+        let mut load = Vec::new();
+        if !is_once {
+            let requests = dice.pick(&[3, 6, 12, 24, 60]);
+            let rate = requests as f64 * 1e3 / span.as_millis_f64();
+            let keys = [
+                ("start", json!(start)),
+                ("until", time(start + span)),
+                ("rate", json!(format!("{:.3}/s", rate.max(0.001)))),
+            ];
+            for (key, value) in keys {
+                document["workload"][key] = value;
+            }
+        } else if dice.one_in(3) && self.point.simulation.premises().asked_within.is_none() {
+            load.push(("ready_after", json!(format!("0ms..{span}"))));
+        }
+        if self.point.entry.about.is_service {
+            load.push(("clients", json!(dice.pick(&[1, 2, 3, 4]))));
+            load.extend(dice.one_in(3).then(|| ("asks", json!("any"))));
+            load.extend(dice.one_in(4).then(|| ("timeout", time(part(workload.timeout, 4)))));
+            load.extend(
+                (dice.one_in(4) && !self.point.entry.clients_on_network)
+                    .then(|| ("clients_at", json!("node"))),
+            );
+        }
+        for (key, value) in load {
+            let path = format!("workload.{key}");
+            if !(self.is_set)(&path) {
+                set(document, &path, value);
+                drawn.push(path);
+            }
+        }
+        // Timeouts that double while the faults last take a few times as long to run out.
+        let longest = span + (span + timeout * 3) * 2;
+        let patience = self.patience + longest * 2;
+        document["patience"] = time(patience);
+        document["horizon"] = json!(start + longest + patience * 2);
+        document["linger"] = time(self.point.simulation.setup().linger.min(timeout));
+        document["gst"] = json!("auto");
+        [start, span]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use rayon::prelude::*;
+    use sim_core::adversary::Strategy;
+    use sim_core::fault::{Fault, FaultKind as Kind};
+
+    use super::*;
+
+    /// Why a kind need not be drawn for a protocol, from its contract alone.
+    fn is_excluded(kind: Kind, point: &Point) -> bool {
+        let (safety, premises) = (point.simulation.contract().safety, point.simulation.premises());
+        let name = kind.name();
+        let loses_data =
+            [Kind::Wipe, Kind::Rollback, Kind::DiskLie, Kind::DiskCorrupt].contains(&kind);
+        let is_timely = [Kind::Crash, Kind::Duplicate, Kind::Corrupt, Kind::Churn, Kind::Deploy]
+            .contains(&kind);
+        kind == Kind::Corrupt && safety.byzantine == 0
+            || loses_data && safety.forgetful == 0
+            || (loses_data || name.starts_with("disk")) && point.entry.records.is_empty()
+            || [Kind::Add, Kind::Remove].contains(&kind) && !point.entry.name.starts_with("raft")
+            || [Kind::Surge, Kind::ClientCrash].contains(&kind)
+                && point.simulation.workload().requests.is_some()
+            || safety.synchrony.is_some() && !is_timely
+            || name.starts_with("clock")
+                && (safety.clock_drift.is_some() || premises.clock_offset.is_some())
+            || premises.in_order && [Kind::Duplicate, Kind::Reorder].contains(&kind)
+            || premises.no_restarts
+                && [Kind::Churn, Kind::Deploy, Kind::Restart, Kind::DiskFull, Kind::DiskFail]
+                    .contains(&kind)
+    }
+
+    #[test]
+    fn every_fault_that_a_contract_allows_is_drawn() {
+        protocols::REGISTRY.par_iter().for_each(|entry| {
+            let text = format!("protocol = \"{}\"\n", entry.name);
+            let scenario = crate::scenario::of_text(entry.name, &text).unwrap_or_else(|_| panic!("{text}"));
+            let swarm = Swarm::new(&scenario);
+            let cases: Vec<Case> = (0..500).filter_map(|number| swarm.case(number, 1)).collect();
+            assert!(cases.len() >= 450, "{}: only {} of 500 cases are valid", entry.name, cases.len());
+            let faults = || cases.iter().flat_map(|case| &case.point.simulation.setup().faults);
+            let kinds: BTreeSet<Kind> = faults().map(|spec| spec.fault.kind()).collect();
+            let point = &scenario.points[0];
+            for info in Kind::ALL.iter().filter(|info| !is_excluded(info.kind, point)) {
+                assert!(kinds.contains(&info.kind), "{}: {} is never drawn", entry.name, info.name);
+            }
+            for (strategy, name, _) in Strategy::ALL.iter().filter(|_| !is_excluded(Kind::Corrupt, point)) {
+                let has = |fault: &Fault| matches!(fault, Fault::Corrupt { conduct: Some(it), .. } if it.strategy == *strategy);
+                assert!(*strategy == Strategy::Spoof || faults().any(|spec| has(&spec.fault)), "{}: {name}", entry.name);
+            }
+        });
+    }
+}

@@ -1,0 +1,306 @@
+//! The faults that a contract allows, and a schedule drawn from them.
+
+use serde_json::{Value as Json, json};
+use sim_core::adversary::Strategy;
+use sim_core::fault::FaultKind as Kind;
+use sim_core::protocol::{Contract, Premises};
+use sim_core::time::Duration;
+
+use super::dice::{Dice, part, time};
+
+/// What a schedule is drawn for.
+pub(super) struct Stage<'a> {
+    pub(super) contract: Contract,
+    pub(super) premises: Premises,
+    pub(super) nodes: u32,
+    pub(super) messages: &'a [&'a str],
+    /// The kinds of protocol event that the protocol announces.
+    pub(super) events: &'a [Json],
+    pub(super) has_leader: bool,
+    /// Whether an attack of the protocol's own is chosen, which only the strategy `program` carries out.
+    pub(super) has_program: bool,
+    pub(super) has_disk: bool,
+    pub(super) has_rate: bool,
+    pub(super) changes_members: bool,
+    /// Faults begin from this time on, for this long.
+    pub(super) window: [Duration; 2],
+    /// About the longest timeout of the protocol.
+    pub(super) timeout: Duration,
+}
+
+/// Kinds that find more bugs than the others, and so are drawn more often.
+const FREQUENT: [Kind; 9] = [
+    Kind::Crash,
+    Kind::Crash,
+    Kind::Crash,
+    Kind::Partition,
+    Kind::Partition,
+    Kind::Clog,
+    Kind::Clog,
+    Kind::Loss,
+    Kind::Delay,
+];
+
+impl Stage<'_> {
+    /// Whether safety is guaranteed under a kind of fault, as long as it takes no more nodes than are tolerated.
+    fn allows(&self, kind: Kind) -> bool {
+        let (safety, premises) = (self.contract.safety, self.premises);
+        let is_asynchronous = safety.synchrony.is_none();
+        match kind {
+            Kind::Corrupt => safety.byzantine > 0,
+            Kind::Wipe | Kind::Rollback | Kind::DiskLie | Kind::DiskCorrupt => {
+                safety.forgetful > 0 && self.has_disk && !premises.no_restarts
+            }
+            Kind::Add | Kind::Remove => self.changes_members,
+            // A client that asks once stands for the input of its agent.
+            Kind::Surge | Kind::ClientCrash => self.has_rate,
+            Kind::Churn | Kind::Deploy | Kind::Restart => !premises.no_restarts,
+            Kind::DiskFull | Kind::DiskFail => self.has_disk && !premises.no_restarts,
+            Kind::DiskStall | Kind::DiskSlow => self.has_disk && is_asynchronous,
+            Kind::ClockJump => safety.clock_drift.is_none() && premises.clock_offset.is_none(),
+            Kind::ClockStep | Kind::ClockStrobe | Kind::ClockWave => {
+                premises.clock_offset.is_none()
+            }
+            Kind::Duplicate => !premises.in_order,
+            Kind::Reorder => !premises.in_order && is_asynchronous,
+            Kind::Crash | Kind::ClockDrift | Kind::RequestTwice => true,
+            Kind::Partition
+            | Kind::OneWay
+            | Kind::Heal
+            | Kind::Loss
+            | Kind::BurstLoss
+            | Kind::Delay
+            | Kind::SlowLink
+            | Kind::Garble
+            | Kind::Bandwidth
+            | Kind::Clog
+            | Kind::SwizzleClog
+            | Kind::Pause
+            | Kind::SlowNode => is_asynchronous,
+        }
+    }
+
+    /// The schedule of the case with this number: a few kinds, and a few faults of them.
+    pub(super) fn schedule(&self, number: u64, dice: &mut Dice) -> Vec<Json> {
+        let all = Kind::ALL.iter().map(|info| info.kind).filter(|kind| *kind != Kind::Corrupt);
+        let mut allowed: Vec<Kind> = all.chain(FREQUENT).chain(FREQUENT).collect();
+        allowed.extend([Kind::Add, Kind::Remove, Kind::Remove, Kind::Wipe, Kind::Wipe]);
+        allowed.retain(|kind| self.allows(*kind));
+        let count = dice.pick(&[1, 2, 2, 3, 3, 4, 6]);
+        let kinds = dice.some(&allowed, count);
+        let mut faults = Vec::new();
+        if self.allows(Kind::Corrupt) && !dice.one_in(3) {
+            faults.push(self.attack(number, dice));
+            // Under synchrony a node that crashes counts as one more Byzantine node.
+            if self.contract.safety.synchrony.is_some() && !dice.one_in(4) {
+                return faults;
+            }
+        }
+        for _ in 0..dice.pick(&[0, 1, 2, 3, 4, 5, 6, 8, 12, 16]) {
+            let kind = dice.pick(&kinds);
+            // Factors multiply, and a write or a message that they slow down would outlast all faults.
+            let is_factor = [Kind::DiskSlow, Kind::SlowLink, Kind::Surge].contains(&kind);
+            if is_factor && faults.iter().any(|fault| fault["kind"] == kind.name()) {
+                continue;
+            }
+            let mut fault = self.fault(kind, dice);
+            fault["kind"] = json!(kind.name());
+            self.set_time(&mut fault, dice);
+            faults.push(fault);
+        }
+        // A bad network throughout reorders and drops what single faults would leave alone.
+        let [start, span] = self.window;
+        let longest = part(self.timeout, dice.pick(&[2, 8, 30]));
+        let delay = json!({ "add": format!("0ms..{}", time(longest).as_str().unwrap_or("1ms")) });
+        let loss = json!({ "probability": dice.pick(&["5%", "20%", "40%"]) });
+        for (kind, mut fault) in [(Kind::Delay, delay), (Kind::Loss, loss)] {
+            if self.allows(kind) && dice.one_in(4) {
+                (fault["kind"], fault["at"], fault["for"]) =
+                    (json!(kind.name()), json!("0s"), time(start + span));
+                faults.push(fault);
+            }
+        }
+        faults
+    }
+
+    fn set_time(&self, fault: &mut Json, dice: &mut Dice) {
+        let [start, span] = self.window;
+        if self.events.is_empty() || !dice.one_in(4) {
+            fault["at"] = time(start + dice.within(span));
+            return;
+        }
+        (fault["on"], fault["nth"]) =
+            (dice.pick(self.events), json!(dice.pick(&[1, 1, 2, 2, 3, 4, 6, 10])));
+        fault["until"] = time(start + span);
+        if dice.one_in(2) {
+            fault["after"] = time(dice.within(part(self.timeout, 50)));
+        }
+    }
+
+    /// Byzantine nodes. The strategies take turns.
+    fn attack(&self, number: u64, dice: &mut Dice) -> Json {
+        // Forged senders are outside every contract.
+        let only_program = self.has_program && !dice.one_in(3);
+        let is_drawn = |strategy: Strategy| {
+            if only_program { strategy == Strategy::Program } else { strategy != Strategy::Spoof }
+        };
+        let strategies: Vec<_> =
+            Strategy::ALL.iter().filter(|(strategy, ..)| is_drawn(*strategy)).collect();
+        let (strategy, name, _) = *strategies[(number % strategies.len() as u64) as usize];
+        let at = if dice.one_in(4) {
+            time(self.window[0] + dice.within(self.window[1]))
+        } else {
+            json!("0s")
+        };
+        let target = match dice.below(3) {
+            0 => json!(["n0", "third"]),
+            1 => json!("random"),
+            _ => json!(format!("{} random", self.contract.safety.byzantine.min(self.nodes))),
+        };
+        let mut fault = json!({ "kind": Kind::Corrupt.name(), "strategy": name, "target": target, "at": at, "tolerated": true });
+        if !matches!(
+            strategy,
+            Strategy::Twins | Strategy::Split | Strategy::Amnesia | Strategy::Program
+        ) {
+            if dice.one_in(3) {
+                fault["probability"] = json!("50%");
+            }
+            if dice.one_in(3) && !self.messages.is_empty() {
+                fault["messages"] =
+                    json!(dice.some(self.messages, self.messages.len().div_ceil(2)));
+            }
+        }
+        if matches!(
+            strategy,
+            Strategy::Selective | Strategy::Equivocate | Strategy::Twins | Strategy::Split
+        ) {
+            fault["against"] = json!(dice.pick(&["random", "half", "majority"]));
+        }
+        if strategy == Strategy::Flood {
+            fault["copies"] = json!(3);
+        }
+        fault
+    }
+
+    /// The keys of a fault of this kind, but for its kind and its beginning.
+    fn fault(&self, kind: Kind, dice: &mut Dice) -> Json {
+        let timeout = self.timeout;
+        let usual = dice.pick(&[
+            part(timeout, 100),
+            part(timeout, 10),
+            part(timeout, 2),
+            timeout,
+            timeout,
+            timeout * 2,
+            self.window[1],
+        ]);
+        let lasts = time(dice.around(usual));
+        let short = time(dice.around(part(timeout, 4)));
+        let one = if self.has_leader && dice.one_in(2) { "leader" } else { "random" };
+        let some = dice.pick(&[one, one, one, "minority", "half", "majority", "all"]);
+        let share = dice.pick(&["10%", "50%", "90%"]);
+        let mut fault = match kind {
+            Kind::Partition if dice.one_in(5) && self.nodes > 2 => {
+                json!({ "shape": dice.pick(&["bridge", "ring", "chained"]) })
+            }
+            Kind::Partition => json!({ "target": dice.pick(&[one, one, "half"]) }),
+            Kind::OneWay => {
+                let ends = dice.some(&[one, "all"], 2);
+                json!({ "from": ends[0], "to": ends[1] })
+            }
+            Kind::Loss => json!({ "probability": dice.pick(&[share, "100%"]) }),
+            Kind::Garble => json!({ "probability": share }),
+            Kind::Duplicate => {
+                json!({ "probability": dice.pick(&[share, "100%"]), "copies": dice.pick(&[1, 2, 3]) })
+            }
+            Kind::BurstLoss => json!({ "share": "30%", "mean": short }),
+            Kind::Delay => {
+                json!({ "add": format!("0ms..{}", time(dice.around(timeout)).as_str().unwrap_or("1ms")) })
+            }
+            Kind::SlowLink => json!({ "factor": dice.pick(&[3, 30]) }),
+            Kind::Reorder => json!({ "probability": share, "by": time(dice.around(timeout)) }),
+            Kind::Bandwidth => json!({ "bytes_per_second": 4_000, "queue": 2_000 }),
+            Kind::Clog | Kind::Heal => json!({}),
+            Kind::Crash => return self.crash([one, some], lasts, dice),
+            Kind::Wipe => json!({ "target": one, "tolerated": true }),
+            Kind::Rollback | Kind::DiskCorrupt => {
+                json!({ "target": one, "records": dice.pick(&[1, 3]), "tolerated": true })
+            }
+            Kind::DiskLie => json!({ "target": one, "tolerated": true }),
+            Kind::Restart => json!({ "target": "all" }),
+            Kind::SwizzleClog | Kind::Pause | Kind::DiskStall => json!({ "target": some }),
+            Kind::DiskFull | Kind::DiskFail => json!({ "target": one }),
+            Kind::DiskSlow => json!({ "target": some, "factor": dice.pick(&[5, 40]) }),
+            Kind::SlowNode => json!({ "target": one, "work": time(part(timeout, 200)) }),
+            Kind::Churn => {
+                json!({ "target": some, "up": time(dice.around(timeout)), "down": short })
+            }
+            Kind::Deploy => json!({ "down": short, "pause": time(dice.within(part(timeout, 4))) }),
+            Kind::ClockStep => {
+                json!({ "target": some, "by": format!("{}{}", dice.pick(&["+", "-"]), lasts.as_str().unwrap_or("1s")) })
+            }
+            Kind::ClockJump => json!({ "target": some, "by": lasts }),
+            Kind::ClockDrift => json!({ "target": one, "ppm": self.drift(dice) }),
+            Kind::ClockStrobe | Kind::ClockWave => {
+                json!({ "target": some, "by": lasts, "period": short })
+            }
+            Kind::Surge => json!({ "factor": 3 }),
+            Kind::RequestTwice => json!({ "probability": share }),
+            Kind::ClientCrash => json!({ "clients": 1 }),
+            Kind::Remove if dice.one_in(2) => json!({ "target": one }),
+            Kind::Remove | Kind::Add => {
+                json!({ "target": format!("n{}", dice.below(self.nodes.into())) })
+            }
+            Kind::Corrupt => json!({ "target": one, "tolerated": true }),
+        };
+        let keys = kind.info().knobs;
+        if keys.contains(&"messages") && keys.contains(&"from") {
+            self.set_links(&mut fault, one, dice);
+        }
+        if let Some(key) = ["for", "restart_after"].into_iter().find(|key| keys.contains(key)) {
+            // Held messages do most harm once the leader has changed twice.
+            fault[key] = if kind == Kind::Clog && dice.one_in(2) {
+                time(dice.around(timeout * 3))
+            } else {
+                lasts
+            };
+        }
+        fault
+    }
+
+    /// A short crash of any nodes, up to a power failure of all, or a permanent one of as many as are tolerated.
+    fn crash(&self, [one, some]: [&str; 2], lasts: Json, dice: &mut Dice) -> Json {
+        if self.premises.no_restarts || dice.one_in(8) {
+            return json!({ "target": one, "tolerated": true });
+        }
+        let mut fault = json!({ "target": some, "restart_after": lasts });
+        if self.has_disk {
+            fault["keeps"] = json!(dice.pick(&["nothing", "prefix", "torn", "everything"]));
+        }
+        if dice.one_in(4) {
+            fault["after_sends"] = json!(dice.pick(&[1, 2, 3]));
+        }
+        fault
+    }
+
+    /// Limits a link fault to some links, or to some kinds of message, such as replies.
+    fn set_links(&self, fault: &mut Json, one: &str, dice: &mut Dice) {
+        for end in ["from", "to"] {
+            if dice.one_in(2) {
+                fault[end] = json!(dice.pick(&[one, "random", "half"]));
+            }
+        }
+        if dice.one_in(2) && !self.messages.is_empty() {
+            let count = dice.pick(&[1, 1, 2, 3]);
+            fault["messages"] = json!(dice.some(self.messages, count));
+        }
+    }
+
+    /// A drift in parts per million, within half of what safety assumes: two clocks may drift apart.
+    fn drift(&self, dice: &mut Dice) -> i64 {
+        let (sign, bound) = (dice.pick(&[-1, 1]), self.contract.safety.clock_drift);
+        sign * bound
+            .map_or(dice.pick(&[50_000, 300_000]), |bound| (bound.as_f64() * 450_000.0) as i64)
+            .max(1)
+    }
+}

@@ -1,0 +1,84 @@
+//! The lines that say what a stalled run waits for.
+
+use super::{Screen, WIDTH};
+use crate::diagnostic::{clean, clipped};
+use crate::export::stall::{Stall, Traffic, Waiting};
+use crate::numbers::spoken;
+use crate::terminal::wrapped;
+
+/// The most kinds of message that are listed as repeated, and as lost.
+const KINDS: usize = 5;
+/// The most characters of a state, and of one of its fields.
+const STATE: usize = 420;
+const FIELD: usize = 56;
+
+/// The fields of a value that `Debug` wrote, without those that are empty, and each cut to a line.
+fn abridged(state: &str) -> String {
+    let Some((_, body)) = state.split_once(" { ") else { return clipped(state, STATE) };
+    let (mut fields, mut depth, mut from) = (Vec::new(), 0_i32, 0);
+    for (at, letter) in body.char_indices() {
+        match letter {
+            '{' | '[' | '(' => depth += 1,
+            '}' | ']' | ')' if depth > 0 => depth -= 1,
+            ',' | '}' if depth == 0 => {
+                fields.push(body[from..at].trim());
+                from = at + 1;
+                if letter == '}' {
+                    break;
+                }
+            }
+            _ => {}
+        }
+    }
+    fields.retain(|field| {
+        ![": []", ": {}", ": None", ": false"].iter().any(|empty| field.ends_with(empty))
+    });
+    clipped(&fields.iter().map(|field| clipped(field, FIELD)).collect::<Vec<_>>().join(", "), STATE)
+}
+
+fn listed(heading: &str, all: &[Traffic]) -> Vec<String> {
+    let line = |Traffic { from, to, count, last }: &Traffic| {
+        let to: Vec<String> = to.iter().map(ToString::to_string).collect();
+        clipped(&format!("{count:>6} × {from} → {} {}", to.join(","), clean(last)), WIDTH - 1)
+    };
+    all.first()
+        .map(|_| heading.to_owned())
+        .into_iter()
+        .chain(all.iter().take(KINDS).map(line))
+        .collect()
+}
+
+pub(super) fn add(stall: &Stall, screen: &mut Screen) {
+    const INDENT: &str = "      ";
+    let mut lines = vec!["Last states:".to_owned()];
+    for Waiting { node, state, timer, received } in &stall.nodes {
+        let Some(state) = state else {
+            lines.push(format!("  {node}  is down"));
+            continue;
+        };
+        lines.extend(wrapped(&format!("  {node}  {}", clean(&abridged(state))), INDENT, WIDTH));
+        let waits = match timer {
+            Some((timer, count)) => format!("waits on timer {timer} ({count} ×)"),
+            None => "waits for a message, with no timer".to_owned(),
+        };
+        let last = received.as_ref().map(|(words, at)| {
+            format!("; last got at {} {}", spoken(at.as_millis_f64()), clean(words))
+        });
+        lines.push(clipped(&format!("{INDENT}{waits}{}", last.unwrap_or_default()), WIDTH - 1));
+    }
+    screen.block(lines);
+    screen.block(listed("Repeated since the last fault:", &stall.repeated));
+    screen.block(listed("Lost:", &stall.lost));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_state_keeps_the_fields_that_say_something() {
+        let state = "Replica(Replica { view: 2, early: [], role: Leader { of: (1, 2) }, is_lost: true, vote: None })";
+        assert_eq!(abridged(state), "view: 2, role: Leader { of: (1, 2) }, is_lost: true");
+        assert_eq!(abridged("Idle"), "Idle");
+    }
+}

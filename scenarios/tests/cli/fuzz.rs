@@ -1,0 +1,138 @@
+//! `synod fuzz`: its limits, its kept cases, its audits, and what it prints of a cause.
+
+use rayon::prelude::*;
+use serde_json::Value as Json;
+
+use crate::driver::Desk;
+
+/// A store whose quorums do not meet.
+const STORE: &str = "horizon = \"10s\"\nallow_unsafe = true\n[protocol]\nkind = \"quorum-store\"\nnodes = 3\n\
+    read_quorum = 1\nwrite_quorum = 1\nclaim = \"regularity\"\n[workload]\nrate = \"50/s\"\nkeys = 2\n";
+
+fn fuzz(desk: &Desk, line: &str, code: i32) -> Json {
+    let words: Vec<&str> =
+        ["fuzz"].into_iter().chain(line.split(' ')).chain(["--format", "json"]).collect();
+    serde_json::from_str(&desk.synod(&words).exits(code).out).expect("JSON")
+}
+
+#[test]
+fn a_kept_case_fails_until_the_bug_is_fixed_and_is_skipped_by_later_searches() {
+    let desk = Desk::new("fuzz");
+    desk.put("store.toml", STORE);
+    let line = "fuzz store.toml --events 300000";
+    let said = desk.says(line, 10, "kept     store-regularity.toml");
+    assert!(said.out.starts_with("✗ Found: regularity is violated"), "{}", said.out);
+    let kept = desk.text("store-regularity.toml");
+    desk.says("test store-regularity.toml", 10, "regularity");
+    desk.says(
+        "test store-regularity.toml protocol.read_quorum=2 protocol.write_quorum=2",
+        0,
+        "PASS",
+    );
+
+    let again = fuzz(&desk, "store.toml --events 300000", 10);
+    assert!(
+        again["failure"].is_null() && again["skipped"][0]["runs"].as_u64() > Some(0),
+        "{again}"
+    );
+    assert!(!desk.path("store-regularity-2.toml").exists());
+    desk.put(
+        "store-regularity.toml",
+        kept.replacen("name = ", "known = \"weak quorums\"\nname = ", 1),
+    );
+    desk.says(line, 0, "FAIL (known)");
+
+    // Another folder has no kept case, and gets the same one from any number of threads.
+    desk.says(&format!("{line} -o cases -j1"), 10, "cases/store-regularity.toml");
+    assert_eq!(desk.text("cases/store-regularity.toml"), kept);
+}
+
+#[test]
+fn a_search_keeps_to_its_limits_and_says_how_to_go_on() {
+    let desk = Desk::new("fuzz_limits");
+    for protocol in ["tendermint", "alternating-offers"] {
+        let first = fuzz(&desk, &format!("{protocol} --events 20000"), 0);
+        assert!((1..=20_000).contains(&first["events"].as_u64().unwrap()), "{first}");
+        let next =
+            format!("next     synod fuzz {protocol} --seed {} --events 20000", first["next_seed"]);
+        let said = desk.says(&format!("fuzz {protocol} --events 20000"), 0, "That proves nothing");
+        assert_eq!(said.out.lines().last(), Some(next.as_str()));
+    }
+    assert_eq!(
+        fuzz(&desk, "raft --max-time 1ns --seed 7", 0)["next_seed"].as_u64().map(|it| it >= 7),
+        Some(true)
+    );
+}
+
+#[test]
+fn every_protocol_passes_a_small_search_that_checks_its_audits() {
+    let desk = Desk::new("fuzz_all");
+    protocols::REGISTRY.par_iter().for_each(|entry| {
+        let is_brief = ["bargain", "decision", "estimate"].contains(&entry.problem);
+        let events = if is_brief { 30_000 } else { 400_000 };
+        let found = fuzz(&desk, &format!("protocol:{} --events {events} -j1", entry.name), 0);
+        assert!(found["within_fault_model"].as_u64() >= Some(3), "{}: {found}", entry.name);
+        let is_checked = |audit: &str| found["checked"][audit].as_u64() > Some(0);
+        assert_eq!(is_checked("survives_restart"), !entry.records.is_empty(), "{}", entry.name);
+        let has_steps =
+            ["log", "kv", "register"].contains(&entry.problem) && entry.name != "server";
+        assert!(is_checked("justified_steps") || !has_steps, "{}", entry.name);
+    });
+}
+
+#[test]
+#[cfg(feature = "mutants")]
+fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
+    let desk = Desk::new("fuzz_audits");
+    for (line, code) in [("", 0), (" check=[survives_restart]", 10)] {
+        for bug in ["raft mutant=R02", "multi-paxos mutant=P02", "gossip mutant=GO2"] {
+            let part = if code == 0 { "PASS safety" } else { "survives_restart" };
+            desk.says(&format!("{bug} --seeds 0..8 --no-figures{line}"), code, part);
+        }
+    }
+    for (bug, audit) in
+        [("epaxos mutant=EP5", "survives_restart"), ("raft mutant=R13", "justified_steps")]
+    {
+        let found = fuzz(&desk, &format!("{bug} --events 3000000"), 10);
+        assert_eq!(found["failure"], audit, "{bug}");
+        let fixed: Vec<&str> = found["document"]
+            .as_str()
+            .unwrap()
+            .lines()
+            .filter(|it| !it.starts_with("mutant"))
+            .collect();
+        desk.put("fixed.toml", fixed.join("\n"));
+        desk.says("test fixed.toml", 0, "PASS");
+    }
+}
+
+#[test]
+fn a_stall_shows_last_states_and_repeated_messages_and_a_crash_its_torn_record() {
+    let desk = Desk::new("fuzz_cause");
+    let faults =
+        "[[fault]]\nkind = \"crash\"\nat = \"1ms\"\ntarget = [\"n0\", \"n1\"]\nkeeps = \"torn\"\n";
+    desk.put("s.toml", format!("protocol = \"raft\"\nnodes = 3\ndisk.sync = \"5ms\"\n{faults}"));
+    let said = desk.synod(&["trace", "s.toml", "--seed", "0"]);
+    for part in [
+        "n0 loses unsynced writes",
+        "torn",
+        "Last states:",
+        "n0  is down",
+        "waits on timer",
+        "RequestVote",
+    ] {
+        assert!(said.out.contains(part), "{part}: {}", said.out);
+    }
+}
+
+/// Cases that a search of the built-in protocols has found. None is a violation within the fault model now.
+#[test]
+fn former_findings_pass() {
+    let desk = Desk::new("fuzz_former");
+    let cases = include_str!("fuzz-findings.txt");
+    for case in cases.split("---\n") {
+        desk.put("case.toml", case);
+        let said = desk.synod(&["test", "case.toml"]);
+        assert_eq!(said.code, 0, "{case}\n{}{}", said.out, said.err);
+    }
+}
