@@ -6,10 +6,10 @@
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
-use std::time::Instant;
 use std::{env, fs, io};
 
 use rayon::prelude::*;
+use scenarios::stopwatch::Stopwatch;
 
 /// Set for the processes that are `synod`.
 const CHILD: &str = "SYNOD_BENCH_DETECTION";
@@ -45,13 +45,13 @@ fn search(protocol: &str, bug: &str, folder: &Path) -> io::Result<Option<Finding
     let mut command = synod()?;
     command.args(["fuzz", protocol, &format!("mutant={bug}")]).args(features);
     command.args(["-j1", "--max-time", LIMIT, "-o"]).arg(folder);
-    let (began, mut child) = (Instant::now(), command.stdout(Stdio::piped()).spawn()?);
+    let (began, mut child) = (Stopwatch::start(), command.stdout(Stdio::piped()).spawn()?);
     let mut lines = BufReader::new(child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?).lines();
     let found = lines
         .by_ref()
         .map_while(Result::ok)
         .find_map(|line| Some(line.split_once("Found: ")?.1.split([' ', ':']).next()?.to_owned()));
-    let seconds = began.elapsed().as_secs_f64();
+    let seconds = began.seconds();
     lines.for_each(drop);
     let status = child.wait()?;
     let Some(failure) = found else {

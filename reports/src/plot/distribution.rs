@@ -52,7 +52,16 @@ pub(super) fn of_metric<'a>(
 ) -> Result<Shown<Distribution<'a>>, Undrawn> {
     metric(runs, name)?;
     let mut places = 0..;
-    Ok(with_metric(runs, name, SERIES_MAX).map(|(point, label)| {
+    let shown = with_metric(runs, name, SERIES_MAX);
+    let is_alone = shown.things.len() == 1;
+    Ok(shown.map(|(point, label)| {
+        // The only curve still has to say which configuration it is of.
+        let among_all = || {
+            let all: Vec<&Point> = runs.points.iter().collect();
+            let at = all.iter().position(|other| other.id == point.id)?;
+            Some(super::series::labels(runs, &all, &[]).swap_remove(at))
+        };
+        let label = is_alone.then(among_all).flatten().unwrap_or(label);
         let place = super::series::colour_of(runs, point, places.next().unwrap_or(0));
         let sample = CensoredSample::new(runs.observations(point, name));
         Distribution { point, name: label, sample, color: SERIES[place], dash: DASHES[place] }

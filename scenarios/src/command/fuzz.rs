@@ -23,7 +23,7 @@ use crate::stopwatch::Stopwatch;
 use crate::terminal::{Terminal, plural};
 
 /// The work of a search and of shrinking, in events of Raft: about a minute and about 20 s on two cores.
-const SEARCH: u64 = 240_000_000;
+const SEARCH: u64 = 170_000_000;
 const SHRINKING: u64 = 40_000_000;
 
 /// Looks for a failure, makes it small, and keeps it beside the scenario.

@@ -98,7 +98,7 @@ impl Brief {
             match block {
                 Block::Setup(text) | Block::Note(text) => page.note(&spelled(text)),
                 Block::Sentence(mark, text) if !std::mem::replace(&mut has_verdict, true) => {
-                    page.verdict(mark, &spelled(text))
+                    page.verdict(mark, &spelled(text));
                 }
                 Block::Sentence(mark, text) => {
                     let caveat =

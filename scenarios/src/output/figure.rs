@@ -53,7 +53,7 @@ fn of_metric(
             let mut point = runs.points.iter().find(|point| point.id == row.id).cloned();
             // As in the table, times are of runs that are safe.
             point.iter_mut().for_each(|it| {
-                it.runs.retain(|run| run.verdict != Verdict::Unsafe || !metric.ends_with("_ms"))
+                it.runs.retain(|run| run.verdict != Verdict::Unsafe || !metric.ends_with("_ms"));
             });
             let name = if metric == UNAVAILABLE { OUTAGE } else { metric };
             let sample = point.map(|point| runs.observations(&point, name)).unwrap_or_default();

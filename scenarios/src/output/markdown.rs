@@ -11,7 +11,7 @@ pub(crate) fn escaped(text: &str) -> String {
             '>' => escaped += "&gt;",
             '&' => escaped += "&amp;",
             '|' | '`' | '*' | '[' | ']' | '\\' | '_' | '~' | '#' | '$' => {
-                escaped.extend(['\\', letter])
+                escaped.extend(['\\', letter]);
             }
             letter => escaped.push(letter),
         }

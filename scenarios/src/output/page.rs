@@ -211,7 +211,7 @@ impl Report<'_> {
         }
         let made: usize = runs.points.iter().map(|point| point.runs.len()).sum();
         page.fold("How were the figures computed?", |page| {
-            page.sentence("", &self.method(manifest, made, &seeds))
+            page.sentence("", &self.method(manifest, made, &seeds));
         });
         let path = dir.join(REPORT);
         crate::text_file::write(&path, page.finish())?;

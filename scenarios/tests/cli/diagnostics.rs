@@ -141,7 +141,7 @@ fn an_expectation_of_a_property_that_there_is_not_is_an_error() {
             10 | property = "agrement"
                |            ^^^^^^^^^^ did you mean `agreement`?
                |
-               = note: expected one of: agreement, commander_validity, durability, integrity, one_voter_one_vote, quorum_of_electorate, termination, unanimity, validity, veto_respected
+               = note: expected one of: agreement, commander_validity, durability, integrity, justified_steps, one_voter_one_vote, quorum_of_electorate, survives_restart, termination, unanimity, validity, veto_respected
                = help: synod list protocols -v
 
             1 error. Nothing was run.

@@ -177,7 +177,7 @@ fn added_flag_is_like_any_other() {
     let desk = Desk::new("added_flag");
     desk.says("fuzz --help", 0, "--seed <SEED>");
     let events = |seed: &str| {
-        json(&desk, &format!("fuzz gossip --events 6 --seed {seed}"))["events"].clone()
+        json(&desk, &format!("fuzz gossip --events 6 --seed {seed}"))["next_seed"].clone()
     };
     assert_ne!(events("0"), events("1000"));
 }

@@ -214,7 +214,7 @@ pub(crate) struct Facts {
     pub(crate) properties: &'static [&'static str],
     /// Whether a monitor wants to see the states of nodes.
     pub(crate) is_monitored: bool,
-    pub(crate) formats_disk: bool,
+    pub(crate) detects_disk_loss: bool,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,

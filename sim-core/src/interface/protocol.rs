@@ -105,9 +105,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Whether each round that a node announces is another call of its agent's model.
     const THINKS_EACH_ROUND: bool = false;
 
-    /// Whether an operator formats the disks before a cluster starts, so that no crash loses what a node writes in its
-    /// first boot. For a protocol that takes an empty disk for a lost one.
-    const FORMATS_DISK: bool = false;
+    /// Whether a node survives the loss of data only by detecting it, from an empty disk or a damaged record. A
+    /// rollback or a disk that lies is then outside the fault model. An operator formats the disks before such a cluster
+    /// starts, so no crash loses what a node writes in its first boot.
+    const DETECTS_DISK_LOSS: bool = false;
 
     /// How many times the processor time of an event of Raft one of its events takes, roughly. `synod fuzz` divides
     /// its default budgets by it.

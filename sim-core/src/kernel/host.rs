@@ -252,7 +252,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
-            formats_disk: P::FORMATS_DISK,
+            detects_disk_loss: P::DETECTS_DISK_LOSS,
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
@@ -380,7 +380,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         for action in actions {
             match *action {
                 Action::Send { to, message, .. } => {
-                    sent.push((to, self.stores.messages.get(message)))
+                    sent.push((to, self.stores.messages.get(message)));
                 }
                 Action::Persist { record } | Action::Compact { record } => {
                     persisted.push(self.stores.records.get(instance, record));

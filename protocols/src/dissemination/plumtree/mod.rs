@@ -81,6 +81,7 @@ impl Protocol for Plumtree {
     const SUMMARY: &'static str = "Plumtree over HyParView: a broadcast tree in a random overlay";
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[KNOWN_RISES, CONFIRMED_RISES];
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "PT1",

@@ -273,6 +273,7 @@ impl Epaxos {
 impl Protocol for Epaxos {
     const NAME: &'static str = "epaxos";
     const SUMMARY: &'static str = "EPaxos*: a key–value store without a leader (Moraru and others 2013; Ryabinin and others 2025)";
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "EP1",

@@ -84,6 +84,7 @@ impl Protocol for Mysticeti {
     const ROTATES_LEADER: bool = true;
     const SUMMARY: &'static str =
         "Mysticeti-C: a Byzantine fault-tolerant log from a graph of blocks (Babel et al. 2023)";
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "D01",

@@ -100,6 +100,7 @@ impl<M: Machine> Protocol for Pbft<M> {
         }
         Kind::KeyValue => "a key–value store over PBFT; clients accept f+1 equal answers",
     };
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = invariants::MUTANTS;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, EXECUTED];

@@ -70,6 +70,7 @@ impl Protocol for Tendermint {
     const ROTATES_LEADER: bool = true;
     const SUMMARY: &'static str =
         "Tendermint: a Byzantine fault-tolerant log in rounds of votes (Buchman et al. 2018)";
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "T01",

@@ -122,6 +122,7 @@ impl Protocol for SecureMessaging {
     const SUMMARY: &'static str = "secure messaging: signatures, capabilities and an audit log";
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[REVOCATION_LIST];
+    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "S01",
@@ -303,10 +304,10 @@ impl Protocol for SecureMessaging {
                 );
             }
             (Part::Authority(registry), Part::Authority(after)) => {
-                registry.check_restart(after, check)
+                registry.check_restart(after, check);
             }
             (Part::Keeper(ledger), Part::Keeper(after)) => {
-                check.keeps("audit log", ledger.entries == after.entries)
+                check.keeps("audit log", ledger.entries == after.entries);
             }
             _ => {}
         }

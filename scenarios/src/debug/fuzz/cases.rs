@@ -105,11 +105,14 @@ impl<'a> Swarm<'a> {
         let count = self.bases.len() as u64;
         let (at, turn) = ((number % count) as usize, number / count);
         let base = &self.bases[at];
-        let (mut document, way, drawn) = base.document(turn, &mut Dice::new(number));
-        let limit = base.point.simulation.setup().limits.events;
-        document["limits"]["events"] = json!(limit.min(events));
-        let point =
-            point::build(&self.scenario.name, point::settings(&document), Vec::new()).ok()?;
+        let (mut dice, limit) = (Dice::new(number), base.point.simulation.setup().limits.events);
+        // Some settings are refused only together with the load.
+        let (point, way, drawn) = (0..4).find_map(|_| {
+            let (mut document, way, drawn) = base.document(turn, &mut dice);
+            document["limits"]["events"] = json!(limit.min(events));
+            let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
+            Some((point.ok()?, way, drawn))
+        })?;
         // A recorded question is selected by the seed.
         let seeds = &self.scenario.seeds;
         let seed =
@@ -273,6 +276,10 @@ impl<'a> Base<'a> {
                 settings.push(("workload.impartial".to_owned(), json!(!dice.one_in(5))));
             }
             settings.retain(|(path, _)| !(self.is_set)(path));
+            // Settings that are allowed to be unsafe could become so for another reason.
+            settings.retain(|(path, _)| {
+                self.point.allowed.is_empty() || !path.starts_with("protocol.")
+            });
             let is_fixed = !is_short
                 || (self.is_set)("protocol.nodes")
                 || !self.point.simulation.setup().network.regions.is_empty();

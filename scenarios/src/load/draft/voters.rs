@@ -87,7 +87,7 @@ fn admit(draft: &mut Draft<point::Context>, written: &Settings) {
     };
     let (nodes, origin) = (nodes(draft), written.origin);
     let mut refuse = |label: String| {
-        draft.errors.push(Diagnostic::new("E0201", "invalid `roster`", origin).label(label))
+        draft.errors.push(Diagnostic::new("E0201", "invalid `roster`", origin).label(label));
     };
     if roster.is_empty() || roster.iter().any(|voter| voter.0 >= nodes) {
         return refuse(format!("one or more of the agents n0 to n{}", nodes.saturating_sub(1)));

@@ -42,7 +42,7 @@ impl World<'_> {
             self.protocol.stop(instance);
             self.drop_outputs(unsent);
             unhandled.into_iter().flatten().for_each(|input| self.discard(input));
-            let formats = self.facts.formats_disk && self.is_at_least(Edition::V4);
+            let formats = self.facts.detects_disk_loss && self.is_at_least(Edition::V4);
             let node = &mut self.nodes[instance.index()];
             let is_format = formats && node.incarnation == 0 && node.disk.durable().is_empty();
             let keeps = if is_format { Some(CrashKeeps::Everything) } else { keeps };
@@ -140,8 +140,16 @@ impl World<'_> {
     /// Takes records off a disk beside what a crash takes.
     fn lose_records(&mut self, node: NodeId, loss: Loss) {
         if self.nodes[node.index()].disk.lose(loss) > 0 {
-            self.count_forgetful(node);
+            self.count_lost_records(node);
         }
+    }
+
+    /// The last records of a disk are gone. Unless that were all, its node cannot tell.
+    fn count_lost_records(&mut self, node: NodeId) {
+        self.count_forgetful(node);
+        self.has_undetected_loss |= self.facts.detects_disk_loss
+            && self.is_at_least(Edition::V4)
+            && !self.nodes[node.index()].disk.durable().is_empty();
     }
 
     /// Records were lost that a lying disk had said to be durable.
@@ -149,7 +157,7 @@ impl World<'_> {
         for _ in 0..records {
             self.witness(FaultKind::DiskLie, instance_of(node));
         }
-        self.count_forgetful(node);
+        self.count_lost_records(node);
     }
 
     /// A disk that cannot be written takes its node down.

@@ -10,7 +10,8 @@ impl World<'_> {
     /// Whether links may reorder or a node has restarted, where the protocol assumes otherwise.
     pub(super) fn is_beyond_premises(&self) -> bool {
         let Premises { in_order, no_restarts, .. } = self.facts.premises;
-        in_order && !self.setup.network.fifo
+        self.has_undetected_loss
+            || in_order && !self.setup.network.fifo
             || no_restarts && self.nodes.iter().any(|node| node.incarnation > 0)
     }
 
