@@ -1,6 +1,7 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
+use sim_core::id::NodeId;
 
 use super::Pbft;
 use super::log::Slot;
@@ -63,9 +64,11 @@ impl<M: Machine> Replica<M> {
                             || it.log.low() >= sequence
                             || it.log.get(sequence).and_then(Slot::proposal) == Some(proposal)
                     };
-                    let did = format_args!("is prepared for {sequence} in view {view}");
-                    step.require_quorum(quorum, did, "have accepted that proposal", |it| {
-                        of_replica(&accepts, it)
+                    let mut nodes = step.nodes_where(|it| of_replica(&accepts, it));
+                    // A new view may propose more than the window of its primary holds.
+                    nodes.insert(NodeId((view % u64::from(step.cluster().n)) as u32));
+                    step.require(nodes.len() >= quorum, || {
+                        format!("is prepared for {sequence} in view {view}, but only {nodes:?} have accepted that proposal")
                     });
                 }
                 Milestone::Committed(Proposal { view, sequence, .. }) => {

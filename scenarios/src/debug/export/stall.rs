@@ -17,7 +17,7 @@ pub(crate) struct Waiting {
     pub(crate) node: NodeId,
     /// Its last state as `Debug` writes it; `None` if it is down.
     pub(crate) state: Option<String>,
-    /// The timer that fired most often since the faults, with how often.
+    /// The timer that fired most often in the second half of the stall, with how often.
     pub(crate) timer: Option<(String, usize)>,
     /// The last message that it received, with its time.
     pub(crate) received: Option<(String, Time)>,
@@ -72,12 +72,22 @@ impl Stall {
             let own =
                 |kind: StepKind| move |step: &&Step| step.node == Some(node) && step.kind == kind;
             let mut timers: BTreeMap<&str, usize> = BTreeMap::new();
-            calm.iter()
+            // A timer that has not fired for long is no longer set.
+            calm[calm.len() / 2..]
+                .iter()
                 .filter(own(StepKind::Timer))
                 .for_each(|step| *timers.entry(kind(&step.what)).or_default() += 1);
             let last =
                 steps.iter().rfind(|step| step.node == Some(node)).map_or(0, |step| step.event);
-            let can_repeat = point.simulation.is_repeatable();
+            let name = node.to_string();
+            let is_crash = |step: &Step| {
+                let mut words = step.what.split([' ', '{', '}', ',']);
+                step.kind == StepKind::Fault
+                    && words.next() == Some("crash")
+                    && words.any(|word| word == name)
+            };
+            let is_down = steps.iter().any(|step| step.event > last && is_crash(step));
+            let can_repeat = point.simulation.is_repeatable() && !is_down;
             let states = can_repeat
                 .then(|| shielded(|| point.simulation.states(seed, last..last + 1)).ok())
                 .flatten();

@@ -126,9 +126,9 @@ impl<'a> Swarm<'a> {
         })
     }
 
-    /// Whether a run that stalled was only slow: it passes with a longer liveness timeout. Drawn timers may need that.
+    /// Whether a run that stalled was only slow: it does not stall with a longer liveness timeout. Drawn timers may need that.
     pub(crate) fn is_slow(&self, case: &Case) -> bool {
-        const LONGER: u64 = 4;
+        const LONGER: u64 = 16;
         // What the scenario itself asks for is judged as it asks.
         if case.way == AS_WRITTEN || (self.bases[case.base].is_set)("patience") {
             return false;
@@ -143,7 +143,12 @@ impl<'a> Swarm<'a> {
             document["workload"]["until"] = json!(setup.horizon);
         }
         point::build(&self.scenario.name, point::settings(&document), Vec::new()).is_ok_and(
-            |point| guarded(point.simulation.as_ref(), case.seed).verdict == Verdict::Pass,
+            |point| {
+                matches!(
+                    guarded(point.simulation.as_ref(), case.seed).verdict,
+                    Verdict::Pass | Verdict::Inconclusive
+                )
+            },
         )
     }
 

@@ -154,7 +154,8 @@ impl Checker<Request, Indication> for Convergence {
             self.seen.insert(entry.node, seen.clone());
             self.blank.remove(&entry.node);
         }
-        if matches!(entry.event, Event::Booted) && self.seen.contains_key(&entry.node) {
+        let has_shown = || self.seen.get(&entry.node).is_some_and(|seen| seen.total() > 0);
+        if matches!(entry.event, Event::Booted) && has_shown() {
             self.blank.insert(entry.node, entry.at);
         }
         None
@@ -164,7 +165,7 @@ impl Checker<Request, Indication> for Convergence {
         let (at, owing) = (obligations.now(), obligations.owing().clone());
         for node in owing.iter() {
             // What it showed before it restarted must be shown again.
-            if let Some(since) = self.blank.get(&node).filter(|_| !self.made.is_empty()) {
+            if let Some(since) = self.blank.get(&node) {
                 let made = self.made.values().map(Vec::len).sum::<usize>();
                 obligations.owed(node, *since, || {
                     format!(
