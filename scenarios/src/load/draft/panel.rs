@@ -107,7 +107,7 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
             Value::List(all) => *all = all.iter().filter_map(seated).collect(),
             _ => {
                 *names = seated(names)
-                    .unwrap_or(Settings { value: Value::List(Vec::new()), origin: names.origin })
+                    .unwrap_or(Settings { value: Value::List(Vec::new()), origin: names.origin });
             }
         }
         names.value != Value::List(Vec::new())
