@@ -264,7 +264,7 @@ impl Report<'_> {
                     String::new()
                 };
                 all.push(Expected {
-                    claim: format!("{name}{}", spelled(expected)),
+                    claim: format!("{name}{}", without_quotes(&spelled(expected))),
                     holds,
                     found: found.iter().map(|it| spelled(it)).collect(),
                 });
@@ -356,4 +356,9 @@ impl Report<'_> {
 
 fn join(seeds: &[u64]) -> String {
     seeds.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// An expectation with its lists of values as a command line has them: `[a, b]`.
+fn without_quotes(expected: &str) -> String {
+    expected.replace("[\"", "[").replace("\", \"", ", ").replace("\"]", "]")
 }
