@@ -91,7 +91,8 @@ impl Protocol for Gossip {
         Contract {
             promise: Promise(promise),
             safety: any,
-            liveness: Assumptions { faulty: survived, ..any },
+            // A rumour may be on the lost disk alone.
+            liveness: Assumptions { faulty: survived, forgetful: 0, ..any },
         }
     }
 

@@ -128,7 +128,12 @@ impl Protocol for Plumtree {
             promise: Promise(vec![VALIDITY, INTEGRITY, COVERAGE]),
             safety: any,
             // The mass failures of HyParView's paper. Fewer nodes would take long to find each other.
-            liveness: Assumptions { faulty: cluster.n - (cluster.n / 10).max(1), ..any },
+            // A rumour may be on the lost disk alone.
+            liveness: Assumptions {
+                faulty: cluster.n - (cluster.n / 10).max(1),
+                forgetful: 0,
+                ..any
+            },
         }
     }
 

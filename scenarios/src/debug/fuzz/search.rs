@@ -14,6 +14,9 @@ const AT_ONCE: u64 = 32;
 /// The most events of one run, at a cost of one each. Short runs that need more have run away.
 const LONGEST: u64 = 400_000;
 
+/// A budget below so many events is spread over at least 50 runs. It would otherwise go to the idle ends of a few.
+const SMALL: u64 = 20_000;
+
 /// When a search ends.
 #[derive(Clone, Copy)]
 pub(crate) enum Budget {
@@ -77,7 +80,8 @@ impl<'a> Search<'a> {
         let (count, limit) = match self.budget {
             Budget::Events(all) => {
                 let left = all.saturating_sub(self.events).max(1);
-                ((left / longest).clamp(1, at_once), left.min(longest))
+                let most = if all < SMALL { all.div_ceil(50) } else { longest };
+                ((left / longest).clamp(1, at_once), left.min(most))
             }
             Budget::Work(_) => (at_once, longest),
         };

@@ -167,10 +167,6 @@ impl Checker<Tell, RumourState> for Coverage {
         let (at, owing) = (obligations.now(), obligations.owing().clone());
         for (rumour, spread) in &self.rumours {
             obligations.fulfilled(spread.count.into());
-            // It may have been on the lost disks alone.
-            if !obligations.are_disks_intact() && spread.count == 0 {
-                continue;
-            }
             // One node stands for all: there may be a million.
             if let (Some(since), Some(node)) = (spread.owed(&owing), spread.susceptible(&owing)) {
                 obligations.owed(node, since, || {
