@@ -28,9 +28,9 @@ pub(crate) mod sweep;
 #[cfg(feature = "command-line")]
 pub(crate) mod table;
 #[cfg(feature = "command-line")]
-pub(crate) mod sentences;
-#[cfg(feature = "command-line")]
 pub(crate) mod panels;
+#[cfg(feature = "command-line")]
+pub(crate) mod sentences;
 #[cfg(feature = "command-line")]
 pub(crate) mod ranking;
 #[cfg(feature = "command-line")]
