@@ -157,7 +157,7 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 37] = [
+pub(crate) const KEYS: [&str; 39] = [
     "adversary",
     "allow_unsafe",
     "answer",
@@ -166,12 +166,14 @@ pub(crate) const KEYS: [&str; 37] = [
     "chart",
     "check",
     "clock",
+    "consul",
     "corrections",
     "cost",
     "defaults",
     "delta",
     "disk",
     "edition",
+    "etcd",
     "expect",
     "expect_failure",
     "extends",
@@ -203,7 +205,7 @@ pub(crate) const KEYS: [&str; 37] = [
 pub(crate) fn is_reserved(word: &str) -> bool {
     KEYS.contains(&word)
         || stored(word) != word
-        || ["at", "for", "every", "until", "lie", "tolerates"].contains(&word)
+        || ["at", "for", "every", "until", "lie", "kill", "stop", "tolerates"].contains(&word)
         || sim_core::fault::FaultKind::ALL.iter().any(|info| info.name == word)
 }
 

@@ -11,6 +11,7 @@ use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::evaluate::worst;
 use crate::expect::Stat;
+use crate::findings::caveat;
 use crate::findings::compared::Compared;
 use crate::output::compare::{answer, brief, print};
 use crate::results::ENGINE;
@@ -49,10 +50,11 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
-    let compared = Compared::of(&sides, &rows, labels, &named);
+    let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
+    let mut compared = Compared::of(&sides, &rows, labels, &named);
+    compared.caveats.extend(caveat::of_models(points));
     let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
     let code = worst(limits.chain(is_unsafe.then_some(10)));
-    let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
     let mut screen = brief::screen(&compared, plan.as_ref());
     screen.notes(print::held(&compared, &thresholds));
     if terminal.is_verbose() {

@@ -54,7 +54,7 @@ pub(super) fn overview() -> Vec<String> {
     let groups: [(&str, Vec<&str>); 4] = [
         ("protocols", crate::registry::entries().iter().map(|it| it.name).collect()),
         ("settings", SHORT.map(|it| it.0).into()),
-        ("faults", kinds.chain([LIE, "chaos"]).collect()),
+        ("faults", kinds.chain(["kill", "stop", LIE, "chaos"]).collect()),
         ("answers", TERMS.map(|it| it.0).into()),
     ];
     let lines = groups.iter().flat_map(|(title, words)| {
@@ -78,6 +78,9 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     } else if is_short {
         lines.push(format!("{word} is short for the setting `{}`", stored(word)));
         last(stored(word))
+    } else if crate::form::is_exit(word) {
+        lines.push(format!("{word} is a crash with how = \"{word}\""));
+        "how"
     } else if word == LIE {
         "corrupt"
     } else {

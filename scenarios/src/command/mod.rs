@@ -77,6 +77,9 @@ fn announce(scenario: &Scenario, terminal: &Terminal) {
     for note in &scenario.notes {
         terminal.note(note);
     }
+    if let Some(caveat) = crate::findings::caveat::before_runs(&scenario.points) {
+        terminal.note(&caveat.to_string());
+    }
 }
 
 /// The seed that was asked for, or else the first one of the scenario.

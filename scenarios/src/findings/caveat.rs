@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use sim_core::fault::{Fault, FaultSpec};
+use sim_core::fault::{Exit, Fault, FaultSpec};
+use sim_core::time::DurationRange;
 
 use super::estimate::Estimate;
 use super::judged::properties;
@@ -31,6 +32,21 @@ pub(crate) enum Caveat {
     /// Voters have a veto, and the rule does not count it.
     IgnoredVeto {
         rule: String,
+    },
+    /// All servers have the same election timeout, so their votes may split again and again.
+    ConstantTimeout {
+        timeout: DurationRange,
+    },
+    /// A fault stops nodes gracefully, and their protocol has nothing to do before it exits.
+    StopIsKill {
+        protocol: &'static str,
+    },
+    /// What was measured of the system that a preset stands for, and at how many of the `points` that covers the case.
+    Measured {
+        system: &'static str,
+        trials: Option<&'static str>,
+        covered: usize,
+        points: usize,
     },
     /// The settings give up a guarantee, which was checked all the same.
     NotGuaranteed {
@@ -102,6 +118,44 @@ fn rule_without_veto(point: &Point) -> Option<String> {
     config["voters"]["veto"].get(0).map(|_| rule.to_owned())
 }
 
+fn constant_timeout(point: &Point) -> Option<DurationRange> {
+    let is_raft = point.entry.name.starts_with("raft") && point.simulation.setup().nodes > 1;
+    let config = is_raft.then(|| serde_json::to_value(point.simulation.config()))?.ok()?;
+    let timeout: DurationRange = config["election_timeout"].as_str()?.parse().ok()?;
+    (timeout.min == timeout.max).then_some(timeout)
+}
+
+/// What was measured of each system whose preset these points have.
+pub(super) fn of_presets<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
+    let mut counts = BTreeMap::new();
+    for point in points {
+        let Some(system) = point.derived.system else { continue };
+        let trials = system.trials.as_ref();
+        let (_, covered, all) =
+            counts.entry(system.name).or_insert((trials.map(|it| it.words), 0, 0));
+        *covered += usize::from(trials.is_some_and(|it| it.cover(point.simulation.setup())));
+        *all += 1;
+    }
+    let caveat =
+        |(system, (trials, covered, points))| Caveat::Measured { system, trials, covered, points };
+    counts.into_iter().map(caveat).collect()
+}
+
+/// What a comparison says of how its sides are modelled.
+pub(crate) fn of_models(points: &[Point]) -> Vec<Caveat> {
+    let mut all = of_settings(points);
+    all.retain(|caveat| {
+        matches!(caveat, Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. })
+    });
+    all.extend(of_presets(points));
+    all
+}
+
+/// What is worth knowing before the runs are made.
+pub(crate) fn before_runs(points: &[Point]) -> Option<Caveat> {
+    points.iter().find_map(constant_timeout).map(|timeout| Caveat::ConstantTimeout { timeout })
+}
+
 /// What every result of these points must say of them.
 pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
     let mut all = Vec::new();
@@ -112,6 +166,14 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         }
         if let Some(rule) = rule_without_veto(point) {
             push_new(&mut all, Caveat::IgnoredVeto { rule });
+        }
+        if let Some(timeout) = constant_timeout(point) {
+            push_new(&mut all, Caveat::ConstantTimeout { timeout });
+        }
+        let stops =
+            point.simulation.setup().faults.iter().any(|spec| spec.fault.exit() == Exit::Stop);
+        if stops && !point.simulation.hands_over() {
+            push_new(&mut all, Caveat::StopIsKill { protocol: point.entry.name });
         }
         if let Some(bug) = point.simulation.setup().mutant.clone() {
             push_new(&mut all, Caveat::PlantedBug { scenario: clean(&point.scenario), bug });

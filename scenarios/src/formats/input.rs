@@ -5,6 +5,7 @@ use std::cell::RefCell;
 
 use csv::StringRecord;
 
+use super::markdown;
 use crate::diagnostic::clean;
 pub(crate) use crate::sheet::words;
 use crate::sheet::{Sheet, Wrong};
@@ -104,11 +105,28 @@ impl<'a> Input<'a> {
         &self,
         is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
     ) -> Result<Option<Sheet>, Wrong> {
+        let mut sheets = self.sheets(is_head)?.into_iter();
+        let first = sheets.next();
+        sheets.for_each(|sheet| self.note(sheet.line(), "a further table is left out"));
+        Ok(first)
+    }
+
+    /// The same, or all such tables of a page in Markdown.
+    pub(crate) fn sheets(
+        &self,
+        is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
+    ) -> Result<Vec<Sheet>, Wrong> {
         self.must_be_text()?;
         self.at_most(MOST_LINES)?;
-        let sheet = Sheet::read(self.text, self.is_whole, &is_head)?;
-        sheet.iter().flat_map(|it| &it.left_out).for_each(|(line, what)| self.note(*line, what));
-        Ok(sheet)
+        let mut sheets = Vec::new();
+        for table in markdown::tables(self.text) {
+            sheets.extend(Sheet::read(&table, self.is_whole, &is_head)?);
+        }
+        if sheets.is_empty() {
+            sheets.extend(Sheet::read(self.text, self.is_whole, &is_head)?);
+        }
+        sheets.iter().flat_map(|it| &it.left_out).for_each(|(line, what)| self.note(*line, what));
+        Ok(sheets)
     }
 
     /// Its table, whether that is written with separators or as JSON Lines.

@@ -1,7 +1,10 @@
 //! Readers of the data files that people have: tables, ballots, topologies and histories.
 
 pub mod sheet;
+pub(crate) mod markdown;
 pub(crate) mod input;
+pub(crate) mod ping;
+pub(crate) mod histogram;
 pub(crate) mod answers;
 pub mod ballots;
 pub mod rows;

@@ -21,14 +21,16 @@ pub(crate) use crate::values::settings_at;
 
 mod files;
 pub(crate) mod measured;
+pub(crate) mod delays;
 mod answers;
 mod election;
 mod network;
 
 pub use measured::numbers;
 
+use delays::Use;
 use files::Files;
-use measured::is_same;
+use measured::{is_same, letters};
 
 /// Reads all files that a scenario names, from this folder.
 ///
@@ -182,33 +184,73 @@ fn read_operations(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
 }
 
 /// Reads measured delays and round trips, wherever they stand.
-fn read_values(settings: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
-    if settings.get("file").is_some() {
-        let (value, _) = match settings.get("column") {
-            Some(_) => files.read("the data", settings, measured::latency)?,
-            None => files.read("the data", settings, measured::round_trips)?,
-        };
-        *settings = settings_at(&value, settings.origin);
+fn read_values(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
+    read_value("", root, files)
+}
+
+/// The same below the key `key`.
+fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
+    let key = key.rsplit('.').next().unwrap_or(key);
+    let used = if key == "sync" { Use::Sync } else { Use::Link { takes_loss: false } };
+    if names_file(key, settings) {
+        if key == "matrix" && settings.get("column").is_none() || key == "round_trip" {
+            *settings = settings_at(
+                &files.read("the data", settings, measured::round_trips)?.0,
+                settings.origin,
+            );
+        } else {
+            read_delays(settings, used, files)?;
+        }
         return Ok(());
     }
     let Value::Table(fields) = &mut settings.value else {
-        return items_mut(settings).iter_mut().try_for_each(|item| read_values(item, files));
+        return items_mut(settings).iter_mut().try_for_each(|item| read_value(key, item, files));
     };
-    let is_matrix = fields.get("round_trip").is_some_and(|it| it.settings.get("file").is_some());
-    for (key, Field { settings, .. }) in fields.iter_mut() {
+    let has_file = |key: &str| fields.get(key).is_some_and(|it| names_file(key, &it.settings));
+    let (is_matrix, is_link) =
+        (has_file("round_trip"), has_file("latency") && ["network", "link"].contains(&key));
+    let takes_loss = !fields.contains_key("loss");
+    let mut loss = None;
+    for (key, Field { key: origin, settings }) in fields.iter_mut() {
         match key.as_str() {
-            "round_trip" if is_matrix => {
-                *settings = settings_at(
-                    &files.read("the data", settings, measured::round_trips)?.0,
-                    settings.origin,
-                );
+            "latency" if is_link => {
+                let share = read_delays(settings, Use::Link { takes_loss }, files)?;
+                loss = share.map(|share| Field {
+                    key: *origin,
+                    settings: settings_at(&share, settings.origin),
+                });
             }
             // Those of a profile are read once it is applied.
             "answers" | "ballots" | "operations" | "topology" => {}
-            _ => read_values(settings, files)?,
+            _ => read_value(key, settings, files)?,
         }
     }
+    fields.extend(loss.map(|loss| ("loss".to_owned(), loss)));
     if is_matrix { keep_regions(fields) } else { Ok(()) }
+}
+
+/// Whether a setting names a file: as a table, or by a plain name such as `ping.txt` where a time can stand.
+fn names_file(key: &str, settings: &Settings) -> bool {
+    let is_name = |name: String| {
+        let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
+        !ending.is_empty() && ending.chars().all(char::is_alphabetic) && !name.contains("..")
+            || name.contains('/')
+    };
+    settings.get("file").is_some()
+        || ["latency", "sync", "add", "round_trip"].contains(&key)
+            && text_of(settings).is_some_and(is_name)
+}
+
+/// Replaces the name of a file by the distribution of its delays, and returns its loss.
+fn read_delays(
+    settings: &mut Settings,
+    used: Use,
+    files: &mut Files<'_>,
+) -> Result<Option<Json>, Diagnostic> {
+    let ((value, loss), _) = files
+        .read("the data", settings, |input, options| delays::latency(input, &options, used))?;
+    *settings = settings_at(&value, settings.origin);
+    Ok(loss)
 }
 
 /// Drops the round trips of a matrix to places that are no regions here, since a table of measurements
@@ -234,7 +276,8 @@ fn keep_regions(network: &mut BTreeMap<String, Field>) -> Result<(), Diagnostic>
         for place in trip.iter_mut().take(2) {
             let Value::Text(name) = &mut place.value else { continue };
             places.insert(name.clone());
-            match regions.iter().find(|region| is_same(region, name)) {
+            let alike = || regions.iter().find(|region| letters(region) == letters(name));
+            match regions.iter().find(|region| is_same(region, name)).or_else(alike) {
                 Some(region) => name.clone_from(region),
                 None => are_regions = false,
             }

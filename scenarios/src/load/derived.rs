@@ -19,6 +19,7 @@ use crate::data::settings_at;
 use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{items, splice, text_of};
 use crate::guard::shielded;
+use crate::load::systems::System;
 use crate::numbers::{spoken, spoken_range};
 use crate::{form, pace, regions};
 
@@ -40,6 +41,8 @@ pub(crate) struct Derived {
     pub(crate) assumed: Vec<Assumed>,
     /// What its times follow from.
     pub(crate) timing: Option<Timing>,
+    /// The real system whose preset it has.
+    pub(crate) system: Option<&'static System>,
 }
 
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
@@ -96,7 +99,7 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
-    Derived { assumed: derivation.assumed, timing }
+    Derived { assumed: derivation.assumed, timing, system: None }
 }
 
 /// Fills in nothing but the moments of faults, which have no earlier default.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::fault::{FaultKind, KindInfo, Profile};
+use sim_core::fault::{Exit, FaultKind, KindInfo, Profile};
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::diagnostic::Diagnostic;
@@ -22,7 +22,13 @@ pub(crate) const LIE: &str = "lie";
 /// The kind of fault that has this name.
 pub(crate) fn kind(name: &str) -> Option<&'static KindInfo> {
     let name = if name == LIE { FaultKind::Corrupt.name() } else { name };
+    let name = if is_exit(name) { FaultKind::Crash.name() } else { name };
     FaultKind::ALL.iter().find(|info| info.name == name)
+}
+
+/// Whether this is `kill` or `stop`, which stand for a crash with that `how`.
+pub(crate) fn is_exit(name: &str) -> bool {
+    Exit::NAMED.iter().any(|(_, known)| *known == name)
 }
 
 /// The key that `KIND=VALUE` sets on the command line: the target, or else the first key of the kind.
@@ -184,12 +190,18 @@ pub(crate) fn each_region(root: &mut Settings, wrong: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Writes out the faults of one point: `lie`, `for` on a crash, and a region or a number as a target.
+/// Writes out the faults of one point: `lie`, `kill` and `stop`, `for` on a crash, and a region or a number as a target.
 pub(crate) fn faults(root: &mut Settings) {
     let regions = regions(root);
     for fault in entry_mut(root, "fault").map(items_mut).unwrap_or_default() {
         if let Some(kind) = entry_mut(fault, "kind").filter(|it| text_of(it) == Some(LIE)) {
             *kind = word(FaultKind::Corrupt.name(), kind.origin);
+        }
+        if let Some(how) = fault.get("kind").filter(|it| text_of(it).is_some_and(is_exit)).cloned()
+        {
+            // `fault` is a table, so both succeed.
+            let _ = splice(fault, "kind", how.origin, word(FaultKind::Crash.name(), how.origin));
+            let _ = splice(fault, "how", how.origin, how);
         }
         let info = fault.get("kind").and_then(text_of).and_then(kind);
         if info.is_some_and(|info| info.knobs.contains(&"restart_after"))

@@ -69,7 +69,8 @@ pub(crate) fn key(point: &Point, path: &str) -> String {
             let document = point.document();
             let kind = document.at(fault).and_then(|it| it.get("kind")).and_then(text_of);
             let is_main = |kind: &&str| form::kind(kind).and_then(form::main_key) == Some(key);
-            let name = kind.filter(is_main).unwrap_or(key);
+            let how = document.at(fault).and_then(|it| it.get("how")).and_then(text_of);
+            let name = how.filter(|how| form::is_exit(how)).or(kind).filter(is_main).unwrap_or(key);
             return clean(if name == FaultKind::Corrupt.name() { form::LIE } else { name });
         }
         Some((_, key)) if is_reserved(first_step(key)) => path,

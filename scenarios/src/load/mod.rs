@@ -9,6 +9,8 @@ pub(crate) mod phrase;
 pub(crate) mod rewrite;
 pub mod grid;
 pub(crate) mod regions;
+pub(crate) mod systems;
+pub(crate) mod flags;
 pub(crate) mod presets;
 pub(crate) mod pace;
 pub mod tolerance;

@@ -1,17 +1,41 @@
 //! Presets: `protocol.like` stands for the settings of a system that runs the protocol.
 
+use sim_core::edition::Edition;
 use sim_core::settings::{Field, Settings, Value};
 use sim_core::simulation::Entry;
 
 use crate::data::settings_at;
 use crate::defaults::Defaults;
 use crate::diagnostic::{Diagnostic, clean};
+use crate::load::systems::{self, System};
 
 /// Names that presets had before, with those of today.
 const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
 
+/// Settings that presets have only since the fourth edition.
+const NEW_KEYS: [&str; 7] = [
+    "timers",
+    "leader_lease",
+    "leader_writes",
+    "transfer",
+    "confirmations",
+    "retransmit_scale",
+    "gossip_interval",
+];
+
+/// The values of presets up to the third edition, where they are others today.
+const OLD_VALUES: [(&str, &str); 3] = [
+    ("memberlist", "local_health = 8"),
+    ("serf", "local_health = 8\nincarnation = \"persisted\""),
+    ("cassandra", "hint_ttl = \"10800s\""),
+];
+
+fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
+    toml::from_str(text).expect("a test reads all presets")
+}
+
 /// Writes the settings out for which `protocol.like` stood in this version of the defaults; what the scenario
-/// itself sets stays.
+/// itself sets stays. Returns the system that they stand for.
 ///
 /// # Errors
 /// That there is no such preset.
@@ -19,15 +43,16 @@ pub(crate) fn apply(
     document: &mut Settings,
     entry: &Entry,
     defaults: Defaults,
-) -> Result<(), Diagnostic> {
+) -> Result<Option<&'static System>, Diagnostic> {
+    let is_old = crate::defaults::edition(document).is_some_and(|edition| edition < Edition::V4);
     // Without presets the key is unknown, like any other.
-    let Value::Table(sections) = &mut document.value else { return Ok(()) };
+    let Value::Table(sections) = &mut document.value else { return Ok(None) };
     if entry.presets.is_empty() {
-        return Ok(());
+        return Ok(None);
     }
     let protocol = sections.get_mut("protocol").map(|field| &mut field.settings.value);
-    let Some(Value::Table(protocol)) = protocol else { return Ok(()) };
-    let Some(like) = protocol.remove("like") else { return Ok(()) };
+    let Some(Value::Table(protocol)) = protocol else { return Ok(None) };
+    let Some(like) = protocol.remove("like") else { return Ok(None) };
     let origin = like.settings.origin;
     let names: Vec<&str> = entry.presets.iter().map(|preset| preset.name).collect();
     let Value::Text(name) = &like.settings.value else {
@@ -39,14 +64,21 @@ pub(crate) fn apply(
         let title = format!("unknown preset `{}` of {}", clean(name), entry.name);
         return Err(Diagnostic::unknown("E0110", title, origin, name, &names));
     };
-    let settings: serde_json::Map<String, serde_json::Value> =
-        toml::from_str(preset.settings).expect("a test reads all presets");
+    let mut settings = table(preset.settings);
+    // The values of a user's own presets are the user's.
+    let system = systems::find(preset.name);
+    if is_old && system.is_some() {
+        settings.retain(|key, _| !NEW_KEYS.contains(&key.as_str()));
+        settings.extend(
+            OLD_VALUES.iter().filter(|(name, _)| *name == today).flat_map(|(_, old)| table(old)),
+        );
+    }
     let is_known = |(key, _): &(String, _)| defaults.presets(key);
     for (key, value) in settings.into_iter().filter(is_known) {
         let settings = settings_at(&value, origin);
         protocol.entry(key).or_insert(Field { key: origin, settings });
     }
-    Ok(())
+    Ok(system.filter(|_| !is_old))
 }
 
 #[cfg(test)]
@@ -75,6 +107,26 @@ mod tests {
         };
         assert_eq!([5, 6].map(|defaults| changes_at(defaults, "etcd")), ["append", "apply"]);
         assert_eq!(changes_at(6, "consul"), "append");
+    }
+
+    #[test]
+    fn a_stored_run_keeps_the_preset_of_its_edition() {
+        let resolved = |kind: &str, like: &str, edition: u8| {
+            let protocol = serde_json::json!({ "kind": kind, "nodes": 3, "like": like });
+            let document =
+                serde_json::json!({ "horizon": "1s", "edition": edition, "protocol": protocol });
+            build("", settings(&document), Vec::new()).expect("a preset").resolved()
+        };
+        let [old, new] = [3, 4].map(|edition| resolved("raft", "etcd", edition));
+        assert!(old["protocol"]["timers"].is_null() && old["protocol"]["transfer"] == false);
+        assert_eq!(
+            [&old["workload"]["followers"], &new["workload"]["followers"]],
+            ["redirect", "forward"]
+        );
+        assert_eq!(
+            [3, 4].map(|it| resolved("swim", "serf", it)["protocol"]["local_health"].clone()),
+            [8, 7]
+        );
     }
 
     #[test]

@@ -18,6 +18,7 @@ use sim_core::workload::Workload;
 
 use crate::defaults::NEWEST;
 use crate::expect;
+use crate::load::flags::{Consul, Etcd};
 use crate::setting_names::{NAMES, SHORT};
 
 /// The schema, in draft 7, which editors understand.
@@ -74,12 +75,11 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
     or(&mut top["expect"], &lines);
     or(&mut top["append"]["properties"]["expect"], &lines);
     let named = {
-        let region =
-            json!({ "type": "string", "pattern": "^([A-Za-z0-9_.-]+|each region|f\\+1)$" });
+        let region = json!({ "type": "string", "pattern": "^([A-Za-z0-9_. -]+|f\\+1)$" });
         json!({ "anyOf": [region, { "type": "integer" }, { "type": "array", "items": region }] })
     };
     let more = [
-        ("FaultSpec", "kind", json!({ "const": crate::form::LIE })),
+        ("FaultSpec", "kind", json!({ "enum": [crate::form::LIE, "kill", "stop"] })),
         ("FaultSpec", "target", named.clone()),
         ("FaultSpec", "from", named.clone()),
         ("FaultSpec", "to", named),
@@ -121,7 +121,8 @@ fn file<O: schemars::JsonSchema>() -> Json {
 
 /// Lets data files stand for a latency, round trips, links and opinions.
 fn allow_files(definitions: &mut Map<String, Json>) {
-    use crate::data::measured::{Delays, Trips};
+    use crate::data::delays::Delays;
+    use crate::data::measured::Trips;
     let or_name = |table: Json| json!({ "description": table["description"], "anyOf": [{ "type": "string" }, table] });
     let widen = |own: &mut Json, table: Json| {
         *own = json!({ "description": own["description"], "anyOf": [own, table] });
@@ -295,7 +296,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
     let one = one_protocol(entries);
     let expectation = expect::schema(generator).to_value();
     let timeout = said(&time, "Liveness timeout after GST.");
-    json!({
+    let mut keys = json!({
         "answer": {
             "type": ["string", "array"],
             "items": { "type": "string" },
@@ -409,7 +410,14 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "description": "Settings applied by --profile NAME; `seeds` means `sweep.seeds`.",
             "additionalProperties": { "type": "object" },
         },
-    })
+    });
+    keys["etcd"] =
+        section(generator.subschema_for::<Etcd>(), "Flags of etcd; they imply like = \"etcd\".");
+    keys["consul"] = section(
+        generator.subschema_for::<Consul>(),
+        "Settings of Consul; they imply like = \"consul\".",
+    );
+    keys
 }
 
 /// The keys of `[sweep]`.

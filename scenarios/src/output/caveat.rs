@@ -22,6 +22,30 @@ impl fmt::Display for Caveat {
             Self::IgnoredVeto { rule } => {
                 write!(f, "voters.veto has no effect under {rule}: write 'rule=veto({rule})'.")
             }
+            Self::ConstantTimeout { timeout } => write!(
+                f,
+                "election_timeout is the constant {timeout}, so votes can split again and again. Real systems draw it: \
+                 write election_timeout={timeout}..{}.",
+                timeout.max * 2
+            ),
+            Self::StopIsKill { protocol } => {
+                write!(f, "{protocol} hands nothing over, so stop acts as kill.")
+            }
+            Self::Measured { system, trials: None, .. } => {
+                write!(f, "like={system}: not measured for this case; these are only its settings.")
+            }
+            Self::Measured { system, trials: Some(trials), covered, points } => {
+                match points - covered {
+                    0 => write!(f, "like={system}: compared with {trials}."),
+                    _ if *covered == 0 => {
+                        write!(f, "like={system}: not measured for this case, only with {trials}.")
+                    }
+                    others => write!(
+                        f,
+                        "like={system}: compared with {trials}. Not measured for {others} of {points} cases."
+                    ),
+                }
+            }
             Self::LoadTooShort => {
                 write!(
                     f,

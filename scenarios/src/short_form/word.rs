@@ -106,7 +106,11 @@ fn with_quoted_items(value: &str) -> String {
 }
 
 fn unknown(key: &str, value: &str) -> Error {
-    let names = SHORT.iter().map(|(name, _)| *name).chain(FaultKind::ALL.iter().map(|it| it.name));
+    let names = SHORT
+        .iter()
+        .map(|(name, _)| *name)
+        .chain(FaultKind::ALL.iter().map(|it| it.name))
+        .chain(["kill", "stop"]);
     let near = nearest(key, &names.collect::<Vec<_>>()).map(|it| format!("; did you mean `{it}`?"));
     let (key, value) = (clean(key), clean(value));
     let next = match key.as_str() {

@@ -143,3 +143,10 @@ fn former_findings_pass() {
         assert_eq!(said.code, code, "{case}\n{}{}", said.out, said.err);
     }
 }
+
+/// An accrual detector with an exponential model needs 18 periods, more than the liveness timeout of the drawn case.
+#[test]
+fn a_slow_detector_is_no_stall() {
+    let found = fuzz(&Desk::new("fuzz_slow"), "heartbeat --seed 6875 --events 20000", 0);
+    assert!(found["failure"].is_null() && found["runs"].as_u64() > Some(0), "{found}");
+}

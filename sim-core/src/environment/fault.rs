@@ -3,6 +3,7 @@
 //! Every fault is an entry of one schedule. Targets may be symbolic (`leader`, `minority`) and are
 //! resolved when the fault is injected, from the protocol events that nodes have announced.
 
+mod exit;
 mod keys;
 mod kind;
 mod profile;
@@ -22,6 +23,7 @@ use crate::values::id::{NodeId, NodeSet};
 use crate::values::rng::Ratio;
 use crate::values::time::{Duration, DurationRange, Shift};
 
+pub use exit::Exit;
 pub use keys::KEYS;
 pub use kind::{FaultKind, KindInfo};
 pub use profile::{Profile, ProfileSpec};
@@ -79,7 +81,7 @@ pub enum Fault {
         /// Records of an unfinished sync that survive; `None` for the default in `[disk]`.
         keeps: Option<CrashKeeps>,
         /// Number of further messages that a node sends before it crashes, at least 1; `None` for
-        /// an immediate crash.
+        /// an immediate crash. 0 and `u32::MAX` are reserved for [`Fault::with_exit`].
         after_sends: Option<u32>,
     },
     /// Restart of nodes that are down.
@@ -389,7 +391,7 @@ impl Fault {
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = self.kind().name();
+        let name = self.name();
         match self {
             Self::Partition { groups } => {
                 let groups: Vec<_> = groups.iter().map(ToString::to_string).collect();
@@ -405,7 +407,7 @@ impl fmt::Display for Fault {
                 from.iter().try_for_each(|from| write!(f, " from {from}"))?;
                 to.iter().try_for_each(|to| write!(f, " to {to}"))
             }
-            Self::Crash { target, after_sends: Some(sends), .. } => {
+            Self::Crash { target, after_sends: Some(sends @ 1..=exit::MOST_SENDS), .. } => {
                 write!(f, "{name} {target} after {sends} messages")
             }
             Self::Crash { target, loss: Loss::Records(records), .. } => {

@@ -77,6 +77,10 @@ pub(crate) enum Input {
     Member(NodeId, bool),
     /// The link to a peer is whole again.
     Reconnected(NodeId),
+    /// The process of a peer is gone, and its host said so.
+    Refused(NodeId),
+    /// An operator wants the process to shut down.
+    Stop,
 }
 
 /// What a node wants done: [`Effect`](crate::interface::protocol::Effect) without its types.
@@ -115,6 +119,8 @@ pub(crate) enum Action {
     Announce(ProtocolEvent),
     /// A line for the trace, by its place in the store.
     Log(u32),
+    /// The shutdown is complete.
+    Exit,
 }
 
 /// What is the same for all nodes of a run.
@@ -215,6 +221,8 @@ pub(crate) struct Facts {
     /// Whether a monitor wants to see the states of nodes.
     pub(crate) is_monitored: bool,
     pub(crate) detects_disk_loss: bool,
+    /// Whether a deployment stops nodes gracefully.
+    pub(crate) deploys_gracefully: bool,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,

@@ -25,7 +25,7 @@ use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::rising::{Readings, RisingNumber};
 #[expect(deprecated, reason = "programs may name it here")]
 pub use crate::renamed::Objection;
-use crate::values::extras::ExtraKeys;
+use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{Cluster, NodeId, OpId};
 use crate::values::rng::Ratio;
 pub use crate::values::settings::ConfigError;
@@ -110,6 +110,9 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// starts, so no crash loses what a node writes in its first boot.
     const DETECTS_DISK_LOSS: bool = false;
 
+    /// Whether [`on_stop`](Self::on_stop) hands anything over. Otherwise an answer says that a stop acts as a kill.
+    const HANDS_OVER: bool = false;
+
     /// How many times the processor time of an event of Raft one of its events takes, roughly. `synod fuzz` divides
     /// its default budgets by it.
     const EVENT_COST: u32 = 1;
@@ -140,6 +143,14 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     #[expect(deprecated, reason = "authors may have written the old method")]
     fn config_errors(config: &Self::Config, cluster: Cluster) -> Vec<ConfigError> {
         Self::objections(config, cluster).into_iter().map(ConfigError::from).collect()
+    }
+    /// Returns the errors of the [additional keys](Self::EXTRA_KEYS) with this configuration.
+    fn extra_errors(_config: &Self::Config, _extras: &Extras) -> Vec<ConfigError> {
+        Vec::new()
+    }
+    /// Returns whether the fault `deploy` stops nodes gracefully. Otherwise they crash.
+    fn deploys_gracefully(_config: &Self::Config) -> bool {
+        false
     }
     /// Returns the error of a workload that this configuration does not support, as a key of
     /// `[workload]` and the reason; such a scenario is not run.
@@ -173,6 +184,16 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Handles that the link to `peer` is whole again, after a partition or a restart of the peer. Only protocols
     /// that assume [links in order](Premises::in_order) hear this, as those have connections.
     fn on_reconnect(&mut self, _peer: NodeId, _ctx: &mut Context<'_, Self>) {}
+
+    /// Handles that the process of `peer` was killed or has stopped. Every node that reaches it hears this at that
+    /// moment, and again when a message of its own is refused. After a silent crash nobody does.
+    fn on_refused(&mut self, _peer: NodeId, _ctx: &mut Context<'_, Self>) {}
+
+    /// Handles an operator's request to shut down. The node runs on until it calls [`Context::exit`], and is killed
+    /// after 30 s at the latest.
+    fn on_stop(&mut self, ctx: &mut Context<'_, Self>) {
+        ctx.exit();
+    }
 
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up
     /// at its end.

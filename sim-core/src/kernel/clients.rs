@@ -29,6 +29,8 @@ struct Operation {
     node: NodeId,
     /// How often nodes forwarded the last attempt.
     forwards: u32,
+    /// How often it was refused since its last timeout.
+    refusals: u32,
     /// When its client stopped waiting for it.
     ended: Option<Time>,
 }
@@ -253,6 +255,7 @@ impl Clients {
             attempts: 1,
             node,
             forwards: 0,
+            refusals: 0,
             ended: None,
         };
         let caller = &mut self.callers[client.0 as usize];
@@ -298,6 +301,20 @@ impl Clients {
         let operation = self.operation_mut(op);
         operation.forwards += 1;
         forwards && operation.forwards <= most
+    }
+
+    /// Counts that a node refused the connection, and returns whether the client tries another at once. After as many
+    /// refusals as there are nodes it waits for its timeout, in place of a backoff.
+    pub(crate) fn count_refusal(&mut self, op: OpId, node: NodeId) -> bool {
+        let most = self.cluster.n;
+        let operation = self.operation_mut(op);
+        let is_current = operation.stage == Stage::Waiting && operation.node == node;
+        operation.refusals += u32::from(is_current);
+        is_current && operation.refusals <= most
+    }
+
+    pub(crate) fn forget_refusals(&mut self, op: OpId) {
+        self.operation_mut(op).refusals = 0;
     }
 
     /// A node answered a client, which asks it again.
@@ -494,6 +511,7 @@ impl Clients {
             attempts,
             node,
             forwards: 0,
+            refusals: 0,
             ended: None,
         });
         caller.waiting += 1;

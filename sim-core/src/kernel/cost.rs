@@ -51,6 +51,8 @@ impl Cost {
             | Input::Durable(_)
             | Input::Corrupted
             | Input::Member(..)
+            | Input::Refused(_)
+            | Input::Stop
             | Input::Reconnected(_) => Duration::ZERO,
         }
     }

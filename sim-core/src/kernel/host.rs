@@ -253,6 +253,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
             detects_disk_loss: P::DETECTS_DISK_LOSS,
+            deploys_gracefully: P::deploys_gracefully(&self.config),
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
@@ -296,6 +297,8 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             Input::Request(op) => state.on_request(op, clients.request(op).clone(), ctx),
             Input::Durable(mark) => state.on_durable(mark, ctx),
             Input::Corrupted => state.on_corrupted(ctx),
+            Input::Refused(peer) => state.on_refused(peer, ctx),
+            Input::Stop => state.on_stop(ctx),
             Input::Reconnected(peer) => state.on_reconnect(peer, ctx),
             Input::Member(node, joins) => state.on_member_change(node, joins, ctx),
         });

@@ -37,6 +37,10 @@ pub(crate) struct NodeFaults {
     pub(crate) signed: Option<u64>,
     /// Messages that it still gets out before it goes down, and the strike that wants it so.
     pub(crate) delayed_crash: Option<DelayedCrash>,
+    /// The fault for which it is shutting down, and whether it is ready to exit.
+    pub(crate) shutdown: Option<(usize, bool)>,
+    /// Whether it is down and its host refuses connections.
+    pub(crate) is_refusing: bool,
 }
 
 impl Default for NodeFaults {
@@ -50,6 +54,8 @@ impl Default for NodeFaults {
             interface_free: Time::ZERO,
             signed: None,
             delayed_crash: None,
+            shutdown: None,
+            is_refusing: false,
         }
     }
 }
@@ -117,6 +123,9 @@ impl ColdState {
     /// What [`Node::lets_out`] says of output that needs only some of the writes.
     #[inline(never)]
     fn lets_out_before(&mut self, output: Output, mut needed: DiskMark) -> bool {
+        if needed == DiskMark::PAST_DISK {
+            return true;
+        }
         // The application hears in order what answers no request.
         let is_told = |output: &Output| matches!(output, Output::Indicate { answers: None, .. });
         if is_told(&output)

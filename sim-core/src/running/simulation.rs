@@ -105,6 +105,10 @@ pub trait Simulation: Send + Sync {
     fn has_fixed_tolerance(&self) -> bool {
         true
     }
+    /// Returns whether a node that is stopped [hands anything over](Protocol::HANDS_OVER).
+    fn hands_over(&self) -> bool {
+        false
+    }
     /// Returns what safety assumes of wall clocks and of the time of requests.
     fn premises(&self) -> Premises {
         Premises::default()
@@ -298,7 +302,9 @@ impl<P: Protocol> Experiment<P> {
             changes_members: P::CHANGES_MEMBERS,
         };
         let Self { config, workload, load, setup } = self;
-        let protocol = [P::config_errors(config, cluster), bounds::violated(config)];
+        let mut own = P::config_errors(config, cluster);
+        own.extend(P::extra_errors(config, extras));
+        let protocol = [own, bounds::violated(config)];
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
         if extras.edition() >= Edition::V4 {
             errors.extend(setup.overlapping_groups());
@@ -374,6 +380,10 @@ macro_rules! simulate {
 
         fn has_fixed_tolerance(&self) -> bool {
             self.experiment().quorum_groups(&[]).is_empty()
+        }
+
+        fn hands_over(&self) -> bool {
+            P::HANDS_OVER
         }
 
         fn premises(&self) -> Premises {

@@ -395,12 +395,15 @@ impl<P: Protocol> TestCluster<P> {
                 Effect::Indicate { answers, indication }
             }
             Action::Announce(announced) => Effect::Announce(announced),
-            Action::Log(_) => unreachable!("it is no effect"),
+            Action::Log(_) | Action::Exit => unreachable!("it is no effect"),
         }
     }
 
     fn perform(&mut self, node: NodeId, actions: Vec<Action>) {
         for action in actions {
+            if matches!(action, Action::Exit) {
+                continue;
+            }
             if let Action::Log(slot) = action {
                 let line = self.host.take_log(slot);
                 self.note(format_args!("  {node} log: {line}"));

@@ -133,6 +133,8 @@ impl Protocol for Voting {
     const NAME: &'static str = "voting";
     const SUMMARY: &'static str =
         "voting: one ballot per agent, decided by a quorum or a voting rule";
+    // Its runs are short, and checking the rule of each takes longer than their events.
+    const EVENT_COST: u32 = 16;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {

@@ -60,7 +60,7 @@ impl Protocol for Heartbeat {
     const NAME: &'static str = "heartbeat";
     const SUMMARY: &'static str =
         "membership by heartbeats to all, with a fixed timeout or φ accrual detector";
-    const EVENT_COST: u32 = 2;
+    const EVENT_COST: u32 = 3;
     type Problem = Membership;
     type Config = Config;
     type Message = Message;

@@ -33,6 +33,9 @@ pub enum Incarnations {
 /// Settings of SWIM.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-features" = [
+    { "suspicion_factor": 6, "confirmations": 2, "retransmit_scale": "log10", "gossip_interval": "200ms" },
+]))]
 pub struct Config {
     /// Protocol period, in which a member probes one other; above zero.
     #[schemars(extend("x-above-zero" = "1s"))]

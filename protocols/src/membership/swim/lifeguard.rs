@@ -17,9 +17,6 @@ use super::message::Suspicion;
 use super::{Swim, Timer};
 use crate::problem::membership::Status;
 
-/// How many others have to suspect a member until it has no more time than in SWIM (K in the paper).
-const CONFIRMATIONS: usize = 3;
-
 /// What a member knows of its own health, and of who suspects whom.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
 pub(super) struct Lifeguard {
@@ -68,11 +65,14 @@ impl Lifeguard {
 }
 
 impl Config {
-    /// How long a suspect among `n` has to speak up whom so many others suspect, too.
-    fn patience(&self, n: usize, others: usize) -> Duration {
+    /// How long a suspect among `n` has to speak up whom so many others suspect, too, of the `needed`.
+    fn patience(&self, n: usize, others: usize, needed: usize) -> Duration {
         let least = self.suspicion_timeout(n);
+        if others >= needed {
+            return least;
+        }
         let more = (least * u64::from(self.suspicion_factor.max(1) - 1)).as_nanos() as f64;
-        let near = libm::log(others as f64 + 1.0) / libm::log(CONFIRMATIONS as f64 + 1.0);
+        let near = libm::log(others as f64 + 1.0) / libm::log(needed as f64 + 1.0);
         least + Duration::from_nanos_f64(more * (1.0 - near).max(0.0))
     }
 }
@@ -101,10 +101,10 @@ impl Swim {
     pub(super) fn give_time(&mut self, member: NodeId, ctx: &mut Context<'_, Self>) {
         let now = ctx.elapsed();
         let others = self.lifeguard.cases.get(&member).map_or(0, |case| case.by.len().max(1) - 1);
-        let n = self.present + 1;
+        let (n, needed) = (self.present + 1, self.tuning.confirmations());
         // As memberlist does (suspicion.go): too small a group cannot confirm a suspicion, so none is awaited.
-        let is_alone = n < CONFIRMATIONS + 2 && ctx.has(Correction::AsPublished);
-        let patience = ctx.config().patience(n, if is_alone { CONFIRMATIONS } else { others });
+        let is_alone = n < needed + 2 && ctx.has(Correction::AsPublished);
+        let patience = ctx.config().patience(n, if is_alone { needed } else { others }, needed);
         let mut passed = Duration::ZERO;
         if ctx.config().suspicion_factor > 1 {
             let case = || Case { since: now, by: Vec::new() };
@@ -120,7 +120,7 @@ impl Swim {
         let Some(case) = self.lifeguard.cases.get_mut(&member).filter(|_| is_suspect) else {
             return;
         };
-        if case.by.len() <= CONFIRMATIONS && !case.by.contains(&by) {
+        if case.by.len() <= self.tuning.confirmations() && !case.by.contains(&by) {
             case.by.push(by);
             self.lifeguard.news.push((news, 0));
             self.give_time(member, ctx);
@@ -150,10 +150,10 @@ mod tests {
     #[test]
     fn a_suspect_has_six_times_as_long_until_three_others_suspect_it() {
         let periods =
-            |others| (guarded().patience(8, others).as_millis_f64() / 400.0).round() / 10.0;
+            |others| (guarded().patience(8, others, 3).as_millis_f64() / 400.0).round() / 10.0;
         assert_eq!([0, 1, 3, 9].map(periods), [6.0, 3.5, 1.0, 1.0]);
         let plain = Config { suspicion_factor: 1, ..guarded() };
-        assert_eq!(plain.patience(8, 0), plain.suspicion_timeout(8));
+        assert_eq!(plain.patience(8, 0, 3), plain.suspicion_timeout(8));
     }
 
     #[test]

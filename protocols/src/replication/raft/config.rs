@@ -25,6 +25,8 @@ use crate::support::config_errors::ConfigErrors;
     { "members": 3, "member_changes_at": "apply" },
     { "snapshot_after": 2 },
     { "pre_vote": true, "check_quorum": true },
+    { "pre_vote": true, "check_quorum": true, "timers": "ticks", "leader_writes": "blocking" },
+    { "check_quorum": true, "timers": "free-running", "leader_lease": "120ms", "leader_writes": "first" },
 ]))]
 pub struct Config {
     /// Time without a message from a leader after which a server stands for election, drawn anew
@@ -90,7 +92,8 @@ pub struct Config {
     /// Whether a learner joins only when it has the log, so that it holds up no commit.
     pub catch_up: bool,
     /// Whether a leader that leaves the cluster has a server with its whole log stand for election at once
-    /// (dissertation, 3.10). Otherwise the others wait for their election timeout.
+    /// (dissertation, 3.10). Otherwise the others wait for their election timeout. With it, `deploy` stops
+    /// servers gracefully.
     pub transfer: bool,
     /// Number of committed entries after which a server takes a snapshot and drops its log, at least 1;
     /// default: never. A follower that lacks dropped entries gets the snapshot.

@@ -2,7 +2,6 @@
 
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::protocol_event::ProtocolEvent;
-use sim_core::rng::Random as _;
 
 use super::expiry::Renewals;
 use super::message::{Message, Payload, Place};
@@ -11,17 +10,19 @@ use super::{Context, Raft, Role, Timer};
 use crate::replication::machine::Machine;
 
 impl<M: Machine> Raft<M> {
-    /// Waits for a sign of a leader, for a time drawn anew: that is what keeps candidates apart.
-    #[inline(always)]
-    pub(super) fn arm_election_timer(&self, ctx: &mut Context<'_, M>) {
-        let range = ctx.config().election_timeout;
-        let after = ctx.random().between(range);
-        ctx.set_timer(Timer::Election, after);
-    }
-
     /// No sign of a leader came in time.
     pub(super) fn on_election_timeout(&mut self, ctx: &mut Context<'_, M>) {
+        if let (Role::Leader(_), Some(span)) = (&self.role, self.quorum_timeout(ctx)) {
+            return self.check_quorum(span, ctx);
+        }
+        if self.stopping.is_some() {
+            return ctx.exit();
+        }
+        if self.had_contact(ctx) {
+            return self.arm_election_timer(ctx);
+        }
         if !self.voters(ctx).includes(ctx.me()) {
+            self.forget_leader();
             return self.arm_election_timer(ctx);
         }
         if ctx.config().pre_vote && !ctx.mutant("R30") {
@@ -35,7 +36,7 @@ impl<M: Machine> Raft<M> {
     /// still hear (dissertation, 9.6).
     fn poll(&mut self, ctx: &mut Context<'_, M>) {
         self.role = Role::PreCandidate { votes: NodeSet::EMPTY };
-        self.arm_election_timer(ctx);
+        self.defer_election(ctx);
         self.ask_voters(&Message::PreVote { term: self.term, last: self.log.last() }, ctx);
         self.on_pre_vote_reply(ctx.me(), ctx);
     }
@@ -71,15 +72,6 @@ impl<M: Machine> Raft<M> {
         if voters.agree(|node| votes.contains(node)) {
             self.stand(ctx);
         }
-    }
-
-    /// Whether this server leads, or heard a leader less than the shortest election timeout ago.
-    /// Who has just begun cannot know what it heard before, and waits as long, unless the
-    /// cluster is new.
-    pub(super) fn hears_a_leader(&self, ctx: &Context<'_, M>) -> bool {
-        matches!(self.role, Role::Leader(_))
-            || !self.is_founding
-                && ctx.elapsed().since(self.heard) < ctx.config().election_timeout.min
     }
 
     /// Whether a candidate is to be left without an answer: while a server hears a leader it
@@ -125,7 +117,7 @@ impl<M: Machine> Raft<M> {
             self.write_state(ctx);
         }
         if granted {
-            self.arm_election_timer(ctx);
+            self.defer_election(ctx);
             ctx.announce(ProtocolEvent::VoteGranted { term: self.term, candidate });
         }
         ctx.send(candidate, Message::Vote { term: self.term, granted });
@@ -148,7 +140,10 @@ impl<M: Machine> Raft<M> {
     /// tells a leader what is committed (§5.4.2, §8), and to wait for a client may take long.
     fn lead(&mut self, ctx: &mut Context<'_, M>) {
         ctx.announce(ProtocolEvent::Leader { term: self.term });
-        ctx.cancel_timer(Timer::Election);
+        match self.quorum_timeout(ctx) {
+            Some(span) => ctx.set_timer(Timer::Election, span),
+            None => ctx.cancel_timer(Timer::Election),
+        }
         ctx.repeat_timer(Timer::Heartbeat, ctx.config().heartbeat);
         let first = self.log.last().index + 1;
         self.role = Role::Leader(Leader::new(ctx.cluster(), first, ctx.elapsed()));

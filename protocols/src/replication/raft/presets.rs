@@ -26,14 +26,16 @@ presets![
         "etcd",
         "etcd 3.6, server/embed/config.go; its library go.etcd.io/raft applies changes of members late",
         "election_timeout = \"1s..2s\"\nheartbeat = \"100ms\"\npre_vote = true\ncheck_quorum = true\n\
-         snapshot_after = 10000\ntrailing_entries = 5000\nmember_changes_at = \"apply\"",
+         snapshot_after = 10000\ntrailing_entries = 5000\nmember_changes_at = \"apply\"\n\
+         timers = \"ticks\"\nleader_writes = \"blocking\"\ntransfer = true",
         "reads = \"read_index\""
     ],
     [
         "consul",
         "hashicorp/raft 1.7.3, config.go, with Consul's `raft_multiplier` of 5 and its reads in mode `consistent`",
         "election_timeout = \"5s..10s\"\nheartbeat = \"500ms\"\npre_vote = true\ncheck_quorum = true\n\
-         snapshot_after = 16384\ntrailing_entries = 10240",
+         snapshot_after = 16384\ntrailing_entries = 10240\n\
+         timers = \"free-running\"\nleader_lease = \"2500ms\"\nleader_writes = \"first\"",
         "reads = \"read_index\""
     ],
     [

@@ -86,7 +86,7 @@ impl<M: Machine> Raft<M> {
         };
         let length = match ctx.mutant("R19") {
             true => config.election_timeout.min,
-            false => config.lease(),
+            false => config.lease().saturating_sub(self.timer_slack(ctx)),
         };
         config.reads == Reads::Lease
             && self.knows_what_is_committed(ctx)

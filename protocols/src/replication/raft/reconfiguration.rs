@@ -118,16 +118,23 @@ impl<M: Machine> Raft<M> {
         let last = self.log.last().index;
         let is_ready = |(node, matched): &(NodeId, _)| now.contains(*node) && *matched >= last;
         let Some((successor, _)) = leader.matched().find(is_ready) else { return false };
+        self.resign_to(successor, ctx);
+        true
+    }
+
+    pub(super) fn resign_to(&self, successor: NodeId, ctx: &mut Context<'_, M>) {
         for node in ctx.cluster().others(ctx.me()) {
             ctx.send(node, Message::Resign { term: self.term, successor });
         }
-        true
     }
 
     /// The leader leads no more, and names who should.
     pub(super) fn on_resignation(&mut self, successor: NodeId, ctx: &mut Context<'_, M>) {
         self.heard = Time::ZERO;
-        if successor == ctx.me() && matches!(self.role, Role::Follower { .. }) {
+        if successor == ctx.me()
+            && self.stopping.is_none()
+            && matches!(self.role, Role::Follower { .. })
+        {
             ctx.announce(marks::LEADERSHIP_TRANSFERRED.reached());
             self.stand(ctx);
         }

@@ -22,6 +22,7 @@ use sim_core::time::Time;
 use super::invariants::MATCH_INDEX;
 use super::log::Log;
 use super::marks;
+use super::mechanisms::LeaderWrites;
 use super::membership::Voters;
 use super::message::{
     Append, AppendResult, Entries, Entry, Index, Message, Payload, Place, Record, Round, Term,
@@ -57,6 +58,28 @@ impl Leader {
     /// Its last write that the disk does not have yet.
     pub(super) fn last_write(&self) -> Option<DiskMark> {
         self.unsynced.back().map(|(mark, _)| *mark)
+    }
+
+    /// Its first write that the disk does not have yet, which is part of the sync under way.
+    pub(super) fn first_write(&self) -> Option<DiskMark> {
+        self.unsynced.front().map(|(mark, _)| *mark)
+    }
+
+    /// Sends a follower that refuses connections no entries until it answers a heartbeat, as etcd does
+    /// (`ReportUnreachable`).
+    pub(super) fn pause(&mut self, follower: NodeId) {
+        if let Some(progress) = self.progress.get_mut(follower.index())
+            && matches!(progress.mode, Mode::Streaming { .. })
+        {
+            progress.next = progress.matched + 1;
+            progress.mode = Mode::Probing { sent: progress.next };
+        }
+    }
+
+    /// Whether a follower has everything up to `last`, and has not refused a connection since.
+    pub(super) fn is_current(&self, follower: NodeId, last: Index) -> bool {
+        let progress = &self.progress[follower.index()];
+        progress.matched >= last && matches!(progress.mode, Mode::Streaming { .. })
     }
 
     /// How far each follower's log is known to agree with its own.
@@ -272,6 +295,9 @@ impl<M: Machine> Raft<M> {
     fn append_entries(&mut self, entries: Entries, ctx: &mut Context<'_, M>) {
         let first = self.log.last_index() + 1;
         self.rewrite(first, entries.as_slice());
+        let written = self
+            .writes_first()
+            .then(|| ctx.persist(Record::Append { first, entries: entries.clone() }));
         for follower in ctx.cluster().others(ctx.me()) {
             let Role::Leader(leader) = &self.role else {
                 return;
@@ -280,11 +306,16 @@ impl<M: Machine> Raft<M> {
                 self.send_backlog(follower, ctx);
             }
         }
-        let mark = ctx.persist(Record::Append { first, entries });
+        let mark = written.unwrap_or_else(|| ctx.persist(Record::Append { first, entries }));
         let last = self.log.last_index();
         if let Role::Leader(leader) = &mut self.role {
             leader.unsynced.push_back((mark, last));
         }
+    }
+
+    #[inline]
+    fn writes_first(&self) -> bool {
+        self.mechanisms.leader_writes == Some(LeaderWrites::First)
     }
 
     /// Sends a follower what it lacks: all at once if its log is known to agree, up to a limit.
@@ -331,14 +362,24 @@ impl<M: Machine> Raft<M> {
         let (me, voters, config) = (ctx.me(), self.voters(ctx), ctx.config());
         let span = config.election_timeout.min;
         if config.check_quorum
+            && self.quorum_timeout(ctx).is_none()
             && !ctx.mutant("R30")
             && !leader.rounds.has_quorum(me, span, voters, ctx.elapsed())
         {
             return self.follow(self.term, None, ctx);
         }
+        // A heartbeat that passes entries on their way out must not ask about them.
+        let passes_entries = self.writes_first() && leader.last_write().is_some();
         self.expire_silent(ctx);
-        self.send_round(Progress::next_heartbeat, ctx);
+        if passes_entries {
+            self.confirm(ctx);
+        } else {
+            self.send_round(Progress::next_heartbeat, ctx);
+        }
         self.note_round(ctx);
+        if self.stopping.is_some() {
+            self.hand_over(ctx);
+        }
     }
 
     /// Asks all followers whether they still follow. That finds out nothing of their logs: entries
@@ -350,6 +391,7 @@ impl<M: Machine> Raft<M> {
     /// Sends everybody a heartbeat that names the entry which `named` says, whether or not they lag.
     fn send_round(&mut self, named: impl Fn(&mut Progress) -> Index, ctx: &mut Context<'_, M>) {
         let (me, cluster, voters) = (ctx.me(), ctx.cluster(), self.voters(ctx));
+        let has_own_thread = self.writes_first();
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -361,8 +403,17 @@ impl<M: Machine> Raft<M> {
         let (term, commit, round) = (self.term, self.commit, leader.rounds.latest());
         for follower in cluster.others(me) {
             let previous = self.log.place(named(&mut leader.progress[follower.index()]));
-            let entries = Entries::None { round };
-            ctx.send(follower, Message::Append(Append { term, previous, commit, entries }));
+            let heartbeat = Message::Append(Append {
+                term,
+                previous,
+                commit,
+                entries: Entries::None { round },
+            });
+            if has_own_thread {
+                ctx.send_past_disk(follower, heartbeat);
+            } else {
+                ctx.send(follower, heartbeat);
+            }
         }
         if voters.agree(|node| node == me) {
             self.serve_reads(ctx);
@@ -381,7 +432,7 @@ impl<M: Machine> Raft<M> {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
-        if ctx.config().check_quorum {
+        if ctx.config().check_quorum || self.stopping.is_some() {
             leader.rounds.hear(follower, ctx.elapsed());
         }
         if let Some(round) = heartbeat
@@ -414,6 +465,9 @@ impl<M: Machine> Raft<M> {
         self.serve_reads(ctx);
         self.tell_confirmed(ctx);
         self.reconfigure(ctx);
+        if self.stopping.is_some() {
+            self.hand_over(ctx);
+        }
     }
 
     /// Counts the leader's own copies of its entries, now that its disk has them.
@@ -467,7 +521,7 @@ impl<M: Machine> Raft<M> {
             if !matches!(self.role, Role::Follower { leader: Some(known) } if known == leader) {
                 self.follow(append.term, Some(leader), ctx);
             }
-            self.arm_election_timer(ctx);
+            self.defer_election(ctx);
             (self.heard, self.is_founding) = (ctx.elapsed(), false);
             if self.log.has(previous) {
                 self.accept(append, ctx)

@@ -92,6 +92,17 @@ impl Rounds {
         self.lease_from.is_some_and(|from| now.since(from) < length)
     }
 
+    /// When a node last answered anything.
+    pub(super) fn heard(&self, node: NodeId) -> Time {
+        self.heard[node.index()]
+    }
+
+    /// The longest time since a node was heard, among those heard in the last `span`.
+    pub(super) fn longest_silence(&self, span: Duration, now: Time) -> Duration {
+        let silences = self.heard.iter().map(|heard| now.since(*heard));
+        silences.filter(|silence| *silence < span).max().unwrap_or_default()
+    }
+
     /// Whether a majority, the leader among it, was heard of in the last `span`.
     pub(super) fn has_quorum(&self, me: NodeId, span: Duration, voters: Voters, now: Time) -> bool {
         voters.agree(|node| node == me || now.since(self.heard[node.index()]) < span)

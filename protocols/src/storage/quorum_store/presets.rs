@@ -8,7 +8,7 @@ pub(super) const PRESETS: &[Preset] = &[
         source: "Apache Cassandra 4, conf/cassandra.yaml, with three copies and consistency ONE; without \
                  lightweight transactions and speculative retries",
         settings: "copies = 3\nread_quorum = 1\nwrite_quorum = 1\ncoordinator = \"node\"\n\
-                   versions = \"coordinator-clock\"\nhints = \"each-miss\"\nhint_ttl = \"10800s\"\n\
+                   versions = \"coordinator-clock\"\nhints = \"each-miss\"\nhint_ttl = \"864000s\"\n\
                    read_repair = \"sync\"\nanti_entropy = \"0ms\"",
     },
     Preset {

@@ -261,7 +261,7 @@ fn columns<'a>(steps: &'a [Step], lanes: &[NodeId], texts: &mut Texts<'a>) -> St
 /// When each node leads, stands for election, follows or is down.
 fn roles(steps: &[Step], lanes: &[NodeId]) -> Vec<(usize, u64, &'static str, u64)> {
     let mut roles = Vec::new();
-    let crashes = ["crash ", "wipe ", "rollback ", "disk-fail ", "disk-full "];
+    let crashes = ["crash ", "kill ", "exit ", "wipe ", "rollback ", "disk-fail ", "disk-full "];
     for step in steps {
         let at = step.at.as_nanos();
         match (step.kind, step.node) {

@@ -12,6 +12,9 @@ use crate::point::Point;
 /// The most nodes that are described. The state of each takes a run.
 const NODES: u32 = 7;
 
+/// How the steps begin in which nodes go down.
+const DOWN: [&str; 5] = ["crash", "kill", "exit", "wipe", "rollback"];
+
 /// One node of a stalled run.
 pub(crate) struct Waiting {
     pub(crate) node: NodeId,
@@ -83,10 +86,10 @@ impl Stall {
             let is_crash = |step: &Step| {
                 let mut words = step.what.split([' ', '{', '}', ',']);
                 step.kind == StepKind::Fault
-                    && words.next() == Some("crash")
+                    && words.next().is_some_and(|verb| DOWN.contains(&verb))
                     && words.any(|word| word == name)
             };
-            let is_down = steps.iter().any(|step| step.event > last && is_crash(step));
+            let is_down = steps.iter().any(|step| step.event >= last && is_crash(step));
             let can_repeat = point.simulation.is_repeatable() && !is_down;
             let states = can_repeat
                 .then(|| shielded(|| point.simulation.states(seed, last..last + 1)).ok())

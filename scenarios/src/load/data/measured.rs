@@ -1,4 +1,4 @@
-//! What was measured: the delays in a column of a table, and the round trips between places.
+//! Measurements in tables: the numbers of a column, and the round trips between places.
 
 use std::collections::BTreeMap;
 
@@ -12,27 +12,9 @@ use crate::input::{Input, listed, nanos_of, words};
 use crate::sheet::{Sheet, Wrong};
 use crate::topology::Field;
 
-/// Delays within this factor of each other are drawn as their mean, so that a long table makes a short scenario.
-const ALIKE: f64 = 1.01;
-
-/// Points of the quantile function that earlier builds made of a column.
-const STORED_POINTS: usize = 200;
-
-/// Measured delays in a column of a table.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Delays {
-    /// Column of the delays.
-    column: String,
-    /// Unit: ns, us, ms or s; default: the end of the column's name.
-    unit: Option<String>,
-    /// What was measured; default: one way.
-    is: Option<Way>,
-}
-
-#[derive(PartialEq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-enum Way {
+pub(super) enum Way {
     OneWay,
     RoundTrip,
 }
@@ -49,62 +31,8 @@ pub(crate) struct Trips {
     is: Option<Way>,
 }
 
-fn time(nanos: f64) -> String {
+pub(super) fn time(nanos: f64) -> String {
     format!("{}ns", nanos.round())
-}
-
-/// The distribution of the delays in a column.
-pub(super) fn latency(
-    input: &Input<'_>,
-    Delays { column, unit, is }: Delays,
-) -> Result<Json, Wrong> {
-    let nanos = unit.or(words(&column).pop()).and_then(|it| nanos_of(&it));
-    let nanos = nanos.ok_or_else(|| {
-        (
-            0,
-            format!(
-                "the unit of column `{column}` is not known; add unit = \"ms\", or us, ns or s"
-            ),
-        )
-    })?;
-    let delays = numbers_of(input, &column)?;
-    if let Some((line, _)) = delays.iter().find(|(_, delay)| *delay < 0.0) {
-        return Err((*line, "a delay is negative".into()));
-    }
-    let mut delays: Vec<f64> = delays.iter().map(|(_, delay)| delay * nanos).collect();
-    delays.sort_by(f64::total_cmp);
-    let is_round_trip = is == Some(Way::RoundTrip);
-    Ok(if input.is_whole {
-        mixture(&delays, is_round_trip)
-    } else {
-        as_stored(&delays, is_round_trip)
-    })
-}
-
-/// Each of the sorted delays as often as it was measured. Of a round trip, one direction takes half of the shortest
-/// and the other the rest, as two halves that are drawn apart would hardly ever make a slow one.
-fn mixture(mut delays: &[f64], is_round_trip: bool) -> Json {
-    let part = |weight: usize, nanos: f64| json!({ "weight": weight, "latency": time(nanos) });
-    let back = if is_round_trip { delays[0] / 2.0 } else { 0.0 };
-    let mut parts = Vec::from_iter(is_round_trip.then(|| part(delays.len(), back)));
-    while let Some(least) = delays.first() {
-        let alike;
-        (alike, delays) = delays.split_at(delays.partition_point(|it| *it <= least * ALIKE));
-        parts.push(part(alike.len(), alike.iter().sum::<f64>() / alike.len() as f64 - back));
-    }
-    json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip })
-}
-
-fn as_stored(delays: &[f64], is_round_trip: bool) -> Json {
-    let (last, halves) = (delays.len() - 1, if is_round_trip { 2.0 } else { 1.0 });
-    let points = last.clamp(1, STORED_POINTS);
-    let point = |at: usize| {
-        json!([
-            format!("{:.6}%", at as f64 * 100.0 / points as f64),
-            time(delays[at * last / points] / halves)
-        ])
-    };
-    json!({ "dist": "empirical", "points": (0..=points).map(point).collect::<Json>() })
 }
 
 /// The mean round trip of each pair of places. An empty cell gives none, and the scenario is refused if it needs it.
@@ -156,16 +84,46 @@ fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wro
     let is_head = |names: &StringRecord, next: Option<&StringRecord>| {
         let first = next.and_then(|row| row.get(0)).filter(|name| !name.is_empty());
         let is_matrix = first.is_some_and(|it| names.iter().skip(1).any(|name| is_same(name, it)));
-        names.len() > 2 && (is_matrix || ends(names).is_some())
+        // The first rows may be of places that have no column.
+        let is_word = |cell: &str| cell.starts_with(char::is_alphabetic);
+        let is_number = |cell: &str| cell.starts_with(|it: char| it.is_ascii_digit());
+        let has_places = first.is_some_and(is_word)
+            && names.iter().skip(1).filter(|name| is_word(name)).count() > 1
+            && next.is_some_and(|row| {
+                row.iter().skip(1).any(is_number)
+                    && row.iter().skip(1).all(|it| is_number(it) || is_gap(it))
+            });
+        names.len() > 2 && (is_matrix || has_places || ends(names).is_some())
     };
     let none = "there are no columns `from` and `to`, and no matrix with the names of places above and on the left";
-    let sheet = input.sheet(is_head)?.ok_or((1, none.to_owned()))?;
+    let sheets = input.sheets(is_head)?;
+    if sheets.is_empty() {
+        return Err((1, none.to_owned()));
+    }
+    let (mut pairs, mut heading) = (Pairs::new(), String::new());
+    for sheet in &sheets {
+        heading = add_pairs(input, sheet, column, &mut pairs)?;
+    }
+    Ok((pairs, heading))
+}
+
+/// Whether a cell says that nothing was measured.
+fn is_gap(cell: &str) -> bool {
+    ["", "-", "–", "—", "n/a"].contains(&cell.to_lowercase().as_str())
+}
+
+/// Adds the round trips of one table, and returns their heading.
+fn add_pairs(
+    input: &Input<'_>,
+    sheet: &Sheet,
+    column: Option<&str>,
+    pairs: &mut Pairs,
+) -> Result<String, Wrong> {
     let listed = ends(&sheet.names)
-        .map(|[from, to]| column_of_trips(&sheet, column).map(|at| [from, to, at]))
+        .map(|[from, to]| column_of_trips(sheet, column).map(|at| [from, to, at]))
         .transpose()?;
     let mut spellings: BTreeMap<String, &str> =
         sheet.names.iter().map(|it| (it.to_lowercase(), it)).collect();
-    let mut pairs = Pairs::new();
     for (line, row) in &sheet.rows {
         let cells: Vec<[&str; 3]> = match listed {
             Some(columns) => vec![columns.map(|at| row.get(at).unwrap_or_default())],
@@ -178,7 +136,7 @@ fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wro
                 [from, to].map(|name| *spellings.entry(name.to_lowercase()).or_insert(name));
             if listed.is_some() && [from, to, cell].contains(&"") {
                 input.note(*line, "a row with an empty cell is left out");
-            } else if from != to && !cell.is_empty() {
+            } else if from != to && !is_gap(cell) {
                 let trip = sheet.number(cell).filter(|trip| *trip >= 0.0);
                 let trip =
                     trip.ok_or_else(|| (*line, format!("`{}` is no round trip", clean(cell))))?;
@@ -189,12 +147,12 @@ fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wro
             }
         }
     }
-    let Some(used) = listed else { return Ok((pairs, String::new())) };
+    let Some(used) = listed else { return Ok(String::new()) };
     input.unused(
         "columns",
         sheet.names.iter().enumerate().filter(|it| !used.contains(&it.0)).map(|it| it.1),
     );
-    Ok((pairs, sheet.names[used[2]].to_owned()))
+    Ok(sheet.names[used[2]].to_owned())
 }
 
 /// Whether two names differ at most in their case.
@@ -202,15 +160,25 @@ pub(super) fn is_same(one: &str, other: &str) -> bool {
     one.to_lowercase() == other.to_lowercase()
 }
 
+/// The name of a place without its case and punctuation: `North Port` is `north-port` and `northport`.
+pub(super) fn letters(place: &str) -> String {
+    place.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "")
+}
+
 /// The numbers of a column of a table, each with its line.
 ///
 /// # Errors
 /// The line on which one is missing or is no number, or on which the column should be.
 pub fn numbers(text: &str, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
-    numbers_of(&Input::new(text), column)
+    numbers_of(&Input::new(text), column, false).map(|(numbers, _)| numbers)
 }
 
-fn numbers_of(input: &Input<'_>, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
+/// The same, and how many cells are empty, if they `may_be_empty`.
+pub(super) fn numbers_of(
+    input: &Input<'_>,
+    column: &str,
+    may_be_empty: bool,
+) -> Result<(Vec<(usize, f64)>, usize), Wrong> {
     let place = |names: &StringRecord| names.iter().position(|name| is_same(name, column.trim()));
     let sheet = input.sheet(|names, _| place(names).is_some())?;
     let Some((sheet, at)) = sheet.and_then(|sheet| place(&sheet.names).map(|at| (sheet, at)))
@@ -227,11 +195,16 @@ fn numbers_of(input: &Input<'_>, column: &str) -> Result<Vec<(usize, f64)>, Wron
         };
         sheet.number(cell).map(|number| (*line, number)).ok_or_else(wrong)
     };
-    let numbers: Vec<_> = sheet.rows.iter().map(number).collect::<Result<_, _>>()?;
-    match numbers.is_empty() {
-        true => Err((sheet.line(), format!("column `{}` has no values", clean(column)))),
-        false => Ok(numbers),
+    let filled = sheet
+        .rows
+        .iter()
+        .filter(|(_, row)| !may_be_empty || !row.get(at).unwrap_or_default().is_empty());
+    let numbers: Vec<_> = filled.map(number).collect::<Result<_, _>>()?;
+    if numbers.is_empty() {
+        return Err((sheet.line(), format!("column `{}` has no values", clean(column))));
     }
+    let empty = sheet.rows.len() - numbers.len();
+    Ok((numbers, empty))
 }
 
 #[cfg(test)]

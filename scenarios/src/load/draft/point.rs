@@ -12,6 +12,7 @@ use crate::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::derived::{self, Assumed, Derived, Timing};
 use crate::diagnostic::Diagnostic;
 use crate::document::text_of;
+use crate::load::flags;
 use crate::values::section;
 use crate::{form, presets, program, regions};
 
@@ -113,8 +114,14 @@ pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
 }
 
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
-    if let Some(entry) = draft.context.entry {
-        draft.errors.extend(presets::apply(&mut draft.root, entry, draft.context.defaults).err());
+    let Some(entry) = draft.context.entry else { return Ok(()) };
+    flags::apply(&mut draft.root, entry, &mut draft.errors);
+    match presets::apply(&mut draft.root, entry, draft.context.defaults) {
+        Ok(system) => draft.context.derived.system = system,
+        Err(error) => draft.errors.push(error),
+    }
+    if draft.context.derived.system.is_some_and(|system| system.forwards) {
+        draft.assume("workload.followers", &json!("forward"), "");
     }
     Ok(())
 }
@@ -141,7 +148,8 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
         section::<Duration>(&draft.root, "horizon", &mut draft.errors);
         return draft.stop_at_errors();
     };
-    let Derived { assumed, timing } = derived::fill_in(&mut draft.root, entry, &mut draft.errors);
+    let Derived { assumed, timing, .. } =
+        derived::fill_in(&mut draft.root, entry, &mut draft.errors);
     draft.context.derived.assumed.extend(assumed);
     draft.context.derived.timing = timing;
     Ok(())

@@ -45,6 +45,7 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen,
     let lost =
         steps.iter().enumerate().rev().filter(|(_, step)| is_before(step) && is_lost_write(step));
     places.extend(lost.take(STEPS / 4).map(|(place, _)| place));
+    places.retain(|place| breach.is_none() || is_before(&steps[*place]));
     // A message is told where it arrives, and the violation in the first line.
     let is_told = |step: &&Step| match step.kind {
         StepKind::Send | StepKind::Violation => false,

@@ -6,7 +6,7 @@ mod write;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{CrashKeeps, FaultKind, FaultSpec, Shape};
+use super::{CrashKeeps, Exit, FaultKind, FaultSpec, Shape};
 use crate::environment::adversary::Strategy;
 use crate::environment::latency::Latency;
 use crate::environment::target::Targets;
@@ -92,6 +92,8 @@ keys! {
     keeps: CrashKeeps,
         "records of an unfinished sync that survive: nothing, prefix, torn, everything", "`[disk]`";
     after_sends: u32, "number of further messages sent before the crash", "immediate crash";
+    how: Exit,
+        "how nodes go down: silent, kill (connections are refused) or stop (a leader hands over first)", "silent";
     records: u32, "number of affected records", "1; needed for a rollback";
     work: Duration, "additional processing time of each input", "needed";
     up: DurationRange, "time that a node is up", "needed";

@@ -87,7 +87,7 @@ kinds! {
     SwizzleClog "swizzle-clog" ["target" "for"]
         "the messages of nodes are held node by node, then released node by node", "nodes clogged",
         r#"kind = "swizzle-clog", target = "half", at = "5s", for = "2s""#;
-    Crash "crash" ["target" "each" "restart_after" "keeps" "after_sends"]
+    Crash "crash" ["target" "each" "restart_after" "keeps" "after_sends" "how"]
         "crash: memory and pending output are lost, the disk is kept",
         "nodes crashed",
         r#"kind = "crash", target = "leader", at = "5s", restart_after = "1s""#;

@@ -281,6 +281,18 @@ impl<P: Protocol> Context<'_, P> {
         self.push(Action::Log(slot));
     }
 
+    /// Completes the shutdown that [`Protocol::on_stop`] began. Without one it has no effect.
+    pub fn exit(&mut self) {
+        self.push(Action::Exit);
+    }
+
+    /// Sends a message as from a thread of its own: it waits for no write, not even on a stalled disk.
+    pub fn send_past_disk(&mut self, to: NodeId, message: P::Message) {
+        let needed = std::mem::replace(&mut self.call.needed, DiskMark::PAST_DISK);
+        self.send(to, message);
+        self.call.needed = needed;
+    }
+
     /// Announces a protocol event. Panics if it names a mark that [`Protocol::MARKS`] does not
     /// list.
     #[inline]

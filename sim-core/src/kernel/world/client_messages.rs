@@ -28,6 +28,8 @@ pub(super) struct ClientMessage {
 #[derive(Clone, Copy)]
 enum Content {
     Request(OpId),
+    /// The connection was refused or reset.
+    Refusal(OpId),
     Answer {
         op: OpId,
         answer: Answer,
@@ -40,7 +42,7 @@ enum Content {
 impl Content {
     const fn op(self) -> OpId {
         match self {
-            Self::Request(op) | Self::Answer { op, .. } => op,
+            Self::Request(op) | Self::Refusal(op) | Self::Answer { op, .. } => op,
         }
     }
 }
@@ -56,6 +58,12 @@ impl World<'_> {
     /// Sends a request from a client or a node to a node.
     pub(super) fn send_request(&mut self, from: NodeId, to: NodeId, op: OpId) {
         self.send_client_message(ClientMessage { from, to, content: Content::Request(op) });
+    }
+
+    /// Tells the client of an operation that a node refuses its connection.
+    pub(super) fn send_refusal(&mut self, from: NodeId, op: OpId) {
+        let to = self.common.cluster.node_of(op.client);
+        self.send_client_message(ClientMessage { from, to, content: Content::Refusal(op) });
     }
 
     /// Sends an answer to the client that waits for it, or forwards the request to the leader that it
@@ -152,7 +160,7 @@ impl World<'_> {
                 let slot = self.protocol.application().copy(slot);
                 Content::Answer { op, answer, slot, corrupt }
             }
-            request @ Content::Request(_) => request,
+            other @ (Content::Request(_) | Content::Refusal(_)) => other,
         };
         self.dispatch_client_message(ClientMessage { content, ..message }, delay, clog);
     }
@@ -182,6 +190,7 @@ impl World<'_> {
     pub(super) fn drop_client_message(&mut self, message: ClientMessage, why: &str) {
         let (what, op) = match message.content {
             Content::Request(op) => ("request", op),
+            Content::Refusal(op) => ("refusal", op),
             Content::Answer { op, slot, .. } => {
                 self.protocol.application().discard(slot);
                 ("answer", op)
@@ -209,14 +218,23 @@ impl World<'_> {
         match content {
             Content::Request(op) => {
                 let instance = instance_of(to);
-                match self.nodes[instance.index()].is_up() {
-                    true => self.ledger.counts.delivered += 1,
-                    false => self.ledger.counts.down += 1,
+                if self.nodes[instance.index()].is_up() {
+                    self.ledger.counts.delivered += 1;
+                } else {
+                    self.ledger.counts.down += 1;
+                    // A node that has forwarded a request does not pass the refusal on.
+                    if !self.common.cluster.contains(from) {
+                        self.refuse_request(to, op);
+                    }
                 }
                 // What a client that went away had asked for, nobody waits for.
                 if !self.clients.is_gone(op.client) {
                     self.bring(instance, op);
                 }
+            }
+            Content::Refusal(op) => {
+                self.ledger.counts.delivered += 1;
+                self.hear_refusal(from, op);
             }
             Content::Answer { op, answer, slot, corrupt } => {
                 self.ledger.counts.delivered += 1;

@@ -1,7 +1,7 @@
 //! Fault injection: start and end of faults, and GST.
 
 use super::{Occurrence, World, instance_of};
-use crate::environment::fault::{DiskTrouble, Fault, FaultKind, FaultSpec, Loss};
+use crate::environment::fault::{DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Loss};
 use crate::environment::link_fault::LinkFault;
 use crate::environment::setup::{Gst, Recovery};
 use crate::environment::target::Target;
@@ -62,7 +62,7 @@ impl World<'_> {
         target: &Targets,
     ) -> NodeSet {
         let spec = self.nemesis.spec(strike);
-        let (verb, fault) = (spec.fault.kind().name(), &spec.fault);
+        let (verb, fault) = (spec.fault.name(), &spec.fault);
         let budget = self.budget(spec);
         // A node without its data counts like a liar, for good.
         let betrays = takes_data(fault) || matches!(fault, Fault::Corrupt { .. });
@@ -208,7 +208,12 @@ impl World<'_> {
                 self.nemesis.active_faults[active].record.changed = nodes.len().into();
                 nodes.iter().for_each(|node| self.plan_clog(active, strike, node));
             }
-            Fault::Crash { target, after_sends: None, .. } => {
+            Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
+                let victims = self.victims(active, strike, target);
+                self.write_on(active, &victims);
+                victims.iter().for_each(|node| self.stop_within_grace(active, node));
+            }
+            Fault::Crash { target, after_sends: None | Some(0), .. } => {
                 let victims = self.victims(active, strike, target);
                 self.write_on(active, &victims);
                 self.crash(&victims, active);

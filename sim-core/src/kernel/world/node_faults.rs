@@ -9,6 +9,7 @@ use crate::environment::fault::{ClockTrouble, DiskTrouble, Fault, FaultKind};
 use crate::interface::erased::{Input, MessageId};
 use crate::kernel::nemesis::DrawId;
 use crate::values::clock::{Clock, Sway};
+use crate::values::edition::Edition;
 use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
@@ -139,6 +140,9 @@ impl World<'_> {
     /// Holds these nodes still.
     pub(super) fn pause(&mut self, active: usize, nodes: NodeSet) {
         for node in nodes.iter() {
+            if self.is_at_least(Edition::V4) && self.ledger.leader() == Some(node) {
+                self.ledger.lose_leader(self.now, node);
+            }
             self.nodes[node.index()].node_faults().pauses += 1;
             self.review_leader();
         }
@@ -294,6 +298,9 @@ impl World<'_> {
             match fault {
                 Fault::Pause { .. } => {
                     self.nodes[node.index()].node_faults().pauses -= 1;
+                    if self.is_at_least(Edition::V4) && self.ledger.leader() == Some(node) {
+                        self.ledger.regain_leader();
+                    }
                     self.review_leader();
                     self.work(instance_of(node), true);
                 }
@@ -303,7 +310,9 @@ impl World<'_> {
                 }
                 Fault::Clock { trouble, .. } => self.restore_clock(node, *trouble),
                 Fault::Disk { trouble, .. } => self.restore_disk(node, *trouble),
+                Fault::Deploy { .. } => self.end_shutdown(active, node),
                 Fault::Crash { .. } => {
+                    self.end_shutdown(active, node);
                     let delayed_crash = &mut self.nodes[node.index()].node_faults().delayed_crash;
                     *delayed_crash =
                         delayed_crash.filter(|delayed_crash| delayed_crash.active != active);

@@ -1,7 +1,7 @@
 //! Crashes and restarts of nodes, with the loss of disk contents.
 
 use super::{Occurrence, World, instance_of};
-use crate::environment::fault::{CrashKeeps, Fault, FaultKind, Loss};
+use crate::environment::fault::{CrashKeeps, Exit, Fault, FaultKind, Loss};
 use crate::interface::erased::Seen;
 use crate::interface::message::DiskMark;
 use crate::interface::protocol::Assumptions;
@@ -15,15 +15,25 @@ use crate::values::time::DurationRange;
 
 impl World<'_> {
     pub(super) fn crash(&mut self, victims: &NodeSet, active: usize) {
-        let (loss, keeps) =
-            match &self.nemesis.spec(self.nemesis.active_faults[active].strike).fault {
-                Fault::Crash { loss, keeps, .. } => (*loss, *keeps),
-                _ => (Loss::Nothing, None),
-            };
-        self.take_down(victims, loss, keeps);
+        let fault = &self.nemesis.spec(self.nemesis.active_faults[active].strike).fault;
+        let (loss, keeps) = match fault {
+            Fault::Crash { loss, keeps, .. } => (*loss, *keeps),
+            _ => (Loss::Nothing, None),
+        };
+        // When only the process ends, the operating system still writes what it was given.
+        let is_process = fault.exit() != Exit::Silent
+            || matches!(fault, Fault::Deploy { .. }) && self.deploys_gracefully();
+        self.take_down(victims, loss, keeps.or(is_process.then_some(CrashKeeps::Everything)));
         let active = &mut self.nemesis.active_faults[active];
         active.record.changed += u64::from(victims.len());
         active.downed.extend(victims.iter());
+        if is_process {
+            self.reset_connections(victims);
+        }
+    }
+
+    fn deploys_gracefully(&self) -> bool {
+        self.facts.deploys_gracefully && self.is_at_least(Edition::V4)
     }
 
     /// Nodes go down.
@@ -36,7 +46,7 @@ impl World<'_> {
             node.up = false;
             let unsent = node.stop_short();
             let unhandled = node.faults.as_mut().map(|faults| {
-                (faults.at_work, faults.delayed_crash) = (false, None);
+                (faults.at_work, faults.delayed_crash, faults.shutdown) = (false, None, None);
                 std::mem::take(&mut faults.backlog)
             });
             self.protocol.stop(instance);
@@ -94,6 +104,9 @@ impl World<'_> {
             return;
         }
         node.incarnation += 1;
+        if node.has_faults() {
+            node.node_faults().is_refusing = false;
+        }
         let identity = node.identity;
         // Whoever took it down has no more claim to it.
         for active in &mut self.nemesis.active_faults {
@@ -183,6 +196,7 @@ impl World<'_> {
         }
         let (up, down) = match &self.nemesis.spec(strike).fault {
             Fault::Churn { up, down, .. } => (up, down),
+            Fault::Crash { .. } => return self.end_shutdown(active, node),
             Fault::Deploy { down, .. } => return self.deploy(active, node, turn, *down),
             _ => return,
         };
@@ -212,9 +226,14 @@ impl World<'_> {
         if turn == 0 {
             let mut draw = self.nemesis.draw(strike, DrawId::Churn(node));
             let up = self.up.contains(node);
-            self.crash(&[node].into_iter().filter(|_| up).collect(), active);
+            if up && self.deploys_gracefully() {
+                self.stop(active, node);
+            } else {
+                self.crash(&[node].into_iter().filter(|_| up).collect(), active);
+            }
             self.after(draw.between(down), Occurrence::Churn { active, node, turn: 1 });
         } else {
+            self.end_shutdown(active, node);
             self.protocol.deploy(instance_of(node), strike.fault);
             self.restart(instance_of(node));
             // The last one to come back ends it.

@@ -67,6 +67,9 @@ impl World<'_> {
     /// Sends a request to a node, or brings it there if its client is at the node.
     fn submit_request(&mut self, node: NodeId, op: OpId) {
         if !self.clients.are_remote() {
+            if !self.nodes[node.index()].is_up() {
+                self.refuse_request(node, op);
+            }
             return self.bring(instance_of(node), op);
         }
         let client = self.common.cluster.node_of(op.client);
@@ -106,16 +109,22 @@ impl World<'_> {
     pub(super) fn lose_patience(&mut self, attempt: Attempt) {
         self.note(InstanceId(attempt.op.client.0), 6, 0);
         self.ledger.counts.retries += 1;
+        self.clients.forget_refusals(attempt.op);
         self.clients.turn(attempt.op, None);
         self.request(attempt.op);
     }
 
     pub(super) fn redirect(&mut self, op: OpId, hint: NodeId) {
+        self.turn(op, Some(hint));
+    }
+
+    /// A client asks the node that it was pointed to, or else the next, without waiting for its timeout.
+    pub(super) fn turn(&mut self, op: OpId, hint: Option<NodeId>) {
         if self.clients.attempts(op).is_none() {
             return;
         }
         self.ledger.counts.retries += 1;
-        self.clients.turn(op, Some(hint));
+        self.clients.turn(op, hint);
         if let Some(attempt) = self.clients.attempts(op) {
             // On the network the way there takes time; nodes that point at each other cost some too
             // where it does not.

@@ -1,6 +1,7 @@
 //! Parsing of a `[[fault]]`: from keys to a fault.
 
-use super::super::{ClockTrouble, DiskTrouble, Fault, FaultKind, FaultSpec, Loss, When};
+use super::super::exit::MOST_SENDS;
+use super::super::{ClockTrouble, DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Loss, When};
 use super::{Keys, WHEN};
 use crate::environment::adversary::AttackSpec;
 use crate::environment::link_fault::LinkFault;
@@ -119,10 +120,15 @@ impl Keys {
 
     fn crash(&self, loss: Loss) -> Result<Fault, String> {
         let after_sends = match self.after_sends {
-            Some(_) => Some(self.at_least("after_sends", self.after_sends, 1)?),
+            Some(_) => Some(self.at_least("after_sends", self.after_sends, 1)?.min(MOST_SENDS)),
             None => None,
         };
-        Ok(Fault::Crash { target: self.target()?, loss, keeps: self.keeps, after_sends })
+        let exit = self.how.unwrap_or(Exit::Silent);
+        if exit != Exit::Silent && after_sends.is_some() {
+            return Err("`after_sends` applies only to a silent crash, not to kill or stop".into());
+        }
+        Ok(Fault::Crash { target: self.target()?, loss, keeps: self.keeps, after_sends }
+            .with_exit(exit))
     }
 
     fn clock(&self) -> Result<Fault, String> {

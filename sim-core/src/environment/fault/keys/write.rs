@@ -1,6 +1,6 @@
 //! Serialization of a fault as a `[[fault]]`.
 
-use super::super::{ClockTrouble, DiskTrouble, Fault, FaultSpec, Loss, When};
+use super::super::{ClockTrouble, DiskTrouble, Exit, Fault, FaultSpec, Loss, When};
 use super::Keys;
 use crate::environment::link_fault::LinkFault;
 use crate::values::time::Shift;
@@ -23,7 +23,8 @@ impl From<FaultSpec> for Keys {
             true => keys.lasts = spec.lasts,
             false => keys.restart_after = spec.lasts,
         }
-        match spec.fault {
+        keys.how = Some(spec.fault.exit()).filter(|exit| *exit != Exit::Silent);
+        match spec.fault.with_exit(Exit::Silent) {
             Fault::Partition { groups } => keys.groups = Some(groups),
             Fault::Reshape { shape, first } => (keys.shape, keys.target) = (Some(shape), first),
             Fault::OneWay { from, to } => (keys.from, keys.to) = (Some(from), Some(to)),
