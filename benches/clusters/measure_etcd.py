@@ -6,6 +6,7 @@ import contextlib
 import csv
 import datetime
 import http.client
+import itertools
 import json
 import random
 import signal
@@ -159,7 +160,7 @@ def trial(members: list[Member], fault: str) -> list[float | None]:
         victim.end()
         victim.process = victim.spawn()
     times = sorted(probe.acknowledged)
-    gap = max((after - before for before, after in zip(times, times[1:]) if after > start), default=None)
+    gap = max((after - before for before, after in itertools.pairwise(times) if after > start), default=None)
     failover = min(elected()) - start if elected() and fault not in ("rolling", "follower") else None
     return [failover, gap if victim else None, probe.stall]
 

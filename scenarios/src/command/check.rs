@@ -146,6 +146,19 @@ fn object(
     }
 }
 
+/// What went wrong with an element, as a further sentence; nothing if it is not that simple.
+fn reason(history: &[Recorded], object: Object) -> String {
+    let anomaly = object.model().and_then(|model| crate::history::anomaly(history, model));
+    anomaly
+        .map(|it| {
+            format!(
+                " Element {}.",
+                crate::diagnostic::clipped(&crate::diagnostic::clean(&it.reason), 200)
+            )
+        })
+        .unwrap_or_default()
+}
+
 fn linearizability<'a>(
     all: &'a [Exchange],
     history: &[Recorded],
@@ -163,8 +176,9 @@ fn linearizability<'a>(
             code: 10,
             answer: format!(
                 "Not linearizable: no {model} gives these answers to {} of {count}, in any order that keeps who had ended \
-                 before another began.",
-                part.len()
+                 before another began.{}",
+                part.len(),
+                reason(history, object)
             ),
             part: part
                 .iter()

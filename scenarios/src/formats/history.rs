@@ -6,6 +6,7 @@ pub mod model;
 pub(crate) mod events;
 #[cfg(feature = "command-line")]
 pub(crate) mod transactions;
+mod anomaly;
 mod witness;
 #[cfg(feature = "command-line")]
 pub(crate) mod choice;
@@ -14,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::linearizability::{CallOutcome, Operation};
 
+use self::anomaly::Anomaly;
 use self::events::Exchange;
 use self::model::{Call, Model, Verb};
 use self::value::Value;
@@ -156,15 +158,35 @@ pub enum Found {
     Inconclusive,
 }
 
-/// Judges a history.
-pub fn judge(history: &[Recorded], model: Model, states: usize) -> Found {
+/// The places of the operations on each key, in the order of their invocations.
+fn by_key(history: &[Recorded]) -> Vec<Vec<usize>> {
     let mut by_key: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
     for (place, it) in history.iter().enumerate() {
         by_key.entry(&it.operation.call.key).or_default().push(place);
     }
-    let mut found = Found::Linearizable;
-    for mut places in by_key.into_values() {
+    let mut all: Vec<Vec<usize>> = by_key.into_values().collect();
+    for places in &mut all {
         places.sort_by_key(|place| history[*place].operation.invoked);
+    }
+    all
+}
+
+/// The first element that is lost, duplicated or invented.
+pub(crate) fn anomaly(history: &[Recorded], model: Model) -> Option<Anomaly> {
+    by_key(history).into_iter().find_map(|places| {
+        let operations: Vec<_> = places.iter().map(|place| &history[*place].operation).collect();
+        let found = anomaly::find(model, &operations)?;
+        Some(Anomaly { places: found.places.iter().map(|at| places[*at]).collect(), ..found })
+    })
+}
+
+/// Judges a history.
+pub fn judge(history: &[Recorded], model: Model, states: usize) -> Found {
+    if let Some(anomaly) = anomaly(history, model) {
+        return Found::Violation(anomaly.places);
+    }
+    let mut found = Found::Linearizable;
+    for places in by_key(history) {
         let operations = places.iter().map(|place| &history[*place].operation).collect();
         match witness::Object::new(model, operations).judge(states) {
             Found::Violation(part) => {

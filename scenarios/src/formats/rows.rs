@@ -3,7 +3,8 @@
 
 use csv::StringRecord;
 use serde_json::{Map, Value as Json, json};
-use sim_core::fault::FaultKind;
+use sim_core::fault::{FaultKind, KEYS};
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::diagnostic::clean;
@@ -27,6 +28,19 @@ pub const FAULTS: List = List { name: "fault", key: "kind" };
 
 /// Units that can end the name of a column.
 const UNITS: [&str; 7] = ["ns", "us", "µs", "ms", "s", "min", "h"];
+
+/// Other names that tables of incidents have for their columns.
+const INCIDENTS: [(&str, &[&str]); 5] = [
+    ("at", &["start", "start_time", "started", "started_at", "begin", "time"]),
+    ("end", &["end_time", "ended", "ended_at", "resolved", "resolved_at"]),
+    ("for", &["duration"]),
+    ("kind", &["type", "fault"]),
+    ("target", &["node", "nodes"]),
+];
+
+/// The keys of a given operation.
+const OPERATION_KEYS: [&str; 9] =
+    ["at", "client", "node", "do", "key", "value", "expect", "level", "patches"];
 
 /// The longest pause of a recorded session that is kept, in milliseconds.
 const LONGEST_PAUSE: i64 = 1_000;
@@ -178,10 +192,49 @@ impl Column {
         found.unwrap_or(Self { key: name.replace(' ', "_"), unit: None })
     }
 
+    /// The same in a table of this list, where `names` are those of all columns. Its key is empty if the list has none
+    /// of that name.
+    fn of(name: &str, names: &StringRecord, list: List) -> Self {
+        let mut column = Self::named(name);
+        let is_known = if list == FAULTS {
+            let is_free = |key: &str| names.iter().all(|name| Self::named(name).key != key);
+            let meant = INCIDENTS
+                .iter()
+                .find(|(key, others)| others.contains(&&*column.key) && is_free(key));
+            column.key = meant.map_or(column.key, |(key, _)| (*key).to_owned());
+            ["kind", "end"].contains(&&*column.key)
+                || KEYS.iter().any(|(key, ..)| *key == column.key)
+        } else {
+            list != OPERATIONS || OPERATION_KEYS.contains(&&*column.key)
+        };
+        if !is_known {
+            column.key.clear();
+        }
+        column
+    }
+
     /// The value of a cell that is not empty.
     fn value(&self, cell: &str, sheet: &Sheet) -> Json {
-        let number = sheet.plain(cell);
-        let nodes = |cell: &str| cell.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
+        // Spreadsheets write 1.5 as 1.5E+00, and 2 as 2.0.
+        let plain = |number: String| match number.parse::<f64>() {
+            Ok(value) if number.contains(['e', 'E', '.']) => value.to_string(),
+            _ => number,
+        };
+        let number = sheet.plain(cell).map(plain);
+        let lower = cell.to_lowercase();
+        // The name of a region keeps its case.
+        let target = |text: &str| {
+            let lower = text.to_lowercase();
+            if lower.parse::<Target>().is_ok_and(|it| !matches!(it, Target::Zone(_))) {
+                lower
+            } else {
+                text.to_owned()
+            }
+        };
+        let nodes = |cell: &str| {
+            let names = cell.split([' ', '\t', ',', ';']).filter(|name| !name.is_empty());
+            names.map(target).collect::<Vec<_>>()
+        };
         match (self.key.as_str(), self.unit) {
             (_, Some(unit)) if number.is_some() => {
                 json!(format!("{}{unit}", number.unwrap_or_default()).replace("min", "m"))
@@ -190,10 +243,13 @@ impl Column {
             ("target", _) if nodes(cell).len() > 1 && nodes(cell).iter().all(|it| is_node(it)) => {
                 json!(nodes(cell))
             }
-            _ => match (number.and_then(|it| it.parse::<i64>().ok()), cell) {
+            ("kind", _) => json!(lower.replace([' ', '_'], "-")),
+            ("do" | "how" | "keeps" | "strategy" | "shape" | "level", _) => json!(lower),
+            ("target" | "node" | "from" | "to", _) if number.is_none() => json!(target(cell)),
+            _ => match (number.and_then(|it| it.parse::<i64>().ok()), lower.as_str()) {
                 (Some(number), _) => json!(number),
-                (_, "true" | "TRUE") => json!(true),
-                (_, "false" | "FALSE") => json!(false),
+                (_, "true") => json!(true),
+                (_, "false") => json!(false),
                 _ => json!(cell),
             },
         }
@@ -206,14 +262,16 @@ fn is_node(name: &str) -> bool {
 
 /// Reads a table with a column for each key.
 fn table(input: &Input<'_>, list: List) -> Result<Vec<(usize, Json)>, Wrong> {
-    let is_key = |cell: &str| Column::named(cell).key == list.key;
     let is_head = |names: &StringRecord, _: Option<&StringRecord>| {
-        names.len() > 1 && names.iter().any(is_key)
+        names.len() > 1 && names.iter().any(|name| Column::of(name, names, list).key == list.key)
     };
     let Some(sheet) = input.sheet(is_head)? else {
         return Err((1, format!("there is no column `{}`", list.key)));
     };
-    let columns: Vec<Column> = sheet.names.iter().map(Column::named).collect();
+    let columns: Vec<Column> =
+        sheet.names.iter().map(|name| Column::of(name, &sheet.names, list)).collect();
+    let unused = sheet.names.iter().zip(&columns).filter(|(_, column)| column.key.is_empty());
+    input.unused("columns", unused.map(|(name, _)| name));
     let mut rows = Vec::new();
     for (line, record) in &sheet.rows {
         let is_filled =
@@ -234,15 +292,20 @@ fn table(input: &Input<'_>, list: List) -> Result<Vec<(usize, Json)>, Wrong> {
     Ok(rows.into_iter().map(|(line, row)| (line, Json::Object(row))).collect())
 }
 
+/// Milliseconds of a date with a time, or of a time of one day such as `11:55`.
+fn moment(text: &str) -> Option<i64> {
+    instant(text).or_else(|| instant(&format!("1970-01-01 {text}")))
+}
+
 /// Whether this is a time, a range of times, or a date.
 fn is_time(value: &Json) -> bool {
     let is_duration = |text: &str| text.trim().parse::<Duration>().is_ok();
-    value.as_str().is_some_and(|text| instant(text).is_some() || text.split("..").all(is_duration))
+    value.as_str().is_some_and(|text| moment(text).is_some() || text.split("..").all(is_duration))
 }
 
 /// Counts dates from the first one, and makes of an `end` the time `for` which something lasts.
 fn settle_times(rows: &mut [(usize, Map<String, Json>)]) -> Result<(), Wrong> {
-    let date = |row: &Map<String, Json>, key: &str| instant(row.get(key)?.as_str()?);
+    let date = |row: &Map<String, Json>, key: &str| moment(row.get(key)?.as_str()?);
     let first = rows.iter().filter_map(|(_, row)| date(row, "at")).min();
     for (line, row) in rows {
         for key in ["at", "end"] {
@@ -289,6 +352,25 @@ mod tests {
 
     fn parse(text: &str, list: List, every: Option<Duration>) -> Result<Vec<Json>, Wrong> {
         parse_lines(text, list, every).map(|rows| rows.into_iter().map(|(_, row)| row).collect())
+    }
+
+    #[test]
+    fn incidents_are_read_as_people_keep_them() {
+        let expected = json!([
+            { "at": "0ms", "restart_after": "90s", "kind": "crash", "target": ["n0", "n2"] },
+            { "at": "300000ms", "for": "60s", "kind": "disk-stall", "target": "leader" },
+        ]);
+        for text in [
+            "Start,End,Type,Node,Remarks\n11:55,11:56:30,CRASH,\"N0, N2\",power\n12:00,12:01,Disk stall,Leader,\n",
+            "Started at;Resolved;Kind;Target\n2024-05-06 11:55;2024-05-06 11:56:30;crash;n0 n2\n\
+             2024-05-06 12:00;2024-05-06 12:01;disk_stall;leader\n",
+        ] {
+            assert_eq!(parse(text, FAULTS, None).map(Json::from), Ok(expected.clone()), "{text}");
+        }
+        let input = Input::new("at_s,do,client,Remarks\n1.5E+00,GET,1.0,checked\n");
+        let rows = read(&input, OPERATIONS, None).expect("a table");
+        assert_eq!(rows[0].1, json!({ "at": "1.5s", "do": "get", "client": 1 }));
+        assert_eq!(input.notes("f"), ["f: columns not used: `Remarks`"]);
     }
 
     #[test]

@@ -75,7 +75,7 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
     or(&mut top["expect"], &lines);
     or(&mut top["append"]["properties"]["expect"], &lines);
     let named = {
-        let region = json!({ "type": "string", "pattern": "^([A-Za-z0-9_. -]+|f\\+1)$" });
+        let region = json!({ "type": "string", "pattern": "^([A-Za-z0-9_.-]+( [A-Za-z][A-Za-z0-9_. -]*)?|f\\+1)$" });
         json!({ "anyOf": [region, { "type": "integer" }, { "type": "array", "items": region }] })
     };
     let more = [

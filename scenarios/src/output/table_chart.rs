@@ -206,8 +206,8 @@ pub(super) fn fill(
             .flat_map(|point| point.simulation.setup().network.regions.keys())
     };
     for measure in measures.iter_mut().filter(|measure| of_place(&measure.metric).is_some()) {
-        let written =
-            regions().find(|name| name.to_lowercase().replace(['-', '.'], "_") == measure.name);
+        let written = regions()
+            .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
         written.into_iter().for_each(|name| measure.name.clone_from(name));
     }
     let mut statistics: Vec<&str> = measures.iter().map(|it| it.statistic.as_str()).collect();

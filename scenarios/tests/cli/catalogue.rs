@@ -103,7 +103,12 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         quorum-store claim: "no-lost-update"
         quorum-store versions: "coordinator-clock"
         raft expiry: "forwarded"
+        raft leader_writes: "parallel"
         raft reads: "read_index", "lease"
+        raft timers: "reset"
+        raft-kv leader_writes: "parallel", "first"
+        raft-kv timers: "reset", "free-running"
+        swim retransmit_scale: "ln", "log10"
     "#]]
     .assert_eq(&missing);
 }

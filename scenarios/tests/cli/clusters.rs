@@ -36,6 +36,8 @@ struct Series {
 struct Known {
     before: Option<[f64; 3]>,
     gap: Option<f64>,
+    #[serde(default)]
+    worse: Vec<String>,
 }
 
 fn repository(path: &str) -> PathBuf {
@@ -46,9 +48,12 @@ fn repository(path: &str) -> PathBuf {
 fn sample(table: &str, column: &str) -> Vec<f64> {
     let mut reader = csv::Reader::from_reader(table.as_bytes());
     let names = reader.headers().unwrap().clone();
-    let number = |row: &csv::StringRecord, name: &str| row[names.iter().position(|it| it == name)?].parse().ok();
+    let number = |row: &csv::StringRecord, name: &str| {
+        row[names.iter().position(|it| it == name)?].parse().ok()
+    };
     let rows = reader.records().map(Result::unwrap);
-    let quiet = rows.filter(|row| number(row, "stall_ms").is_none_or(|stall: f64| stall <= LONGEST_STALL));
+    let quiet =
+        rows.filter(|row| number(row, "stall_ms").is_none_or(|stall: f64| stall <= LONGEST_STALL));
     let mut values: Vec<f64> = quiet.filter_map(|row| number(&row, column)).collect();
     values.sort_by(f64::total_cmp);
     values
@@ -70,7 +75,15 @@ fn is_in_interval(values: &[f64], value: f64) -> bool {
 }
 
 fn seconds(quantiles: [f64; 3]) -> String {
-    let digits = |ms: f64| if ms < 200.0 { 3 } else if ms < 9_995.0 { 2 } else { 1 };
+    let digits = |ms: f64| {
+        if ms < 200.0 {
+            3
+        } else if ms < 9_995.0 {
+            2
+        } else {
+            1
+        }
+    };
     quantiles.map(|ms| format!("{:.*}", digits(ms), ms / 1e3)).join(" / ")
 }
 
@@ -78,10 +91,13 @@ fn seconds(quantiles: [f64; 3]) -> String {
 fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
     let desk = Desk::new(&format!("cluster_{}", series.name));
     let clients = if series.detection.is_some() { "" } else { &plan.clients };
-    let line = format!("{} {} {clients} --seeds 0..200 --no-figures -j1", series.command, plan.network);
+    let line =
+        format!("{} {} {clients} --seeds 0..200 --no-figures -j1", series.command, plan.network);
     desk.synod(&line.split_whitespace().collect::<Vec<_>>()).exits(0);
     let runs = desk.text("results/latest/runs.csv");
-    let trials = fs::read_to_string(repository(&format!("benches/clusters/trials/{}.csv", series.name))).unwrap();
+    let trials =
+        fs::read_to_string(repository(&format!("benches/clusters/trials/{}.csv", series.name)))
+            .unwrap();
     let (mut rows, mut errors) = (String::new(), Vec::new());
     for (what, known, column, metric) in [
         ("failover", &series.failover, "failover_ms", "failover_ms"),
@@ -93,31 +109,49 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
         assert_eq!(simulated.len(), 200, "{} {what}", series.name);
         let (real, own) = (quantiles(&measured), quantiles(&simulated));
         // The probe resolves 0.15 s.
-        let tolerance = |at: usize| if what == "outage" { (0.15 * real[at]).max(150.0) } else { 0.1 * real[at] };
+        let tolerance = |at: usize| {
+            if what == "outage" { (0.15 * real[at]).max(150.0) } else { 0.1 * real[at] }
+        };
         let miss = |at: usize| (own[at] - real[at]).abs();
-        let is_met = miss(1) <= tolerance(1) || what != "outage" && is_in_interval(&measured, own[1]);
+        let is_met =
+            miss(1) <= tolerance(1) || what != "outage" && is_in_interval(&measured, own[1]);
         let gap = 100.0 * (own[1] / real[1] - 1.0);
         if known.gap.map_or(!is_met, |most| is_met || gap.abs() > most) {
-            errors.push(format!("{} {what}: the median is off by {gap:.1} %, listed: {:?}", series.name, known.gap));
+            errors.push(format!(
+                "{} {what}: the median is off by {gap:.1} %, listed: {:?}",
+                series.name, known.gap
+            ));
         }
-        for at in [0, 2] {
-            if known.before.is_some_and(|before| miss(at) > tolerance(at).max((before[at] - real[at]).abs())) {
-                errors.push(format!("{} {what}: {own:?} is further from {real:?} than it was", series.name));
+        for (at, name) in [(0, "p10"), (2, "p90")] {
+            let allowed = |before: [f64; 3]| tolerance(at).max((before[at] - real[at]).abs());
+            let is_worse = known.before.is_some_and(|before| miss(at) > allowed(before));
+            if is_worse != known.worse.iter().any(|it| it == name) {
+                errors.push(format!(
+                    "{} {what}: {name} of {own:?} for {real:?}; listed as worse: {}",
+                    series.name, !is_worse
+                ));
             }
         }
-        let before = known.before.map_or("none".to_owned(), |it| format!("{:+.0} %", 100.0 * (it[1] / real[1] - 1.0)));
+        let before = known
+            .before
+            .map_or("none".to_owned(), |it| format!("{:+.0} %", 100.0 * (it[1] / real[1] - 1.0)));
         let label = if rows.is_empty() { &series.label } else { "" };
         let bold = if is_met { "" } else { "**" };
         let (count, real, own) = (measured.len(), seconds(real), seconds(own));
-        rows += &format!("| {label} | {what} | {count} | {real} | {own} | {bold}{gap:+.0} %{bold} | {before} |\n");
+        rows += &format!(
+            "| {label} | {what} | {count} | {real} | {own} | {bold}{gap:+.0} %{bold} | {before} |\n"
+        );
     }
     (rows, errors)
 }
 
 #[test]
 fn presets_agree_with_the_trials() {
-    let plan: Plan = toml::from_str(&fs::read_to_string(repository("benches/clusters/series.toml")).unwrap()).unwrap();
-    let (rows, errors): (Vec<String>, Vec<Vec<String>>) = plan.series.par_iter().map(|it| compare(&plan, it)).unzip();
+    let plan: Plan =
+        toml::from_str(&fs::read_to_string(repository("benches/clusters/series.toml")).unwrap())
+            .unwrap();
+    let (rows, errors): (Vec<String>, Vec<Vec<String>>) =
+        plan.series.par_iter().map(|it| compare(&plan, it)).unzip();
     let table = format!(
         "| case | time | trials | measured | Synod | gap | gap before the trials |\n|---|---|--:|---|---|--:|--:|\n{}",
         rows.concat()

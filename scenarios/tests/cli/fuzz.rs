@@ -139,7 +139,7 @@ fn former_findings_pass() {
         desk.put("case.toml", case);
         let said = desk.synod(&["test", "case.toml"]);
         // Without an update there is nothing to check.
-        let code = if case.contains("crdt") { 20 } else { 0 };
+        let code = if case.contains("crdt") && !case.contains("requests = 2") { 20 } else { 0 };
         assert_eq!(said.code, code, "{case}\n{}{}", said.out, said.err);
     }
 }

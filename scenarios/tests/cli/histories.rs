@@ -168,6 +168,8 @@ fn measured_delays_are_drawn_from_their_column_and_stay_with_the_results() {
         said.err
     );
     desk.put("rtt.csv", "op,rtt_ms\n1,8\n2,\n");
+    desk.says("explain m.toml", 0, "1 of 2 packets got no reply");
+    desk.put("m.toml", scenario.replace("round-trip", "one-way"));
     let said = desk.synod(&["sweep", "m.toml", "-o", "out"]).exits(3);
     assert!(said.err.contains("rtt.csv:3: column `rtt_ms` is empty"), "{}", said.err);
 }
@@ -212,4 +214,47 @@ fn mistakes_in_data_files_are_shown_at_their_lines() {
         let said = desk.synod(&["run", "s.toml"]).exits(3);
         assert!(said.err.contains(error), "{error}: {}", said.err);
     }
+}
+
+/// A history of one client, from the name, the argument and the answer of each operation.
+fn sequential(operations: impl Iterator<Item = (&'static str, String, String)>) -> String {
+    let both = |(name, asked, got)| {
+        format!(
+            "{{:process 0, :type :invoke, :f :{name}, :value {asked}}}\n{{:process 0, :type :ok, :f :{name}, :value {got}}}\n"
+        )
+    };
+    operations.map(both).collect()
+}
+
+#[test]
+fn a_lost_duplicated_or_invented_element_is_shown_with_few_operations() {
+    const COUNT: i32 = 3_000;
+    let desk = Desk::new("history_anomalies");
+    let right: Vec<i32> = (0..COUNT).collect();
+    let lost = [&right[..7], &right[8..]].concat();
+    let (twice, invented) = ([&right[..], &[7]].concat(), [&right[..], &[-1]].concat());
+    for (model, verb) in [("set", "add"), ("log", "append"), ("queue", "enqueue")] {
+        for (found, reason) in [
+            (&lost, "7 is lost"),
+            (&twice, "7 was found 2 times"),
+            (&invented, "-1 was found, but"),
+        ] {
+            let additions = right.iter().map(|it| (verb, it.to_string(), it.to_string()));
+            let answers: Vec<_> = match model {
+                "queue" => {
+                    found.iter().map(|it| ("dequeue", "nil".to_owned(), it.to_string())).collect()
+                }
+                _ => vec![("read", "nil".to_owned(), format!("{found:?}"))],
+            };
+            desk.put("h.edn", sequential(additions.chain(answers)));
+            let said = desk.says(&format!("check h.edn --model {model}"), 10, reason);
+            assert!(said.out.lines().count() < 12 && said.out.len() < 2_000, "{}", said.out);
+        }
+    }
+    let round = |sum: i32| {
+        let found = if sum < 2_000 { sum } else { sum - 1 };
+        [("add", "1".to_owned(), "1".to_owned()), ("read", "nil".to_owned(), found.to_string())]
+    };
+    desk.put("h.edn", sequential((1..COUNT).flat_map(round)));
+    desk.says("check h.edn", 10, "answers to 3 of 5998 operations");
 }

@@ -1,5 +1,7 @@
 //! Which object a history is a history of: it follows from the operations, unless it is named.
 
+use std::collections::BTreeMap;
+
 use sim_core::linearizability::{CallOutcome, Operation, SequentialSpec, Verdict, check};
 use sim_core::minimal::minimal;
 
@@ -165,7 +167,46 @@ impl SequentialSpec for Counter {
     }
 }
 
-/// Any addition may explain a read, so a violation keeps all that came before its few reads ended.
+/// The same violation from the last read on that found the right sum while nothing else was under way. That read
+/// stands for all additions before it. `part` has the additions and the reads that contradict them, in order.
+fn from_last_good_read(history: &[Recorded], reads: &[usize], mut part: Vec<usize>) -> Vec<usize> {
+    let operation = |at: &usize| &history[*at].operation;
+    let Some(first) = part.iter().map(operation).find(|it| it.call.verb == Verb::Read) else {
+        return part;
+    };
+    let mut earlier: Vec<usize> = reads.iter().chain(&part).copied().collect();
+    earlier.retain(|at| {
+        operation(at).call.key == first.call.key && operation(at).invoked < first.invoked
+    });
+    earlier.sort_by_key(|at| operation(at).invoked);
+    let (mut sum, mut added_until, mut good) = (Counter.initial(), None, None);
+    for (turn, at) in earlier.iter().enumerate() {
+        let Operation { invoked, call, outcome } = operation(at);
+        match (call.verb, outcome) {
+            (Verb::Add, CallOutcome::Unknown) => break,
+            (Verb::Add, CallOutcome::Ok { at: ended, .. }) => {
+                sum = Counter.apply(&sum, call, None).unwrap_or(sum);
+                added_until = added_until.max(Some(*ended));
+            }
+            (_, CallOutcome::Ok { at: ended, result }) => {
+                let next = earlier.get(turn + 1).map_or(first, operation);
+                let is_alone = added_until < Some(*invoked) && *ended < next.invoked;
+                if is_alone && Counter.apply(&sum, call, Some(result)).is_some() {
+                    good = Some(*at);
+                }
+            }
+            _ => {}
+        }
+    }
+    if let Some(good) = good {
+        part.retain(|at| operation(at).invoked > operation(&good).invoked);
+        part.insert(0, good);
+    }
+    part
+}
+
+/// Any addition may explain a read, so a violation keeps those from the last read that was right until its few reads
+/// ended.
 fn judge_counter(history: &[Recorded], states: usize) -> Found {
     let verdict = |places: &[usize]| {
         let part: Vec<Operation<Call, Value>> =
@@ -175,12 +216,16 @@ fn judge_counter(history: &[Recorded], states: usize) -> Found {
     let (reads, adds): (Vec<usize>, Vec<usize>) =
         (0..history.len()).partition(|at| history[*at].operation.call.verb == Verb::Read);
     let with_adds = |reads: &[usize]| {
+        let mut last_answers = BTreeMap::new();
+        for read in reads.iter().map(|at| &history[*at].operation) {
+            if let CallOutcome::Ok { at, .. } = read.outcome {
+                let last = last_answers.entry(&read.call.key).or_insert(at);
+                *last = at.max(*last);
+            }
+        }
         let explains = |add: &&usize| {
             let add = &history[**add].operation;
-            reads.iter().map(|at| &history[*at].operation).any(|read| {
-                read.call.key == add.call.key
-                    && matches!(read.outcome, CallOutcome::Ok { at, .. } if add.invoked < at)
-            })
+            last_answers.get(&add.call.key).is_some_and(|last| add.invoked < *last)
         };
         let mut places: Vec<usize> = adds.iter().filter(explains).chain(reads).copied().collect();
         places.sort_by_key(|at| history[*at].operation.invoked);
@@ -191,7 +236,11 @@ fn judge_counter(history: &[Recorded], states: usize) -> Found {
         Verdict::Violation(_) => {
             let mut fails =
                 |reads: &[usize]| matches!(verdict(&with_adds(reads)), Verdict::Violation(_));
-            Found::Violation(with_adds(&minimal(&reads, &mut fails)))
+            Found::Violation(from_last_good_read(
+                history,
+                &reads,
+                with_adds(&minimal(&reads, &mut fails)),
+            ))
         }
         _ => Found::Inconclusive,
     }

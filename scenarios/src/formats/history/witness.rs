@@ -247,7 +247,10 @@ mod tests {
                 };
                 let found = Object::new(model, all.iter().collect()).judge(usize::MAX);
                 prop_assert_eq!(matches!(found, Found::Linearizable), holds(&|_| true));
-                if let Found::Violation(part) = found {
+                let anomaly = super::super::anomaly::find(model, &all.iter().collect::<Vec<_>>());
+                let searched = if let Found::Violation(part) = found { Some(part) } else { None };
+                for part in searched.into_iter().chain(anomaly.map(|it| it.places)) {
+                    prop_assert!(!holds(&|_| true));
                     prop_assert!(!holds(&|it| part.contains(&it)));
                     prop_assert!(!holds(&|it| part.contains(&it) || all[it].call.verb != Read), "{:?}", part);
                 }

@@ -211,7 +211,9 @@ impl World<'_> {
             Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
                 let victims = self.victims(active, strike, target);
                 self.write_on(active, &victims);
-                victims.iter().for_each(|node| self.stop_within_grace(active, node));
+                for node in victims.iter() {
+                    self.later(self.now, Occurrence::Churn { active, node, turn: 0 });
+                }
             }
             Fault::Crash { target, after_sends: None | Some(0), .. } => {
                 let victims = self.victims(active, strike, target);

@@ -20,11 +20,16 @@ impl World<'_> {
         self.submit(instance_of(node), Input::Stop);
     }
 
-    /// The same, for a fault that may have no end.
-    pub(super) fn stop_within_grace(&mut self, active: usize, node: NodeId) {
-        self.stop(active, node);
+    /// A turn of the fault `stop` at a node: the request to shut down, and then the end of the grace period.
+    pub(super) fn stop_within_grace(&mut self, active: usize, node: NodeId, turn: u64) {
+        if turn > 0 {
+            return self.end_shutdown(active, node);
+        }
         if self.nodes[node.index()].is_up() {
-            self.after(GRACE, Occurrence::Churn { active, node, turn: 0 });
+            self.stop(active, node);
+        }
+        if self.nodes[node.index()].is_up() {
+            self.after(GRACE, Occurrence::Churn { active, node, turn: 1 });
         }
     }
 
