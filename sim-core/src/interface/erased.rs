@@ -10,7 +10,6 @@ use crate::checking::checker::{Class, End, Violation};
 use crate::checking::gauge::Totals;
 use crate::checking::gauge::{Metric, Reading, Traffic};
 use crate::checking::obligations::{Answers, Counts};
-use crate::interface::audit::Audited;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
@@ -401,4 +400,22 @@ pub(crate) trait ErasedProtocol {
     fn application(&mut self) -> &mut dyn ErasedApplication;
     /// The words are left out, and empty, where only the digest is needed: a text can be long.
     fn describe(&self, subject: Subject, in_words: bool) -> Described;
+}
+
+/// What an audit found in one call.
+#[derive(Default)]
+pub(crate) struct Audited {
+    /// Whether anything was required.
+    pub(crate) is_checked: bool,
+    /// The first requirement that was not met.
+    pub(crate) witness: Option<String>,
+}
+
+impl Audited {
+    pub(crate) fn require(&mut self, holds: bool, witness: impl FnOnce() -> String) {
+        self.is_checked = true;
+        if !holds && self.witness.is_none() {
+            self.witness = Some(witness());
+        }
+    }
 }

@@ -11,7 +11,6 @@ pub(crate) mod quorum_group;
 pub(crate) mod erased;
 pub(crate) mod stores;
 pub(crate) mod application;
-pub mod audit;
 pub mod protocol;
 pub mod simple;
 pub mod foreign;

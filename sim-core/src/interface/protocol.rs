@@ -6,6 +6,7 @@
 //! something waits until that is durable.
 
 mod context;
+pub mod audit;
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -17,7 +18,6 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::checking::checker::Monitor;
 use crate::checking::history::Entry;
 use crate::checking::report::Section;
-use crate::interface::audit::{RestartCheck, StepCheck};
 use crate::interface::coverage::CoverageMark;
 use crate::interface::message::{Message, Record};
 use crate::interface::problem::{Problem, Promise};
@@ -31,6 +31,7 @@ use crate::values::rng::Ratio;
 pub use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
 
+use self::audit::{RestartCheck, StepCheck};
 pub use self::context::Context;
 pub(crate) use self::context::Stores;
 pub use crate::interface::message::{DiskMark, Stored};
@@ -110,7 +111,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// starts, so no crash loses what a node writes in its first boot.
     const DETECTS_DISK_LOSS: bool = false;
 
-    /// Whether [`on_stop`](Self::on_stop) hands anything over. Otherwise an answer says that a stop acts as a kill.
+    /// Whether [`on_stop`](Self::on_stop) hands anything over. Otherwise an answer says that a stop acts as a kill,
+    /// and `synod fuzz` draws neither.
     const HANDS_OVER: bool = false;
 
     /// How many times the processor time of an event of Raft one of its events takes, roughly. `synod fuzz` divides

@@ -14,13 +14,14 @@ use crate::environment::experiment::Experiment;
 use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
-use crate::interface::audit::{Answered, Audited, RestartCheck, StepCheck};
+use crate::interface::erased::Audited;
 use crate::interface::erased::{
     Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input,
     MadeStep, MessageId, RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Answer, Problem, Promise};
+use crate::interface::protocol::audit::{Answered, RestartCheck, StepCheck};
 use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::rising::RisingWatch;

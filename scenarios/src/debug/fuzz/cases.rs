@@ -233,6 +233,7 @@ impl<'a> Base<'a> {
             messages: self.point.entry.messages,
             events: &events(has_leader),
             has_leader,
+            hands_over: simulation.hands_over(),
             has_program: (self.is_set)(ATTACK) || drawn.iter().any(|path| path == ATTACK),
             has_disk: !self.point.entry.records.is_empty(),
             has_rate: !document["workload"]["rate"].is_null(),

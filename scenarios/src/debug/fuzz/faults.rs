@@ -19,6 +19,8 @@ pub(super) struct Stage<'a> {
     pub(super) has_leader: bool,
     /// Whether an attack of the protocol's own is chosen, which only the strategy `program` carries out.
     pub(super) has_program: bool,
+    /// Whether nodes do anything when they are stopped.
+    pub(super) hands_over: bool,
     pub(super) has_disk: bool,
     pub(super) has_rate: bool,
     pub(super) changes_members: bool,
@@ -279,6 +281,8 @@ impl Stage<'_> {
         }
         if dice.one_in(4) {
             fault["after_sends"] = json!(dice.pick(&[1, 2, 3]));
+        } else if self.hands_over && dice.one_in(4) {
+            fault["how"] = json!(dice.pick(&["kill", "stop"]));
         }
         fault
     }

@@ -6,9 +6,10 @@ use std::rc::Rc;
 use super::World;
 use crate::checking::checker::{Class, Violation};
 use crate::environment::setup::Setup;
-use crate::interface::audit::{AUDITS, Audited};
+use crate::interface::erased::Audited;
 use crate::interface::erased::{Action, Call, Input, MadeStep, Shown};
 use crate::interface::message::DiskMark;
+use crate::interface::protocol::audit::AUDITS;
 use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId, NodeSet, OpId};
 

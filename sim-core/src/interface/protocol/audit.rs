@@ -4,6 +4,7 @@
 
 use std::fmt::{Debug, Display};
 
+use crate::interface::erased::Audited;
 use crate::interface::protocol::{Protocol, Request};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::values::id::{Cluster, NodeId, NodeSet, OpId};
@@ -14,24 +15,6 @@ pub const SURVIVES_RESTART: &str = "survives_restart";
 pub const JUSTIFIED_STEPS: &str = "justified_steps";
 /// The names of all audits.
 pub const AUDITS: [&str; 2] = [SURVIVES_RESTART, JUSTIFIED_STEPS];
-
-/// What an audit found in one call.
-#[derive(Default)]
-pub(crate) struct Audited {
-    /// Whether anything was required.
-    pub(crate) is_checked: bool,
-    /// The first requirement that was not met.
-    pub(crate) witness: Option<String>,
-}
-
-impl Audited {
-    fn require(&mut self, holds: bool, witness: impl FnOnce() -> String) {
-        self.is_checked = true;
-        if !holds && self.witness.is_none() {
-            self.witness = Some(witness());
-        }
-    }
-}
 
 /// Compares a node whose writes are all synced with a copy that boots from its disk.
 pub struct RestartCheck<'a, P: Protocol> {
