@@ -118,6 +118,7 @@ fn flags_of_a_system_set_its_timers_or_are_refused() {
     );
     for (line, error) in [
         ("raft etcd.election-timeout=300", "a fifth of the election timeout"),
+        ("raft like=etcd election_timeout=1s..1100ms", "must span two ticks"),
         ("raft consul.raft_multiplier=0", "1 to 10"),
         ("raft etcd.election_timeout=2000", "election-timeout"),
         ("raft like=consul etcd.pre-vote=false", "apply only to raft"),

@@ -7,6 +7,7 @@ use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
 use super::config::Config;
+use crate::support::config_errors::ConfigErrors;
 
 /// How an election timer runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]
@@ -59,14 +60,24 @@ impl Mechanisms {
         ExtraKeys::of::<Self>(&["timers", "leader_lease", "leader_writes"]);
 
     pub(super) fn config_errors(&self, config: &Config) -> Vec<ConfigError> {
-        let heartbeat = config.heartbeat;
-        let error = |lease: Duration| ConfigError {
-            path: "leader_lease".to_owned(),
-            reason: format!(
-                "leader_lease is {lease}, but must be longer than the heartbeat, {heartbeat}"
-            ),
-            runnable: false,
-        };
-        self.leader_lease.filter(|lease| *lease <= heartbeat).map(error).into_iter().collect()
+        let (heartbeat, range) = (config.heartbeat, config.election_timeout);
+        let mut errors = ConfigErrors::default();
+        if let Some(lease) = self.leader_lease.filter(|lease| *lease <= heartbeat) {
+            errors.refuse(
+                "leader_lease",
+                format!(
+                    "leader_lease is {lease}, but must be longer than the heartbeat, {heartbeat}"
+                ),
+            );
+        }
+        // A constant is plain to see and gets a warning. This range would silently become one.
+        let span = range.max.saturating_sub(range.min);
+        if self.timers == Some(Timers::Ticks) && !span.is_zero() && span < heartbeat * 2 {
+            let reason = format!(
+                "election_timeout is {range}, but must span two ticks of {heartbeat}, or all servers draw the same"
+            );
+            errors.refuse("election_timeout", reason);
+        }
+        errors.0
     }
 }
