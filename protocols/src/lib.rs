@@ -84,6 +84,8 @@ pub mod bargaining;
 #[cfg(feature = "built-in")]
 pub mod security;
 #[cfg(feature = "built-in")]
+pub mod coordination;
+#[cfg(feature = "built-in")]
 pub mod validation;
 #[cfg(feature = "built-in")]
 mod renamed;
@@ -145,6 +147,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<dissemination::gossip::Gossip>(),
     Entry::of::<membership::heartbeat::Heartbeat>(),
     Entry::of::<replication::hotstuff::HotStuff>(),
+    Entry::of::<coordination::lease::Lease>(),
     Entry::of::<replication::paxos::Paxos>(),
     Entry::of::<replication::paxos::Paxos<replication::machine::Store>>(),
     Entry::of::<replication::mysticeti::Mysticeti>(),

@@ -3,7 +3,11 @@
 //! A program of one's own has the whole command line with its own protocols: it installs them once,
 //! before anything is read. All else finds the built-in ones.
 
+#[cfg(feature = "command-line")]
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
+#[cfg(feature = "command-line")]
+use std::sync::{Mutex, PoisonError};
 
 use records::outage::OUTAGE;
 use sim_core::meaning::{Better, Meaning, Over};
@@ -52,12 +56,13 @@ fn renamed(text: &str, program: &str) -> String {
     renamed + rest
 }
 
-/// Makes these the protocols of the program, once and for all.
+/// Makes these the protocols of the program, once and for all. A protocol or problem of one's own replaces a built-in
+/// one of the same name, so that no later release takes a name away.
 ///
 /// # Errors
-/// When two of them have one name, or protocols were installed or asked for before.
+/// When two others have one name, or protocols were installed or asked for before.
 pub fn install(program: &str, parts: &[&[Entry]]) -> Result<(), String> {
-    let entries = parts.concat();
+    let entries = without_replaced(&parts.concat());
     if let Some(name) = twice(&entries) {
         return Err(format!(
             "two protocols are called `{name}`: give each its own `Protocol::NAME`"
@@ -67,6 +72,21 @@ pub fn install(program: &str, parts: &[&[Entry]]) -> Result<(), String> {
     INSTALLED
         .set(Installed { program, entries })
         .map_err(|_| "protocols must be installed once, before any other call".to_owned())
+}
+
+/// The entries without the built-in ones whose name, or the name of whose problem, means something else in another.
+fn without_replaced(entries: &[Entry]) -> Vec<Entry> {
+    let is_built_in = |entry: &Entry| {
+        protocols::REGISTRY.iter().any(|it| (it.name, it.summary) == (entry.name, entry.summary))
+    };
+    let replaces = |own: &Entry, built_in: &Entry| {
+        let is_other_problem = own.problem_summary != built_in.problem_summary
+            || own.properties != built_in.properties;
+        own.name == built_in.name || own.problem == built_in.problem && is_other_problem
+    };
+    let own: Vec<&Entry> = entries.iter().filter(|entry| !is_built_in(entry)).collect();
+    let stays = |entry: &&Entry| !is_built_in(entry) || !own.iter().any(|own| replaces(own, entry));
+    entries.iter().filter(stays).copied().collect()
 }
 
 /// A name that two entries have.
@@ -96,7 +116,8 @@ pub fn meaning(metric: &str) -> Meaning {
         let words = "longest outage";
         return Meaning { metric: OUTAGE, words, better: Better::Less, over: Over::Requests };
     }
-    let own = entries().iter().flat_map(|entry| entry.meanings);
+    // Protocols of one's own come last, and keep their meaning of a name that a built-in problem has too.
+    let own = entries().iter().rev().flat_map(|entry| entry.meanings);
     let known = Metrics::MEANINGS.iter().chain(own).find(|known| known.metric == metric);
     known.copied().or_else(|| places::meaning(metric)).unwrap_or(Meaning::unknown(""))
 }
@@ -127,17 +148,28 @@ pub fn unit(name: &str) -> Option<&'static str> {
     UNITS.iter().find(|(end, _)| name.ends_with(end)).map(|(_, unit)| *unit)
 }
 
+/// What the schema of a protocol's settings, or else that of its workload, declares under a key such as `x-caveat`.
+#[cfg(feature = "command-line")]
+pub(crate) fn declared(entry: &Entry, key: &'static str) -> serde_json::Value {
+    static KNOWN: Mutex<BTreeMap<(&str, &str), serde_json::Value>> = Mutex::new(BTreeMap::new());
+    let read = || {
+        let schemas = (entry.keys)(&mut schemars::SchemaGenerator::default());
+        schemas.iter().find_map(|schema| schema.get(key)).cloned().unwrap_or_default()
+    };
+    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    known.entry((entry.name, key)).or_insert_with(read).clone()
+}
+
 /// What makes comparisons with this protocol unequal, if it says so.
 #[cfg(feature = "command-line")]
 pub(crate) fn caveat(entry: &Entry) -> Option<String> {
-    let [own, _] = (entry.keys)(&mut schemars::SchemaGenerator::default());
-    own.get("x-caveat")?.as_str().map(str::to_owned)
+    declared(entry, "x-caveat").as_str().map(str::to_owned)
 }
 
-/// How many nodes of a protocol are no agents: the authority, the log keeper and the broker of secure messaging.
+/// How many nodes of a protocol are no agents, but serve them.
 #[cfg(feature = "command-line")]
 pub(crate) fn services(entry: &Entry) -> u32 {
-    if entry.problem == "secure_messaging" { 3 } else { 0 }
+    declared(entry, "x-services").as_u64().map_or(0, |count| count as u32)
 }
 
 #[cfg(test)]
@@ -173,6 +205,21 @@ mod tests {
         assert_eq!(renamed(text, "mine"), mine);
         assert_eq!(renamed("cat ./synod x", "mine"), "cat ./synod x");
         assert_eq!(renamed(&renamed(text, "my-synod"), "my-synod"), renamed(text, "my-synod"));
+    }
+
+    #[test]
+    fn own_protocol_or_problem_replaces_the_built_in_one() {
+        let server = *protocols::REGISTRY.iter().find(|it| it.name == "server").expect("a server");
+        let summaries_of = |name: &str, own: Entry| {
+            let all = without_replaced(&[protocols::REGISTRY, &[own]].concat());
+            all.iter().filter(|it| it.name == name).map(|it| it.summary).collect::<Vec<_>>()
+        };
+        let mine = Entry { name: "mine", summary: "my own", ..server };
+        assert_eq!(summaries_of("lease", Entry { name: "lease", ..mine }), ["my own"]);
+        assert_eq!(summaries_of("lease", Entry { problem: "work", ..mine }), [""; 0]);
+        // Another protocol for a built-in problem replaces nothing.
+        assert_eq!(summaries_of("server", mine), [server.summary]);
+        assert_eq!(twice(&without_replaced(&[mine, mine])), Some("mine"));
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::panels::Gain;
 use super::sweep::Findings;
 use super::table::cell;
 use crate::diagnostic::{clean, clipped};
-use crate::load::template::{Part, Template};
+use crate::load::template::{self, Part, Template};
 use crate::numbers::{amount, observed};
 use crate::point::Point;
 use crate::registry::services;
@@ -41,7 +41,14 @@ pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
                 Part::Text(".".to_owned()),
             ])
         });
-    first.sentences.iter().chain(&usual).flat_map(|template| said(findings, template)).collect()
+    let of_protocol = match &points[..] {
+        [only] if only.sentences.is_empty() => {
+            template::of_protocol(only.entry, || only.resolved())
+        }
+        _ => Vec::new(),
+    };
+    let templates = first.sentences.iter().chain(&usual).chain(&of_protocol);
+    templates.flat_map(|template| said(findings, template)).collect()
 }
 
 /// A sentence for each combination of the settings that it names, over the points that have all its values.

@@ -14,7 +14,7 @@ use super::sweep::Findings;
 use crate::aggregate::Aggregate;
 use crate::expect::Claim;
 use crate::guard::guarded;
-use crate::load::template::Template;
+use crate::load::template::{self, Template};
 use crate::point::{Point, build, settings};
 
 /// The most seeds of the row without faults, and the largest share of the runs that it may add.
@@ -34,7 +34,9 @@ pub(crate) struct Table {
 pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
     let of_service =
         [Metrics::OUTAGE, OUTAGE].into_iter().take(2 * usize::from(point.entry.about.is_service));
-    let named: Vec<&str> = point.sentences.iter().flat_map(Template::metrics).collect();
+    let of_protocol = template::of_protocol(point.entry, || point.resolved());
+    let named: Vec<&str> =
+        point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
     let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
     measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote)

@@ -14,6 +14,9 @@ pub(crate) const OUTLASTS: &str = "x-round-trip";
 /// What it says of a time that keeps its ratio to these: `true`.
 const PACED: &str = "x-paced";
 
+/// What it says of the duration of the work that a request causes after its answer: `true`.
+const WORK: &str = "x-work";
+
 /// How many round trips a timeout lasts at the least: what is sent at its end has the time for a second attempt.
 const ROUND_TRIPS: u64 = 3;
 
@@ -54,6 +57,11 @@ fn round_trip(network: &NetworkSpec, bits: u64) -> Duration {
 /// Whether a node gives something up when the time of this setting ends.
 pub(crate) fn is_timeout(entry: &Entry, key: &str) -> bool {
     schemas(entry).get(key).is_some_and(|schema| schema[OUTLASTS] == true)
+}
+
+/// The setting that says how long the work of a request takes.
+pub(crate) fn work_key(entry: &Entry) -> Option<String> {
+    schemas(entry).iter().find(|(_, schema)| schema[WORK] == true).map(|(key, _)| key.clone())
 }
 
 /// The times of a protocol that the scenario leaves open, as they fit an `exchange` of this length. All grow by the

@@ -86,6 +86,22 @@ pub(crate) fn read(root: &Settings, errors: &mut Vec<Diagnostic>) -> Vec<Templat
     all
 }
 
+/// The sentences that a protocol declares in `x-answers`: each `answer` whose `where` matches the resolved settings.
+#[cfg(feature = "command-line")]
+pub(crate) fn of_protocol(
+    entry: &sim_core::simulation::Entry,
+    resolved: impl FnOnce() -> serde_json::Value,
+) -> Vec<Template> {
+    let serde_json::Value::Array(all) = registry::declared(entry, "x-answers") else {
+        return Vec::new();
+    };
+    let settings = &resolved()["protocol"];
+    let applying = all.iter().filter(|it| {
+        it["where"].as_object().into_iter().flatten().all(|(key, value)| settings[key] == *value)
+    });
+    applying.filter_map(|it| Template::parse(it["answer"].as_str()?).ok()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -44,3 +44,4 @@ mod sweeps;
 mod values;
 mod verbs;
 mod weather;
+mod work;

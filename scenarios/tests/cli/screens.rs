@@ -234,7 +234,7 @@ fn a_word_is_explained_once() {
     let desk = Desk::new("explained");
     assert!(run(&desk, "explain heartbeat").out.starts_with("heartbeat  membership"));
     for (word, part) in
-        [("lease", "protocol.reads"), ("sync", "1ms..5ms"), ("veto", "ranks it last")]
+        [("read_index", "protocol.reads"), ("sync", "1ms..5ms"), ("veto", "ranks it last")]
     {
         let said = desk.says(&format!("explain {word}"), 0, part);
         assert!(

@@ -20,5 +20,6 @@ pub mod replicated_data;
 pub mod rumour;
 pub mod secure_messaging;
 pub mod service;
+pub mod work;
 
 pub use operation::{place, rarely};

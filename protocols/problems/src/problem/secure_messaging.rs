@@ -301,6 +301,7 @@ pub enum Indication {
 /// Requests of the users.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-services" = 3))]
 pub struct Load {
     /// Share of requests that are audits, `0%` to `100%`, as are the shares below.
     pub audits: Ratio,

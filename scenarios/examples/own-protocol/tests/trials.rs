@@ -12,6 +12,7 @@ use sim_core::protocol::Context;
 use sim_core::rng::Ratio;
 use sim_core::setup::Setup;
 use sim_core::simple::{NoSettings, Saved, SimpleProtocol};
+use sim_core::simulation::Entry;
 use sim_core::target::Target;
 use sim_core::test_cluster::TestCluster;
 use sim_core::time::{Duration, DurationRange};
@@ -85,4 +86,18 @@ fn a_simple_protocol_has_what_it_saved_after_a_crash() {
     cluster.crash(0);
     cluster.restart(0);
     assert_eq!(cluster.state(0).0, 1);
+}
+
+/// A program that was written before Synod had a protocol `lease` and a problem `work`.
+#[test]
+fn own_names_replace_built_in_ones() {
+    let own = Entry { name: "lease", problem: "work", ..Entry::of::<LeaseLock>() };
+    scenarios::registry::install("mine", &[protocols::REGISTRY, &[own]]).expect("no clash");
+    let text = "protocol = { kind = \"lease\", trust = \"400ms\" }";
+    let scenario =
+        scenarios::scenario::of_text("mine", text).expect("the keys of the own protocol");
+    let run = scenario.points[0].simulation.run(0);
+    assert!(run.properties.iter().any(|it| it.property == MUTUAL_EXCLUSION));
+    let of_work = scenarios::registry::entries().iter().filter(|entry| entry.problem == "work");
+    assert_eq!(of_work.count(), 1);
 }

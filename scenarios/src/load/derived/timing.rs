@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
+use sim_core::latency::Latency;
 use sim_core::problem::Problem as _;
 use sim_core::settings::Settings;
 use sim_core::setup::{Gst, Limits, MAX_NODES};
@@ -69,6 +70,14 @@ fn rounded_up(time: Duration, step: Duration) -> Duration {
     times(step, time.as_nanos().div_ceil(step.as_nanos()))
 }
 
+/// A moment in the first half of the usual work of the first request.
+fn during(work: &Latency, start: Duration) -> DurationRange {
+    let usual = work.sample(u64::MAX / 2).min(Duration::LONGEST).as_nanos();
+    let part =
+        |parts| start + rounded_up(Duration::from_nanos(usual / parts), Duration::from_millis(10));
+    DurationRange { min: part(4), max: part(2) }
+}
+
 /// Whether two faults are the two directions of one cut.
 fn are_mirrored(one: &Settings, other: &Settings) -> bool {
     let ends = |fault: &Settings| {
@@ -82,6 +91,10 @@ impl Derivation<'_> {
     /// Fills in the times; `None` if the protocol or the workload cannot be read.
     pub(super) fn times(&mut self) -> Option<Timing> {
         let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes));
+        let work = nodes.and_then(|nodes| self.work(nodes));
+        if let Some(work) = &work {
+            self.space_requests(work);
+        }
         let Some(trial) = nodes.and_then(|nodes| self.trial(nodes)) else {
             // What is wrong is told, and not that these are missing.
             self.moments(DurationRange::exactly(SECOND));
@@ -96,7 +109,10 @@ impl Derivation<'_> {
         let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
 
         let written: Option<Duration> = self.read("horizon");
-        let moment = self.moment(workload, timeout, written);
+        let moment = match &work {
+            Some(work) => during(work, workload.start),
+            None => self.moment(workload, timeout, written),
+        };
         self.moments(moment);
         if self.has("horizon") {
             return Some(Timing { timeout, ..least });
@@ -134,9 +150,13 @@ impl Derivation<'_> {
             round
         };
         let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
+        // A request may have to wait for the work of others.
+        let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
+        let wait = wait.max(times(work, 4));
         let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         self.assume("patience", json!(wait), "", "from the longest timeout");
-        let horizon = rounded_up(until + wait + Duration::from_nanos(wait.as_nanos() / 10), SECOND);
+        let due = until + work + wait;
+        let horizon = rounded_up(due + Duration::from_nanos(wait.as_nanos() / 10), SECOND);
         self.assume(
             "horizon",
             json!(horizon),
@@ -150,6 +170,23 @@ impl Derivation<'_> {
             self.assume("limits.events", json!(events.min(usual * 10)), "", "from the load");
         }
         Some(Timing { timeout, until, wait })
+    }
+
+    /// The duration of the work that a request causes after its answer, if the protocol has a setting for it.
+    fn work(&self, nodes: u32) -> Option<Latency> {
+        let key = pace::work_key(self.entry)?;
+        let mut config = serde_json::to_value(self.trial(nodes)?.config()).ok()?;
+        serde_json::from_value(config[key].take()).ok()
+    }
+
+    /// Leaves time between requests for the work, and for a repetition that begins just before it ends.
+    fn space_requests(&mut self, work: &Latency) {
+        let is_single = self.read::<u32>("workload.requests") == Some(1);
+        if !is_single && !self.has("workload.rate") && !self.has("workload.operations") {
+            let gap = rounded_up(times(pace::slowest(work), 2), SECOND).max(SECOND);
+            let words = format!("a request every {}", spoken(gap.as_millis_f64()));
+            self.assume("workload.think", json!(gap), &words, "from the duration of the work");
+        }
     }
 
     /// The longest timeout of the protocol, and the longest of all its times.

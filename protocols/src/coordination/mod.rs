@@ -1,0 +1,3 @@
+//! Coordination of workers: queues, locks and the leases of leaders.
+
+pub mod lease;
