@@ -46,3 +46,4 @@ mod values;
 mod verbs;
 mod systems;
 mod weather;
+mod work;
