@@ -2,6 +2,7 @@
 
 mod words;
 mod arguments;
+pub(crate) mod maelstrom;
 pub(crate) mod flags;
 
 use clap::{CommandFactory as _, Parser, Subcommand};

@@ -2,6 +2,7 @@
 
 use std::env;
 use std::ffi::OsString;
+use std::ops::ControlFlow;
 use std::panic;
 use std::path::Path;
 use std::process::ExitCode;
@@ -10,6 +11,7 @@ use clap::FromArgMatches as _;
 use sim_core::simulation::Entry;
 
 use crate::cli::flags::Flags;
+use crate::cli::maelstrom::{Foreign, Go, Maelstrom};
 use crate::cli::{Cli, Color, Command, Format};
 use crate::error::Error;
 use crate::terminal::Stdout;
@@ -46,6 +48,14 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let quiet = words.iter().any(|word| word == "-q" || word == "--quiet");
     let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
     let command = cli::command();
+    let (words, is_foreign) = match foreign(&words, &command, &terminal) {
+        Ok(ControlFlow::Continue(own)) => own.map_or((words, false), |own| (own, true)),
+        Ok(ControlFlow::Break(code)) => return ExitCode::from(code),
+        Err(error) => {
+            tell(&error, &terminal);
+            return ExitCode::from(error.code());
+        }
+    };
     let written = short_form::repaired(words, &command)
         .and_then(|words| Ok((short_form::write_out(&words, &command)?, words)));
     let (words, plain) = match written {
@@ -56,7 +66,9 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
                 .flat_map(|note| wrapped(note, "  ", 80))
                 .for_each(|line| terminal.note(&line));
             let heads = ["asked"].into_iter().chain(std::iter::repeat(""));
-            let asked = heads.zip(&written.asked).map(|(head, asked)| format!("{head:9}{asked}"));
+            let asked = heads
+                .zip(if is_foreign { &[] } else { &written.asked[..] })
+                .map(|(head, asked)| format!("{head:9}{asked}"));
             asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
             (written.words, written.plain)
         }
@@ -72,6 +84,36 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let code = run_with(cli, &flags, plain);
     command::threads::end_as_interrupted();
     ExitCode::from(code)
+}
+
+/// Does a command that stands for another program, or returns the words that it stands for; `None` for any other.
+fn foreign(
+    words: &[OsString],
+    command: &clap::Command,
+    terminal: &Terminal,
+) -> Result<ControlFlow<u8, Option<Vec<OsString>>>, Error> {
+    let first =
+        short_form::positionals(words, 1, command).first().and_then(|at| words[*at].to_str());
+    if !first.is_some_and(<Foreign as clap::Subcommand>::has_subcommand) {
+        return Ok(ControlFlow::Continue(None));
+    }
+    let matches = command.clone().get_matches_from(words);
+    match Foreign::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()) {
+        Foreign::Go(Go::Build { arguments }) => {
+            command::maelstrom::build_go(&arguments).map(ControlFlow::Break)
+        }
+        Foreign::Maelstrom(Maelstrom::Test(test)) => {
+            let mut own = command::maelstrom::words(&test, terminal)?;
+            let flags = ["quiet", "verbose"].into_iter().filter(|it| matches.get_flag(it));
+            own.extend(flags.map(|flag| format!("--{flag}")));
+            for option in ["format", "color"] {
+                let values = matches.get_raw(option).into_iter().flatten();
+                own.extend(values.map(|value| format!("--{option}={}", value.display())));
+            }
+            let own = words[..1].iter().cloned().chain(own.into_iter().map(OsString::from));
+            Ok(ControlFlow::Continue(Some(own.collect())))
+        }
+    }
 }
 
 /// Does what the command line asks and returns the exit code.
@@ -107,6 +149,10 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
             "--format markdown works only with sweep, merge, test, compare and list".to_owned();
         let error =
             Error::Usage { message, next: "synod raft crash=leader --format markdown".to_owned() };
+        tell(&error, &terminal);
+        return error.code();
+    }
+    if let Some(Err(error)) = flags.program_folder.as_deref().map(crate::moved::name_folder) {
         tell(&error, &terminal);
         return error.code();
     }

@@ -201,7 +201,7 @@ fn implied(first: &str, words: &[OsString]) -> &'static str {
 }
 
 /// The places of the words that are neither options nor their values.
-fn positionals(words: &[OsString], from: usize, command: &Command) -> Vec<usize> {
+pub(crate) fn positionals(words: &[OsString], from: usize, command: &Command) -> Vec<usize> {
     let (mut places, mut at) = (Vec::new(), from);
     while at < words.len() {
         let word = words[at].to_string_lossy();

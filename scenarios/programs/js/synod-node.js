@@ -35,6 +35,7 @@ require('readline').createInterface({input: process.stdin}).on('line', (line) =>
     const {node_id: id, node_ids: ids, disk = [], folder} = body;
     Object.assign(node, {id, ids, disk, folder, peers: ids.filter((other) => other !== id)});
   }
-  if (body.src === 'synod') node.reply(body);
-  if (body.src !== 'synod' || handlers.has(body.type)) handlers.get(body.type)(body);
+  const isSetup = ['init', 'topology'].includes(body.type) && !node.ids.includes(body.src);
+  if (isSetup) node.reply(body);
+  if (!isSetup || handlers.has(body.type)) handlers.get(body.type)(body);
 });

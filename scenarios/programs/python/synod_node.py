@@ -70,7 +70,8 @@ class Node:
             self.id, self.ids = body["node_id"], body["node_ids"]
             self.disk, self.folder = body.get("disk", []), body.get("folder")
             self.peers = [node for node in self.ids if node != self.id]
-        if body["src"] == "synod":
+        is_setup = body["type"] in ("init", "topology") and body["src"] not in self.ids
+        if is_setup:
             self.reply(body)
-        if body["src"] != "synod" or body["type"] in self._handlers:
+        if not is_setup or body["type"] in self._handlers:
             self._handlers[body["type"]](body)

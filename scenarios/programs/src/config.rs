@@ -13,6 +13,8 @@ use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 use sim_core::transactions::Isolation;
 
+use crate::topology::Topology;
+
 /// The most nodes, since each is a process.
 const MOST_NODES: u32 = 100;
 
@@ -35,6 +37,7 @@ pub(crate) enum Kind {
     Kv,
     TxnListAppend,
     TxnRwRegister,
+    Kafka,
 }
 
 /// The clock of a program.
@@ -45,13 +48,43 @@ pub(crate) enum Clock {
     Real,
 }
 
-/// The neighbours that `topology` names.
+/// The form of the lines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Topology {
-    Grid,
-    Line,
-    Total,
+pub(crate) enum Wire {
+    Synod,
+    Maelstrom,
+}
+
+/// A level of isolation, from weak to strong.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Level {
+    ReadUncommitted,
+    ReadCommitted,
+    SnapshotIsolation,
+    Serializable,
+    StrictSerializable,
+}
+
+impl Level {
+    /// The level of the general checker; `None` for one below all of these.
+    pub(crate) const fn isolation(self) -> Option<Isolation> {
+        match self {
+            Self::ReadUncommitted => None,
+            Self::ReadCommitted => Some(Isolation::ReadCommitted),
+            Self::SnapshotIsolation => Some(Isolation::SnapshotIsolation),
+            Self::Serializable => Some(Isolation::Serializable),
+            Self::StrictSerializable => Some(Isolation::StrictSerializable),
+        }
+    }
+
+    pub(crate) const fn property(self) -> &'static str {
+        match self.isolation() {
+            Some(isolation) => isolation.property(),
+            None => "read_uncommitted",
+        }
+    }
 }
 
 /// Settings of a program.
@@ -65,7 +98,15 @@ pub(crate) struct Config {
     pub(crate) problem: Option<Kind>,
     /// Level of isolation that its transactions promise.
     #[schemars(extend("x-drawn" = false))]
-    pub(crate) isolation: Isolation,
+    pub(crate) isolation: Level,
+    /// Form of the lines: `maelstrom` for a node that was written for Maelstrom; by default `synod`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) wire: Option<Wire>,
+    /// Share of the requests that must succeed: `total`, or such as `99%`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) availability: Option<String>,
     /// Folder in which the command runs, relative to the scenario.
     pub(crate) folder: PathBuf,
     /// Variables of its environment, as `NAME=value`.
@@ -98,7 +139,9 @@ impl Default for Config {
         Self {
             command: Vec::new(),
             problem: None,
-            isolation: Isolation::StrictSerializable,
+            isolation: Level::StrictSerializable,
+            wire: None,
+            availability: None,
             folder: PathBuf::from("."),
             environment: Vec::new(),
             disk: false,
@@ -114,6 +157,21 @@ impl Default for Config {
 }
 
 impl Config {
+    pub(crate) fn is_maelstrom(&self) -> bool {
+        self.wire == Some(Wire::Maelstrom)
+    }
+
+    /// The share of the requests that must succeed, if a valid one is set.
+    pub(crate) fn least_share(&self) -> Option<f64> {
+        match self.availability.as_deref()? {
+            "total" => Some(1.0),
+            share => {
+                let percent: f64 = share.strip_suffix('%')?.trim().parse().ok()?;
+                (0.0..=100.0).contains(&percent).then_some(percent / 100.0)
+            }
+        }
+    }
+
     pub(crate) fn errors(&self, cluster: Cluster) -> Vec<ConfigError> {
         let is_name = |name: &String| {
             !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
@@ -122,7 +180,8 @@ impl Config {
             |name: &String| sim_core::outcome::Metrics::COLUMNS.iter().any(|it| it.name == name);
         let checks = [
             (self.command.is_empty(), "command", "write command = [\"python3\", \"node.py\"]".to_owned()),
-            (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register".to_owned()),
+            (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register, kafka".to_owned()),
+            (self.availability.is_some() && self.least_share().is_none(), "availability", "write \"total\", or a share from \"0%\" to \"100%\"".to_owned()),
             (cluster.n > MOST_NODES, "nodes", format!("a program can have at most {MOST_NODES} nodes")),
             (self.environment.iter().any(|it| !it.contains('=')), "environment", "write each as \"NAME=value\"".to_owned()),
             (!self.marks.iter().all(is_name), "marks", "a name has letters, digits and _".to_owned()),
@@ -143,7 +202,8 @@ impl Config {
     }
 }
 
-fn digest(file: &Path) -> Option<String> {
+/// The digest of a file, if it can be read.
+pub fn digest(file: &Path) -> Option<String> {
     let bytes = file.is_file().then(|| fs::read(file).ok())??;
     Some(format!("{:016x}", Digest::of(&bytes)))
 }

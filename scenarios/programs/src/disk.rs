@@ -9,6 +9,7 @@ use std::{fs, io};
 use serde_json::Value;
 use sim_core::message::{self, Stored};
 
+use crate::exact;
 use crate::home::home;
 
 /// The most bytes in the folder of a node.
@@ -49,7 +50,7 @@ impl Disk {
             match record {
                 Stored::Intact(Record::Value(text, replaces)) => {
                     values.truncate(if *replaces { 0 } else { usize::MAX });
-                    values.extend(serde_json::from_str::<Value>(text));
+                    values.extend(exact::parse(text));
                 }
                 Stored::Intact(Record::Folder(files)) => synced.clone_from(files),
                 Stored::Damaged => {}
@@ -65,7 +66,8 @@ impl Disk {
     }
 
     pub(crate) fn write(&mut self, body: &Value) {
-        self.written.push(Record::Value(body["value"].to_string().into(), body["replace"] == true));
+        self.written
+            .push(Record::Value(exact::text(&body["value"]).into(), body["replace"] == true));
     }
 
     /// The records of a sync, at least one, and how many bytes of files have changed.

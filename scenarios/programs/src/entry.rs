@@ -7,51 +7,76 @@ use problems::problem::kv::Kv;
 use problems::problem::rumour::Rumour;
 use sim_core::coverage::CoverageMark;
 use sim_core::edition::Edition;
+use sim_core::fault::Fault;
 use sim_core::gauge::{Measure, Metric};
-use sim_core::outcome::Outcome;
+use sim_core::meaning::Column;
+use sim_core::outcome::{FaultEvent, Judgement, Outcome, Verdict};
+use sim_core::problem::Problem as _;
 use sim_core::protocol::{Contract, Premises};
 use sim_core::report::Section;
 use sim_core::settings::{ConfigError, Settings, SettingsError};
 use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
+use sim_core::target::Target;
 use sim_core::time::Duration;
 use sim_core::trace::Trace;
 use sim_core::workload::Workload;
 
-use crate::config::{Clock, Config, Kind, digests};
+use crate::config::{Clock, Config, Kind, Level, Wire, digests};
 use crate::counter::Counter;
-use crate::hosted::PROGRESS;
-use crate::node::Node;
+use crate::kafka::Kafka;
+use crate::node::{Node, WIRE};
 use crate::process::hangs;
 use crate::replies::Replies;
-use crate::run::RUN;
+use crate::run::{RUN, Run};
+use crate::service::{AVAILABILITY, PROGRESS};
+use crate::sets::Set;
+use crate::tally::Tally;
 use crate::transactions::Transactions;
+use crate::{logs, numbers};
 
 /// An exchange with Python takes about so many times as long as an event of Raft.
 const SLOWNESS: u64 = 300;
 
-const fn plain(kind: Option<Kind>) -> Entry {
-    match kind {
-        Some(Kind::Echo | Kind::UniqueIds) => Entry::of::<Node<Replies>>(),
-        Some(Kind::Broadcast | Kind::GSet) => Entry::of::<Node<Rumour>>(),
-        Some(Kind::GCounter) => Entry::of::<Node<Counter<false>>>(),
-        Some(Kind::PnCounter) => Entry::of::<Node<Counter<true>>>(),
-        Some(Kind::TxnListAppend) => Entry::of::<Node<Transactions<true>>>(),
-        Some(Kind::TxnRwRegister) => Entry::of::<Node<Transactions<false>>>(),
-        Some(Kind::Kv) | None => Entry::of::<Node<Kv>>(),
+/// The first screen of a broadcast on Synod's wire: the dissemination time is that of the first message only.
+const OF_RUMOURS: &[Column] = &[
+    Column::fixed("slowest message", "slowest_rumour_ms", "none").with_worst(),
+    Column::fixed("first message", "informed_99_ms", "lost"),
+    Column::fixed("messages/op", "msgs_per_op_ratio", "no answer"),
+];
+
+const fn plain(kind: Option<Kind>, is_maelstrom: bool) -> Entry {
+    match (kind, is_maelstrom) {
+        (Some(Kind::Echo | Kind::UniqueIds), _) => Entry::of::<Node<Replies>>(),
+        (Some(Kind::Broadcast | Kind::GSet), true) => Entry::of::<Node<Set>>(),
+        (Some(Kind::Broadcast | Kind::GSet), false) => Entry::of::<Node<Rumour>>(),
+        (Some(Kind::GCounter), true) => Entry::of::<Node<Tally<false>>>(),
+        (Some(Kind::PnCounter), true) => Entry::of::<Node<Tally<true>>>(),
+        (Some(Kind::GCounter), false) => Entry::of::<Node<Counter<false>>>(),
+        (Some(Kind::PnCounter), false) => Entry::of::<Node<Counter<true>>>(),
+        (Some(Kind::TxnListAppend), _) => Entry::of::<Node<Transactions<true>>>(),
+        (Some(Kind::TxnRwRegister), _) => Entry::of::<Node<Transactions<false>>>(),
+        (Some(Kind::Kafka), _) => Entry::of::<Node<Kafka>>(),
+        (Some(Kind::Kv) | None, _) => Entry::of::<Node<Kv>>(),
     }
 }
 
 /// The entry for this `[protocol]`. What is wrong with it is told when it is built.
 pub fn entry(protocol: &Settings) -> &'static Entry {
-    type Key = (Option<Kind>, [Vec<String>; 2]);
+    type Key = (Option<Kind>, bool, Vec<&'static str>, [Vec<String>; 2]);
     static KNOWN: Mutex<BTreeMap<Key, &Entry>> = Mutex::new(BTreeMap::new());
     let kind = protocol.get("problem").and_then(|it| it.read().ok());
+    let is_maelstrom = protocol.get("wire").and_then(|it| it.read().ok()) == Some(Wire::Maelstrom);
+    let level = protocol.get("isolation").and_then(|it| it.read().ok());
+    let mut more = vec![PROGRESS];
+    more.extend(level.filter(|it| *it == Level::ReadUncommitted).map(Level::property));
+    more.extend(protocol.get("availability").map(|_| AVAILABILITY));
     let names = ["marks", "metrics"]
         .map(|key| protocol.get(key).and_then(|it| it.read().ok()).unwrap_or_default());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    known.entry((kind, names)).or_insert_with_key(|(kind, [marks, metrics])| {
-        let plain = plain(*kind);
+    known.entry((kind, is_maelstrom, more, names)).or_insert_with_key(|key| {
+        let (_, _, more, [marks, metrics]) = key;
+        let plain = plain(kind, is_maelstrom);
         let marks = marks
             .iter()
             .map(|name| CoverageMark::named(name.clone().leak(), "claimed by the program"));
@@ -61,7 +86,7 @@ pub fn entry(protocol: &Settings) -> &'static Entry {
             may_be_censored: false,
         };
         Box::leak(Box::new(Entry {
-            properties: [plain.properties, &[PROGRESS]].concat().leak(),
+            properties: [plain.properties, more].concat().leak(),
             marks: Vec::from_iter(marks).leak(),
             metrics: Vec::from_iter(
                 plain.metrics.iter().copied().chain(metrics.iter().map(metric)),
@@ -79,24 +104,93 @@ fn build(
     setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let mut config: Config = protocol.read().map_err(|error| error.under("protocol"))?;
-    let inner = (plain(config.problem).build)(protocol, workload, setup)?;
+    let build = plain(config.problem, config.is_maelstrom()).build;
+    let (mut inner, mut as_written) = (build(protocol, workload, setup.clone())?, None);
+    if let Some(setup) = with_pair_split(setup).filter(|_| inner.edition() >= Edition::V4) {
+        as_written = Some(std::mem::replace(&mut inner, build(protocol, workload, setup)?));
+    }
     config.files =
         digests(&config.folder, &config.command).into_iter().chain(config.files).collect();
-    Ok(Box::new(Program { inner, config, entry: entry(protocol) }))
+    Ok(Box::new(Program { inner, as_written, config, entry: entry(protocol) }))
+}
+
+/// The set-up in which a partition of the `minority` of two nodes cuts off one of them; `None` if it has none.
+fn with_pair_split(mut setup: Setup) -> Option<Setup> {
+    let mut has_one = false;
+    for spec in &mut setup.faults {
+        let Fault::Partition { groups } = &mut spec.fault else { continue };
+        for target in groups.iter_mut().flat_map(|group| &mut group.0) {
+            if *target == Target::Minority {
+                (*target, has_one) = (Target::Half, true);
+            }
+        }
+    }
+    (has_one && setup.nodes == 2).then_some(setup)
 }
 
 /// An experiment whose runs each begin with new services, and end with what was claimed.
 struct Program {
     inner: Box<dyn Simulation>,
+    /// The experiment of earlier editions, where that is another.
+    as_written: Option<Box<dyn Simulation>>,
     config: Config,
     entry: &'static Entry,
 }
 
 impl Program {
+    fn begin(&self) {
+        let (workload, is_maelstrom) = (self.inner.workload(), self.config.is_maelstrom());
+        let mut run = Run::default();
+        (run.kind, run.clients) = (self.config.problem, workload.clients);
+        (run.is_maelstrom, run.services.is_maelstrom) = (is_maelstrom, is_maelstrom);
+        run.availability = self.config.least_share();
+        // Maelstrom's own timeouts, unless the scenario has a longer one.
+        let own = Duration::from_secs(if run.kind == Some(Kind::Kv) { 1 } else { 5 });
+        run.timeout = workload.timeout.max(own);
+        run.latency = is_maelstrom.then(|| self.setup().network.latency.clone());
+        RUN.set(run);
+        numbers::begin(is_maelstrom);
+    }
+
+    /// Corrects what the kernel cannot know of a program.
+    fn amend(&self, outcome: &mut Outcome, run: &Run) {
+        if run.is_maelstrom && !run.sent.is_empty() {
+            let each = run.messages as f64 / run.sent.len() as f64;
+            outcome.metrics.msgs_per_op_ratio = Measure::Value(each);
+        }
+        if self.edition() < Edition::V4 {
+            return;
+        }
+        if run.observed == [true, false] && self.config.wire.is_none() {
+            for breach in &mut outcome.breaches {
+                breach.witness += &format!("; no `read` from `observer` was answered ({WIRE})");
+            }
+        }
+        // To need no message during a partition is one way to survive it.
+        let is_partition = |strike: &FaultEvent| {
+            let fault = self.setup().faults.get(strike.fault).map(|it| &it.fault);
+            matches!(fault, Some(Fault::Partition { .. } | Fault::Reshape { .. }))
+        };
+        let mut promised = outcome.properties.iter().filter(|it| it.promised);
+        if outcome.reason == "vacuous"
+            && (run.is_maelstrom || outcome.metrics.msgs_count == Measure::Value(0.0))
+            && self.setup().nodes > 1
+            && outcome.strikes.iter().any(is_partition)
+            && promised.all(|it| it.judgement == Judgement::Kept)
+        {
+            (outcome.verdict, outcome.reason) = (Verdict::Pass, String::new());
+            outcome.fingerprint = outcome.fingerprints[Verdict::Pass as usize];
+        }
+    }
+
     fn around<T>(&self, run: impl FnOnce() -> (Outcome, T)) -> (Outcome, T) {
-        RUN.take();
+        self.begin();
         let (mut outcome, more) = run();
-        let run = RUN.take();
+        let mut run = RUN.take();
+        self.amend(&mut outcome, &run);
+        if outcome.verdict != Verdict::Pass {
+            logs::keep(self, outcome.seed, std::mem::take(&mut run.logs).into_iter().collect());
+        }
         let count = |mark: &CoverageMark| {
             (mark.name, run.marks.get(&mark.name.to_owned()).copied().unwrap_or(0))
         };
@@ -132,7 +226,7 @@ impl Simulation for Program {
     }
 
     fn horizon_needed(&self, seed: u64) -> Option<Duration> {
-        RUN.take();
+        self.begin();
         self.inner.horizon_needed(seed)
     }
 
@@ -173,15 +267,23 @@ impl Simulation for Program {
     }
 
     fn set_edition(&mut self, edition: Edition) {
+        if let Some(as_written) = self.as_written.take_if(|_| edition < Edition::V4) {
+            self.inner = as_written;
+        }
         self.inner.set_edition(edition);
     }
 
-    fn columns(&self) -> &'static [sim_core::meaning::Column] {
-        self.inner.columns()
+    fn columns(&self) -> &'static [Column] {
+        match (self.entry.problem, self.config.is_maelstrom()) {
+            (Set::NAME, _) => Set::COLUMNS,
+            (Rumour::NAME, _) if self.edition() >= Edition::V4 => OF_RUMOURS,
+            (_, true) => &Column::OF_SERVICES,
+            _ => self.inner.columns(),
+        }
     }
 
     fn liveness(&self) -> Vec<&'static str> {
-        [self.inner.liveness(), vec![PROGRESS]].concat()
+        [self.inner.liveness(), vec![PROGRESS, AVAILABILITY]].concat()
     }
 
     fn config_errors(&self) -> Vec<ConfigError> {

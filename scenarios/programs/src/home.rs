@@ -8,11 +8,13 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 
-const FILES: [(&str, &str); 4] = [
+const FILES: [(&str, &str); 6] = [
     ("sitecustomize.py", include_str!("../python/sitecustomize.py")),
     ("synod_node.py", include_str!("../python/synod_node.py")),
     ("shim.cjs", include_str!("../js/shim.cjs")),
     ("synod-node.js", include_str!("../js/synod-node.js")),
+    ("synod-go", include_str!("../go/synod-go")),
+    ("synod.go.txt", include_str!("../go/synod.go.txt")),
 ];
 
 /// Its input closes when Synod ends, also by SIGKILL. It then ends its group, and itself with it.
@@ -28,6 +30,17 @@ pub(crate) fn home() -> Result<&'static Home, String> {
     static HOME: LazyLock<io::Result<Home>> = LazyLock::new(make);
     HOME.as_ref()
         .map_err(|error| format!("has no folder in {}: {error}", std::env::temp_dir().display()))
+}
+
+/// The command that builds a Go program for virtual time. It takes the arguments of `go build`.
+///
+/// # Errors
+/// When its script cannot be written.
+pub fn go_builder() -> Result<Command, String> {
+    let mut command = Command::new("python3");
+    // Isolated, so that the shim beside the script is not loaded.
+    command.arg("-I").arg(home()?.folder.join("synod-go"));
+    Ok(command)
 }
 
 fn make() -> io::Result<Home> {

@@ -2,48 +2,32 @@
 //!
 //! To the checkers of the problem such a write stays open, so it may have taken effect or not.
 
-use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
+use problems::problem::kv::VALIDITY;
 use sim_core::checker::{Checker, Class, End, Proof, Property, Witness};
 use sim_core::digest::Digest;
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeSet, OpId};
-use sim_core::map::SortedSet;
 use sim_core::meaning::{About, Meaning};
 use sim_core::obligations::Obligations;
 use sim_core::problem::{Answer, Client, Given, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
-use sim_core::time::Time;
 use sim_core::workload::{self, GivenOperation, Rate};
 
-use crate::config::Kind;
-use crate::workload::{Workload, counts_twice};
-
-/// Writes do not fail for ever.
-pub(crate) const PROGRESS: &str = "progress";
-
-/// So many writes in a row are not lost by chance.
-const IN_A_ROW: usize = 10;
-
-/// An indication; `None` where a client gives up.
-#[derive(Clone, Hash)]
-pub(crate) struct Told<I>(pub(crate) Option<I>);
-
-impl<I: Debug> Debug for Told<I> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.0 {
-            Some(indication) => indication.fmt(f),
-            None => f.write_str("given up"),
-        }
-    }
-}
+use crate::run::RUN;
+use crate::service::{AVAILABILITY, PROGRESS, Successes, Writes};
+use crate::told::{Told, ToldOf};
+use crate::workload::Workload;
 
 pub(crate) struct Hosted<W>(PhantomData<fn() -> W>);
 
-/// A client, checker or gauge of the problem itself.
+/// A client or gauge of the problem itself.
 struct Inner<T>(T);
+
+/// A checker of the problem itself, and the name of its property.
+struct Judge<Q, I>(Box<dyn Checker<Q, I>>, &'static str);
 
 impl<W: Workload> Problem for Hosted<W> {
     const NAME: &'static str = W::NAME;
@@ -55,7 +39,7 @@ impl<W: Workload> Problem for Hosted<W> {
     const ABOUT: About = W::ABOUT;
     const SPAN: Span = W::SPAN;
     type Request = W::Request;
-    type Indication = Told<W::Indication>;
+    type Indication = ToldOf<W>;
     type Load = W::Load;
 
     fn workload(cluster: Cluster) -> workload::Workload {
@@ -94,7 +78,11 @@ impl<W: Workload> Problem for Hosted<W> {
     }
 
     fn answer(told: &Self::Indication) -> Answer {
-        told.0.as_ref().map_or(Answer::Refused, W::answer)
+        match told {
+            Told::It(it) => W::answer(it),
+            Told::Invalid(_) => Answer::Done,
+            _ => Answer::Refused,
+        }
     }
 
     fn properties(
@@ -105,16 +93,13 @@ impl<W: Workload> Problem for Hosted<W> {
         let own = own.map(|Property { name, class, checker }| Property {
             name,
             class,
-            checker: Box::new(Inner(checker)),
+            checker: Box::new(Judge(checker, name)),
         });
-        let writes =
-            Writes::<W> { open: SortedSet::new(), done: 0, given_up: Vec::new(), of: PhantomData };
-        own.chain(promise.checked_by([(
-            PROGRESS,
-            Class::Liveness,
-            Box::new(writes) as Box<dyn Checker<_, _>>,
-        )]))
-        .collect()
+        let service = promise.checked_by([
+            (PROGRESS, Class::Liveness, Box::new(Writes::<W>::new()) as Box<dyn Checker<_, _>>),
+            (AVAILABILITY, Class::Liveness, Box::new(Successes::<W>::new())),
+        ]);
+        own.chain(service).collect()
     }
 
     fn gauge(load: &W::Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
@@ -122,14 +107,17 @@ impl<W: Workload> Problem for Hosted<W> {
     }
 }
 
-/// An entry as the problem itself sees it.
-fn inner<Q: Clone, I: Clone>(entry: &Entry<Q, Told<I>>) -> Option<Entry<Q, I>> {
+/// An entry as the problem itself sees it. On Maelstrom's wire, a request begins when its client sends it.
+fn inner<Q: Clone, I: Clone>(entry: &Entry<Q, Told<Q, I>>) -> Option<Entry<Q, I>> {
     let Entry { at, node, incarnation, event } = entry.clone();
     let event = match event {
+        Event::Requested { .. } if RUN.with_borrow(|run| run.is_maelstrom) => return None,
         Event::Requested { op, request, reached } => Event::Requested { op, request, reached },
-        Event::Indicated { answers, indication } => {
-            Event::Indicated { answers, indication: indication.0? }
-        }
+        Event::Indicated { answers, indication } => match indication {
+            Told::It(indication) => Event::Indicated { answers, indication },
+            Told::Sent(op, request) => Event::Requested { op, request, reached: true },
+            _ => return None,
+        },
         Event::Abandoned { op } => Event::Abandoned { op },
         Event::Booted => Event::Booted,
         Event::Crashed => Event::Crashed,
@@ -143,13 +131,15 @@ impl<W: Workload> Client<Hosted<W>> for Inner<Box<dyn Client<W>>> {
         W::askable(self.0.next(rng))
     }
 
-    fn hear(&mut self, sequence: u32, told: &Told<W::Indication>) {
-        told.0.iter().for_each(|answer| self.0.hear(sequence, answer));
+    fn hear(&mut self, sequence: u32, told: &ToldOf<W>) {
+        if let Told::It(answer) = told {
+            self.0.hear(sequence, answer);
+        }
     }
 }
 
-impl<Q: Clone, I: Clone> Gauge<Q, Told<I>> for Inner<Box<dyn Gauge<Q, I>>> {
-    fn observe(&mut self, entry: &Entry<Q, Told<I>>) {
+impl<Q: Clone, I: Clone> Gauge<Q, Told<Q, I>> for Inner<Box<dyn Gauge<Q, I>>> {
+    fn observe(&mut self, entry: &Entry<Q, Told<Q, I>>) {
         inner(entry).iter().for_each(|entry| self.0.observe(entry));
     }
 
@@ -162,12 +152,17 @@ impl<Q: Clone, I: Clone> Gauge<Q, Told<I>> for Inner<Box<dyn Gauge<Q, I>>> {
     }
 }
 
-impl<Q: Clone, I: Clone> Checker<Q, Told<I>> for Inner<Box<dyn Checker<Q, I>>> {
-    fn observe(&mut self, entry: &Entry<Q, Told<I>>) -> Option<Witness> {
-        self.0.observe(&inner(entry)?)
+impl<Q: Clone, I: Clone> Checker<Q, Told<Q, I>> for Judge<Q, I> {
+    fn observe(&mut self, entry: &Entry<Q, Told<Q, I>>) -> Option<Witness> {
+        match &entry.event {
+            Event::Indicated { indication: Told::Invalid(witness), .. } if self.1 == VALIDITY => {
+                Some(witness.clone())
+            }
+            _ => self.0.observe(&inner(entry)?),
+        }
     }
 
-    fn is_tested_by(&self, entry: &Entry<Q, Told<I>>) -> bool {
+    fn is_tested_by(&self, entry: &Entry<Q, Told<Q, I>>) -> bool {
         inner(entry).is_some_and(|entry| self.0.is_tested_by(&entry))
     }
 
@@ -197,50 +192,5 @@ impl<Q: Clone, I: Clone> Checker<Q, Told<I>> for Inner<Box<dyn Checker<Q, I>>> {
 
     fn must_wait(&self) -> bool {
         self.0.must_wait()
-    }
-}
-
-/// Checks [`PROGRESS`], without which a program that ignores all writes would pass.
-struct Writes<W> {
-    /// Writes without an outcome.
-    open: SortedSet<OpId>,
-    done: u64,
-    /// When writes were given up, since the last one succeeded.
-    given_up: Vec<Time>,
-    of: PhantomData<fn() -> W>,
-}
-
-impl<W: Workload> Checker<W::Request, Told<W::Indication>> for Writes<W> {
-    fn observe(&mut self, entry: &Entry<W::Request, Told<W::Indication>>) -> Option<Witness> {
-        match &entry.event {
-            Event::Requested { op, request, .. }
-                if counts_twice(&W::ask(Kind::Kv, *op, request)) =>
-            {
-                self.open.insert(*op);
-            }
-            Event::Indicated { answers: Some(op), indication } if self.open.remove(op) => {
-                match indication.0.as_ref().filter(|it| !W::is_failure(it)) {
-                    Some(_) => (self.done, self.given_up) = (self.done + 1, Vec::new()),
-                    None => self.given_up.push(entry.at),
-                }
-            }
-            _ => {}
-        }
-        None
-    }
-
-    fn report(&self, obligations: &mut Obligations<'_>) -> bool {
-        obligations.fulfilled(self.done);
-        if !self.is_settled(obligations.owing()) {
-            let (count, since) = (self.given_up.len(), self.given_up[0]);
-            obligations
-                .missing(since, || format!("clients gave up all {count} writes since {since} s"));
-        }
-        true
-    }
-
-    /// The last writes that fail are given up after all others have succeeded, and are few beside them.
-    fn is_settled(&self, _: &NodeSet) -> bool {
-        self.given_up.len() < IN_A_ROW.max(self.done as usize / 4)
     }
 }

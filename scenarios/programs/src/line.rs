@@ -8,6 +8,8 @@ use sim_core::id::{ClientId, NodeId};
 use sim_core::message::Message;
 use sim_core::time::Time;
 
+use crate::exact;
+
 /// A message between nodes.
 #[derive(Clone, Hash)]
 pub(crate) struct Letter {
@@ -52,11 +54,13 @@ pub(crate) fn clipped(text: &str) -> String {
 }
 
 impl Line {
-    pub(crate) fn read(text: &str) -> Result<Self, String> {
+    /// Reads a line; up to the third edition, long numbers are not `exact`.
+    pub(crate) fn read(text: &str, is_exact: bool) -> Result<Self, String> {
         let wrong = |what: &str| {
             format!("wrote a line {what} (logs belong on standard error): {}", clipped(text))
         };
-        let mut line: Value = serde_json::from_str(text).map_err(|_| wrong("that is no JSON"))?;
+        let line = if is_exact { exact::parse(text) } else { serde_json::from_str(text).ok() };
+        let mut line: Value = line.ok_or_else(|| wrong("that is no JSON"))?;
         let name = line["dest"].as_str().filter(|_| line["body"].is_object());
         let name = name.ok_or_else(|| wrong("without `dest` and `body`"))?;
         let number = |prefix| name.strip_prefix(prefix).and_then(|it| it.parse().ok());
@@ -71,15 +75,17 @@ impl Line {
     }
 }
 
-/// The line for a node whose clocks show these times. They come first, so that a shim finds them without a parser.
-pub(crate) fn written(src: &str, dest: NodeId, clocks: [Time; 2], body: &str) -> String {
+/// The fields for a node whose clocks show these times. They come first, so that a shim finds them without a parser.
+pub(crate) fn clocks(clocks: [Time; 2]) -> String {
     let [time, wall] = clocks.map(|it| {
         format!("{}.{:09}", it.as_nanos() / 1_000_000_000, it.as_nanos() % 1_000_000_000)
     });
-    format!(
-        "{{\"time\":{time},\"wall\":{wall},\"src\":{},\"dest\":\"{dest}\",\"body\":{body}}}\n",
-        Value::from(src)
-    )
+    format!("\"time\":{time},\"wall\":{wall},")
+}
+
+/// A line that begins with these fields.
+pub(crate) fn written(fields: &str, src: &str, dest: NodeId, body: &str) -> String {
+    format!("{{{fields}\"src\":{},\"dest\":\"{dest}\",\"body\":{body}}}\n", Value::from(src))
 }
 
 #[cfg(test)]
@@ -95,11 +101,11 @@ mod tests {
         #[test]
         fn a_line_is_read_as_it_was_written_and_a_part_is_refused(src in ".*", text in ".*", node in 0..99_u32, cut in 0..40_usize) {
             let body = serde_json::json!({ "type": text });
-            let whole = written(&src, NodeId(node), [Time::ZERO; 2], &body.to_string());
-            let line = Line::read(&whole).expect("a line");
+            let whole = written(&clocks([Time::ZERO; 2]), &src, NodeId(node), &body.to_string());
+            let line = Line::read(&whole, true).expect("a line");
             prop_assert_eq!((line.src, line.dest, line.body), (Some(src), Dest::Node(NodeId(node)), body));
             prop_assert_eq!(whole.matches('\n').count(), 1);
-            prop_assert!(Line::read(&whole[..cut]).is_err());
+            prop_assert!(Line::read(&whole[..cut], true).is_err());
         }
     }
 }

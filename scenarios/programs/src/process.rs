@@ -11,10 +11,12 @@ use std::time::Instant;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, kill_process};
+use sim_core::id::NodeId;
+use sim_core::time::Time;
 
 use crate::config::{Clock, Config};
 use crate::home::home;
-use crate::line::clipped;
+use crate::line::{Dest, Line, clipped, clocks, written};
 
 /// The most bytes that a program may write for one line, on both its outputs.
 const MOST_BYTES: usize = 16 << 20;
@@ -33,6 +35,12 @@ const HANGS: u32 = 3;
 
 /// Lines of standard error that a failure shows.
 const LAST_LINES: usize = 3;
+
+/// The most bytes in the log of one life of a node.
+const MOST_LOGGED: usize = 4 << 20;
+
+/// What is wrong with a program that waits without having answered.
+const SLEEPS: &str = "sleeps without an answer; if it never says `done`, write time = \"real\"";
 
 /// What a pipe with room takes without blocking, on any system.
 const PIECE: usize = 512;
@@ -91,6 +99,8 @@ pub(crate) struct Process {
     begun: [Vec<u8>; 2],
     logged: Vec<String>,
     last_logged: VecDeque<String>,
+    /// The end of all that it has written to standard error in this run.
+    pub(crate) log: String,
     wait: Wait,
     work_limit: sim_core::time::Duration,
     /// Whether it can serve another run.
@@ -117,9 +127,14 @@ impl Process {
             if process.line().is_ok() {
                 process.take_logged();
                 process.last_logged.clear();
+                process.log.clear();
                 return Ok(process);
             }
         }
+        Self::spawn(config, key(config))
+    }
+
+    fn spawn(config: &Config, key: String) -> Result<Self, String> {
         let mut child = command(config)?.spawn().map_err(|error| {
             format!(
                 "cannot be started as `{}` in {}: {error}",
@@ -129,7 +144,7 @@ impl Process {
         })?;
         let (stdin, stdout) = child.stdin.take().zip(child.stdout.take()).ok_or("has no pipes")?;
         Ok(Self {
-            key: key(config),
+            key,
             stdin,
             stdout,
             stderr: child.stderr.take(),
@@ -139,6 +154,7 @@ impl Process {
             begun: Default::default(),
             logged: Vec::new(),
             last_logged: VecDeque::new(),
+            log: String::new(),
             wait: Wait::new(),
             work_limit: config.work_limit,
             starts_over: false,
@@ -227,6 +243,12 @@ impl Process {
                 _ if line.trim().is_empty() => {}
                 0 => self.lines.push_back(line),
                 _ => {
+                    if self.log.len() > MOST_LOGGED {
+                        let later = self.log.match_indices('\n').find(|it| it.0 > MOST_LOGGED / 2);
+                        let end = later.map_or(self.log.len() - 1, |it| it.0);
+                        self.log.replace_range(..end, "[earlier lines are left out]");
+                    }
+                    self.log += &line;
                     self.last_logged.drain(..self.last_logged.len().saturating_sub(LAST_LINES - 1));
                     self.last_logged.push_back(clipped(&line));
                     self.logged.push(clipped(&line));
@@ -251,8 +273,7 @@ impl Process {
         if work.saturating_sub(first) * 10_000_000 > self.work_limit.as_nanos() {
             Err(format!("works on one line for more than {} (`work_limit`)", self.work_limit))
         } else if wait.naps >= NAPS {
-            Err("sleeps without an answer; if it never says `done`, write time = \"real\""
-                .to_owned())
+            Err(SLEEPS.to_owned())
         } else if wait.begun.elapsed().as_secs() >= LONGEST_S {
             Err(format!("has not answered in {LONGEST_S} s"))
         } else {
@@ -282,6 +303,29 @@ impl Drop for Process {
     }
 }
 
+/// Whether a command runs in virtual time: it is started once, to see whether a shim answers for it.
+///
+/// # Errors
+/// When it cannot be started.
+pub fn keeps_virtual_time(command: &[String]) -> Result<bool, String> {
+    let config = Config { command: command.to_vec(), ..Config::default() };
+    let mut process = Process::spawn(&config, "probe".to_owned())?;
+    let fields = clocks([Time::ZERO; 2]) + "\"seed\":0,\"id\":0,";
+    let init = r#"{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}"#;
+    process.tell(&written(&fields, "c1", NodeId(0), init));
+    let mut has_shim = false;
+    loop {
+        match process.line().and_then(|text| Line::read(&text, true)) {
+            Ok(line) if line.dest == Dest::Synod && line.body["type"] == "done" => return Ok(true),
+            Ok(line) if line.dest == Dest::Synod => has_shim = true,
+            Ok(_) if has_shim => {}
+            Ok(_) => return Ok(false),
+            // One that fails under its shim shows that in a run that can be repeated.
+            Err(error) => return Ok(has_shim && error != SLEEPS),
+        }
+    }
+}
+
 /// Tells whoever runs a scenario that it starts a program, and whether that has changed.
 fn announce(config: &Config) {
     let words: Vec<String> = config.command.iter().map(|word| clipped(word)).collect();
@@ -293,7 +337,12 @@ fn announce(config: &Config) {
     if config.time == Clock::Real {
         told += "         in real time, so its runs are not repeatable\n";
     }
-    for name in config.changed() {
+    let is_missing = |name: &String| !config.folder.join(name).exists();
+    let is_gone = !config.files.is_empty() && config.files.keys().all(is_missing);
+    if is_gone {
+        told += "missing  its files; if they have moved, name their folder: --program-folder DIR\n";
+    }
+    for name in config.changed().into_iter().filter(|_| !is_gone) {
         told += &format!("changed  {}, since these runs were made\n", clipped(name));
     }
     let _ = std::io::stderr().write_all(told.as_bytes());

@@ -5,29 +5,21 @@ use sim_core::id::NodeId;
 use sim_core::map::SortedMap;
 use sim_core::rng::{Draw, Random as _};
 
+use crate::replicas::{Replica, last_write_wins, sequential};
+use crate::store::{Store, error};
+
 pub(crate) const NAMES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 /// The replicas of `lww-kv`.
 const REPLICAS: u64 = 5;
 
-/// A store with all its earlier states. The three kinds differ in which of them a request sees.
-#[derive(Default)]
-struct Store {
-    /// The values of each key, with the number of the write.
-    values: SortedMap<String, Vec<(u64, Value)>>,
-    writes: u64,
-    /// How many writes each client of `seq-kv`, or each replica of `lww-kv`, has seen.
-    seen: SortedMap<u64, u64>,
-}
-
 #[derive(Default)]
 pub(crate) struct Services {
+    /// Whether they behave in every detail as Maelstrom's own.
+    pub(crate) is_maelstrom: bool,
     stores: SortedMap<&'static str, Store>,
+    replicas: [Replica; 2],
     stamps: u64,
-}
-
-fn error(code: u32, text: &str) -> Value {
-    json!({ "type": "error", "code": code, "text": text })
 }
 
 impl Services {
@@ -38,13 +30,19 @@ impl Services {
         request: &Value,
         random: &mut Draw,
     ) -> Value {
-        let mut answer = match (name, request["type"].as_str().unwrap_or_default()) {
-            ("lin-tso", "ts") => {
+        let kind = request["type"].as_str().unwrap_or_default();
+        let store = self.stores.entry(name).or_default();
+        let mut answer = match name {
+            "lin-tso" if kind == "ts" => {
                 self.stamps += 1;
-                json!({ "type": "ts_ok", "ts": self.stamps })
+                json!({ "type": "ts_ok", "ts": self.stamps - u64::from(self.is_maelstrom) })
             }
-            (_, kind @ ("read" | "write" | "cas")) if name != "lin-tso" => {
-                let store = self.stores.entry(name).or_default();
+            _ if name == "lin-tso" || !["read", "write", "cas"].contains(&kind) => {
+                error(10, "not supported")
+            }
+            "seq-kv" if self.is_maelstrom => sequential(store, from, request, random),
+            "lww-kv" if self.is_maelstrom => last_write_wins(&mut self.replicas, request, random),
+            _ => {
                 let viewer = if name == "lww-kv" { random.below(REPLICAS) } else { from.0.into() };
                 let lags = name == "lww-kv" || name == "seq-kv" && kind == "read";
                 let seen = store.seen.entry(viewer).or_default();
@@ -53,31 +51,11 @@ impl Services {
                 } else {
                     store.writes
                 };
-                store.answer(viewer, kind, request)
+                store.answer(viewer, request)
             }
-            _ => error(10, "not supported"),
         };
         answer["in_reply_to"] = request["msg_id"].clone();
         answer
-    }
-}
-
-impl Store {
-    fn answer(&mut self, viewer: u64, kind: &str, request: &Value) -> Value {
-        let values = self.values.entry(request["key"].to_string()).or_default();
-        let found = values.iter().rfind(|(write, _)| *write <= self.seen[&viewer]).map(|it| &it.1);
-        let new = match (kind, found) {
-            ("read", Some(value)) => return json!({ "type": "read_ok", "value": value }),
-            ("write", _) => &request["value"],
-            ("cas", None) if request["create_if_not_exists"] == true => &request["to"],
-            (_, None) => return error(20, "key does not exist"),
-            (_, Some(value)) if *value == request["from"] => &request["to"],
-            _ => return error(22, "the value is another one"),
-        };
-        self.writes += 1;
-        values.push((self.writes, new.clone()));
-        self.seen.insert(viewer, self.writes);
-        json!({ "type": format!("{kind}_ok") })
     }
 }
 
@@ -86,6 +64,30 @@ mod tests {
     use sim_core::rng::{Stream, Streams};
 
     use super::*;
+
+    #[test]
+    fn maelstrom_services_have_its_peculiarities() {
+        let mut random = Streams::new(0).key(Stream::Adversary).member(0);
+        let mut services = Services { is_maelstrom: true, ..Services::default() };
+        let mut ask =
+            |name, node, request: Value| services.answer(name, NodeId(node), &request, &mut random);
+        assert_eq!(ask("lin-tso", 0, json!({ "type": "ts" }))["ts"], 0);
+        let create = json!({ "type": "cas", "key": 0, "to": 1, "create_if_not_exists": true });
+        assert_eq!(ask("lww-kv", 0, create.clone())["code"], 20);
+        assert_eq!(ask("seq-kv", 0, create)["type"], "cas_ok");
+        // A `cas` that changes nothing may succeed on an old value; one that changes something never does.
+        let mut succeeds = [false; 2];
+        for key in 1..50 {
+            for value in [1, 2] {
+                ask("seq-kv", 0, json!({ "type": "write", "key": key, "value": value }));
+            }
+            for (place, to) in [1, 3].into_iter().enumerate() {
+                let request = json!({ "type": "cas", "key": key, "from": 1, "to": to });
+                succeeds[place] |= ask("seq-kv", 1 + place as u32, request)["type"] == "cas_ok";
+            }
+        }
+        assert_eq!(succeeds, [true, false]);
+    }
 
     #[test]
     fn each_store_is_as_weak_as_its_name_says_and_no_weaker() {

@@ -13,12 +13,14 @@ use sim_core::meaning::About;
 use sim_core::order::Order as _;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _};
-use sim_core::transactions::{Isolation, Step, Transaction, check};
+use sim_core::transactions::{Step, Transaction, check};
 use sim_core::workload::{self, Rate};
 
-use crate::config::Kind;
+use crate::config::{Kind, Level};
+use crate::numbers::number;
 use crate::replies::{Answered, TERMINATION};
-use crate::workload::{Workload, is_definite, is_ok, number};
+use crate::uncommitted;
+use crate::workload::{Workload, is_definite, is_ok};
 
 /// The most steps of a transaction, and the keys that are in use at a time.
 const FEW: u64 = 4;
@@ -29,12 +31,16 @@ const FOR_A_KEY: u32 = 16;
 /// The most states of the search for an order.
 const BUDGET: usize = 1_000_000;
 
-const LEVELS: [Isolation; 4] = [
-    Isolation::ReadCommitted,
-    Isolation::SnapshotIsolation,
-    Isolation::Serializable,
-    Isolation::StrictSerializable,
+const LEVELS: [Level; 5] = [
+    Level::ReadCommitted,
+    Level::SnapshotIsolation,
+    Level::Serializable,
+    Level::StrictSerializable,
+    Level::ReadUncommitted,
 ];
+
+/// Stands for a value that is no integer, and so was written by nobody.
+const FOREIGN: i64 = -1;
 
 /// Transactions over lists, or else over registers.
 pub(crate) struct Transactions<const LISTS: bool>;
@@ -79,11 +85,11 @@ impl<const LISTS: bool> Problem for Transactions<LISTS> {
     }
 
     fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Vec<Step>, Ending>> {
-        let [a, b, c, d] = LEVELS.map(|level| {
+        let [a, b, c, d, e] = LEVELS.map(|level| {
             let checker = Isolated { level, history: SortedMap::new(), is_undecided: false };
             (level.property(), Class::Safety, Box::new(checker) as Box<dyn Checker<_, _>>)
         });
-        promise.checked_by([a, b, c, d, (TERMINATION, Class::Liveness, Box::new(Answered))])
+        promise.checked_by([a, b, c, d, e, (TERMINATION, Class::Liveness, Box::new(Answered))])
     }
 }
 
@@ -133,9 +139,10 @@ impl<const LISTS: bool> Workload for Transactions<LISTS> {
                 (Some(value), _) => Step::Write(key, value),
                 (None, Value::Null) => Step::Read(key, Vec::new()),
                 (None, list) if LISTS => {
-                    Step::Read(key, serde::Deserialize::deserialize(list).ok()?)
+                    let values = list.as_array()?.iter();
+                    Step::Read(key, values.map(|it| it.as_i64().unwrap_or(FOREIGN)).collect())
                 }
-                (None, value) => Step::Read(key, vec![value.as_i64()?]),
+                (None, value) => Step::Read(key, vec![value.as_i64().unwrap_or(FOREIGN)]),
             })
         };
         let steps: Option<_> = asked.iter().zip(done).map(step).collect();
@@ -148,7 +155,7 @@ impl<const LISTS: bool> Workload for Transactions<LISTS> {
 }
 
 struct Isolated {
-    level: Isolation,
+    level: Level,
     history: SortedMap<OpId, Transaction>,
     is_undecided: bool,
 }
@@ -186,7 +193,10 @@ impl Checker<Vec<Step>, Ending> for Isolated {
         let mut all = Vec::from_iter(self.history.clone());
         all.order_by_key(|(_, transaction)| transaction.invoked);
         let (ops, history): (Vec<OpId>, Vec<Transaction>) = all.into_iter().unzip();
-        let found = check(&history, self.level, BUDGET);
+        let found = match self.level.isolation() {
+            Some(level) => check(&history, level, BUDGET),
+            None => uncommitted::check(&history).map(|()| true),
+        };
         self.is_undecided = found == Ok(false);
         let anomaly = found.err()?;
         let told = |(at, place): (usize, &usize)| match anomaly.reasons.get(at) {

@@ -5,11 +5,15 @@ use std::collections::BTreeSet;
 use problems::problem::kv::{self, Kv, Response};
 use problems::problem::rumour::{self, Rumour, RumourState, Tell};
 use serde_json::{Value, json};
-use sim_core::id::{ClientId, OpId};
+use sim_core::checker::{Checker, Witness};
+use sim_core::history::Entry;
+use sim_core::id::OpId;
 use sim_core::problem::Problem;
 
 use crate::config::Kind;
 use crate::counter::{Add, CONVERGENCE, Count, Counter};
+use crate::exact;
+use crate::numbers::{number, operation};
 use crate::replies::{self, Ask, Replies};
 
 /// When a node is asked what it holds, beside what clients ask.
@@ -18,6 +22,8 @@ pub(crate) enum Reads {
     Never,
     AfterEachLine,
     Periodically,
+    /// While clients ask nothing, and it lacks something.
+    WhenIdle,
 }
 
 pub(crate) trait Workload: Problem {
@@ -50,28 +56,37 @@ pub(crate) trait Workload: Problem {
     fn shown(_answer: &Value, _held: &mut BTreeSet<i64>) -> Option<Vec<Self::Indication>> {
         None
     }
+
+    /// The values in an answer that some client must have written.
+    fn values(_answer: &Value) -> Vec<&Value> {
+        Vec::new()
+    }
 }
 
-/// Operations of one client, in numbers that JavaScript can hold.
-const EACH: i64 = 1_000_000;
+/// The property `validity` of a problem that leaves it to [`Workload::values`].
+pub(crate) struct Valid;
 
-/// An operation as a value. It is never 0, which some programs take for none.
-pub(crate) fn number(op: OpId) -> i64 {
-    (i64::from(op.client.0) + 1) * EACH + i64::from(op.sequence)
+impl<Q, I> Checker<Q, I> for Valid {
+    fn observe(&mut self, _: &Entry<Q, I>) -> Option<Witness> {
+        None
+    }
 }
 
-/// The operation of a value; `None` if no client can have sent it.
-fn operation(number: i64) -> Option<OpId> {
-    let client =
-        u32::try_from(number / EACH - 1).ok().filter(|it| *it < sim_core::setup::MAX_CLIENTS)?;
-    Some(OpId { client: ClientId(client), sequence: (number % EACH) as u32 })
+/// The elements in the answer to the `read` of a set. Go writes an empty list as null.
+pub(crate) fn elements(answer: &Value) -> Option<&[Value]> {
+    match answer.get("messages").or_else(|| answer.get("value"))? {
+        Value::Null => Some(&[]),
+        list => list.as_array().map(Vec::as_slice),
+    }
 }
 
 /// Whether a second copy of a request would change anything.
 pub(crate) fn counts_twice(asked: &Value) -> bool {
     let writes =
         asked["txn"].as_array().is_some_and(|steps| steps.iter().any(|step| step[0] != "r"));
-    writes || asked["type"] == "write" || asked["type"] == "cas" || !asked["delta"].is_null()
+    writes
+        || matches!(asked["type"].as_str(), Some("write" | "cas" | "send"))
+        || !asked["delta"].is_null()
 }
 
 /// Whether an error says that the request had no effect (`doc/protocol.md` of Maelstrom).
@@ -101,7 +116,7 @@ impl Workload for Replies {
 
     fn understand(_: OpId, asked: &Value, answer: &Value, _: &mut BTreeSet<i64>) -> Option<String> {
         let key = if asked["type"] == "echo" { "echo" } else { "id" };
-        answer.get(key).filter(|_| is_ok(asked, answer)).map(Value::to_string)
+        answer.get(key).filter(|_| is_ok(asked, answer)).map(exact::text)
     }
 }
 
@@ -132,10 +147,8 @@ impl Workload for Rumour {
     }
 
     fn shown(answer: &Value, held: &mut BTreeSet<i64>) -> Option<Vec<RumourState>> {
-        let list = answer.get("messages").or_else(|| answer.get("value"))?;
-        // Go writes an empty list as null.
-        let now: Option<BTreeSet<i64>> = serde::Deserialize::deserialize(list).ok()?;
-        let before = std::mem::replace(held, now.unwrap_or_default());
+        let now = elements(answer)?.iter().map(Value::as_i64).collect::<Option<_>>()?;
+        let before = std::mem::replace(held, now);
         let new = held
             .difference(&before)
             .map(|it| Some(RumourState::Learned { rumour: operation(*it)?, round: 0 }));
@@ -143,6 +156,10 @@ impl Workload for Rumour {
             before.difference(held).map(|it| Some(RumourState::Forgot { rumour: operation(*it)? })),
         )
         .collect()
+    }
+
+    fn values(answer: &Value) -> Vec<&Value> {
+        elements(answer).into_iter().flatten().collect()
     }
 }
 
@@ -199,6 +216,10 @@ impl Workload for Kv {
             ("write", _) => Response::Written,
             _ => Response::Swapped(true),
         }))
+    }
+
+    fn values(answer: &Value) -> Vec<&Value> {
+        Vec::from_iter(answer.get("value").filter(|it| !it.is_null()))
     }
 
     /// Maelstrom's `cas` cannot expect that a key is missing.

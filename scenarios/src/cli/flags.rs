@@ -2,8 +2,9 @@
 //!
 //! A new flag is a field of the struct of its command here. People see no difference.
 
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _};
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _, Subcommand as _};
 
+use super::maelstrom::Foreign;
 use crate::history::choice::Object;
 
 /// The newer flags of all commands; the defaults where a program calls [`run`](crate::run).
@@ -12,7 +13,13 @@ pub(crate) struct Flags {
     pub(crate) fuzz: FuzzFlags,
     /// `None` where a program names the model in its arguments.
     pub(crate) check: Option<CheckFlags>,
+    pub(crate) program_folder: Option<std::path::PathBuf>,
 }
+
+/// The commands that open stored runs.
+const OPENERS: [&str; 7] = ["sweep", "merge", "compare", "trace", "replay", "shrink", "report"];
+
+const PROGRAM_FOLDER: &str = "program-folder";
 
 // A doc comment here would replace the description of the command.
 #[derive(Args, Default)]
@@ -42,7 +49,16 @@ impl Flags {
     pub(crate) fn add_to(command: Command) -> Command {
         // The released argument has a default, and lacks the counter.
         let hide = |model: Arg| model.long("released-model").hide(true);
-        command
+        let folder = Arg::new(PROGRAM_FOLDER)
+            .long(PROGRAM_FOLDER)
+            .value_name("DIR")
+            .value_parser(clap::value_parser!(std::path::PathBuf))
+            .help("Folder of the program of stored runs, if it has moved");
+        Foreign::augment_subcommands(command)
+            .mut_subcommands(|it| match OPENERS.contains(&it.get_name()) {
+                true => it.arg(folder.clone()),
+                false => it,
+            })
             .mut_subcommand("fuzz", |fuzz| {
                 FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
             })
@@ -57,6 +73,12 @@ impl Flags {
                 .map(|flags| FuzzFlags { has_default_budget, ..flags })
         });
         let check = matches.subcommand_matches("check").map(CheckFlags::from_arg_matches);
-        Ok(Self { fuzz: fuzz.transpose()?.unwrap_or_default(), check: check.transpose()? })
+        let opener = matches.subcommand().filter(|(name, _)| OPENERS.contains(name));
+        let program_folder = opener.and_then(|(_, it)| it.get_one(PROGRAM_FOLDER)).cloned();
+        Ok(Self {
+            fuzz: fuzz.transpose()?.unwrap_or_default(),
+            check: check.transpose()?,
+            program_folder,
+        })
     }
 }

@@ -145,6 +145,7 @@ impl FailureStore<'_> {
         let plan = self.plan;
         let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
         if !point.simulation.is_repeatable() {
+            keep_logs(point, failure.seed, &dir, terminal);
             return None;
         }
         let made = fs::create_dir_all(&dir).map_err(Error::io("create", &dir));
@@ -156,6 +157,7 @@ impl FailureStore<'_> {
             let _ = fs::remove_dir_all(&dir);
             return None;
         }
+        keep_logs(point, failure.seed, &dir, terminal);
         let tries = match self.shrinks {
             Shrinks::Never => 0,
             Shrinks::Briefly => {
@@ -198,11 +200,25 @@ impl FailureStore<'_> {
             terminal.next(&format!("synod shrink {sweep} --run {run} --tries {more}"));
         }
         let (file, text) = (dir.join("shrunk.toml"), regression_test(point, seed, &shrunk, None));
-        crate::text_file::write(&file, &text)?;
+        crate::text_file::write(&file, crate::moved::stored_in(&file, &text))?;
         let (scenario, point) = one_point(&text).map_err(Error::Internal)?;
         let (trace, diagram) = (dir.join("shrunk.trace"), dir.join("shrunk.mmd"));
         write(&scenario, &point, shrunk.after.seed, &trace, &diagram)?;
         Ok(Smaller { file, sentence: sentence(&shrunk.after), headline: headline(&shrunk) })
+    }
+}
+
+/// Writes a file for each node with its standard error, if the nodes are programs.
+fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
+    let logs = crate::program::logs(point.simulation.as_ref(), seed);
+    let written = logs.iter().try_for_each(|(node, log)| {
+        fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
+        crate::text_file::write(&dir.join(format!("{node}.log")), log)
+    });
+    match written {
+        Err(error) => terminal.warn(&format!("cannot store the logs of the nodes: {error}")),
+        Ok(()) if logs.is_empty() => {}
+        Ok(()) => terminal.note(&format!("logs     {}/n*.log", quoted(&dir.to_string_lossy()))),
     }
 }
 

@@ -180,7 +180,9 @@ pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggre
         recipe.write(folder)?;
         recipe.stems().iter().enumerate().try_for_each(|(index, stem)| {
             let resolved = super::explain::resolved(plan, index);
-            folder.write(&format!("{stem}.resolved.toml"), resolved.as_bytes())
+            let name = format!("{stem}.resolved.toml");
+            let resolved = crate::moved::stored_in(&folder.dir().join(&name), &resolved);
+            folder.write(&name, resolved.as_bytes())
         })
     };
     let folds = pool(jobs)?.install(|| {

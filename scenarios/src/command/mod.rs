@@ -27,6 +27,7 @@ pub mod fmt;
 pub mod schema;
 pub mod completions;
 pub mod man;
+pub(crate) mod maelstrom;
 
 use crate::catalog::PROTOCOL;
 use crate::cli::OverArgs;

@@ -198,8 +198,12 @@ pub(crate) fn shortest(reference: &str) -> &str {
 /// The default scenario of the protocol of this name.
 fn by_protocol(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix(PROTOCOL).unwrap_or(reference);
-    registry::entries().iter().find(|entry| entry.name == name)?;
-    let text = format!("protocol = \"{name}\"\n");
+    let text = if name == crate::program::PROGRAM {
+        format!("nodes = 3\n\n[protocol]\nkind = \"{name}\"\n")
+    } else {
+        registry::entries().iter().find(|entry| entry.name == name)?;
+        format!("protocol = \"{name}\"\n")
+    };
     Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
 }
 

@@ -1,6 +1,7 @@
 //! From a name, a file or a command line to the points of a scenario.
 
 pub(crate) mod program;
+pub(crate) mod moved;
 pub mod catalog;
 pub mod data;
 pub(crate) mod defaults;

@@ -22,6 +22,18 @@ pub(crate) fn entry(_protocol: &Settings) -> Option<&'static Entry> {
     None
 }
 
+/// What each node wrote to standard error in a run that has just failed, if the nodes are programs.
+#[cfg(feature = "command-line")]
+pub(crate) fn logs(
+    _simulation: &dyn sim_core::simulation::Simulation,
+    _seed: u64,
+) -> Vec<(sim_core::id::NodeId, String)> {
+    #[cfg(all(unix, feature = "programs"))]
+    return programs::logs(_simulation, _seed);
+    #[cfg(not(all(unix, feature = "programs")))]
+    Vec::new()
+}
+
 /// What the reference to the place of a program begins with. A sweep stores the answer like a data file, so that
 /// it finds the program again from anywhere.
 pub(crate) const PLACE: &str = "program:";
@@ -52,7 +64,6 @@ pub(crate) fn place(reference: &str, beside: Option<&Path>) -> Result<String, Er
 }
 
 /// How a file names a path, so that both can move together.
-#[cfg(feature = "command-line")]
 pub(crate) fn seen_from(file: &Path, path: &str) -> String {
     let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
     let (Ok(folder), Ok(target)) = (fs::canonicalize(folder), fs::canonicalize(path)) else {

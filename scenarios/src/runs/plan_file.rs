@@ -16,6 +16,7 @@ use sim_core::edition::Edition;
 use crate::catalog::{Found, stored_name};
 use crate::defaults::DEFAULTS;
 use crate::error::Error;
+use crate::moved;
 use crate::plan::Plan;
 use crate::precision::Precision;
 use crate::results::{self, Folder, MANIFEST, SCHEMA, slug};
@@ -85,8 +86,15 @@ impl PlanFile {
 
     /// The same with other `--set`.
     fn digest_with(&self, set: &[String]) -> String {
+        self.digest_of(set, |text| {
+            if moved::is_place(text) { moved::without_folder(text) } else { text.to_owned() }
+        })
+    }
+
+    /// The same of these parts of the texts.
+    fn digest_of(&self, set: &[String], part: fn(&str) -> String) -> String {
         let files = self.scenarios.iter().flat_map(|scenario| &scenario.files);
-        let texts: Vec<&str> = files.map(|found| found.text.as_str()).collect();
+        let texts: Vec<String> = files.map(|found| part(&found.text)).collect();
         let Overrides { over, profile, .. } = &self.overrides;
         format!("{:016x}", Digest::of(&(texts, set, over, profile)))
     }
@@ -114,7 +122,12 @@ impl PlanFile {
     pub fn write(&self, folder: &Folder) -> Result<(), Error> {
         for (stem, scenario) in self.stems().iter().zip(&self.scenarios) {
             for (depth, found) in scenario.files.iter().enumerate() {
-                folder.write(&stored_name(stem, depth), found.text.as_bytes())?;
+                let name = stored_name(stem, depth);
+                let text = match moved::is_place(&found.text) {
+                    true => &moved::stored_in(&folder.dir().join(&name), &found.text),
+                    false => &found.text,
+                };
+                folder.write(&name, text.as_bytes())?;
             }
         }
         Ok(())
@@ -264,9 +277,13 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
         is_whole.then_some(PlanFile { id, scenarios, overrides, seeds, until, engines })
     };
     let mut recipe = whole();
-    // Old manifests have no digest.
+    // Old manifests have no digest, or one that covers the folder of a program.
+    let has = |recipe: &PlanFile, digest: &str| {
+        recipe.digest() == digest
+            || recipe.digest_of(&recipe.overrides.set, str::to_owned) == digest
+    };
     match (&recipe, json["digest"].as_str()) {
-        (Some(recipe), Some(digest)) if recipe.digest() != digest => Err(Error::Foreign {
+        (Some(recipe), Some(digest)) if !has(recipe, digest) => Err(Error::Foreign {
             message: format!(
                 "the scenario files in {} were changed after the runs were made",
                 dir.display()
@@ -274,6 +291,10 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
             next: "restore the files, or synod sweep SCENARIO, with the original file".into(),
         }),
         _ => {
+            let scenarios = recipe.iter_mut().flat_map(|recipe| &mut recipe.scenarios);
+            for found in scenarios.flat_map(|scenario| &mut scenario.files) {
+                found.text = moved::scenario_opened_from(&dir.join(MANIFEST), &found.text);
+            }
             // What an earlier release planned keeps its defaults; the first one named none.
             let defaults = json["defaults"].as_u64().unwrap_or(1);
             let is_older = defaults < u64::from(DEFAULTS);

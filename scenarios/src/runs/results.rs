@@ -40,7 +40,16 @@ pub fn id(plan: &Plan) -> String {
     // As that of a list of all texts, which is not made: there may be many points.
     let mut digest = Digest::default();
     digest.write_usize(plan.points.len());
-    let text = |at: usize| (&plan.points[at], canonical(&plan.points[at].resolved()));
+    let text = |at: usize| {
+        let (point, mut resolved) = (&plan.points[at], plan.points[at].resolved());
+        // A program is known by the digests of its files, wherever they are.
+        if point.entry.name == crate::program::PROGRAM
+            && point.simulation.edition() >= sim_core::edition::Edition::V4
+        {
+            resolved["protocol"]["folder"].take();
+        }
+        (point, canonical(&resolved))
+    };
     let Ok(()) = in_order(plan.points.len(), text, |(point, text)| {
         (point.scenario.as_str(), text).hash(&mut digest);
         Ok::<(), Infallible>(())

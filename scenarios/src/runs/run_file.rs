@@ -27,6 +27,7 @@ use sim_core::time::Time;
 use sim_core::trace::{EventKind, Step, Trace};
 
 use crate::error::Error;
+use crate::moved;
 use crate::point::Point;
 use crate::results::ENGINE;
 use crate::scenario::{self, Scenario, resolved_point};
@@ -274,7 +275,8 @@ impl RunFile {
     /// # Errors
     /// When it would be too large, or the disk does not take it.
     pub fn save(&self, path: &Path) -> Result<usize, Error> {
-        let bytes = self.to_bytes();
+        let head = Head { text: moved::stored_in(path, &self.head.text), ..self.head.clone() };
+        let bytes = Self { head, chain: self.chain.clone() }.to_bytes();
         if bytes.len() as u64 > LARGEST {
             let message = format!(
                 "the trace has {} MiB; the maximum is {} MiB",
@@ -305,7 +307,9 @@ impl RunFile {
         if bytes.len() as u64 > LARGEST {
             return Err(damaged("this file is larger than 64 MiB, the maximum size of a trace"));
         }
-        Self::from_bytes(&bytes).map_err(|flaw| flaw.of(path))
+        let mut file = Self::from_bytes(&bytes).map_err(|flaw| flaw.of(path))?;
+        file.head.text = moved::opened_from(path, &file.head.text);
+        Ok(file)
     }
 }
 

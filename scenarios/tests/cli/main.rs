@@ -21,6 +21,8 @@ mod histories;
 mod hostile;
 mod judged;
 mod loading;
+#[cfg(target_os = "linux")]
+mod maelstrom;
 mod newcomer;
 mod numbers;
 mod outputs;

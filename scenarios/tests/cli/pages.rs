@@ -17,10 +17,11 @@ const FOLLOWED_ELSEWHERE: [&str; 3] =
     ["docs/experiments.md", "docs/own-problem.md", "docs/write-a-protocol.md"];
 
 /// Pages that need a program which not every machine has.
-const NEEDS: [(&str, &str); 3] = [
+const NEEDS: [(&str, &str); 4] = [
     ("docs/your-own-program.md", "python3"),
     ("docs/programs/javascript.md", "node"),
     ("docs/programs/go.md", "go"),
+    ("docs/programs/maelstrom.md", "python3"),
 ];
 
 /// Programs whose commands build something: `the_commands_that_build_run` runs them.

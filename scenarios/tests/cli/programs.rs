@@ -19,7 +19,7 @@ def generate(request):
 def echo(request):
     print("last words", file=sys.stderr)
     if does == "end": sys.exit(3)
-    if does == "stay": os.symlink(f"/proc/{os.getpid()}", "process")
+    if does == "stay": os.symlink(os.path.realpath("/proc/self"), "process")
     while does in ("loop", "stay"): pass
     while does == "flood": print("x" * 9999, file=sys.stderr)
     if does == "text": print("hello")

@@ -84,16 +84,21 @@ func (n *Node) Claim(name string, holds bool) {
 
 // Run serves until the input ends.
 func (n *Node) Run() {
+	n.Send("synod", Body{"type": "hello"})
 	for input := json.NewDecoder(os.Stdin); ; n.out.Flush() {
 		var line struct {
 			Src        string
 			Time, Wall float64
+			Seed       *float64
 			Body       Body
 		}
 		if input.Decode(&line) != nil {
 			return
 		}
 		n.Now, n.Wall, line.Body["src"] = line.Time, line.Wall, line.Src
+		if line.Seed != nil {
+			line.Body["seed"] = *line.Seed
+		}
 		n.handle(line.Body)
 		for len(n.timers) > 0 && n.timers[0].at <= n.Now+2e-9 {
 			due := n.timers[0]

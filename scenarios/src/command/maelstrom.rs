@@ -1,0 +1,129 @@
+//! `synod maelstrom test`, which stands for a sweep of a program, and `synod go build`.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use serde_json::json;
+
+use crate::cli::maelstrom::{Concurrency, Distribution, MODELS, Test};
+use crate::diagnostic::clean;
+use crate::error::Error;
+use crate::program::PROGRAM;
+use crate::registry;
+use crate::terminal::{Terminal, quoted};
+
+/// The words that a test stands for, which it also prints.
+pub(crate) fn words(test: &Test, terminal: &Terminal) -> Result<Vec<String>, Error> {
+    // As for Maelstrom, a name alone is a file here.
+    let is_here = !test.bin.contains('/') && Path::new(&test.bin).is_file();
+    let bin = if is_here { format!("./{}", test.bin) } else { test.bin.clone() };
+    let command: Vec<String> = [bin].into_iter().chain(test.arguments.iter().cloned()).collect();
+    let is_virtual = keeps_virtual_time(&command).map_err(|error| Error::Usage {
+        message: format!("the program of --bin {error}"),
+        next: "--bin with the path of an executable file".to_owned(),
+    })?;
+    if !is_virtual {
+        terminal.warn(&format!(
+            "real time: no shim fits {}, so runs are not repeatable",
+            clean(&test.bin)
+        ));
+        terminal.note(&registry::typed(
+            "         Python and Node.js have one; build Go with: synod go build",
+        ));
+    }
+    let words = written_out(test, &command, is_virtual);
+    let shown: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    terminal.note(&format!("same as  {} {}", registry::program(), shown.join(" ")));
+    Ok(words)
+}
+
+fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String> {
+    let nodes = test.node_count;
+    let clients = match test.concurrency.unwrap_or(Concurrency::EachNode(1)) {
+        Concurrency::InAll(count) => count,
+        Concurrency::EachNode(count) => count * nodes,
+    };
+    let millis = |seconds: f64| (seconds * 1e3).round() as u64;
+    let time = |millis: u64| sim_core::time::Duration::from_millis(millis).to_string();
+    let limit = millis(test.time_limit);
+    let mut words = vec![
+        PROGRAM.to_owned(),
+        format!("protocol.command={}", json!(command)),
+        format!("protocol.problem={}", test.workload),
+        "protocol.wire=maelstrom".to_owned(),
+    ];
+    words.extend((!is_virtual).then(|| "protocol.time=real".to_owned()));
+    words.extend(test.topology.iter().map(|it| format!("protocol.topology={it}")));
+    words.extend(test.availability.iter().map(|it| format!("protocol.availability={it}")));
+    let strongest =
+        MODELS.iter().rfind(|model| test.consistency_models.iter().any(|it| it == *model));
+    words.extend(strongest.map(|it| format!("protocol.isolation={it}")));
+    words.extend([
+        format!("nodes={nodes}"),
+        format!("clients={clients}"),
+        format!("rate={}/s", millis(test.rate) as f64 / 1e3),
+        format!("workload.until={}", time(limit)),
+    ]);
+    if test.workload == "lin-kv" {
+        words.push("workload.compare_and_sets=50%".to_owned());
+    }
+    let mean = u64::from(test.latency);
+    match test.latency_dist {
+        // Maelstrom's pipes take some time too.
+        _ if mean == 0 => words.push("latency=100us..1ms".to_owned()),
+        Distribution::Constant => words.push(format!("latency={mean}ms")),
+        Distribution::Uniform => words.push(format!("latency=0ms..{}ms", 2 * mean)),
+        Distribution::Exponential => words.extend([
+            "--set".to_owned(),
+            format!("network.latency={{dist=\"exponential\",mean=\"{mean}ms\"}}"),
+        ]),
+    }
+    if test.latency_dist == Distribution::Constant {
+        words.push("network.fifo=true".to_owned());
+    }
+    // The final reads then come 10 s after the last request.
+    words.extend(["patience=9s".to_owned(), "linger=0ms".to_owned()]);
+    if !test.nemesis.is_empty() && nodes > 1 {
+        // At least one partition fits into the time of the requests, and the last one ends with it.
+        let each = millis(test.nemesis_interval).min(limit / 2).max(2);
+        let [half, each, both, last] =
+            [each / 2, each, 2 * each, limit.saturating_sub(each).max(each)].map(time);
+        let when = format!(
+            "at=\"{half}..{each}\",for=\"{half}..{each}\",every=\"{both}\",until=\"{last}\""
+        );
+        words.extend([
+            "--set".to_owned(),
+            format!("fault=[{{kind=\"partition\",target=\"half\",{when}}}]"),
+        ]);
+    }
+    let runs = test.test_count.unwrap_or(if is_virtual { 3 } else { 1 });
+    words.extend(["--seeds".to_owned(), format!("0..{runs}")]);
+    words.extend(test.out.iter().flat_map(|out| ["-o".to_owned(), out.clone()]));
+    words
+}
+
+/// Builds a Go program; the exit code is that of the compiler.
+pub(crate) fn build_go(arguments: &[OsString]) -> Result<u8, Error> {
+    let refuse = |message: String| Error::Usage {
+        message,
+        next: "install Go 1.19 or later and Python 3, and put both on PATH".to_owned(),
+    };
+    let found = std::process::Command::new("go").arg("version").output();
+    found.map_err(|error| refuse(format!("cannot start `go`: {error}")))?;
+    let status = go_builder().map_err(Error::Internal)?.args(arguments).status();
+    let status = status.map_err(|error| refuse(format!("cannot start `python3`: {error}")))?;
+    Ok(status.code().map_or(1, |code| code as u8))
+}
+
+#[cfg(all(unix, feature = "programs"))]
+use programs::{go_builder, keeps_virtual_time};
+
+#[cfg(not(all(unix, feature = "programs")))]
+fn keeps_virtual_time(_: &[String]) -> Result<bool, String> {
+    Err("cannot be started: this build starts no programs".to_owned())
+}
+
+#[cfg(not(all(unix, feature = "programs")))]
+fn go_builder() -> Result<std::process::Command, String> {
+    Err("this build starts no programs".to_owned())
+}
