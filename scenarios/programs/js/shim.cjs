@@ -4,8 +4,9 @@
 
 const fs = require('fs');
 
-// Identifies standard input and output.
-const pipes = () => `${fs.fstatSync(0).ino} ${fs.fstatSync(1).ino} `;
+// Identifies standard input and output. Without `bigint`, the result stays in a buffer that `realpathSync` reads, and
+// Node.js then follows no link to a script.
+const pipes = () => [0, 1].map((fd) => `${fs.fstatSync(fd, {bigint: true}).ino} `).join('');
 
 function install(handedOver) {
   const crypto = require('crypto');

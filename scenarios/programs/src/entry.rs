@@ -180,6 +180,10 @@ impl Program {
         {
             (outcome.verdict, outcome.reason) = (Verdict::Pass, String::new());
             outcome.fingerprint = outcome.fingerprints[Verdict::Pass as usize];
+            // The cut itself then counts as the one effect of the fault.
+            for strike in outcome.strikes.iter_mut().filter(|it| is_partition(it)) {
+                strike.changed = 1;
+            }
         }
     }
 

@@ -113,15 +113,18 @@ pub(crate) struct Test {
     /// Isolation of transactions; of several, the strongest is checked. Default: strict-serializable.
     #[arg(long, value_name = "MODELS", value_delimiter = ',', value_parser = MODELS)]
     pub(crate) consistency_models: Vec<String>,
-    /// Number of runs, each with its own seed; default: 3, or 1 in real time.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub(crate) test_count: Option<u32>,
+    /// Number of runs, each with its own seed.
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) test_count: u32,
     /// Accepted without effect: `synod trace --all` shows logs and messages.
     #[arg(long, aliases = ["log-net-send", "log-net-recv"], action = clap::ArgAction::Count)]
     pub(crate) log_stderr: u8,
     /// Folder for the results; default: results.
     #[arg(short, long, value_name = "DIR")]
     pub(crate) out: Option<String>,
+    /// Make no charts and no report, for which a run is made again.
+    #[arg(long)]
+    pub(crate) no_figures: bool,
     /// Arguments of the program.
     pub(crate) arguments: Vec<String>,
 }

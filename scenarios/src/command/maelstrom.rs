@@ -96,8 +96,8 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
             format!("fault=[{{kind=\"partition\",target=\"half\",{when}}}]"),
         ]);
     }
-    let runs = test.test_count.unwrap_or(if is_virtual { 3 } else { 1 });
-    words.extend(["--seeds".to_owned(), format!("0..{runs}")]);
+    words.extend(["--seeds".to_owned(), format!("0..{}", test.test_count)]);
+    words.extend(test.no_figures.then(|| "--no-figures".to_owned()));
     words.extend(test.out.iter().flat_map(|out| ["-o".to_owned(), out.clone()]));
     words
 }

@@ -104,6 +104,8 @@ fn two_silent_nodes_survive_a_partition() {
             ("", "broadcast", "nodes=2", 11, "the final read"),
         ],
     );
+    scenario(&desk, &["python3", "maelstrom.py"], "unique-ids", &more);
+    desk.says("own/it.toml nodes=2 --no-figures", 0, "PASS safety");
 }
 
 #[test]
@@ -134,7 +136,9 @@ fn python_shim_covers_inputs_clocks_and_launchers() {
 fn javascript_shim_covers_timers_clocks_and_launchers() {
     let Some(desk) = desk("maelstrom-javascript", "node") else { return };
     repeats(&desk, &["node", "interfaces.js"], "");
-    repeats(&desk, &["node", "interfaces.js", "launcher"], "");
+    // As `npx` does, the launcher starts a link to the script.
+    std::os::unix::fs::symlink("own/interfaces.js", desk.path("link.js")).expect("a link");
+    repeats(&desk, &["node", "interfaces.js", "../link.js"], "");
 }
 
 #[test]
@@ -149,7 +153,7 @@ fn go_follows_the_clocks_of_synod() {
 #[test]
 fn command_line_of_maelstrom_works() {
     let Some(desk) = desk("maelstrom-command", "python3") else { return };
-    let test = "maelstrom test -w broadcast --bin own/maelstrom.py --node-count 2 --time-limit 2 --rate 20 --test-count 1";
+    let test = "maelstrom test -w broadcast --bin own/maelstrom.py --node-count 2 --time-limit 2 --rate 20 --no-figures";
     let said = desk.says(&format!("{test} --latency 10 --concurrency 2n"), 0, "stable latency");
     let words = said.err.lines().find_map(|line| line.strip_prefix("same as  synod "));
     let words = words.expect("the words").replace('\'', "");
@@ -163,7 +167,8 @@ fn command_line_of_maelstrom_works() {
     desk.says(&format!("{test} --speed 2"), 2, "--speed");
     desk.says("maelstrom test --bin own/missing", 2, "cannot be started");
 
-    let real = "maelstrom test --bin sh own/echo.sh --node-count 1 --time-limit 1 -w echo";
+    let real =
+        "maelstrom test --bin sh own/echo.sh --node-count 1 --time-limit 1 -w echo --no-figures";
     assert!(desk.says(real, 0, "PASS safety").err.starts_with("real time"));
 }
 

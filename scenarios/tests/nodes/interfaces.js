@@ -1,9 +1,11 @@
-// Unique ids from every clock and source of randomness, after every kind of timer. With an argument it is a launcher.
+// Unique ids from every clock and source of randomness, after every kind of timer. It launches its argument, if any.
 'use strict';
 const assert = require('assert');
 const crypto = require('crypto');
 const timers = require('timers/promises');
 const sleep = require('util').promisify(setTimeout);
+
+assert(__filename.endsWith('interfaces.js'), 'the link was not followed');
 
 // Takes 50 ms.
 async function wait() {
@@ -30,5 +32,5 @@ async function answer(line) {
   console.log(JSON.stringify({src: dest, dest: src, body: {type: `${body.type}_ok`, in_reply_to: body.msg_id, id}}));
 }
 
-if (process.argv[2]) require('child_process').spawn(process.execPath, [__filename], {stdio: 'inherit'});
+if (process.argv[2]) require('child_process').spawn(process.execPath, [process.argv[2]], {stdio: 'inherit'});
 else require('readline').createInterface({input: process.stdin}).on('line', answer);
