@@ -2,7 +2,7 @@
 //!
 //! A request whose client is busy waits for its turn. After a timeout the client goes on under a new name.
 
-use std::collections::VecDeque;
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use sim_core::id::OpId;
@@ -27,12 +27,13 @@ pub(super) struct Lane<Q> {
     caller: Option<usize>,
     /// The request that was sent last, and when it times out.
     open: Option<(OpId, Time)>,
-    queue: VecDeque<(OpId, Q, Time)>,
+    /// The requests that wait, and since when. A node that is stuck may have thousands.
+    queue: BTreeMap<OpId, (Q, Time)>,
 }
 
 impl<Q> Default for Lane<Q> {
     fn default() -> Self {
-        Self { caller: None, open: None, queue: VecDeque::new() }
+        Self { caller: None, open: None, queue: BTreeMap::new() }
     }
 }
 
@@ -74,8 +75,8 @@ impl<W: Workload> Node<W> {
         let is_new = RUN.with_borrow_mut(|run| run.queued.insert(op));
         if is_new {
             RUN.with_borrow_mut(|run| run.last_request = ctx.elapsed());
-            lane.queue.push_back((op, request, ctx.elapsed()));
-        } else if lane.open.is_none_or(|it| it.0 != op) && lane.queue.iter().all(|it| it.0 != op) {
+            lane.queue.insert(op, (request, ctx.elapsed()));
+        } else if lane.open.is_none_or(|it| it.0 != op) && !lane.queue.contains_key(&op) {
             // It was lost in a crash.
             ctx.answer(op, Told::GivenUp);
         }
@@ -99,7 +100,9 @@ impl<W: Workload> Node<W> {
                     }
                     lane.open = None;
                 }
-                let Some((op, request, since)) = lane.queue.pop_front_if(|_| may_send) else {
+                let Some((op, (request, since))) =
+                    may_send.then(|| lane.queue.pop_first()).flatten()
+                else {
                     break;
                 };
                 if now.since(since.max(RUN.with_borrow(|run| run.opened))) > timeout {
