@@ -134,8 +134,12 @@ function install(handedOver) {
   crypto.webcrypto.getRandomValues = (target) => fill(target);
   require('module').syncBuiltinESMExports();
 
-  // Promises that are due run before this one.
-  const calm = () => new Promise((done) => setImmediate(() => setImmediate(done)));
+  // Promises that are due and chains of `setImmediate` run first. A chain that never ends goes on at the next line.
+  async function calm() {
+    let turns = 0;
+    do await new Promise((done) => setImmediate(() => setImmediate(done)));
+    while (++turns < 100 && process.getActiveResourcesInfo?.().includes('Immediate'));
+  }
   async function serve() {
     delete process.env.SYNOD_SHIM;
     for (; ; message = take()) {

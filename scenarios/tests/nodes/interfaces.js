@@ -9,6 +9,7 @@ assert(__filename.endsWith('interfaces.js'), 'the link was not followed');
 
 // Takes 50 ms.
 async function wait() {
+  for (let turn = 0; turn < 20; turn++) await timers.setImmediate();
   await sleep(10);
   await timers.scheduler.wait(10);
   await assert.rejects(timers.setTimeout(9000, 0, {signal: AbortSignal.timeout(10)}), {name: 'AbortError'});
