@@ -5,7 +5,7 @@ use sim_core::linearizability::CallOutcome;
 use sim_core::transactions;
 
 use crate::cli::{CheckArgs, Format};
-use crate::diagnostic::clean;
+use crate::diagnostic::{clean, clipped};
 use crate::error::Error;
 use crate::history::choice::{Object, is_observed};
 use crate::history::events::{Exchange, exchanges};
@@ -146,16 +146,14 @@ fn object(
     }
 }
 
+/// The most characters of an operation on the screen. A read may have found very many elements.
+const LONGEST_WORDS: usize = 200;
+
 /// What went wrong with an element, as a further sentence; nothing if it is not that simple.
 fn reason(history: &[Recorded], object: Object) -> String {
     let anomaly = object.model().and_then(|model| crate::history::anomaly(history, model));
     anomaly
-        .map(|it| {
-            format!(
-                " Element {}.",
-                crate::diagnostic::clipped(&crate::diagnostic::clean(&it.reason), 200)
-            )
-        })
+        .map(|it| format!(" Element {}.", clipped(&clean(&it.reason), LONGEST_WORDS)))
         .unwrap_or_default()
 }
 
@@ -277,7 +275,11 @@ fn diagram(part: &[Row<'_>], width: usize) -> Vec<String> {
             (from, Some(to)) if to > from => format!("lines {from}–{to}"),
             (from, _) => format!("line {from}"),
         };
-        rows.push(format!("  {:widest$}  {bar:width$}  {}  ({lines})", name(of), clean(words)));
+        rows.push(format!(
+            "  {:widest$}  {bar:width$}  {}  ({lines})",
+            name(of),
+            clean(&clipped(words, LONGEST_WORDS))
+        ));
         rows.extend(
             because.iter().map(|it| format!("  {0:widest$}  {0:width$}    {1}", "", clean(it))),
         );

@@ -117,6 +117,26 @@ const SYSTEMS: &[System] = &[
         trials: None,
     },
     System {
+        name: "sqs",
+        forwards: false,
+        left_out: &[
+            "that an old receipt handle may fail to delete",
+            "rare duplicates",
+            "the retention period",
+        ],
+        trials: None,
+    },
+    System {
+        name: "kubernetes",
+        forwards: false,
+        left_out: &[
+            "that candidates poll, so that a real takeover is some seconds later",
+            "that candidates measure the lease on their own clocks",
+            "that a holder may renew an expired lease that nobody took",
+        ],
+        trials: None,
+    },
+    System {
         name: "cometbft",
         forwards: false,
         left_out: &[

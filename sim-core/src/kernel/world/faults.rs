@@ -126,6 +126,10 @@ impl World<'_> {
         let label = self.nemesis.active_faults[active].record.label.clone();
         self.note(InstanceId(0), 7, active as u64 & 0xffff);
         self.step(StepKind::Fault, None, || label);
+        // After the step, so that a trace has the signal before the exit.
+        if spec.fault.exit() == Exit::Stop {
+            self.stop_within_grace(active);
+        }
         if let Some(lasts) = lasts {
             self.after(lasts, Occurrence::StrikeEnd { active });
         }
@@ -211,9 +215,7 @@ impl World<'_> {
             Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
                 let victims = self.victims(active, strike, target);
                 self.write_on(active, &victims);
-                for node in victims.iter() {
-                    self.later(self.now, Occurrence::Churn { active, node, turn: 0 });
-                }
+                self.nemesis.active_faults[active].held = victims;
             }
             Fault::Crash { target, after_sends: None | Some(0), .. } => {
                 let victims = self.victims(active, strike, target);

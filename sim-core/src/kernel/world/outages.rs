@@ -196,7 +196,7 @@ impl World<'_> {
         }
         let (up, down) = match &self.nemesis.spec(strike).fault {
             Fault::Churn { up, down, .. } => (up, down),
-            Fault::Crash { .. } => return self.stop_within_grace(active, node, turn),
+            Fault::Crash { .. } => return self.end_shutdown(active, node),
             Fault::Deploy { down, .. } => return self.deploy(active, node, turn, *down),
             _ => return,
         };

@@ -20,16 +20,13 @@ impl World<'_> {
         self.submit(instance_of(node), Input::Stop);
     }
 
-    /// A turn of the fault `stop` at a node: the request to shut down, and then the end of the grace period.
-    pub(super) fn stop_within_grace(&mut self, active: usize, node: NodeId, turn: u64) {
-        if turn > 0 {
-            return self.end_shutdown(active, node);
-        }
-        if self.nodes[node.index()].is_up() {
+    /// The same for all that the fault `stop` holds. It may have no end, so they get a grace period.
+    pub(super) fn stop_within_grace(&mut self, active: usize) {
+        for node in self.nemesis.active_faults[active].held.clone().iter() {
             self.stop(active, node);
-        }
-        if self.nodes[node.index()].is_up() {
-            self.after(GRACE, Occurrence::Churn { active, node, turn: 1 });
+            if self.nodes[node.index()].is_up() {
+                self.after(GRACE, Occurrence::Churn { active, node, turn: 0 });
+            }
         }
     }
 
