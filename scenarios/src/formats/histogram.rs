@@ -15,6 +15,9 @@ pub(crate) struct Histogram {
     pub(crate) buckets: Vec<(f64, f64)>,
 }
 
+/// The upper bound of a bucket, the count up to it, and its line.
+type Bucket = (f64, f64, usize);
+
 /// A line with the label `le`.
 struct Sample<'a> {
     line: usize,
@@ -83,7 +86,7 @@ pub(crate) fn read(
     input.at_most(MOST_LINES)?;
     let names: BTreeSet<&str> = samples(input).map(|sample| sample.name).collect();
     let name = choose(&names, wanted, usual)?;
-    let mut all: BTreeMap<(&str, &str), Vec<(f64, f64, usize)>> = BTreeMap::new();
+    let mut all: BTreeMap<(&str, &str), Vec<Bucket>> = BTreeMap::new();
     for sample in samples(input).filter(|sample| sample.name == name) {
         let wrong = |text: &str, what: &str| {
             (sample.line, format!("`{}` is no {what}", clean(&clipped(text, 40))))
