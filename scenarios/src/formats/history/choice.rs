@@ -236,11 +236,11 @@ fn judge_counter(history: &[Recorded], states: usize) -> Found {
         Verdict::Violation(_) => {
             let mut fails =
                 |reads: &[usize]| matches!(verdict(&with_adds(reads)), Verdict::Violation(_));
-            Found::Violation(from_last_good_read(
-                history,
-                &reads,
-                with_adds(&minimal(&reads, &mut fails)),
-            ))
+            // The first wrong read is closest to the last right one. All later ones may be wrong too.
+            let counts: Vec<usize> = (0..reads.len()).collect();
+            let first = &reads[..counts.partition_point(|count| !fails(&reads[..*count]))];
+            let part = with_adds(&minimal(first, &mut fails));
+            Found::Violation(from_last_good_read(history, &reads, part))
         }
         _ => Found::Inconclusive,
     }
