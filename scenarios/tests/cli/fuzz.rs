@@ -150,3 +150,14 @@ fn a_slow_detector_is_no_stall() {
     let found = fuzz(&Desk::new("fuzz_slow"), "heartbeat --seed 6875 --events 20000", 0);
     assert!(found["failure"].is_null() && found["runs"].as_u64() > Some(0), "{found}");
 }
+
+/// A stall that the default search of `raft` finds, and that is not fixed.
+#[test]
+fn a_removed_leader_can_block_an_election_if_members_count_when_applied() {
+    let desk = Desk::new("fuzz_known");
+    let case = include_str!("fuzz-known.toml");
+    desk.put("case.toml", case);
+    desk.says("test case.toml", 0, "FAIL (known)");
+    desk.put("case.toml", case.replace("known = ", "title = ").replace("\"apply\"", "\"append\""));
+    desk.says("test case.toml", 0, "PASS liveness");
+}

@@ -3,6 +3,7 @@
 use sim_core::checker::{Monitor, Violation};
 use sim_core::digest::Digest;
 use sim_core::id::{Incarnation, NodeId, NodeSet};
+use sim_core::map::SortedMap;
 
 use super::worker::Worker;
 use super::{Lease, Role};
@@ -20,11 +21,14 @@ pub struct Leases {
     live: Vec<Token>,
     /// Its last token then. Later grants are unknown if it has become Byzantine.
     last: Token,
+    /// The execution and the step in which each worker was last seen. The kernel also shows a node that has not acted,
+    /// as when a fault of its disk ends.
+    seen: SortedMap<NodeId, (Token, u64)>,
 }
 
 impl Leases {
-    pub(super) const fn new(with_deadline: NodeSet) -> Self {
-        Self { with_deadline, live: Vec::new(), last: 0 }
+    pub(super) fn new(with_deadline: NodeSet) -> Self {
+        Self { with_deadline, live: Vec::new(), last: 0, seen: SortedMap::new() }
     }
 
     fn has_ended(&self, token: Token) -> bool {
@@ -43,13 +47,16 @@ impl Monitor<Lease> for Leases {
                 self.live.extend(keeper.live_tokens());
                 None
             }
-            Role::Worker(Worker::Holding(held))
-                if self.with_deadline.contains(node) && self.has_ended(held.token) =>
-            {
+            Role::Worker(Worker::Holding(held)) if self.with_deadline.contains(node) => {
                 let (job, token) = (held.job, held.token);
-                let witness =
-                    format!("{node} still holds {job} with token {token}, whose lease has expired");
-                Some(Violation { property: HELD_WITHIN_LEASE, witness })
+                let has_acted =
+                    self.seen.insert(node, (token, held.steps)) != Some((token, held.steps));
+                (has_acted && self.has_ended(token)).then(|| Violation {
+                    property: HELD_WITHIN_LEASE,
+                    witness: format!(
+                        "{node} still holds {job} with token {token}, whose lease has expired"
+                    ),
+                })
             }
             Role::Worker(_) => None,
         }

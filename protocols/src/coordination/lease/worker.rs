@@ -18,6 +18,8 @@ pub(super) struct Holding {
     confirmed: Time,
     /// Whether its last renewal has no answer yet.
     is_renewing: bool,
+    /// The steps that it has taken in this execution, by which the monitor tells a step from a mere look.
+    pub(super) steps: u64,
 }
 
 /// The state of a worker.
@@ -65,7 +67,11 @@ impl Worker {
                 if *own == nonce =>
             {
                 let confirmed = start_of_lease(sent, ctx);
-                self.begin(Holding { job, token, confirmed, is_renewing: false }, takes, ctx);
+                self.begin(
+                    Holding { job, token, confirmed, is_renewing: false, steps: 0 },
+                    takes,
+                    ctx,
+                );
             }
             (Self::Holding(held), Message::Renewed(token, sent)) if held.token == token => {
                 held.confirmed = held.confirmed.max(start_of_lease(sent, ctx));
@@ -132,6 +138,9 @@ impl Worker {
 
     /// Gives up if the deadline has passed. Every step ends with this.
     pub(super) fn watch_deadline(&mut self, ctx: &mut Context<'_>) {
+        if let Self::Holding(held) = self {
+            held.steps += 1;
+        }
         let (Self::Holding(held), Some(time)) = (*self, terms(ctx).deadline()) else { return };
         if held.is_renewing && ctx.mutant("LS2") {
             return;
