@@ -5,4 +5,5 @@ pub(crate) mod reproduce;
 pub mod shrink;
 pub mod explore;
 pub mod export;
+#[cfg(feature = "command-line")]
 pub(crate) mod fuzz;

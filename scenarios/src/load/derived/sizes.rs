@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use sim_core::fault::FaultKind;
-use sim_core::id::{Cluster, NodeId};
+use sim_core::id::NodeId;
 use sim_core::settings::Value;
 use sim_core::setup::MAX_NODES;
 
@@ -21,11 +21,13 @@ impl Derivation<'_> {
         else {
             return;
         };
+        #[cfg(feature = "built-in")]
         self.counts(n);
         self.targets(n);
     }
 
     /// Copies are of the nodes, and quorums of the copies.
+    #[cfg(feature = "built-in")]
     fn counts(&mut self, nodes: u32) {
         if self.entry.name != "quorum-store" {
             return;
@@ -38,9 +40,10 @@ impl Derivation<'_> {
             else {
                 continue;
             };
+            let majority = sim_core::id::Cluster { n }.majority();
             match text_of(count) {
                 Some("all") => count.value = Value::Integer(n.into()),
-                Some("majority") => count.value = Value::Integer(Cluster { n }.majority().into()),
+                Some("majority") => count.value = Value::Integer(majority.into()),
                 _ => {}
             }
         }
