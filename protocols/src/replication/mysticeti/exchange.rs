@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use sim_core::edition::Edition;
 use sim_core::id::NodeId;
 use sim_core::map::SortedMap;
 
@@ -65,7 +66,8 @@ impl Replica {
         after: Round,
         ctx: &mut Context<'_>,
     ) {
-        if let Some(last) = self.last.as_ref().filter(|_| blocks.is_empty()) {
+        let names_none = blocks.is_empty() && ctx.extras().edition() >= Edition::V4;
+        if let Some(last) = self.last.as_ref().filter(|_| names_none) {
             return ctx.send(from, Message::Block(Arc::clone(last)));
         }
         let old = blocks.iter().filter(|it| it.round <= after);
@@ -96,6 +98,9 @@ impl Replica {
     /// Repeats its last block to those whose block of that round it lacks.
     pub(super) fn repeat(&mut self, ctx: &mut Context<'_>) {
         let Some(last) = &self.last else {
+            if ctx.extras().edition() < Edition::V4 {
+                return;
+            }
             // It may have lost its disk, and the others take it to be up to date.
             ctx.broadcast(Message::Fetch { blocks: [].into(), after: 0 });
             self.repeats += 1;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
+use sim_core::edition::Edition;
 use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::order::Order as _;
@@ -539,7 +540,7 @@ impl Replica {
             // Lines 57 to 67.
             Timer::Step(Step::Precommit) => {
                 // The others may need its precommit to leave the round too; so does CometBFT (`handleTimeout`).
-                if self.step != Step::Precommit && ctx.has(Correction::AsPublished) {
+                if self.step != Step::Precommit && ctx.extras().edition() >= Edition::V4 {
                     self.vote(Phase::Precommit, None, None, ctx);
                 }
                 self.start_round(self.round + 1, ctx);
