@@ -10,6 +10,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use sim_core::id::{ClientId, NodeId, OpId};
+use sim_core::packed::PackedVec;
 use sim_core::problem::{Problem, Promise};
 use sim_core::time::Duration;
 
@@ -140,7 +141,7 @@ impl Machine for Journal {
 pub struct Store {
     values: BTreeMap<u32, Value>,
     /// By position, from 1.
-    responses: Vec<Response>,
+    responses: PackedVec<Response>,
 }
 
 impl Store {

@@ -19,7 +19,7 @@ use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::target::Target;
 use sim_core::time::Duration;
-use sim_core::trace::Trace;
+use sim_core::trace::{StepSink, Struck, Trace};
 use sim_core::workload::Workload;
 
 use crate::config::{Clock, Config, Kind, Level, Wire, digests};
@@ -219,6 +219,10 @@ impl Simulation for Program {
 
     fn trace(&self, seed: u64) -> (Outcome, Trace) {
         self.around(|| self.inner.trace(seed))
+    }
+
+    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
+        self.around(|| self.inner.stream(seed, sink))
     }
 
     fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {

@@ -3,6 +3,7 @@
 
 use std::fs::{self, File};
 use std::io::Read as _;
+use std::io::{BufWriter, Write};
 use std::path::Path;
 
 use crate::error::Error;
@@ -37,20 +38,34 @@ pub fn read(path: &Path) -> Result<String, Error> {
 
 /// Writes a file under another name first, so that a full disk leaves no cut file and keeps an old one.
 pub(crate) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
+    write_with(path, |file| file.write_all(bytes.as_ref()).map_err(Error::io("write", path)))
+}
+
+/// The same with what `fill` writes, which need not fit into memory.
+pub(crate) fn write_with(
+    path: &Path,
+    fill: impl FnOnce(&mut dyn Write) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let create = |file: &Path| {
+        let mut file = BufWriter::new(fs::File::create(file).map_err(Error::io("write", path))?);
+        fill(&mut file)?;
+        file.flush().map_err(Error::io("write", path))
+    };
     let old = fs::metadata(path).ok();
     // A renamed file would take the place of a device, or of the file that the shell has opened.
     let is_stream =
         ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|it| path.starts_with(it));
     if is_stream || old.as_ref().is_some_and(|it| !it.is_file()) {
-        return fs::write(path, bytes).map_err(Error::io("write", path));
+        return create(path);
     }
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let part = target.with_added_extension(format!("{}.part", std::process::id()));
-    fs::write(&part, bytes)
-        .and_then(|()| old.map_or(Ok(()), |it| fs::set_permissions(&part, it.permissions())))
-        .and_then(|()| fs::rename(&part, &target))
-        .inspect_err(|_| _ = fs::remove_file(&part))
-        .map_err(Error::io("write", path))
+    let replace = |()| {
+        old.map_or(Ok(()), |it| fs::set_permissions(&part, it.permissions()))
+            .and_then(|()| fs::rename(&part, &target))
+            .map_err(Error::io("write", path))
+    };
+    create(&part).and_then(replace).inspect_err(|_| _ = fs::remove_file(&part))
 }
 
 /// The text that these bytes stand for.

@@ -13,9 +13,9 @@ use crate::export::mermaid;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::registry;
-use crate::reproduce::traced;
+use crate::reproduce::TracedRun;
 use crate::results::Folder;
-use crate::run_file::{RunFile, one_point, text_of};
+use crate::run_file::{one_point, text_of};
 use crate::scenario::Scenario;
 use crate::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
 use crate::terminal::{Terminal, plural};
@@ -23,7 +23,7 @@ use crate::terminal::{Terminal, plural};
 pub use super::failure::Failure;
 use super::outcome::with_options;
 use super::quoted;
-use super::trace::Shown;
+use super::shown::Shown;
 pub use crate::renamed::failures::*;
 
 /// How many failures are kept and told.
@@ -230,12 +230,12 @@ fn write(
     to: &Path,
     diagram: &Path,
 ) -> Result<(), Error> {
-    let (outcome, trace) = traced(point, seed)?;
-    let text = text_of(scenario, point, seed)?;
-    RunFile::of(scenario, point, text, &outcome, &trace).save(to)?;
-    let shown = Shown { name: &scenario.name, point, outcome: &outcome, trace: &trace };
+    let run = TracedRun::of(point, seed)?;
+    let shown = Shown { scenario, point, run: &run };
+    shown.file(text_of(scenario, point, seed)?)?.save(to)?;
+    let (trace, _) = run.excerpt(point)?;
     // Without a diagram the trace is worth as much.
-    let Ok(drawn) = mermaid::failure(&outcome, &trace) else { return Ok(()) };
+    let Ok(drawn) = mermaid::failure(&run.outcome, &trace) else { return Ok(()) };
     let drawn = format!("%% {}\n{drawn}", shown.stamp());
     crate::text_file::write(diagram, drawn)
 }

@@ -126,7 +126,7 @@ pub fn gather(
     let stem = shard.stem();
     let mut kept = job.kept()?;
     let progress = Progress::new(shard.runs(plan.runs()), terminal);
-    let ticker = progress.ticker();
+    let (ticker, status) = (progress.ticker(), progress.status(plan, job.jobs));
     let mut taking = Sink {
         plan,
         shard,
@@ -143,7 +143,7 @@ pub fn gather(
         missing: Vec::new(),
     };
     let work = Work { plan, shard, jobs: job.jobs, stopped, made: &ticker };
-    let result = all(&work, recipe.until.as_ref(), &mut kept, &mut taking);
+    let result = all((&work, &status), recipe.until.as_ref(), &mut kept, &mut taking);
     taking.progress.finish();
     let (made, seeds, adaptive) = result?;
     let runs = seeds.len() * plan.points.len() as u64;
@@ -261,7 +261,7 @@ pub(super) fn learn_horizons(plan: &Plan, folds: &mut [Aggregate]) {
 
 /// Takes all runs, or as many as are needed.
 fn all(
-    work: &Work<'_>,
+    (work, status): (&Work<'_>, sweep::Status<'_>),
     until: Option<&Precision>,
     kept: &mut Kept,
     taking: &mut Sink<'_>,
@@ -270,7 +270,7 @@ fn all(
     let has_tables = taking.tables.is_some();
     let prepare = |made| (has_tables.then(|| Rows::of(work.plan, &made)), made);
     let mut take_all = |places, taking: &mut Sink<'_>| {
-        sweep::sweep_with(work, places, kept, &prepare, &mut |block, kept| {
+        sweep::sweep_with((work, status), places, kept, &prepare, &mut |block, kept| {
             taking.block(block, kept)
         })
     };

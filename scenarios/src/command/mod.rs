@@ -2,6 +2,7 @@
 
 pub(crate) mod threads;
 mod save;
+mod shown;
 pub mod trace;
 pub mod failures;
 pub mod run;

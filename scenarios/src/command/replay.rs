@@ -1,17 +1,18 @@
 //! `synod replay`: repeats a run from its trace or from the row of a sweep.
 
+use std::ops::ControlFlow;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
 use sim_core::outcome::{Outcome, Verdict};
-use sim_core::trace::Trace;
+use sim_core::trace::{Step, Trace};
 
 use crate::cli::{Format, ReplayArgs};
 use crate::divergence::{brief, first, first_step, sentence, steps_of};
 use crate::error::Error;
 use crate::evaluate::{self, worst};
 use crate::point::Point;
-use crate::reproduce::traced;
+use crate::reproduce::TracedRun;
 use crate::rerun::{self, Recorded};
 use crate::results::{self, ENGINE};
 use crate::run_file::{Finding, RunFile};
@@ -20,7 +21,8 @@ use crate::terminal::{Terminal, painted};
 
 use super::outcome::{broken, concluded};
 use super::run::alone;
-use super::trace::{Shown, check, check_nodes};
+use super::shown::{Shown, check_nodes};
+use super::trace::check;
 
 /// The exit code of a run that did not go as before.
 const NONDETERMINISTIC: u8 = 30;
@@ -52,8 +54,7 @@ pub fn replay(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Res
 struct Rerun {
     scenario: Scenario,
     point: Point,
-    outcome: Outcome,
-    trace: Trace,
+    run: TracedRun,
     /// Its point, as people write it.
     label: String,
     /// The verdict that it had, with its reason where that is known.
@@ -91,14 +92,9 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
         None if source.is_dir() => return Err(rerun::which("replay", &source)),
         None => of_capsule(&source, terminal)?,
     };
-    check_nodes(&args.view, &rerun.point, &rerun.trace)?;
+    check_nodes(&args.view, &rerun.point)?;
     let code = if args.bisect { rerun.bisected() } else { rerun.code() };
-    let shown = Shown {
-        name: &rerun.scenario.name,
-        point: &rerun.point,
-        outcome: &rerun.outcome,
-        trace: &rerun.trace,
-    };
+    let shown = Shown { scenario: &rerun.scenario, point: &rerun.point, run: &rerun.run };
     // Where something else is written to stdout, what was found goes beside it.
     let beside = args.view.export.is_some() || format == Format::Json && args.view.is_wanted();
     if beside {
@@ -118,14 +114,15 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
 }
 
 fn of_row(recorded: Recorded) -> Result<Rerun, Error> {
-    let (outcome, trace) = traced(&recorded.point, recorded.seed)?;
+    let run = TracedRun::of(&recorded.point, recorded.seed)?;
+    let outcome = &run.outcome;
     let got = (outcome.verdict.word().to_owned(), format!("{:016x}", outcome.fingerprint));
     let expected = (recorded.verdict, recorded.trace_hash);
     let hash = u64::from_str_radix(&expected.1, 16).ok();
     let told = if expected == got {
-        alike(&outcome)
+        alike(outcome)
     } else if hash.is_some_and(|hash| outcome.has_events_of(hash)) {
-        judged_anew(&expected.0, &outcome)
+        judged_anew(&expected.0, outcome)
     } else {
         let line = |word: &str, (verdict, hash): &(String, String)| {
             format!("  {word}  {verdict}, fingerprint {hash}")
@@ -143,7 +140,7 @@ fn of_row(recorded: Recorded) -> Result<Rerun, Error> {
     };
     let (scenario, point) = (recorded.scenario, recorded.point);
     let label = crate::label::label(&point);
-    Ok(Rerun { scenario, point, outcome, trace, label, was: (expected.0, None), told })
+    Ok(Rerun { scenario, point, run, label, was: (expected.0, None), told })
 }
 
 fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
@@ -154,8 +151,10 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
         terminal
             .warn(&format!("{path}: ignored the key `{key}` of {engine}, unknown in this build"));
     }
-    let (outcome, trace) = traced(&point, file.head.seed)?;
-    let again = RunFile::of(&scenario, &point, file.head.text.clone(), &outcome, &trace);
+    let run = TracedRun::of(&point, file.head.seed)?;
+    let again =
+        Shown { scenario: &scenario, point: &point, run: &run }.file(file.head.text.clone())?;
+    let outcome = &run.outcome;
     let went =
         if file.has_digests() { "are identical" } else { "have the same time, kind and node" };
     // The same events, and the same end of them: only the judgement is another.
@@ -170,10 +169,10 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
     };
     let was = &file.head.verdict;
     let mut told = match finding {
-        _ if has_its_events && is_of_judgement && *was == outcome.verdict.word() => alike(&outcome),
-        _ if has_its_events && is_of_judgement => judged_anew(was, &outcome),
-        Finding::Identical => alike(&outcome),
-        Finding::Diverged(event) => diverged(&file, &again, &trace, event),
+        _ if has_its_events && is_of_judgement && *was == outcome.verdict.word() => alike(outcome),
+        _ if has_its_events && is_of_judgement => judged_anew(was, outcome),
+        Finding::Identical => alike(outcome),
+        Finding::Diverged(event) => diverged(&file, &again, &steps_in(&run, &point, event)?, event),
         Finding::Retold { part, expected, got } => ReplayReport {
             alike: false,
             word: if part == "verdict" { "verdict changed" } else { "retold" },
@@ -191,7 +190,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
     }
     let label = crate::diagnostic::clean(&file.head.point);
     let was = (file.head.verdict, Some(file.head.reason));
-    Ok(Rerun { scenario, point, outcome, trace, label, was, told })
+    Ok(Rerun { scenario, point, run, label, was, told })
 }
 
 fn alike(outcome: &Outcome) -> ReplayReport {
@@ -211,8 +210,21 @@ fn judged_anew(was: &str, outcome: &Outcome) -> ReplayReport {
     ReplayReport { alike: true, word: "checked anew", lines: vec![line], details }
 }
 
+/// The steps of one event.
+fn steps_in(run: &TracedRun, point: &Point, event: u64) -> Result<Vec<Step>, Error> {
+    let mut steps = Vec::new();
+    let take = |step: Step| {
+        let flow =
+            if step.event > event { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        steps.extend((step.event == event).then_some(step));
+        flow
+    };
+    run.each_step(point, |step| step.event == event, take)?;
+    Ok(steps)
+}
+
 /// What is known of the event that was expected, and all that is known of the one that came.
-fn diverged(was: &RunFile, is: &RunFile, trace: &Trace, event: u64) -> ReplayReport {
+fn diverged(was: &RunFile, is: &RunFile, steps: &[Step], event: u64) -> ReplayReport {
     let at = |file: &RunFile| {
         let link = file.chain.get(event as usize)?;
         Some(brief(link.kind.words(), link.node, link.at))
@@ -225,7 +237,7 @@ fn diverged(was: &RunFile, is: &RunFile, trace: &Trace, event: u64) -> ReplayRep
         None => over(),
     };
     let got = is.unwrap_or_else(over);
-    let steps = steps_of(trace, event).iter().map(|step| format!("    {step}"));
+    let steps = steps.iter().map(|step| format!("    {step}"));
     let mut lines = vec![
         format!("{} diverged at event {event}", painted("✗")),
         format!("  expected  {expected}"),
@@ -242,14 +254,14 @@ impl Rerun {
         if self.told.word == "checked anew" {
             return 0;
         }
-        let (_, evaluated) = alone(&self.scenario, &self.point, &self.outcome);
+        let (_, evaluated) = alone(&self.scenario, &self.point, &self.run.outcome);
         if self.told.alike { evaluated } else { worst([evaluated, NONDETERMINISTIC]) }
     }
 
     /// Whether this build shows what the trace shows: that a revision goes another way on its way
     /// there is no fault of it.
     fn bisected(&self) -> u8 {
-        let (verdict, reason) = (self.outcome.verdict, &self.outcome.reason);
+        let (verdict, reason) = (self.run.outcome.verdict, &self.run.outcome.reason);
         let same = verdict.word() == self.was.0
             && self.was.1.as_ref().is_none_or(|expected| expected == reason);
         let passed = self.was.0 == Verdict::Pass.word();
@@ -263,16 +275,17 @@ impl Rerun {
     fn lines(&self) -> Vec<String> {
         let (name, protocol) =
             (crate::diagnostic::clean(&self.scenario.name), self.point.entry.name);
-        let title = format!("{name}  {protocol}  seed {}  {}", self.outcome.seed, self.label);
+        let title = format!("{name}  {protocol}  seed {}  {}", self.run.outcome.seed, self.label);
         let mut lines = vec![title.trim_end().to_owned()];
         lines.extend(self.told.lines.iter().cloned());
-        lines.extend(concluded(&self.point, &self.outcome));
-        lines.extend(broken(&self.outcome, &self.point));
+        lines.extend(concluded(&self.point, &self.run.outcome));
+        lines.extend(broken(&self.run.outcome, &self.point));
         lines
     }
 
     fn document(&self, code: u8) -> Json {
         let breaches = self
+            .run
             .outcome
             .breaches
             .iter()
@@ -281,17 +294,17 @@ impl Rerun {
             "schema": "synod.replay/1",
             "scenario": self.scenario.name,
             "protocol": self.point.entry.name,
-            "seed": self.outcome.seed,
-            "seed_text": self.outcome.seed.to_string(),
+            "seed": self.run.outcome.seed,
+            "seed_text": self.run.outcome.seed.to_string(),
             "replay": self.told.word,
             "difference": self.told.details,
             "expected_verdict": self.was.0,
-            "verdict": self.outcome.verdict.word(),
-            "reason": self.outcome.reason,
-            "assumptions": crate::table::assumptions(self.outcome.assumptions_held),
+            "verdict": self.run.outcome.verdict.word(),
+            "reason": self.run.outcome.reason,
+            "assumptions": crate::table::assumptions(self.run.outcome.assumptions_held),
             "violations": breaches.collect::<Vec<_>>(),
-            "events_count": self.outcome.events,
-            "trace_hash": format!("{:016x}", self.outcome.fingerprint),
+            "events_count": self.run.outcome.events,
+            "trace_hash": format!("{:016x}", self.run.outcome.fingerprint),
             "exit_code": code,
         })
     }
@@ -309,27 +322,31 @@ fn diff(one: &Path, other: &Path, format: Format, terminal: &mut Terminal) -> Re
         }
     }
     let code = if one.told.alike && other.told.alike { 0 } else { NONDETERMINISTIC };
-    let parting = first(&one.trace, &other.trace);
+    let whole = |rerun: &Rerun| rerun.run.collect(&rerun.point, |_| true);
+    let traces = [whole(&one)?, whole(&other)?];
+    let parting = first(&traces[0], &traces[1]);
     if format == Format::Json {
-        let place = parting.map(|event| first_step(&one.trace, &other.trace, event));
-        let told = |rerun: &Rerun| {
+        let place = parting.map(|event| first_step(&traces[0], &traces[1], event));
+        let told = |trace: &Trace| {
             let (event, place) = (parting?, place?);
-            Some(sentence(&rerun.trace, event, place))
+            Some(sentence(trace, event, place))
         };
         terminal.document(&json!({
             "schema": "synod.diff/1",
             "event": parting,
-            "a": told(&one),
-            "b": told(&other),
+            "a": told(&traces[0]),
+            "b": told(&traces[1]),
             "exit_code": code,
         }))?;
         return Ok(code);
     }
     match parting {
-        None => terminal.line(&format!("equal: all {} events", one.outcome.events))?,
-        Some(event) => parted(&one.trace, &other.trace, event)
-            .iter()
-            .try_for_each(|line| terminal.line(line))?,
+        None => terminal.line(&format!("equal: all {} events", one.run.outcome.events))?,
+        Some(event) => {
+            parted(&traces[0], &traces[1], event)
+                .iter()
+                .try_for_each(|line| terminal.line(line))?;
+        }
     }
     Ok(code)
 }

@@ -60,6 +60,8 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     let planned = args.share().map_or(plan.runs(), |shard| shard.runs(plan.runs()));
     let code = match args.share() {
         Some(shard) => conclude_shard(&finished, shard, format, terminal)?,
+        // An answer of no runs would be an empty table.
+        None if made == 0 && planned > 0 && format == Format::Human => 5,
         None => {
             let judged = conclude(&finished, args.ending, format, terminal)?;
             #[cfg(feature = "charts")]
@@ -78,7 +80,8 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     if made < planned {
         let share = args.share().map(|shard| format!(" {}", shard.flag())).unwrap_or_default();
         let dir = super::quoted(&folder.dir().to_string_lossy());
-        terminal.warn(&format!("interrupted after {made} of {planned} runs, which are stored"));
+        let stored = if made > 0 { ", which are stored" } else { "" };
+        terminal.warn(&format!("interrupted after {made} of {planned} runs{stored}"));
         terminal.next(&format!("synod sweep --resume {dir}{share}"));
     }
     Ok(code)

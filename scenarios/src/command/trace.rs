@@ -2,27 +2,18 @@
 
 use std::path::Path;
 
-use serde_json::{Value as Json, json};
-use sim_core::id::NodeId;
-use sim_core::outcome::Outcome;
-use sim_core::time::{Duration, Time};
-use sim_core::trace::{Step, Trace};
-
-use crate::cli::{Export, Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
+use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::error::Error;
-use crate::export::history::{Form, history};
-use crate::export::past::causal_past;
 use crate::export::record::{self as page, Page};
-use crate::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
 use crate::point::Point;
-use crate::reproduce::{traced, uncaught};
+use crate::reproduce::{TracedRun, uncaught};
 use crate::rerun::{self, Recorded};
 use crate::results;
 use crate::run_file::{RunFile, text_of};
 use crate::scenario::Scenario;
-use crate::terminal::{Terminal, painted};
+use crate::terminal::Terminal;
 
-use super::outcome::verdict_mark;
+use super::shown::{Shown, check_nodes, write};
 
 /// Makes one run, and writes a line per step or keeps it in a file.
 ///
@@ -41,19 +32,19 @@ pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Resul
     if let Some(file) = &args.record {
         return record(&scenario, &point, seed, file.as_deref(), terminal);
     }
-    let (outcome, trace) = traced(&point, seed)?;
-    check_nodes(&args.view, &point, &trace)?;
+    check_nodes(&args.view, &point)?;
+    let run = TracedRun::of(&point, seed)?;
+    let shown = Shown { scenario: &scenario, point: &point, run: &run };
     if let Some(path) = &args.save {
-        let text = text_of(&scenario, &point, seed)?;
-        let file = RunFile::of(&scenario, &point, text, &outcome, &trace);
-        return save(&file, path, terminal);
+        return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, terminal);
     }
     if format == Format::Human && !(args.all || args.view.is_wanted() || terminal.is_verbose()) {
-        let (screen, window) = super::screen::story::screen(&point, &outcome, &trace.steps);
+        let (trace, count) = run.excerpt(&point)?;
+        let (screen, window) =
+            super::screen::story::screen(&point, &run.outcome, &trace.steps, count);
         screen.print(terminal)?;
         return terminal.exact(&format!("next     {again} {window}")).map(|()| 0);
     }
-    let shown = Shown { name: &scenario.name, point: &point, outcome: &outcome, trace: &trace };
     shown.show(&args.view, format, terminal)
 }
 
@@ -115,7 +106,7 @@ fn record(
         stamps: &crate::output::caveat::stamps(point),
         outcome: &outcome,
     };
-    write(&page::record(&page, &sections), file, terminal)
+    write(&page::record(&page, &sections), file, terminal).map(|()| 0)
 }
 
 /// Keeps a run in a file, and says how large it is.
@@ -144,179 +135,4 @@ pub(super) fn check(view: &ViewArgs, format: Format) -> Result<(), Error> {
         return Err(Error::Usage { message, next: format!("--from {to} --to {from}") });
     }
     Ok(())
-}
-
-/// Refuses nodes that the run does not have. Clients on the network are nodes too, with the numbers
-/// after those of the cluster.
-pub(super) fn check_nodes(view: &ViewArgs, point: &Point, trace: &Trace) -> Result<(), Error> {
-    let nodes = point.simulation.setup().nodes;
-    let is_there =
-        |node: NodeId| node.0 < nodes || trace.steps.iter().any(|step| step.node == Some(node));
-    match view.node.iter().find(|node| !is_there(**node)) {
-        Some(node) => {
-            let message = format!("there is no node {node}: the scenario has {nodes} nodes");
-            Err(Error::Usage { message, next: format!("--node n{}", nodes - 1) })
-        }
-        None => Ok(()),
-    }
-}
-
-/// A run that is shown.
-pub(super) struct Shown<'a> {
-    /// The name of its scenario.
-    pub(super) name: &'a str,
-    /// Its point.
-    pub(super) point: &'a Point,
-    /// What it showed.
-    pub(super) outcome: &'a Outcome,
-    /// Everything that happened in it.
-    pub(super) trace: &'a Trace,
-}
-
-impl Shown<'_> {
-    /// Writes a line per step, or what the arguments ask for.
-    ///
-    /// # Errors
-    /// When the event asked for is none of the run, or when stdout or the file takes nothing.
-    pub(super) fn show(
-        &self,
-        args: &ViewArgs,
-        format: Format,
-        terminal: &mut Terminal,
-    ) -> Result<u8, Error> {
-        let steps = &self.trace.steps;
-        let past = args.cause.map(|event| causal_past(steps, event));
-        if let (Some(event), Some(past)) = (args.cause, &past)
-            && past.is_empty()
-        {
-            let last = steps.last().map_or(0, |step| step.event);
-            let message = format!("the trace has no event {event}; the last one is {last}");
-            return Err(Error::Usage { message, next: format!("--cause {last}") });
-        }
-        let view = TraceSelection::new(steps, |place, step| {
-            wanted(step, args) && past.as_ref().is_none_or(|past| past.contains(&place))
-        });
-        match (args.export, format) {
-            (Some(export), _) => {
-                let text = exported(&view, export, self.trace, &self.stamp())?;
-                write(&text, args.out.as_deref(), terminal)
-            }
-            (None, Format::Json) => {
-                terminal.document(&self.document(&view))?;
-                Ok(0)
-            }
-            (None, _) => self.lines(&view, terminal),
-        }
-    }
-
-    /// Of which run it is, and what is wrong with that; whatever leaves says so.
-    pub(super) fn stamp(&self) -> Json {
-        json!({
-            "scenario": self.name,
-            "protocol": self.point.entry.name,
-            "seed": self.outcome.seed,
-            "seed_text": self.outcome.seed.to_string(),
-            "verdict": self.outcome.verdict.word(),
-            "mutant": self.point.simulation.setup().mutant,
-            "unsafe_and_allowed": self.point.allowed,
-        })
-    }
-
-    fn document(&self, view: &TraceSelection<'_>) -> Json {
-        let steps: Vec<_> = view.shown().map(ndjson::object).collect();
-        json!({
-            "schema": "synod.trace/1",
-            "scenario": self.name,
-            "protocol": self.point.entry.name,
-            "seed": self.outcome.seed,
-            "seed_text": self.outcome.seed.to_string(),
-            "verdict": self.outcome.verdict.word(),
-            "reason": self.outcome.reason,
-            "trace_hash": format!("{:016x}", self.outcome.fingerprint),
-            "steps": steps,
-        })
-    }
-
-    fn lines(&self, view: &TraceSelection<'_>, terminal: &mut Terminal) -> Result<u8, Error> {
-        let outcome = self.outcome;
-        terminal.line(&format!(
-            "{}  {}  seed {}  {}",
-            crate::diagnostic::clean(self.name),
-            self.point.entry.name,
-            outcome.seed,
-            verdict(outcome)
-        ))?;
-        crate::output::caveat::stamps(self.point)
-            .iter()
-            .try_for_each(|stamp| terminal.line(stamp))?;
-        for line in text::lines(view) {
-            terminal.line(&line)?;
-            if terminal.is_closed() {
-                return Ok(0);
-            }
-        }
-        terminal.line(&format!("ended at {} s: {}", outcome.ended, verdict(outcome)))?;
-        Ok(0)
-    }
-}
-
-/// What is shown, in the format of another tool, with a line on the run where the format has room
-/// for one.
-fn exported(
-    view: &TraceSelection<'_>,
-    export: Export,
-    trace: &Trace,
-    run: &Json,
-) -> Result<String, Error> {
-    Ok(match export {
-        Export::Text => {
-            let lines: String = text::lines(view).map(|line| line + "\n").collect();
-            format!("# {run}\n{lines}")
-        }
-        Export::Ndjson => format!("{}\n{}", json!({ "run": run }), ndjson::ndjson(view)),
-        Export::Mermaid => format!("%% {run}\n{}", mermaid::mermaid(view)?),
-        Export::Schedule => format!("# {run}\n{}", schedule::schedule(trace)),
-        Export::Edn | Export::Elle | Export::History => {
-            let form = match export {
-                Export::Edn => Form::Knossos,
-                Export::Elle => Form::Elle,
-                _ => Form::Json,
-            };
-            history(view.steps, form).ok_or_else(|| Error::Usage {
-                message: "clients of this protocol read and write no keys".into(),
-                next: "--export ndjson, or a protocol that solves kv or register".into(),
-            })?
-        }
-        // Its parser takes every line for an event.
-        Export::Shiviz => shiviz::shiviz(view),
-        Export::Perfetto => perfetto::text(view, run),
-    })
-}
-
-fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<u8, Error> {
-    match out {
-        Some(path) => {
-            crate::text_file::write(path, text)?;
-            if path.is_file() {
-                terminal.note(&format!("wrote    {}", path.display()));
-            }
-        }
-        None => text.lines().try_for_each(|line| terminal.exact(line))?,
-    }
-    Ok(0)
-}
-
-fn verdict(outcome: &Outcome) -> String {
-    let mark = painted(verdict_mark(outcome.verdict));
-    let reason = crate::diagnostic::clean(&outcome.reason);
-    let colon = if reason.is_empty() { "" } else { ": " };
-    format!("{mark} {}{colon}{reason}", outcome.verdict)
-}
-
-fn wanted(step: &Step, args: &ViewArgs) -> bool {
-    let time = |span: Duration| Time::ZERO + span;
-    args.from.is_none_or(|from| step.at >= time(from))
-        && args.to.is_none_or(|to| step.at <= time(to))
-        && (args.node.is_empty() || step.node.is_some_and(|node| args.node.contains(&node)))
-        && (args.kind.is_empty() || args.kind.contains(&step.kind))
 }

@@ -1,8 +1,11 @@
-//! Reproduces one run: its trace, and the command that shows it.
+//! Reproduces one run: its steps, and the command that shows it.
+
+use std::ops::ControlFlow;
 
 use sim_core::outcome::Outcome;
-use sim_core::trace::Trace;
+use sim_core::trace::{Link, Step, StepSink, Struck, Trace};
 
+use super::excerpt::Excerpt;
 use crate::derived::Timing;
 use crate::error::Error;
 use crate::guard::shielded;
@@ -42,9 +45,118 @@ pub(crate) fn trace_command(
     words.join(" ")
 }
 
-/// Makes a run of a point, and keeps everything that happens.
+/// The most bytes of steps that are held in memory for a format that connects them.
+const MOST_BYTES: usize = 1 << 30;
+
+/// A run whose steps can be read any number of times. Each time it is simulated again.
+pub(crate) struct TracedRun {
+    pub(crate) outcome: Outcome,
+    /// All of a run that cannot be repeated, or only slowly.
+    whole: Option<Trace>,
+}
+
+/// A sink of two functions.
+struct Reader<R, T> {
+    reads: R,
+    take: T,
+    /// `None` if they are not wanted.
+    links: Option<Vec<Link>>,
+    is_done: bool,
+}
+
+impl<R: Fn(&Step) -> bool, T: FnMut(Step) -> ControlFlow<()>> StepSink for Reader<R, T> {
+    fn reads(&mut self, step: &Step) -> bool {
+        !self.is_done && (self.reads)(step)
+    }
+
+    fn step(&mut self, step: Step) {
+        self.is_done = self.is_done || (self.take)(step).is_break();
+    }
+
+    fn link(&mut self, link: Link) {
+        self.links.iter_mut().for_each(|links| links.push(link));
+    }
+
+    fn is_done(&self) -> bool {
+        self.is_done
+    }
+}
+
+impl TracedRun {
+    pub(crate) fn of(point: &Point, seed: u64) -> Result<Self, Error> {
+        let simulation = point.simulation.as_ref();
+        if simulation.is_repeatable() && simulation.slowness() == 1 {
+            return Ok(Self { outcome: uncaught(seed, || simulation.run(seed))?, whole: None });
+        }
+        let (outcome, trace) = uncaught(seed, || simulation.trace(seed))?;
+        Ok(Self { outcome, whole: Some(trace) })
+    }
+
+    /// Hands the steps to a sink. Returns the faults that were injected.
+    pub(crate) fn stream(
+        &self,
+        point: &Point,
+        sink: &mut dyn StepSink,
+    ) -> Result<Vec<Struck>, Error> {
+        let seed = self.outcome.seed;
+        match &self.whole {
+            Some(trace) => Ok(trace.clone().replay(sink)),
+            None => uncaught(seed, || point.simulation.stream(seed, sink).1),
+        }
+    }
+
+    /// Hands the steps to `take` until it breaks, with a description where `reads` wants one.
+    pub(crate) fn each_step(
+        &self,
+        point: &Point,
+        reads: impl Fn(&Step) -> bool,
+        take: impl FnMut(Step) -> ControlFlow<()>,
+    ) -> Result<Vec<Struck>, Error> {
+        self.stream(point, &mut Reader { reads, take, links: None, is_done: false })
+    }
+
+    /// All steps and links, with a description where `reads` wants one.
+    pub(crate) fn collect(
+        &self,
+        point: &Point,
+        reads: impl Fn(&Step) -> bool,
+    ) -> Result<Trace, Error> {
+        let (mut steps, mut bytes) = (Vec::new(), 0);
+        let take = |step: Step| {
+            bytes += size_of::<Step>() + step.what.len();
+            steps.push(step);
+            if bytes > MOST_BYTES { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+        let mut reader = Reader { reads, take, links: Some(Vec::new()), is_done: false };
+        let schedule = self.stream(point, &mut reader)?;
+        let Reader { links, is_done, .. } = reader;
+        if let Some(last) = steps.last().filter(|_| is_done) {
+            let (limit, at) = (MOST_BYTES >> 30, last.at);
+            return Err(Error::Usage {
+                message: format!(
+                    "this needs the steps in memory, and they pass the limit of {limit} GB at {at} s"
+                ),
+                next: "the same with an earlier --to, or --export ndjson, which has no limit"
+                    .into(),
+            });
+        }
+        Ok(Trace { steps, links: links.unwrap_or_default(), schedule })
+    }
+
+    /// The steps that explain the run, without links, and the number of all steps.
+    pub(crate) fn excerpt(&self, point: &Point) -> Result<(Trace, usize), Error> {
+        let mut excerpt = Excerpt::of(&self.outcome);
+        let schedule = self.stream(point, &mut excerpt)?;
+        let (steps, count) = excerpt.finish();
+        Ok((Trace { steps, links: Vec::new(), schedule }, count))
+    }
+}
+
+/// Makes a run of a point, and keeps the steps that explain it.
 pub(crate) fn traced(point: &Point, seed: u64) -> Result<(Outcome, Trace), Error> {
-    uncaught(seed, || point.simulation.trace(seed))
+    let run = TracedRun::of(point, seed)?;
+    let (trace, _) = run.excerpt(point)?;
+    Ok((run.outcome, trace))
 }
 
 /// Makes a run; a panic of its protocol is a verdict, and any other is an error.

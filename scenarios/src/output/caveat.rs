@@ -9,13 +9,20 @@ use crate::point::Point;
 use crate::question::plain_words;
 use crate::terminal::painted;
 
+/// The name of a scenario before what is said of it, if it has one.
+fn prefix(scenario: &str) -> String {
+    if scenario.is_empty() { String::new() } else { format!("{scenario}: ") }
+}
+
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::UnsafeSetting { scenario, setting } => {
-                write!(f, "{scenario}: unsafe, allowed by allow_unsafe: {setting}")
+                write!(f, "{}unsafe, allowed by allow_unsafe: {setting}", prefix(scenario))
             }
-            Self::PlantedBug { scenario, bug } => write!(f, "{scenario}: planted bug: {bug}"),
+            Self::PlantedBug { scenario, bug } => {
+                write!(f, "{}planted bug: {bug}", prefix(scenario))
+            }
             Self::NotGuaranteed { property, violated, runs } => {
                 write!(f, "{property} is not guaranteed, violated in {violated} of {runs} runs.")
             }

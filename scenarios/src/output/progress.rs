@@ -1,10 +1,14 @@
 //! Progress of a sweep: a bar on a terminal, a few lines in a log.
 
 use std::fmt::Write;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use sim_core::outcome::Verdict;
 
+use super::estimate::{Estimator, Moment, resident_bytes};
+use crate::plan::Plan;
 use crate::stopwatch::Stopwatch;
 use crate::terminal::Terminal;
 
@@ -17,10 +21,21 @@ const LONG_S: f64 = 10.0;
 /// Runs between two counts beside the bar: nobody reads faster.
 const RUNS_PER_MESSAGE: u64 = 32;
 
+/// Steps of the bar for each run, so that it moves within a long one.
+const STEPS: u64 = 1_000;
+
+/// The runs that were made, and those that an earlier sweep had made.
+#[derive(Default)]
+struct Counts {
+    made: AtomicU64,
+    kept: AtomicU64,
+}
+
 /// How far a sweep has come.
 pub struct Progress<'a> {
     terminal: &'a Terminal,
     bar: ProgressBar,
+    counts: Arc<Counts>,
     on_terminal: bool,
     watch: Stopwatch,
     total: u64,
@@ -32,20 +47,43 @@ pub struct Progress<'a> {
     told_at: (f64, u64),
 }
 
+impl Counts {
+    fn all(&self) -> u64 {
+        self.made.load(Ordering::Relaxed) + self.kept.load(Ordering::Relaxed)
+    }
+}
+
+/// Runs in a second, or the seconds of a long run.
+fn pace(rate: f64) -> String {
+    if rate > 0.0 && rate < 1.0 {
+        format!("{:.0} s/run", 1.0 / rate)
+    } else {
+        format!("{rate:.0} run/s")
+    }
+}
+
 impl<'a> Progress<'a> {
     /// The progress of a sweep of `total` runs.
     pub fn new(total: u64, terminal: &'a Terminal) -> Self {
         let bar = if terminal.is_quiet() {
             ProgressBar::hidden()
         } else {
-            ProgressBar::with_draw_target(Some(total), ProgressDrawTarget::stderr())
+            ProgressBar::with_draw_target(
+                Some(total.saturating_mul(STEPS)),
+                ProgressDrawTarget::stderr(),
+            )
         };
-        let template = "  {human_pos}/{human_len} ▕{bar:20}▏ {percent} %  {msg}  {rate}  ETA {eta}";
+        let template = "  {runs} ▕{bar:20}▏ {percent} %  {msg}  {rate}  ETA {eta}";
+        let counts = Arc::new(Counts::default());
+        let shown = Arc::clone(&counts);
         let style = ProgressStyle::with_template(&terminal.fit(template))
             .expect("a good template")
+            .with_key("runs", move |_: &ProgressState, text: &mut dyn Write| {
+                let _ = write!(text, "{}/{}", HumanCount(shown.all()), HumanCount(total));
+            })
             .with_key("rate", |state: &ProgressState, text: &mut dyn Write| {
                 // A bar that cannot be drawn is no reason to stop.
-                let _ = write!(text, "{:.0} run/s", state.per_sec());
+                let _ = write!(text, "{}", pace(state.per_sec() / STEPS as f64));
             });
         let blocks = if terminal.is_plain() { "#> " } else { "█▉▊▋▌▍▎▏ " };
         bar.set_style(style.progress_chars(blocks));
@@ -55,6 +93,7 @@ impl<'a> Progress<'a> {
         Self {
             terminal,
             bar,
+            counts,
             on_terminal,
             watch,
             total,
@@ -69,14 +108,38 @@ impl<'a> Progress<'a> {
 
     /// What any thread calls that has made a run.
     pub fn ticker(&self) -> impl Fn() + Sync + use<> {
-        let bar = self.bar.clone();
-        move || bar.inc(1)
+        let counts = Arc::clone(&self.counts);
+        move || _ = counts.made.fetch_add(1, Ordering::Relaxed)
+    }
+
+    /// What is told of the runs under way. It moves the bar, and gives the estimate of an expensive sweep.
+    pub(crate) fn status(&self, plan: &'a Plan, jobs: usize) -> impl Fn(&[f64]) + Sync + use<'a> {
+        let (bar, counts) = (self.bar.clone(), Arc::clone(&self.counts));
+        let Self { terminal, watch, total, on_terminal, .. } = *self;
+        let estimator = Mutex::new(Estimator::new(plan, jobs));
+        move |shares| {
+            let running: f64 = shares.iter().sum();
+            bar.set_position(counts.all().saturating_mul(STEPS) + (running * STEPS as f64) as u64);
+            let moment = Moment {
+                seconds: watch.seconds(),
+                made: counts.made.load(Ordering::Relaxed),
+                planned: total - counts.kept.load(Ordering::Relaxed),
+                running,
+                furthest: shares.iter().copied().fold(0.0, f64::max),
+                bytes: resident_bytes(),
+            };
+            match estimator.lock().unwrap_or_else(PoisonError::into_inner).line(&moment) {
+                Some(line) if on_terminal => bar.println(terminal.fit(&line)),
+                Some(line) => terminal.note(&line),
+                None => {}
+            }
+        }
     }
 
     /// The run that is taken next was made by an earlier sweep.
     pub fn kept(&mut self) {
         self.kept += 1;
-        self.bar.inc(1);
+        self.counts.kept.fetch_add(1, Ordering::Relaxed);
     }
 
     /// A run was taken, in order. `failure` says what a failed run showed.
@@ -138,7 +201,7 @@ impl<'a> Progress<'a> {
             made => {
                 let rate = made as f64 / now;
                 let left = (self.total - self.taken) as f64 / rate;
-                format!("{rate:.0} run/s  ETA {left:.0} s")
+                format!("{}  ETA {left:.0} s", pace(rate))
             }
         };
         self.terminal.note(&format!(

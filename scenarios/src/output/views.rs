@@ -9,7 +9,6 @@ use reports::row::{Point as Row, Runs};
 use crate::error::Error;
 use crate::export::space_time::{MOST_STEPS, Run};
 use crate::findings::estimate::median_run;
-use crate::guard::guarded;
 use crate::label::Labels;
 use crate::numbers::amount;
 use crate::plan::Plan;
@@ -17,7 +16,7 @@ use crate::point::Point;
 use crate::question::{asked, label};
 use crate::run_file::{RunFile, one_point};
 
-use crate::reproduce::traced;
+use crate::reproduce::TracedRun;
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
 const FEW_STEPS: usize = 100_000;
@@ -157,10 +156,9 @@ fn view(
 ) -> Result<Option<View>, Error> {
     // A plain run takes a fraction of the time and the memory of a trace.
     let simulation = point.simulation.as_ref();
-    if !simulation.is_repeatable() || guarded(simulation, seed).events > MOST_EVENTS {
-        return Ok(None);
-    }
-    let (outcome, trace) = traced(point, seed)?;
+    let run = simulation.is_repeatable().then(|| TracedRun::of(point, seed)).transpose()?;
+    let Some(run) = run.filter(|run| run.outcome.events <= MOST_EVENTS) else { return Ok(None) };
+    let ((trace, _), outcome) = (run.excerpt(point)?, run.outcome);
     let document = Run { point, outcome: &outcome, trace: &trace }.document(most);
     Ok(Some(View { name: format!("{name}, {}", outcome.verdict), note, document }))
 }

@@ -11,6 +11,7 @@
 //! tells them; those of format 1 are of words, and are not compared.
 
 mod bytes;
+mod chain;
 #[cfg(test)]
 mod tests;
 
@@ -20,12 +21,12 @@ use std::io::Read as _;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use sim_core::digest::Digest;
 use sim_core::id::NodeId;
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
-use sim_core::trace::{EventKind, Step, Trace};
+use sim_core::trace::{EventKind, Trace};
 
+pub(crate) use self::chain::Chain;
 use crate::error::Error;
 use crate::moved;
 use crate::point::Point;
@@ -152,7 +153,20 @@ impl RunFile {
         outcome: &Outcome,
         trace: &Trace,
     ) -> Self {
-        let (chain, digest) = chain(trace);
+        let mut chain = Chain::default();
+        trace.clone().replay(&mut chain);
+        Self::of_chain(scenario, point, text, outcome, chain)
+    }
+
+    /// The same of the steps as they were streamed.
+    pub(crate) fn of_chain(
+        scenario: &Scenario,
+        point: &Point,
+        text: String,
+        outcome: &Outcome,
+        chain: Chain,
+    ) -> Self {
+        let (chain, digest) = chain.finish();
         let violations = outcome.breaches.iter().map(|breach| StoredViolation {
             property: breach.property.to_owned(),
             class: class_word(breach.class).to_owned(),
@@ -342,30 +356,6 @@ pub fn one_point(text: &str) -> Result<(Scenario, Point), String> {
         (Some(point), 0) => Ok((scenario, point)),
         _ => Err("its scenario must have exactly one point".to_owned()),
     }
-}
-
-/// The chain of a run, and the digest after its last event.
-fn chain(trace: &Trace) -> (Vec<Link>, u64) {
-    let mut digest = Digest::default();
-    let mut steps = trace.steps.iter().peekable();
-    let mut link = |(event, link): (usize, &sim_core::trace::Link)| {
-        digest.word(link.fingerprint);
-        while let Some(step) = steps.next_if(|step| step.event <= event as u64) {
-            fold(&mut digest, step);
-        }
-        Link { at: link.at, kind: link.kind, node: link.node, stub: digest.value() as u16 }
-    };
-    let chain = trace.links.iter().enumerate().map(&mut link).collect();
-    (chain, digest.value())
-}
-
-fn fold(digest: &mut Digest, step: &Step) {
-    let node = |node: Option<NodeId>| node.map_or(0, |node| u64::from(node.0) + 1);
-    digest.pair(step.cause, node(step.node) << 8 | step.kind as u64);
-    if let Some(ends) = step.ends {
-        digest.pair(node(Some(ends.from)) << 32 | node(Some(ends.to)), ends.sent);
-    }
-    digest.word(step.value);
 }
 
 /// The promises that were broken, but for the words of their witnesses.

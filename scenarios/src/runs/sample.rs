@@ -168,10 +168,13 @@ impl<'a> Sample<'a> {
         }
         let runs: Vec<_> = runs.into_values().collect();
         let pool = crate::pool::pool(jobs)?;
-        let differs = |stored: &&Stored| {
-            (!stopped.load(Ordering::Relaxed)).then(|| self.differs(stored)).flatten()
-        };
-        let message = pool.install(|| runs.par_iter().find_map_first(differs));
+        let message = super::watch::watched((1, stopped), &|_| {}, |probes| {
+            let differs = |stored: &&Stored| match stopped.load(Ordering::Relaxed) {
+                true => None,
+                false => probes[0].watch(|| self.differs(stored)).flatten(),
+            };
+            pool.install(|| runs.par_iter().find_map_first(differs))
+        });
         if stopped.load(Ordering::Relaxed) {
             let message = "interrupted before anything was run; nothing was changed".to_owned();
             return Err(Error::Incomplete { message, next: "the same command".into() });

@@ -10,6 +10,7 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use sim_core::outcome::Outcome;
+use sim_core::progress::Probe;
 
 use crate::codec;
 use crate::error::Error;
@@ -19,6 +20,7 @@ pub use crate::renamed::sweep::*;
 use crate::run_log::Kept;
 use crate::shard::Shard;
 
+pub(crate) use super::watch::Status;
 pub(crate) use blocks::sweep_with;
 
 /// One run, made just now or before.
@@ -82,6 +84,16 @@ pub fn sweep(
     kept: &mut Kept,
     take: Take<'_>,
 ) -> Result<u64, Error> {
+    sweep_showing((work, &|_| {}), places, kept, take)
+}
+
+/// The same, with a status that is told of the runs under way.
+pub(crate) fn sweep_showing(
+    work: (&Work<'_>, Status<'_>),
+    places: Range<u64>,
+    kept: &mut Kept,
+    take: Take<'_>,
+) -> Result<u64, Error> {
     let mut owned = |block: Vec<&mut Option<RunResult>>, kept: &Kept| {
         take(block.into_iter().filter_map(Option::take).collect(), kept)
     };
@@ -105,14 +117,14 @@ pub fn run_in_memory(
 }
 
 /// Makes the run at a place of the shard, unless the work was stopped.
-fn one(work: &Work<'_>, place: u64, worker: usize) -> Option<RunResult> {
+fn one(work: &Work<'_>, place: u64, (worker, probe): (usize, &Probe)) -> Option<RunResult> {
     if work.stopped.load(Ordering::Relaxed) {
         return None;
     }
     let run = work.shard.run(place);
     let (point, seed) = work.plan.locate(run);
     let simulation = work.plan.points[point].simulation.as_ref();
-    let (outcome, wall_ms) = work.plan.verify.timed(simulation, seed);
+    let (outcome, wall_ms) = work.plan.verify.timed(simulation, seed, probe)?;
     let origin = Origin::Fresh { wall_ms, worker };
     (work.made)();
     let word = codec::encode(&outcome, simulation.setup());
@@ -248,7 +260,8 @@ mod tests {
             before_the_end.clone_from(&dropped.lock().expect("a lock"));
             Ok(())
         };
-        sweep_with(&work, 0..2_000, &mut Kept::default(), &prepare, &mut take).expect("a sweep");
+        sweep_with((&work, &|_| {}), 0..2_000, &mut Kept::default(), &prepare, &mut take)
+            .expect("a sweep");
         assert!(!before_the_end.is_empty() && !before_the_end.contains(&false));
         assert_eq!(dropped.lock().expect("a lock").len(), 2_000);
     }

@@ -7,6 +7,7 @@
 use std::str::FromStr;
 
 use sim_core::outcome::{Outcome, Verdict};
+use sim_core::progress::Probe;
 use sim_core::rng::Ratio;
 use sim_core::simulation::Simulation;
 
@@ -45,31 +46,36 @@ impl Verify {
     /// One run, whatever happens in it, made again if that is wanted. Runs that differ are one whose
     /// verdict is that.
     pub fn guarded(self, simulation: &dyn Simulation, seed: u64) -> Outcome {
-        self.timed(simulation, seed).0
+        self.timed(simulation, seed, &Probe::default()).expect("nobody else has the probe").0
     }
 
     /// The same, with the milliseconds of the run and its repeats. Each has a watch of its own, since a thread
-    /// makes other runs while it waits for the repeats.
-    pub(crate) fn timed(self, simulation: &dyn Simulation, seed: u64) -> (Outcome, f64) {
+    /// makes other runs while it waits for the repeats. `None` if the probe cancelled them.
+    pub(crate) fn timed(
+        self,
+        simulation: &dyn Simulation,
+        seed: u64,
+        probe: &Probe,
+    ) -> Option<(Outcome, f64)> {
         let once = || {
             let watch = Stopwatch::start();
-            (guarded(simulation, seed), watch.millis())
+            Some((probe.watch(|| guarded(simulation, seed))?, watch.millis()))
         };
         // Both on one thread, so that what the first leaves in that thread shows in the second.
         let twice = || {
             let watch = Stopwatch::start();
-            let repeats = [(); 2].map(|()| {
+            let repeat = |()| {
                 shielded(|| simulation.run_with_contents(seed))
                     .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
-            });
-            (repeats, watch.millis())
+            };
+            Some((probe.sibling().watch(|| [(); 2].map(repeat))?, watch.millis()))
         };
         let is_known = simulation.is_repeatable() && !self.0.is_never() && self.0.takes(seed);
-        let ((mut outcome, mut millis), again) =
-            if is_known { both(once, || Some(twice())) } else { (once(), None) };
+        let (first, again) = if is_known { both(once, || Some(twice())) } else { (once(), None) };
+        let (mut outcome, mut millis) = first?;
         let is_wanted = simulation.is_repeatable() && self.wants(&outcome);
-        if let Some((repeats, took)) = again.or_else(|| is_wanted.then(twice)) {
-            let [(one, said), (other, said_again)] = repeats;
+        if let Some(repeats) = again.or_else(|| is_wanted.then(twice)) {
+            let ([(one, said), (other, said_again)], took) = repeats?;
             millis += took;
             let other = if one == outcome { other } else { one };
             if other != outcome || said != said_again {
@@ -77,7 +83,7 @@ impl Verify {
                 outcome.verdict = Verdict::Nondeterministic;
             }
         }
-        (outcome, millis)
+        Some((outcome, millis))
     }
 }
 

@@ -23,6 +23,7 @@ use crate::values::digest::Digest;
 use crate::values::edition::Edition;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
+use crate::values::packed::PackedVec;
 use crate::values::rng::{ChaCha, Stream, Streams};
 use crate::values::time::{DurationRange, Time};
 
@@ -34,7 +35,7 @@ struct Requests<Pr: Problem> {
     contents: ChaCha,
     /// What the scenario has it request; `None` for a drawn request.
     given: VecDeque<Option<Pr::Request>>,
-    made: Vec<Pr::Request>,
+    made: PackedVec<Pr::Request>,
 }
 
 impl<Pr: Problem> Clients<Pr> {
@@ -211,7 +212,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             client: Pr::client(load, cluster, ClientId(client)),
             contents: streams.chacha(Stream::Application, u64::from(client)),
             given: given.next().into_iter().flatten().collect(),
-            made: Vec::new(),
+            made: PackedVec::new(),
         });
         let mut application = match promise {
             Some(promise) => {
@@ -388,7 +389,8 @@ fn at_rest(end: &End) -> End {
 impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn ask(&mut self, client: ClientId) {
         let Requests { client, contents, given, made } = &mut self.clients.0[client.0 as usize];
-        made.push(given.pop_front().flatten().unwrap_or_else(|| client.next(contents)));
+        let request = given.pop_front().flatten().unwrap_or_else(|| client.next(contents));
+        made.push_with(request, Pr::REQUEST_PACKING);
     }
 
     fn indicate(&mut self, moment: Moment, slot: u32, corrupt: bool, findings: &mut Vec<Finding>) {
@@ -509,7 +511,11 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     }
 
     fn prepare_last(&mut self) -> u32 {
-        let made = &mut self.clients.0.iter().flat_map(|requests| &requests.made);
+        let made = &mut self
+            .clients
+            .0
+            .iter()
+            .flat_map(|Requests { made, .. }| (0..made.len()).map(|at| &made[at]));
         let last: VecDeque<_> = Pr::last_requests(made).into();
         let count = last.len() as u32;
         (self.last, self.are_tested) = (Some(last), false);
@@ -519,7 +525,7 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     fn ask_last(&mut self, client: ClientId) {
         let next = self.last.as_mut().and_then(VecDeque::pop_front).flatten();
         let Requests { client, contents, made, .. } = &mut self.clients.0[client.0 as usize];
-        made.push(next.unwrap_or_else(|| client.next(contents)));
+        made.push_with(next.unwrap_or_else(|| client.next(contents)), Pr::REQUEST_PACKING);
     }
 
     fn shown(&self, closing: &Closing<'_>) -> Vec<Shown> {

@@ -264,6 +264,8 @@ pub(crate) trait ErasedMessages {
     /// [`Message::forge`]: crate::interface::message::Message::forge
     fn forge(&mut self, message: MessageId, lie: Lie, forger: &mut Forger<'_>)
     -> Option<MessageId>;
+    /// The most messages that were stored at one time.
+    fn most_stored(&self) -> usize;
     fn bytes(&self, message: MessageId) -> u32;
     fn signatures(&self, message: MessageId) -> u32;
     fn verified_before(&self, message: MessageId) -> u32;

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use crate::values::id::{NodeId, NodeSet};
+use crate::values::packed::Packing;
 use crate::values::rng::{Draw, Stream, Streams};
 use crate::values::signature::{Signature, Signer};
 
@@ -246,6 +247,9 @@ pub trait Record: Clone + Debug + Hash + Send + 'static {
     /// The names of the kinds of record, in the order of [`Record::kind`]; the latency of a disk
     /// may depend on them.
     const KINDS: &'static [&'static str];
+
+    /// How old records are compressed, which saves memory in long runs; by default they are not.
+    const PACKING: Option<Packing<Self>> = None;
 
     /// Returns the kind of the record, as an index into [`Record::KINDS`].
     fn kind(&self) -> usize;

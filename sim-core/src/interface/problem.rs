@@ -21,6 +21,7 @@ use crate::checking::report::Section;
 use crate::interface::workload::{GivenOperation, Workload};
 use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
+use crate::values::packed::Packing;
 use crate::values::rng::{ChaCha, Key};
 use crate::values::time::DurationRange;
 
@@ -73,6 +74,8 @@ pub trait Problem: Sized + Send + 'static {
     ) -> Vec<Given<Self::Request>> {
         operations.iter().map(|(_, operation)| Self::given(operation)).collect()
     }
+    /// How old requests are compressed, which saves memory in long runs; by default they are not.
+    const REQUEST_PACKING: Option<Packing<Self::Request>> = None;
     /// Whether given operations can have a consistency level.
     const HAS_LEVELS: bool = false;
 

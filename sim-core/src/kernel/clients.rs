@@ -6,6 +6,7 @@ pub(crate) use measuring::{Measured, Served};
 
 use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload, nearest};
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
+use crate::values::packed::{Pack, PackedVec, Packer, Unpacker};
 use crate::values::rng::{ChaCha, Random as _, Stream, Streams};
 use crate::values::time::{Duration, DurationRange, Time};
 
@@ -19,6 +20,7 @@ enum Stage {
     Abandoned,
 }
 
+#[derive(Clone, Copy)]
 struct Operation {
     /// When the client meant to ask; latency counts from here.
     started: Time,
@@ -42,11 +44,30 @@ impl Operation {
     }
 }
 
+impl Pack for Operation {
+    fn pack(&self, out: &mut Packer) {
+        self.started.pack(out);
+        out.put(self.stage as u64);
+        ((self.attempts, self.node), (self.forwards, self.refusals)).pack(out);
+        self.ended.map(|ended| ended.since(self.started)).pack(out);
+    }
+
+    fn unpack(from: &mut Unpacker) -> Self {
+        let started: Time = from.value();
+        let stages = [Stage::Waiting, Stage::Done, Stage::Refused, Stage::Abandoned];
+        let stage = stages[from.take() as usize];
+        let ((attempts, node), (forwards, refusals)) = from.value();
+        let ended = from.value::<Option<Duration>>().map(|waited| started + waited);
+        Self { started, stage, attempts, node, forwards, refusals, ended }
+    }
+}
+
+#[derive(Clone)]
 struct Caller {
     arrivals: ChaCha,
     /// When it makes the operations that the scenario gives, and which node it asks first.
     given: Vec<(Time, Option<NodeId>)>,
-    operations: Vec<Operation>,
+    operations: PackedVec<Operation>,
     /// How many of the first of them were answered, or given up before the last answer.
     over: usize,
     /// How many of them wait for an answer.
@@ -65,6 +86,7 @@ pub(crate) struct Settled {
 }
 
 /// All clients of one run.
+#[derive(Clone)]
 pub(crate) struct Clients {
     /// Without the given operations, which the callers have.
     workload: Workload,
@@ -133,7 +155,7 @@ impl Clients {
             given: (given.next().into_iter().flatten())
                 .map(|operation| (Time::ZERO + operation.at, operation.node))
                 .collect(),
-            operations: Vec::new(),
+            operations: PackedVec::new(),
             over: 0,
             waiting: 0,
             gone: false,
@@ -352,12 +374,12 @@ impl Clients {
     pub(crate) fn send_away(&mut self, client: ClientId, now: Time) -> Vec<OpId> {
         let caller = &mut self.callers[client.0 as usize];
         caller.gone = true;
-        let mut open = Vec::new();
-        for (operation, sequence) in caller.operations.iter_mut().zip(0..) {
-            if operation.stage == Stage::Waiting {
-                (operation.stage, operation.ended) = (Stage::Abandoned, Some(now));
-                open.push(OpId { client, sequence });
-            }
+        let all = caller.operations.iter().zip(0..);
+        let waiting = all.filter(|(operation, _)| operation.stage == Stage::Waiting);
+        let open: Vec<OpId> = waiting.map(|(_, sequence)| OpId { client, sequence }).collect();
+        for op in &open {
+            let operation = &mut caller.operations[op.sequence as usize];
+            (operation.stage, operation.ended) = (Stage::Abandoned, Some(now));
         }
         caller.waiting = 0;
         self.waiting -= open.len() as u32;
@@ -406,9 +428,14 @@ impl Clients {
         self.callers.iter().zip(0..).flat_map(move |(caller, client)| {
             let count = caller.operations.len() - caller.last;
             let first = if with_all { 0 } else { caller.over.min(count) };
-            let all = caller.operations[first..count].iter().zip(first as u32..);
-            all.map(move |(operation, sequence)| self.request_of(client, sequence, operation))
+            let all = caller.operations.iter_from(first).zip(first as u32..count as u32);
+            all.map(move |(operation, sequence)| self.request_of(client, sequence, &operation))
         })
+    }
+
+    /// How many requests were made, without those at the end of the run.
+    pub(crate) const fn made(&self) -> u32 {
+        self.made
     }
 
     /// The requests of a client that may still be owed, without those that were made until this time.
@@ -418,9 +445,10 @@ impl Clients {
         time: Option<Time>,
     ) -> impl Iterator<Item = Request> + '_ {
         let caller = &self.callers[client.0 as usize];
-        let all = &caller.operations[..caller.operations.len() - caller.last];
+        let all = &caller.operations;
         let first = all.partition_point(|it| Some(it.started) <= time).max(caller.over);
-        (first..all.len()).map(move |at| self.request_of(client.0, at as u32, &all[at]))
+        (first..all.len() - caller.last)
+            .map(move |at| self.request_of(client.0, at as u32, &all[at]))
     }
 
     fn request_of(&self, client: u32, sequence: u32, operation: &Operation) -> Request {

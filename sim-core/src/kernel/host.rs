@@ -221,17 +221,6 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         })
     }
 
-    /// The records of a disk.
-    fn read(&self, instance: InstanceId, disk: &[Stored<RecordId>]) -> Vec<Stored<P::Record>> {
-        let read = |stored: &Stored<RecordId>| match *stored {
-            Stored::Damaged => Stored::Damaged,
-            Stored::Intact(record) => {
-                Stored::Intact(self.stores.records.get(instance, record).clone())
-            }
-        };
-        disk.iter().map(read).collect()
-    }
-
     pub(crate) fn state(&self, instance: InstanceId) -> Option<&P> {
         self.states.get(instance.index())?.as_ref()
     }
@@ -273,7 +262,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {
         let instance = call.instance;
-        let disk = self.read(instance, disk);
+        let disk = self.stores.records.read(instance, disk);
         let Self { config, deployed, versions, stores, application, .. } = self;
         let indications = &mut application.indications;
         let config = settings_of(&**config, deployed, versions, instance);
@@ -359,7 +348,10 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
                 actions,
             };
             let (stores, indications) = (&mut Stores::new(), &mut Store::new());
-            P::boot(&self.read(instance, disk), &mut Context { call, config, stores, indications })
+            P::boot(
+                &self.stores.records.read(instance, disk),
+                &mut Context { call, config, stores, indications },
+            )
         };
         let mut check =
             RestartCheck { config, node: me, boot: &mut boot, found: Audited::default() };

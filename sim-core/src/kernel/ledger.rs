@@ -117,9 +117,30 @@ impl Ledger {
         self.operations.start_up_ends.unwrap_or(Time::ZERO)
     }
 
-    /// Counts these operations in place of all.
-    pub(crate) fn recount(&mut self, operations: impl Iterator<Item = Measured>) {
-        self.operations = Operations::of(operations);
+    /// A copy to close, which takes the latencies with it: they are the largest part of a long run.
+    pub(crate) fn lend(&mut self) -> Self {
+        let latencies = std::mem::take(&mut self.operations.latencies);
+        let mut copy = self.clone();
+        copy.operations.latencies = latencies;
+        copy
+    }
+
+    /// Takes back the latencies of a copy that was closed.
+    pub(crate) fn take_back(&mut self, books: &mut Books) {
+        self.operations.latencies = books.latencies.take().unwrap_or_default();
+    }
+
+    /// The latencies of books that were closed earlier in this run.
+    pub(crate) fn latencies_of(&mut self, books: &mut Books) -> Vec<(Time, Duration)> {
+        let own = || std::mem::take(&mut self.operations.latencies);
+        let mut latencies = books.latencies.take().unwrap_or_else(own);
+        latencies.truncate(books.answered);
+        latencies
+    }
+
+    /// A copy to close that counts these operations in place of all.
+    pub(crate) fn recounted(&self, operations: impl Iterator<Item = Measured>) -> Self {
+        Self { operations: Operations::of(operations), ..self.clone() }
     }
 
     /// The last client that waited left without an answer.
@@ -320,7 +341,8 @@ impl Ledger {
             metrics,
             has_leader: leadership.leaders > 0,
             timeline: self.timeline.buckets,
-            latencies: self.operations.latencies,
+            answered: self.operations.latencies.len(),
+            latencies: Some(self.operations.latencies),
             marks: self.marks.close(),
         }
     }
@@ -330,7 +352,10 @@ impl Ledger {
 pub(crate) struct Books {
     pub(crate) metrics: Metrics,
     pub(crate) timeline: Vec<Bucket>,
-    pub(crate) latencies: Vec<(Time, Duration)>,
+    /// How many operations were answered as done.
+    answered: usize,
+    /// `None` once the ledger of the run has them again.
+    latencies: Option<Vec<(Time, Duration)>>,
     pub(crate) marks: Vec<(&'static str, u64)>,
     pub(crate) has_leader: bool,
 }

@@ -4,3 +4,4 @@ pub mod exploration;
 pub mod outcome;
 pub mod places;
 pub mod trace;
+pub mod progress;

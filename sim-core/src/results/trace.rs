@@ -185,6 +185,41 @@ pub struct Trace {
     pub schedule: Vec<Struck>,
 }
 
+/// Takes a trace while it is made, so that it need not fit into memory.
+pub trait StepSink {
+    /// Returns whether the description of a step is wanted, which takes most of the time and the memory. The step
+    /// has no description and no value yet.
+    fn reads(&mut self, _step: &Step) -> bool {
+        true
+    }
+
+    /// Takes the next step. Its description may be empty if it was not wanted.
+    fn step(&mut self, step: Step);
+
+    /// Takes the link of the next event, after the steps of that event.
+    fn link(&mut self, _link: Link) {}
+
+    /// Returns whether the rest of the run is of no interest. The run may then be cancelled.
+    fn is_done(&self) -> bool {
+        false
+    }
+}
+
+impl Trace {
+    /// Hands the steps and links to a sink in the order of a run. Returns the schedule.
+    pub fn replay(self, sink: &mut dyn StepSink) -> Vec<Struck> {
+        let mut steps = self.steps.into_iter().peekable();
+        for (event, link) in (0..).zip(self.links) {
+            while let Some(step) = steps.next_if(|step| step.event <= event) {
+                sink.step(step);
+            }
+            sink.link(link);
+        }
+        steps.for_each(|step| sink.step(step));
+        self.schedule
+    }
+}
+
 impl fmt::Display for Step {
     /// One line: time in seconds, event, cause, node, kind, words.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -21,7 +21,7 @@ use crate::kernel::host::deployments;
 use crate::kernel::world::runs;
 use crate::results::exploration::{Bounds, Position};
 use crate::results::outcome::Outcome;
-use crate::results::trace::{NodeState, Trace};
+use crate::results::trace::{NodeState, StepSink, Struck, Trace};
 use crate::values::bounds;
 use crate::values::corrections::Correction;
 use crate::values::digest::Digest;
@@ -56,6 +56,12 @@ pub trait Simulation: Send + Sync {
 
     /// Runs the experiment, and also returns the trace.
     fn trace(&self, seed: u64) -> (Outcome, Trace);
+    /// Runs the experiment, and hands the trace to a sink while it is made. Also returns [`Trace::schedule`].
+    /// The outcome is meaningless if the sink [was done](StepSink::is_done) before the end.
+    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
+        let (outcome, trace) = self.trace(seed);
+        (outcome, trace.replay(sink))
+    }
     /// Runs the experiment. Returns the states of the nodes that took part in these events, after each.
     fn states(&self, _seed: u64, _events: Range<u64>) -> Vec<NodeState> {
         Vec::new()
@@ -289,7 +295,12 @@ impl<P: Protocol> Experiment<P> {
     #[inline(never)]
     fn errors(&self, extras: &Extras) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
-        if cluster.n > P::MOST_NODES && cluster.n <= crate::environment::setup::MAX_NODES {
+        // Earlier releases had higher limits, and their stored runs must still open.
+        let is_limited = extras.edition() >= Edition::V4;
+        if is_limited
+            && cluster.n > P::MOST_NODES
+            && cluster.n <= crate::environment::setup::MAX_NODES
+        {
             return too_many(cluster.n, P::MOST_NODES, P::NAME);
         }
         let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
@@ -336,6 +347,10 @@ macro_rules! simulate {
 
         fn trace(&self, seed: u64) -> (Outcome, Trace) {
             runs::trace((self.experiment(), &self.extras()), seed)
+        }
+
+        fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
+            runs::stream((self.experiment(), &self.extras()), seed, sink)
         }
 
         fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
@@ -500,7 +515,7 @@ fn check_operations<Pr: Problem>(
 
 fn too_many(nodes: u32, most: u32, protocol: &str) -> Vec<ConfigError> {
     let reason = format!(
-        "nodes is {nodes}, but must be at most {most}: more nodes of {protocol} take too much memory"
+        "nodes is {nodes}, but must be at most {most}: more nodes of {protocol} take too much memory or time"
     );
     vec![ConfigError { path: "protocol.nodes".to_owned(), reason, runnable: false }]
 }

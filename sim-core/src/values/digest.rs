@@ -19,7 +19,7 @@ pub(crate) const ODD: [u64; 4] =
 
 /// A 64-bit hasher for words or any `Hash` value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Digest(u64);
+pub struct Digest(pub(super) u64);
 
 impl Default for Digest {
     #[inline]

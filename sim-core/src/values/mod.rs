@@ -14,4 +14,5 @@ pub mod corrections;
 pub mod edition;
 pub mod extras;
 pub mod map;
+pub mod packed;
 pub mod order;

@@ -6,6 +6,8 @@
 //! in it. So that it can show, no two operations write the same: what an operation writes is its
 //! own name.
 
+mod packing;
+mod segments;
 mod checkers;
 mod staleness;
 
@@ -19,6 +21,7 @@ use sim_core::checker::Property;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::meaning::{About, Column};
+use sim_core::packed::{PackedVec, Packing};
 use sim_core::problem::{self, Answer, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -250,6 +253,7 @@ impl Problem for Kv {
         metrics: &["unavailable_ms"],
         is_service: true,
     };
+    const REQUEST_PACKING: Option<Packing<Request>> = Some(Packing::OF_FIELDS);
     type Request = Request;
     type Indication = Indication;
     type Load = Load;
@@ -278,7 +282,7 @@ impl Problem for Kv {
     }
 
     fn client(load: &Load, _: Cluster, client: ClientId) -> Box<dyn problem::Client<Self>> {
-        let (load, asked, known) = (load.clone(), Vec::new(), SortedMap::new());
+        let (load, asked, known) = (load.clone(), PackedVec::new(), SortedMap::new());
         Box::new(Asking { load, client, asked, known })
     }
 
@@ -378,7 +382,7 @@ pub(super) fn accesses(operation: &GivenOperation) -> Result<bool, String> {
 struct Asking {
     load: Load,
     client: ClientId,
-    asked: Vec<Request>,
+    asked: PackedVec<Request>,
     /// The last thing that it heard of each key, by its own operations.
     known: SortedMap<u32, Option<Value>>,
 }

@@ -15,6 +15,7 @@ use sim_core::checker::Property;
 use sim_core::checker_set::Chain;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::{About, Column};
+use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
@@ -41,6 +42,21 @@ pub const TERMINATION: &str = "termination";
 /// What a client wants done. The log does not look inside; no two operations share a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub struct Command(pub u64);
+
+/// The commands of one client are numbered; those of a store have a kind and a key in their highest bits.
+impl Pack for Command {
+    #[inline]
+    fn pack(&self, out: &mut Packer) {
+        out.put(self.0 >> 62);
+        out.put(self.0 << 2 >> 50);
+        out.put_of_client(self.0 << 16 >> 16);
+    }
+
+    #[inline]
+    fn unpack(from: &mut Unpacker) -> Self {
+        Self(from.take() << 62 | from.take() << 48 | from.take_of_client())
+    }
+}
 
 /// What a node tells its application.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
@@ -91,6 +107,7 @@ impl Problem for Log {
         metrics: &["unavailable_ms"],
         is_service: true,
     };
+    const REQUEST_PACKING: Option<Packing<Command>> = Some(Packing::OF_FIELDS);
     type Request = Command;
     type Indication = Indication;
     type Load = Load;

@@ -9,12 +9,16 @@ use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
 use sim_core::obligations::Obligations;
+use sim_core::packed::{BLOCK, Pack, PackedVec, Packer, Packing, Unpacker};
 use sim_core::problem::{Answer, Problem};
 use sim_core::time::Time;
 
 /// A memory of at most one thing per operation.
-#[derive(Clone, Debug)]
-pub(super) struct PerOp<T>(Vec<Vec<Option<T>>>);
+#[derive(Clone)]
+pub(super) struct PerOp<T>(Vec<Slots<T>>);
+
+/// At most one thing for each number from 0.
+pub(super) type Slots<T> = PackedVec<Option<T>>;
 
 impl<T: Clone> Default for PerOp<T> {
     fn default() -> Self {
@@ -32,21 +36,53 @@ impl<T: Clone> PerOp<T> {
         self.0.get(op.client.0 as usize)?.get(op.sequence as usize)?.as_ref()
     }
 
+    /// The same for a scan of old operations.
     #[inline(always)]
-    pub(super) fn slot(&mut self, op: OpId) -> &mut Option<T> {
-        slot(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
+    pub(super) fn read(&mut self, op: OpId) -> Option<&T> {
+        self.0.get_mut(op.client.0 as usize)?.read(op.sequence as usize)?.as_ref()
+    }
+
+    #[inline(always)]
+    pub(super) fn slot(&mut self, op: OpId) -> &mut Option<T>
+    where
+        T: Pack,
+    {
+        self.slot_with(op, Some(Packing::OF_FIELDS))
+    }
+
+    /// The same for things that may have no packing.
+    #[inline(always)]
+    pub(super) fn slot_with(
+        &mut self,
+        op: OpId,
+        packing: Option<Packing<Option<T>>>,
+    ) -> &mut Option<T> {
+        slot_with(place(&mut self.0, op.client.0 as usize), op.sequence as usize, packing)
+    }
+
+    /// Whether there are so many operations that old ones are packed.
+    pub(super) fn is_packed(&self) -> bool {
+        self.0.iter().any(|ops| ops.packed_len() > 0)
+    }
+
+    /// Copies of what is remembered of each client, by sequence number.
+    pub(super) fn by_client(&self) -> impl Iterator<Item = impl Iterator<Item = (OpId, T)>> {
+        self.0.iter().zip(0..).map(|(ops, client)| {
+            let op = move |sequence| OpId { client: ClientId(client), sequence };
+            ops.iter().zip(0..).filter_map(move |(it, sequence)| Some((op(sequence), it?)))
+        })
     }
 
     /// All that is remembered, by client and sequence number.
     pub(super) fn iter(&self) -> impl Iterator<Item = (OpId, &T)> {
         self.0.iter().zip(0..).flat_map(|(ops, client)| {
             let op = move |sequence| OpId { client: ClientId(client), sequence };
-            ops.iter().zip(0..).filter_map(move |(it, sequence)| Some((op(sequence), it.as_ref()?)))
+            (0..ops.len()).filter_map(move |at| Some((op(at as u32), ops[at].as_ref()?)))
         })
     }
 
     pub(super) fn forget_all(&mut self) {
-        self.0.iter_mut().for_each(Vec::clear);
+        self.0.iter_mut().for_each(PackedVec::clear);
     }
 }
 
@@ -58,8 +94,20 @@ pub fn place<T: Clone + Default>(places: &mut Vec<T>, at: usize) -> &mut T {
 
 /// The same where an empty place means nothing, so that many are made at once.
 #[inline(always)]
-pub(super) fn slot<T>(slots: &mut Vec<Option<T>>, at: usize) -> &mut Option<T> {
-    if at < slots.len() { &mut slots[at] } else { add_slots(slots, at) }
+pub(super) fn slot<T: Clone + Pack>(slots: &mut Slots<T>, at: usize) -> &mut Option<T> {
+    slot_with(slots, at, Some(Packing::OF_FIELDS))
+}
+
+#[inline(always)]
+fn slot_with<T: Clone>(
+    slots: &mut Slots<T>,
+    at: usize,
+    packing: Option<Packing<Option<T>>>,
+) -> &mut Option<T> {
+    slots.get_or_grow(at, move |slots| {
+        let len = (at + 1).next_power_of_two().min((at + 1).next_multiple_of(BLOCK));
+        slots.grow(len.max(4), None, packing);
+    })
 }
 
 #[cold]
@@ -69,13 +117,6 @@ fn grow<T: Default>(places: &mut Vec<T>, at: usize) -> &mut T {
         places.push(T::default());
     }
     places.push_mut(T::default())
-}
-
-#[cold]
-#[inline(never)]
-fn add_slots<T>(slots: &mut Vec<Option<T>>, at: usize) -> &mut Option<T> {
-    slots.resize_with((at + 1).next_power_of_two().max(4), || None);
-    &mut slots[at]
 }
 
 /// A finding, made out of line: its words would slow down every check that finds nothing.
@@ -129,6 +170,19 @@ struct Asked {
     /// Whom the client asked last: nothing is due from a node that is down, cut off or corrupt.
     last_node: NodeId,
     answered: bool,
+}
+
+/// Of an old operation that was answered nothing else is kept.
+impl Pack for Asked {
+    fn pack(&self, out: &mut Packer) {
+        (!self.answered).then_some((self.first, self.last_node)).pack(out);
+    }
+
+    fn unpack(from: &mut Unpacker) -> Self {
+        let open: Option<(Time, NodeId)> = from.value();
+        let (first, last_node) = open.unwrap_or((Time::ZERO, NodeId(0)));
+        Self { first, last_node, answered: open.is_none() }
+    }
 }
 
 impl<Pr: Problem> Checker<Pr::Request, Pr::Indication> for Termination<Pr> {

@@ -109,7 +109,7 @@ impl Protocol for ConsensusBuilder {
             breaks: &[AGREEMENT, ONE_RECORD],
         },
     ];
-    const MOST_NODES: u32 = 1_000_000;
+    const MOST_NODES: u32 = 500;
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;

@@ -67,7 +67,7 @@ impl Protocol for AntiEntropy {
         summary: "a tombstone is dropped after a fixed time, even if a replica has not seen it",
         breaks: &[NO_RESURRECTION, CONVERGENCE],
     }];
-    const MOST_NODES: u32 = 1_000_000;
+    const MOST_NODES: u32 = 3_000;
     type Problem = Directory;
     type Config = Config;
     type Message = Message;

@@ -54,7 +54,7 @@ impl Protocol for ApproximateAgreement {
         },
         Mutant { id: "AA2", summary: "a node stops after one round", breaks: &[EPSILON_AGREEMENT] },
     ];
-    const MOST_NODES: u32 = 10_000;
+    const MOST_NODES: u32 = 1_000;
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;

@@ -69,7 +69,7 @@ impl Protocol for Delphi {
         summary: "the facilitator sends feedback before the closed round is on disk",
         breaks: &[INTEGRITY, EPSILON_AGREEMENT],
     }];
-    const MOST_NODES: u32 = 10_000;
+    const MOST_NODES: u32 = 1_000;
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;

@@ -308,7 +308,7 @@ impl Protocol for Epaxos {
     ];
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[APPLIED, DECIDED];
-    const MOST_NODES: u32 = 5_000;
+    const MOST_NODES: u32 = 1_000;
     type Problem = Kv;
     type Config = Config;
     type Message = Message;

@@ -99,7 +99,7 @@ impl Protocol for HotStuff {
         &[CoverageMark::VIEW_CHANGED, CoverageMark::LEADER_CHANGED, CoverageMark::RETRY_ANSWERED];
     const RISING: &'static [RisingNumber] = &[VIEW, HEIGHT];
     const CLIENTS_ON_NETWORK: bool = true;
-    const MOST_NODES: u32 = 5_000;
+    const MOST_NODES: u32 = 2_000;
     type Problem = Log;
     type Config = Config;
     type Message = Message;

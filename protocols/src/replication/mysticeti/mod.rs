@@ -126,7 +126,7 @@ impl Protocol for Mysticeti {
                  50 ms",
         settings: "view_change_timeout = \"200ms\"\nleaders = 1",
     }];
-    const MOST_NODES: u32 = 5_000;
+    const MOST_NODES: u32 = 100;
     type Problem = Log;
     type Config = Config;
     type Message = Message;

@@ -76,7 +76,7 @@ impl<M: Machine> Raft<M> {
     pub(super) fn is_expiring(&self, client: ClientId, ctx: &Context<'_, M>) -> bool {
         let is_deletion = |payload| payload == Payload::Expire { client };
         ctx.config().ttl.is_some()
-            && self.log.range(self.commit + 1, usize::MAX).iter().any(|it| is_deletion(it.payload))
+            && self.log.slice(self.commit + 1, usize::MAX).iter().any(|it| is_deletion(it.payload))
     }
 
     /// As leader, has the keys of silent clients deleted.

@@ -3,14 +3,40 @@
 //! The log keeps count of its cuts. Whoever watches it (see [`super::invariants`]) can then tell
 //! at a glance whether it only grew, and from where on to look again if not.
 
+use std::borrow::Cow;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::sync::OnceLock;
+
+use sim_core::packed::PackedVec;
+
 use super::message::{Entries, Entry, Index, Place};
 
 /// A sequence of entries; their terms never fall.
-#[derive(Clone, Debug, Hash, Default)]
+#[derive(Clone, Default)]
 pub struct Log {
-    entries: Vec<Entry>,
+    entries: PackedVec<Entry>,
     cuts: u64,
     kept: Index,
+    /// A copy of all entries, from when [`Log::range`] is asked for packed ones until the next change.
+    unpacked: OnceLock<Vec<Entry>>,
+}
+
+impl fmt::Debug for Log {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { entries, cuts, kept, .. } = self;
+        f.debug_struct("Log")
+            .field("entries", entries)
+            .field("cuts", cuts)
+            .field("kept", kept)
+            .finish()
+    }
+}
+
+impl Hash for Log {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.entries, self.cuts, self.kept).hash(state);
+    }
 }
 
 impl Log {
@@ -46,10 +72,29 @@ impl Log {
     }
 
     /// The entries from `first` on, at most `count` of them.
-    #[inline]
     pub fn range(&self, first: Index, count: usize) -> &[Entry] {
         let from = (first as usize - 1).min(self.entries.len());
-        &self.entries[from..self.entries.len().min(from.saturating_add(count))]
+        let all = || &self.unpacked.get_or_init(|| self.entries.iter().collect())[from..];
+        let rest = self.entries.recent_from(from).unwrap_or_else(all);
+        &rest[..count.min(rest.len())]
+    }
+
+    /// The same without unpacking more than these.
+    #[inline(always)]
+    pub(super) fn slice(&self, first: Index, count: usize) -> Cow<'_, [Entry]> {
+        self.entries.slice(first as usize - 1, count)
+    }
+
+    /// The entries after `index`, unless some of them are packed.
+    #[inline(always)]
+    pub(super) fn recent_after(&self, index: Index) -> Option<&[Entry]> {
+        self.entries.recent_from(index as usize)
+    }
+
+    /// The entry at `index`, for a scan of the log.
+    #[inline(always)]
+    pub(super) fn read(&mut self, index: Index) -> Option<Entry> {
+        self.entries.read(index.checked_sub(1)? as usize).copied()
     }
 
     /// The last place of this log at which it can agree with a log that has `other`.
@@ -66,13 +111,14 @@ impl Log {
         if last.term <= other.term {
             return last;
         }
-        let index = self.entries[..end].partition_point(|entry| entry.term <= other.term);
+        let index = self.entries.partition_point(|entry| entry.term <= other.term).min(end);
         self.place(index as Index)
     }
 
     /// Adds an entry at the end; says where.
     #[inline]
     pub fn push(&mut self, entry: Entry) -> Index {
+        self.drop_unpacked();
         self.entries.push(entry);
         self.entries.len() as Index
     }
@@ -82,7 +128,15 @@ impl Log {
     pub fn cut(&mut self, first: Index) {
         self.kept = first - 1;
         self.cuts += 1;
+        self.drop_unpacked();
         self.entries.truncate(self.kept as usize);
+    }
+
+    #[inline(always)]
+    fn drop_unpacked(&mut self) {
+        if self.unpacked.get().is_some() {
+            crate::problem::rarely(|| self.unpacked = OnceLock::new());
+        }
     }
 
     /// How often entries were given up.
@@ -100,7 +154,10 @@ impl Log {
     /// The entries from `first` on to send in one message, at most `max`.
     #[inline]
     pub fn batch(&self, first: Index, max: u32) -> Entries {
-        Entries::of(self.range(first, max as usize))
+        match self.recent_after(first - 1) {
+            Some(entries) => Entries::of(&entries[..entries.len().min(max as usize)]),
+            None => crate::problem::rarely(|| Entries::of(&self.slice(first, max as usize))),
+        }
     }
 }
 
@@ -139,6 +196,17 @@ mod tests {
             }
             assert_eq!((asked.index, steps), (agree, most), "{terms:?}");
         }
+    }
+
+    #[test]
+    fn a_range_of_packed_entries_follows_the_changes_of_the_log() {
+        let mut log = log(&(0..20_000).collect::<Vec<_>>());
+        assert_eq!(log.range(2, usize::MAX).len(), 19_999);
+        log.cut(19_000);
+        assert_eq!(log.range(2, usize::MAX).len(), 18_998);
+        log.push(Entry { term: 30_000, payload: Payload::Nothing });
+        assert_eq!(log.range(1, usize::MAX)[18_999].term, 30_000);
+        assert_eq!(log.last_shared(Place { index: 19_000, term: 6 }), Place { index: 7, term: 6 });
     }
 
     #[test]

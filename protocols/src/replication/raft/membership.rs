@@ -11,9 +11,9 @@ pub const MOST_NODES: u32 = 64;
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Members {
     /// Those who vote, a bit for each node.
-    voters: u64,
+    pub(super) voters: u64,
     /// During joint consensus, those who voted before; else nobody.
-    old: u64,
+    pub(super) old: u64,
 }
 
 const fn bit(node: NodeId) -> u64 {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use sim_core::id::{ClientId, NodeId, OpId};
 use sim_core::message::{self, Forger, Lie};
+use sim_core::packed::Packing;
 use sim_core::rng::{Draw, Random as _};
 
 use super::membership::Members;
@@ -415,6 +416,8 @@ pub enum Record {
 }
 
 impl message::Record for Record {
+    const PACKING: Option<Packing<Self>> = Some(Packing::OF_FIELDS);
+
     sim_core::kinds! {
         Self::State { .. } => "state",
         Self::Append { .. } => "append",

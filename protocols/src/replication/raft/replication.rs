@@ -557,8 +557,10 @@ impl<M: Machine> Raft<M> {
         let entries = append.entries.as_slice();
         let before = append.previous.index;
         let through = before + entries.len() as Index;
-        let own = self.log.range(before + 1, entries.len());
-        let known = (0..own.len()).take_while(|at| own[*at].term == entries[*at].term).count();
+        let is_known = |(index, entry): &(Index, &Entry)| {
+            self.log.read(*index).is_some_and(|own| own.term == entry.term)
+        };
+        let known = (before + 1..).zip(entries).take_while(is_known).count();
         let first = before + 1 + known as Index;
         let surplus = self.log.last_index() >= first;
         if known < entries.len() || (surplus && ctx.mutant("R07")) {
@@ -584,7 +586,7 @@ impl<M: Machine> Raft<M> {
         let committed = self.commit + 1..index + 1;
         self.commit = index;
         for index in committed {
-            let entry = self.log.get(index).expect("only what the log has is committed");
+            let entry = self.log.read(index).expect("only what the log has is committed");
             match entry.payload {
                 Payload::Command { op, command } => self.deliver(op, command, ctx),
                 Payload::Expire { client } => self.delete_expired(client, ctx),

@@ -14,6 +14,7 @@
 //! - Sessions never expire, and no entry opens one: the clients of a run are known.
 
 use sim_core::id::OpId;
+use sim_core::packed::{PackedVec, Packing};
 
 use crate::problem::place;
 
@@ -37,7 +38,7 @@ pub enum Status {
 
 /// What became of all operations.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Sessions(Vec<Vec<Status>>);
+pub struct Sessions(Vec<PackedVec<Status>>);
 
 impl Sessions {
     /// What became of this operation.
@@ -51,10 +52,12 @@ impl Sessions {
     pub fn enter(&mut self, op: OpId) {
         let (ops, logged) =
             (place(&mut self.0, op.client.0 as usize), Status::Logged { awaited: false });
-        // Mostly it is the next one of its client.
-        if ops.len() == op.sequence as usize {
+        if ops.len() <= op.sequence as usize {
+            while ops.len() < op.sequence as usize {
+                ops.push(Status::Unknown);
+            }
             ops.push(logged);
-        } else if let status @ Status::Unknown = place(ops, op.sequence as usize) {
+        } else if let status @ Status::Unknown = status_at(ops, op.sequence as usize) {
             *status = logged;
         }
     }
@@ -82,6 +85,11 @@ impl Sessions {
 
     #[inline]
     fn place(&mut self, op: OpId) -> &mut Status {
-        place(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
+        status_at(place(&mut self.0, op.client.0 as usize), op.sequence as usize)
     }
+}
+
+#[inline(always)]
+fn status_at(ops: &mut PackedVec<Status>, at: usize) -> &mut Status {
+    ops.get_or_grow(at, move |ops| ops.grow(at + 1, Status::Unknown, Some(Packing::OF_FIELDS)))
 }

@@ -20,7 +20,7 @@ pub(super) fn dropped(commit: Index, config: &Config) -> (Index, Index) {
 
 impl<M: Machine> Raft<M> {
     pub(super) fn send_snapshot(&self, follower: NodeId, last: Index, ctx: &mut Context<'_, M>) {
-        let entries = self.log.range(1, last as usize).into();
+        let entries = self.log.slice(1, last as usize).into();
         let state = self.machine.entries().unwrap_or(last).min(u64::from(u32::MAX / ENTRY_BYTES));
         let bytes = state as u32 * ENTRY_BYTES;
         ctx.send(follower, Message::Snapshot { term: self.term, bytes, entries });

@@ -93,7 +93,7 @@ impl Protocol for Tendermint {
                  empty blocks are made",
         settings: "view_change_timeout = \"3s\"\ntimeout_growth = \"500ms\"\ncommit_pause = \"1s\"",
     }];
-    const MOST_NODES: u32 = 10_000;
+    const MOST_NODES: u32 = 500;
     type Problem = Log;
     type Config = Config;
     type Message = Message;

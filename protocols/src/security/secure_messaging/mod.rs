@@ -161,7 +161,7 @@ impl Protocol for SecureMessaging {
         },
         Mutant { id: "S09", summary: "an expired capability is accepted", breaks: &[AUTHORITY] },
     ];
-    const MOST_NODES: u32 = 5_000;
+    const MOST_NODES: u32 = 1_000;
     type Problem = Problem;
     type Config = Config;
     type Message = Message;

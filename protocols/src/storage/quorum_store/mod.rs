@@ -116,7 +116,7 @@ impl Protocol for QuorumStore {
         },
     ];
     const PRESETS: &'static [Preset] = presets::PRESETS;
-    const MOST_NODES: u32 = 10_000;
+    const MOST_NODES: u32 = 2_000;
     type Problem = Register;
     type Config = Config;
     type Message = Message;

@@ -59,6 +59,7 @@ impl Protocol for Server {
     const NAME: &'static str = "server";
     const SUMMARY: &'static str =
         "a single-server queue, to validate the simulator against closed-form results";
+    const MOST_NODES: u32 = 5_000_000;
     type Problem = Service;
     type Config = Config;
     type Message = Infallible;

@@ -42,13 +42,13 @@ impl<'a> Parser<'a> {
     fn value(&mut self, depth: usize) -> Json {
         if depth < DEEPEST {
             if self.takes("[") {
-                return json!(self.items(']', depth));
+                return Json::Array(self.items(']', depth));
             }
             if self.takes("{") {
                 return self.entries(depth);
             }
             if self.takes("(") {
-                return json!(self.items(')', depth));
+                return Json::Array(self.items(')', depth));
             }
             let (before, name) = (self.at, self.name());
             if !name.is_empty() && self.rest().starts_with('(') {
@@ -105,7 +105,7 @@ impl<'a> Parser<'a> {
             }
             self.takes(",");
         }
-        if fields.is_empty() { json!(values) } else { Json::Object(fields) }
+        if fields.is_empty() { Json::Array(values) } else { Json::Object(fields) }
     }
 
     /// A number, a text in quotes, or whatever stands up to the next comma, colon or bracket.

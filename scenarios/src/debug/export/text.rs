@@ -3,7 +3,7 @@
 use crate::export::TraceSelection;
 
 /// What the columns and marks mean.
-const LEGEND: &str = "\
+pub(crate) const LEGEND: &str = "\
 seconds      event  cause node what
   ^ up   ? request   > send   < deliver   x lost   @ timer   = durable   ! indicate   * landmark
   ~ altered   # fault   ✗ violation";
@@ -11,7 +11,11 @@ seconds      event  cause node what
 /// The lines of a trace, after a legend; how many of how many they are where some are left out.
 pub fn lines<'a>(view: &'a TraceSelection<'_>) -> impl Iterator<Item = String> + 'a {
     let (shown, all) = (view.shown.len(), view.steps.len());
-    let count = (shown < all).then(|| format!("{shown} of {all} steps"));
     let steps = view.shown().map(ToString::to_string);
-    std::iter::once(LEGEND.to_owned()).chain(steps).chain(count)
+    std::iter::once(LEGEND.to_owned()).chain(steps).chain(count(shown, all))
+}
+
+/// The last line, if steps are left out.
+pub(crate) fn count(shown: usize, all: usize) -> Option<String> {
+    (shown < all).then(|| format!("{shown} of {all} steps"))
 }

@@ -19,17 +19,7 @@ const MOST_OF_ONE: usize = 3;
 /// The places of the steps that a witness names: the requests and answers of an operation such as
 /// `c2.62`, and what happened at a time such as `3.19767364 s`.
 pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
-    let words: Vec<&str> = witness.split([' ', ',', ';', '(', ')', ':', '→', '|']).collect();
-    let mut operations: Vec<&str> = Vec::new();
-    for word in words.iter().copied().filter(|word| is_operation(word)) {
-        if !operations.contains(&word) {
-            operations.push(word);
-        }
-    }
-    // The first is the one that does not fit, and the last are those just before it.
-    while operations.len() > MOST_OPERATIONS {
-        operations.remove(2);
-    }
+    let (words, operations) = (words(witness), operations(witness));
     let times: BTreeSet<Time> =
         words.windows(2).filter(|pair| pair[1] == "s").filter_map(|pair| time(pair[0])).collect();
     let is_named = |step: &Step| match step.kind {
@@ -55,6 +45,25 @@ pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
         places = places.iter().enumerate().filter(kept).map(|(_, place)| *place).collect();
     }
     places.into_iter().collect()
+}
+
+fn words(witness: &str) -> Vec<&str> {
+    witness.split([' ', ',', ';', '(', ')', ':', '→', '|']).collect()
+}
+
+/// The operations of a witness that are looked up.
+pub(crate) fn operations(witness: &str) -> Vec<&str> {
+    let mut operations: Vec<&str> = Vec::new();
+    for word in words(witness).into_iter().filter(|word| is_operation(word)) {
+        if !operations.contains(&word) {
+            operations.push(word);
+        }
+    }
+    // The first is the one that does not fit, and the last are those just before it.
+    while operations.len() > MOST_OPERATIONS {
+        operations.remove(2);
+    }
+    operations
 }
 
 /// Whether a word is the name of an operation: `c2.62` is the 62nd of client 2.

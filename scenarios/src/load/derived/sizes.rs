@@ -32,6 +32,14 @@ impl Derivation<'_> {
         if self.entry.name != "quorum-store" {
             return;
         }
+        // Each client that writes a key at the same time adds a sibling, and an entry to every version.
+        const MOST_CLIENTS: u32 = 50;
+        let is_current = crate::defaults::edition(self.root)
+            .is_none_or(|it| it >= sim_core::edition::Edition::V4);
+        if nodes > MOST_CLIENTS && is_current && !self.has("workload.operations") {
+            let words = format!("{MOST_CLIENTS} clients");
+            self.assume("workload.clients", json!(MOST_CLIENTS), &words, "from the number of keys");
+        }
         for key in COUNTS {
             let usual = protocols::storage::quorum_store::Config::default().copies;
             let n =

@@ -61,6 +61,12 @@ const LONGEST_PERIOD: Duration = Duration::from_secs(60);
 /// Events that a run may take for each request and node.
 const EVENTS: u64 = 20;
 
+/// The limit on events grows up to this cluster size. In larger clusters it also bounds the memory of a run.
+const MOST_SCALED_NODES: u64 = 100;
+
+/// A run may take the default number of events in each such time.
+const USUAL_LENGTH: Duration = Duration::from_secs(60);
+
 /// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
 fn times(time: Duration, factor: u64) -> Duration {
     Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
@@ -115,6 +121,9 @@ impl Derivation<'_> {
         };
         self.moments(moment);
         if self.has("horizon") {
+            if let Some(horizon) = written {
+                self.event_limit(workload, nodes, (workload.until.unwrap_or(horizon), horizon), 0);
+            }
             return Some(Timing { timeout, ..least });
         }
 
@@ -165,11 +174,36 @@ impl Derivation<'_> {
         );
 
         let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
-        let (events, usual) = (requests.saturating_mul(EVENTS * nodes), Limits::default().events);
-        if events > usual {
-            self.assume("limits.events", json!(events.min(usual * 10)), "", "from the load");
-        }
+        let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
+        self.event_limit(workload, nodes, (until, horizon), released);
         Some(Timing { timeout, until, wait })
+    }
+
+    /// Sets a limit on events that stops a runaway protocol, but no long run. `released` is that of the third edition.
+    fn event_limit(
+        &mut self,
+        workload: &Workload,
+        nodes: u64,
+        (until, horizon): (Duration, Duration),
+        released: u64,
+    ) {
+        let usual = Limits::default().events;
+        let mut events = released;
+        if crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4) {
+            let at_rate = workload
+                .rate
+                .map(|it| until.min(horizon).as_nanos() / it.interval(1).as_nanos().max(1));
+            let asked = at_rate.into_iter().chain(workload.requests.map(u64::from)).min();
+            let requests = asked.unwrap_or(0).max(workload.operations.len() as u64);
+            let nodes = nodes.min(MOST_SCALED_NODES);
+            // In some protocols all nodes tell all others, twice and more.
+            let of_requests = requests.saturating_mul((EVENTS * nodes).max(4 * nodes * nodes));
+            let of_timers = usual.saturating_mul(horizon.as_nanos() / USUAL_LENGTH.as_nanos());
+            events = events.max(of_requests.saturating_add(of_timers).min(i64::MAX as u64));
+        }
+        if events > usual {
+            self.assume("limits.events", json!(events), "", "from the load and the duration");
+        }
     }
 
     /// The duration of the work that a request causes after its answer, if the protocol has a setting for it.

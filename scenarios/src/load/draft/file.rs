@@ -83,6 +83,10 @@ pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
 
 pub(super) fn read_data_files(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { found, sources, find, .. } = &mut draft.context;
+    if let Some(corrections) = draft.root.get("corrections") {
+        let is_whole = |it| crate::document::text_of(it) == Some("whole-files");
+        sources.reads_as_stored |= !crate::document::items(corrections).iter().any(is_whole);
+    }
     Ok(crate::data::read_in(&mut draft.root, found.folder.as_deref(), find, sources)?)
 }
 

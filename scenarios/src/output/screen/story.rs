@@ -18,14 +18,19 @@ const STEPS: usize = 24;
 const FEW_ANSWERS: usize = 12;
 
 /// The screen, and the options that show all steps around its most telling moment.
-pub(crate) fn screen(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen, String) {
+pub(crate) fn screen(
+    point: &Point,
+    outcome: &Outcome,
+    steps: &[Step],
+    count: usize,
+) -> (Screen, String) {
     let (mut screen, window) = told(point, outcome, steps);
     let what = if outcome.verdict == Verdict::Unsafe {
         "steps that led to the failure"
     } else {
         "main events"
     };
-    screen.block(vec![format!("Only the {what}; all {} steps: --all", steps.len())]);
+    screen.block(vec![format!("Only the {what}; all {count} steps: --all")]);
     (screen, window)
 }
 

@@ -2,6 +2,8 @@
 
 use expect_test::expect;
 
+use sim_core::digest::Digest;
+
 use super::bytes::Flaw;
 use super::*;
 use crate::catalog;

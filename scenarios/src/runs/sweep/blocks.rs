@@ -10,9 +10,12 @@ use std::vec;
 
 use rayon::ScopeFifo;
 
-use super::{Origin, RunResult, Work, one};
+use sim_core::progress::Probe;
+
+use super::{Origin, RunResult, Status, Work, one};
 use crate::error::Error;
 use crate::run_log::{Kept, Line};
+use crate::runs::watch::watched;
 use crate::sample::outcome_in;
 use crate::stopwatch::Stopwatch;
 
@@ -33,24 +36,27 @@ const MOST_SECONDS: f64 = 0.5;
 
 /// As [`super::sweep`], where the threads turn each run into what `take` needs: only the caller takes them.
 pub(crate) fn sweep_with<T: Send>(
-    work: &Work<'_>,
+    (work, status): (&Work<'_>, Status<'_>),
     places: Range<u64>,
     kept: &mut Kept,
     prepare: &(dyn Fn(RunResult) -> T + Sync),
     take: TakePrepared<'_, T>,
 ) -> Result<u64, Error> {
     keep_memory();
-    let makers = Makers {
-        work,
-        prepare,
-        paths: kept.paths(),
-        has_ended: AtomicBool::new(false),
-        spent: (0..work.jobs.max(1)).map(|_| Mutex::default()).collect(),
-    };
-    crate::pool::pool(makers.spent.len())?.in_place_scope_fifo(|scope| {
-        let taken = makers.in_blocks(scope, places, kept, take);
-        makers.has_ended.store(true, Ordering::Relaxed);
-        taken
+    watched((work.jobs, work.stopped), status, |probes| {
+        let makers = Makers {
+            work,
+            probes,
+            prepare,
+            paths: kept.paths(),
+            has_ended: AtomicBool::new(false),
+            spent: (0..work.jobs.max(1)).map(|_| Mutex::default()).collect(),
+        };
+        crate::pool::pool(makers.spent.len())?.in_place_scope_fifo(|scope| {
+            let taken = makers.in_blocks(scope, places, kept, take);
+            makers.has_ended.store(true, Ordering::Relaxed);
+            taken
+        })
     })
 }
 
@@ -59,6 +65,8 @@ type TakePrepared<'a, T> = &'a mut dyn FnMut(Vec<&mut T>, &Kept) -> Result<(), E
 /// What the threads of a sweep have in common.
 struct Makers<'a, T> {
     work: &'a Work<'a>,
+    /// By thread.
+    probes: &'a [Probe],
     prepare: &'a (dyn Fn(RunResult) -> T + Sync),
     /// The files of the kept runs.
     paths: Vec<PathBuf>,
@@ -167,7 +175,7 @@ impl<T: Send> Makers<'_, T> {
         for (at, (place, line)) in std::iter::from_fn(next) {
             let run = match line {
                 Some(line) => Some(self.read_back(line).map_err(|error| (at, error))?),
-                None => one(self.work, place, thread),
+                None => one(self.work, place, (thread, &self.probes[thread])),
             };
             if let Some(run) = run {
                 runs.push((at, (self.prepare)(run)));

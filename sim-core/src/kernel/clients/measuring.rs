@@ -28,35 +28,48 @@ pub(crate) struct Served {
     pub(crate) outage: Measure,
 }
 
+/// The operations of one place that were due.
+#[derive(Clone, Default)]
+struct Deadlines {
+    /// How many were answered in time.
+    met: usize,
+    missed: Vec<Missed>,
+}
+
+/// An operation that was not answered in time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Missed {
+    started: Time,
+    /// When it was answered late, if that ends an outage.
+    answered: Option<Time>,
+    /// The start of the next operation, if that was answered in time.
+    next_met: Option<Time>,
+}
+
 impl Served {
-    /// From the intended start of each operation that was due, whether it was answered in time, and when it was
-    /// answered late. An outage counts from `first` to `end`.
-    fn of(mut operations: Vec<(Time, bool, Option<Time>)>, [first, end]: [Time; 2]) -> Self {
-        operations.sort_unstable();
-        if operations.is_empty() {
+    /// An outage counts from `first` to `end`.
+    fn of(Deadlines { met, missed }: &Deadlines, [first, end]: [Time; 2]) -> Self {
+        let due = met + missed.len();
+        if due == 0 {
             return Self::default();
         }
-        let in_time = operations.iter().filter(|(_, in_time, _)| *in_time).count();
         let (mut longest, mut since) = (Duration::ZERO, None);
-        for (started, in_time, _) in &operations {
-            match in_time {
-                false => _ = since.get_or_insert(first.max(*started)),
-                true => {
-                    let lasted = since.take().map(|since| started.since(since));
-                    longest = longest.max(lasted.unwrap_or_default());
-                }
+        for Missed { started, next_met, .. } in missed {
+            let began = *since.get_or_insert(first.max(*started));
+            if let Some(over) = next_met {
+                (longest, since) = (longest.max(over.since(began)), None);
             }
         }
         // With no request after them, late answers end an outage too.
-        let last = operations.iter().rev().take_while(|(_, in_time, _)| !in_time);
+        let last = missed.iter().rev().take_while(|it| it.next_met.is_none());
         if let Some(over) =
-            last.map(|(.., late)| *late).reduce(|one, other| Some(one?.max(other?))).flatten()
+            last.map(|it| it.answered).reduce(|one, other| Some(one?.max(other?))).flatten()
         {
             longest = longest.max(since.take().map(|since| over.since(since)).unwrap_or_default());
         }
         let open = since.map(|since| end.since(since)).filter(|open| *open >= longest);
         Self {
-            in_time: Measure::Value(in_time as f64 / operations.len() as f64),
+            in_time: Measure::Value(*met as f64 / due as f64),
             outage: match open {
                 Some(open) => Measure::Censored(open.as_millis_f64()),
                 None => Measure::Value(longest.as_millis_f64()),
@@ -75,7 +88,7 @@ impl Clients {
     }
 
     /// The operations of a client that metrics count, with their numbers.
-    fn counted<'a>(&'a self, caller: &'a Caller) -> impl Iterator<Item = (usize, &'a Operation)> {
+    fn counted<'a>(&'a self, caller: &'a Caller) -> impl Iterator<Item = (usize, Operation)> {
         let is_left_out =
             |it: &Operation| it.stage == Stage::Waiting && self.left_out.contains(it.node);
         caller.operations.iter().enumerate().filter(move |(_, operation)| !is_left_out(operation))
@@ -114,7 +127,7 @@ impl Clients {
         caller: &'a Caller,
         now: Time,
     ) -> impl Iterator<Item = (Time, Option<Duration>)> {
-        let is_open = |(_, operation): &(usize, &Operation)| match operation.stage {
+        let is_open = |(_, operation): &(usize, Operation)| match operation.stage {
             Stage::Done => false,
             Stage::Abandoned => self.has_waited(operation, self.workload.timeout),
             _ => true,
@@ -134,7 +147,7 @@ impl Clients {
             if self.region_of(ClientId(client as u32)) != Some(region) {
                 continue;
             }
-            let latency = |(sequence, it): (usize, &Operation)| {
+            let latency = |(sequence, it): (usize, Operation)| {
                 Some(it.answered()?.since(self.measured_start(sequence, it.started)))
             };
             answered.extend(self.counted(caller).filter_map(latency));
@@ -164,34 +177,56 @@ impl Clients {
 
     /// What all clients saw until `end`, and then the clients of each region. Outages count from `first`.
     pub(crate) fn served(&self, [first, end]: [Time; 2]) -> Vec<Served> {
-        let regions = self.regions.len();
-        let mut places: Vec<Vec<_>> = vec![Vec::new(); 1 + regions];
+        let mut places = vec![Deadlines::default(); 1 + self.regions.len()];
+        self.each_due(end, |place, _, missed| match missed {
+            Some(missed) => places[place].missed.push(missed),
+            None => places[place].met += 1,
+        });
+        if !places[0].missed.is_empty() {
+            places.iter_mut().for_each(|place| place.missed.sort_unstable());
+            self.each_due(end, |place, started, missed| {
+                let all = &mut places[place].missed;
+                if missed.is_none()
+                    && let Some(before) =
+                        all.partition_point(|it| it.started <= started).checked_sub(1)
+                {
+                    let next = &mut all[before].next_met;
+                    *next = Some(next.map_or(started, |next| next.min(started)));
+                }
+            });
+        }
+        places.iter().map(|deadlines| Served::of(deadlines, [first, end])).collect()
+    }
+
+    /// Calls `see` with the start of each operation that was due by `end`: for place 0, and for its region from 1.
+    fn each_due(&self, end: Time, mut see: impl FnMut(usize, Time, Option<Missed>)) {
         let deadline = self.workload.deadline.unwrap_or(self.workload.timeout);
-        for (client, caller) in self.callers.iter().enumerate() {
-            let region = self.region_of(ClientId(client as u32));
+        for (client, caller) in self.ids().zip(&self.callers) {
+            let region = self.region_of(client);
             for (_, operation) in self.counted(caller) {
-                let is_due = operation.started.checked_add(deadline).is_some_and(|due| due <= end);
-                let is_excused =
-                    operation.stage == Stage::Abandoned && !self.has_waited(operation, deadline);
-                if is_excused || !is_due {
+                let Operation { started, stage, ended, .. } = operation;
+                let is_due = started.checked_add(deadline).is_some_and(|due| due <= end);
+                if !is_due || stage == Stage::Abandoned && !self.has_waited(&operation, deadline) {
                     continue;
                 }
-                let latency = operation.answered().map(|at| at.since(operation.started));
-                let late = operation
-                    .ended
-                    .filter(|_| self.late_ends_outage && operation.stage != Stage::Abandoned);
-                let seen = (
-                    operation.started,
-                    latency.is_some_and(|it| it <= deadline),
-                    late.filter(|_| latency.is_some() || self.are_agents),
-                );
-                places[0].push(seen);
+                let latency = operation.answered().map(|at| at.since(started));
+                let missed = latency.is_none_or(|it| it > deadline).then(|| {
+                    let ends_outage = self.late_ends_outage
+                        && stage != Stage::Abandoned
+                        && (latency.is_some() || self.are_agents);
+                    Missed { started, answered: ended.filter(|_| ends_outage), next_met: None }
+                });
+                see(0, started, missed);
                 if let Some(region) = region {
-                    places[1 + region].push(seen);
+                    see(1 + region, started, missed);
                 }
             }
         }
-        places.into_iter().map(|operations| Served::of(operations, [first, end])).collect()
+    }
+
+    /// Whether the run was so long that old operations are packed.
+    pub(crate) fn are_packed(&self) -> bool {
+        self.callers.iter().any(|caller| caller.operations.packed_len() > 0)
     }
 
     /// What the clients outside of all regions got, then those of each of these regions.
@@ -206,7 +241,7 @@ impl Clients {
         // A run that ends early has answered all; without it only slow runs would have late requests.
         let watched = if self.waiting == 0 { horizon } else { end.min(horizon) };
         let is_due =
-            |it: &&Operation| it.started.checked_add(deadline).is_some_and(|due| due <= watched);
+            |it: &Operation| it.started.checked_add(deadline).is_some_and(|due| due <= watched);
         for (client, caller) in self.ids().zip(&self.callers) {
             let own = &mut all[self.region_of(client).map_or(0, |region| region + 1)];
             for operation in self.counted(caller).map(|(_, operation)| operation).filter(is_due) {
@@ -215,7 +250,7 @@ impl Clients {
                     Stage::Done if waited <= deadline => &mut own.in_time,
                     Stage::Done => &mut own.late,
                     Stage::Refused => &mut own.refused,
-                    Stage::Abandoned if !self.has_waited(operation, deadline) => continue,
+                    Stage::Abandoned if !self.has_waited(&operation, deadline) => continue,
                     Stage::Abandoned | Stage::Waiting => &mut own.open,
                 };
                 list.push((operation.started, waited));

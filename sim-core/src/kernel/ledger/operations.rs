@@ -111,15 +111,13 @@ impl Operations {
         open: impl Iterator<Item = (Time, Option<Duration>)>,
         load: Option<[Time; 2]>,
         timeline: &mut Timeline,
-    ) -> Waits {
+    ) -> Waits<'_> {
         let half =
             load.map(|[from, to]| [from + Duration::from_nanos(to.since(from).as_nanos() / 2), to]);
         let is_late = |at: Time| half.is_some_and(|[from, to]| (from..=to).contains(&at));
         let due = |started: Time| started.checked_add(patience).is_some_and(|due| due <= end);
-        let mut answered: Vec<Duration> =
-            self.latencies.iter().map(|(_, latency)| *latency).collect();
-        answered.sort_unstable();
-        let total = answered.iter().fold(Duration::ZERO, |sum, latency| sum + *latency);
+        let answered = &self.latencies[..];
+        let total = answered.iter().fold(Duration::ZERO, |sum, (_, latency)| sum + *latency);
         let mut waits = Waits { answered, total, ..Waits::default() };
         for (started, wait) in open {
             waits.late.asked += u64::from(is_late(started));
@@ -147,7 +145,7 @@ impl Operations {
 
     /// How many operations waited, averaged over time. Every operation waits from its start to its
     /// answer or to the end, so that is the sum of all waits by the time watched.
-    pub(super) fn mean_waiting(&self, waits: &Waits, end: Time) -> Measure {
+    pub(super) fn mean_waiting(&self, waits: &Waits<'_>, end: Time) -> Measure {
         if end == Time::ZERO {
             return Measure::None;
         }
@@ -163,7 +161,7 @@ impl Operations {
     }
 
     /// The time until the last answer; not over while somebody waits.
-    pub(super) fn last_answer(&self, waits: &Waits, end: Time) -> Measure {
+    pub(super) fn last_answer(&self, waits: &Waits<'_>, end: Time) -> Measure {
         match self.last_answer {
             Some(at) if waits.pending == 0 => Measure::Value(at.as_millis_f64()),
             _ if self.started > 0 => Measure::Censored(end.as_millis_f64()),
@@ -172,7 +170,7 @@ impl Operations {
     }
 
     /// The longest time without an answer while something waited.
-    pub(super) fn longest_gap(&self, waits: &Waits, end: Time) -> Measure {
+    pub(super) fn longest_gap(&self, waits: &Waits<'_>, end: Time) -> Measure {
         let open = self.gap(end).unwrap_or_default();
         match (self.started > 0, open > self.gap_longest && waits.pending > 0) {
             (false, _) => Measure::None,
@@ -184,17 +182,18 @@ impl Operations {
 
 /// The median latency of some operations: of those that were answered, and of those whose clients lost
 /// patience, with how long they had waited.
-pub(crate) fn median([mut answered, lost]: [Vec<Duration>; 2]) -> Measure {
-    answered.sort_unstable();
+pub(crate) fn median([answered, lost]: [Vec<Duration>; 2]) -> Measure {
+    let answered: &[_] =
+        &answered.into_iter().map(|latency| (Time::ZERO, latency)).collect::<Vec<_>>();
     let longest = lost.iter().copied().max().unwrap_or_default();
     Waits { answered, lost: lost.len(), longest, ..Waits::default() }.median()
 }
 
 /// How long the operations of a run waited.
 #[derive(Default)]
-pub(super) struct Waits {
-    /// Of those that were answered as done, the shortest first.
-    answered: Vec<Duration>,
+pub(super) struct Waits<'a> {
+    /// The start and latency of those that were answered as done.
+    answered: &'a [(Time, Duration)],
     /// The sum of these.
     total: Duration,
     /// How many still wait.
@@ -215,7 +214,7 @@ struct Late {
     answered: u64,
 }
 
-impl Waits {
+impl Waits<'_> {
     /// The mean latency; a lower bound, if some were lost.
     pub(super) fn mean(&self) -> Measure {
         let answered = self.answered.len();
@@ -253,10 +252,72 @@ impl Waits {
     fn rank(&self, percent: usize, least: usize) -> Measure {
         let all = self.answered.len() + self.lost;
         let rank = (all * percent).div_ceil(100);
-        match self.answered.get(rank.wrapping_sub(1)) {
-            _ if all < least => Measure::None,
+        if all < least {
+            return Measure::None;
+        }
+        match nth_shortest(self.answered, rank.wrapping_sub(1)) {
             Some(latency) => Measure::Value(latency.as_millis_f64()),
             None => Measure::Censored(self.longest.as_millis_f64()),
+        }
+    }
+}
+
+/// The latency that would be at this place if they were sorted. Of many, no copy is made: each pass halves the range
+/// in which it lies eight times.
+fn nth_shortest(latencies: &[(Time, Duration)], mut place: usize) -> Option<Duration> {
+    const MOST_COPIED: usize = 1 << 16;
+    if place >= latencies.len() {
+        return None;
+    }
+    let all = || latencies.iter().map(|(_, latency)| latency.as_nanos());
+    if place + 1 == latencies.len() {
+        return all().max().map(Duration::from_nanos);
+    }
+    if latencies.len() <= MOST_COPIED {
+        return Some(Duration::from_nanos(*all().collect::<Vec<_>>().select_nth_unstable(place).1));
+    }
+    // The range: all numbers that differ from `low` only in so many of the last bits.
+    let (mut low, mut bits, mut count) =
+        (0, u64::BITS - all().max()?.leading_zeros(), latencies.len());
+    let within = |low: u64, bits| all().filter(move |it| (it ^ low).unbounded_shr(bits) == 0);
+    while count > MOST_COPIED && bits > 0 {
+        let (shift, mut counts) = (bits.saturating_sub(8), [0; 256]);
+        within(low, bits).for_each(|it| counts[((it ^ low) >> shift) as usize] += 1);
+        let mut digit = 0;
+        while place >= counts[digit] {
+            (place, digit) = (place - counts[digit], digit + 1);
+        }
+        (low, bits, count) = (low | (digit as u64) << shift, shift, counts[digit]);
+    }
+    if bits > 0 {
+        low = *within(low, bits).collect::<Vec<_>>().select_nth_unstable(place).1;
+    }
+    Some(Duration::from_nanos(low))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::values::rng::{Random as _, Stream, Streams};
+
+    #[test]
+    fn a_rank_is_that_of_the_sorted_latencies() {
+        let mut random = Streams::new(1).chacha(Stream::Load, 0);
+        for (count, spread) in
+            [(1, 1), (1_000, 1 << 40), (200_000, 1), (200_000, 3), (300_000, 1 << 30)]
+        {
+            let mut latency = |at| if at == 7 { u64::MAX } else { 900 + random.below(spread) };
+            let all: Vec<_> =
+                (0..count).map(|at| (Time::ZERO, Duration::from_nanos(latency(at)))).collect();
+            let mut sorted: Vec<Duration> = all.iter().map(|(_, latency)| *latency).collect();
+            sorted.sort_unstable();
+            for place in [0, count / 2, count * 99 / 100, count - 1, count] {
+                assert_eq!(
+                    nth_shortest(&all, place),
+                    sorted.get(place).copied(),
+                    "{count} {spread}"
+                );
+            }
         }
     }
 }

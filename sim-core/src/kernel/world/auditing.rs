@@ -109,8 +109,8 @@ impl World<'_> {
     /// record, so that it is drawn less often as they grow.
     fn check_restart(&mut self, instance: InstanceId, seed: u64) -> Audited {
         let node = &self.nodes[instance.index()];
-        let records = node.disk.durable();
-        let is_drawn = Digest::of(&(seed, self.event)).is_multiple_of(2 + records.len() as u64);
+        let is_drawn =
+            Digest::of(&(seed, self.event)).is_multiple_of(2 + node.disk.prefix() as u64);
         if !is_drawn || !node.disk.is_clean() {
             return Audited::default();
         }
@@ -126,7 +126,7 @@ impl World<'_> {
             needed: DiskMark::ALL,
             actions: &mut Vec::new(),
         };
-        self.protocol.check_restart(records, &call)
+        self.protocol.check_restart(&node.disk.durable(), &call)
     }
 
     /// Advances the clock of an instance by an input.

@@ -120,7 +120,7 @@ impl World<'_> {
         };
         let active = self.nemesis.struck(strike, self.now, lasts);
         if self.nemesis.active_faults.len() >= self.setup.limits.strikes as usize {
-            self.events_allowed = 0;
+            (self.events_allowed, self.next_check) = (0, 0);
         }
         self.apply(active, strike, &spec.fault);
         let label = self.nemesis.active_faults[active].record.label.clone();

@@ -173,13 +173,19 @@ impl World<'_> {
         if self.is_at_least(Edition::V4) {
             gone.extend(end.cluster.nodes().filter(is_gone));
         }
-        let mut ledger = self.ledger.clone();
-        if self.clients.leave_out(&gone) {
-            ledger.recount(self.clients.measured());
-        }
+        let is_recounted = self.clients.leave_out(&gone);
+        let ledger = match is_recounted {
+            true => self.ledger.recounted(self.clients.measured()),
+            false => self.ledger.lend(),
+        };
         let served = self.clients.served([ledger.start_up_ended(), end.at]);
         let (open, load) = (self.clients.open(end.at), self.clients.load_span(end.at));
-        (ledger.close((end.at, &gone), self.clients.patience(), open, served[0], load), served)
+        let mut books =
+            ledger.close((end.at, &gone), self.clients.patience(), open, served[0], load);
+        if !is_recounted {
+            self.ledger.take_back(&mut books);
+        }
+        (books, served)
     }
 
     /// Lets the run come to rest, without faults and outside of its measured time: clients ask once more for

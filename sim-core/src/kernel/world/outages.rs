@@ -54,7 +54,7 @@ impl World<'_> {
             unhandled.into_iter().flatten().for_each(|input| self.discard(input));
             let formats = self.facts.detects_disk_loss && self.is_at_least(Edition::V4);
             let node = &mut self.nodes[instance.index()];
-            let is_format = formats && node.incarnation == 0 && node.disk.durable().is_empty();
+            let is_format = formats && node.incarnation == 0 && node.disk.prefix() == 0;
             let keeps = if is_format { Some(CrashKeeps::Everything) } else { keeps };
             let place = u64::from(identity.0);
             let bits = self.disk_key.at(place, u64::MAX, u64::from(node.incarnation));
@@ -162,7 +162,7 @@ impl World<'_> {
         self.count_forgetful(node);
         self.has_undetected_loss |= self.facts.detects_disk_loss
             && self.is_at_least(Edition::V4)
-            && !self.nodes[node.index()].disk.durable().is_empty();
+            && self.nodes[node.index()].disk.prefix() > 0;
     }
 
     /// Records were lost that a lying disk had said to be durable.

@@ -9,18 +9,17 @@ use super::{Attempt, Occurrence, World};
 use crate::interface::erased::{MessageId, Subject, TimerId};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::queue::Popped;
-use crate::results::trace::{Ends, EventKind, Link, NodeState, Step, StepKind, Trace};
+use crate::results::trace::{Ends, EventKind, Link, NodeState, Step, StepKind, StepSink, Trace};
 use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId};
 use crate::values::map::SortedMap;
 
-/// The bytes of steps that are kept after a safety violation. A protocol may flood the network from then on.
-const AFTERMATH: usize = 32 << 20;
-
 /// A trace in the making.
 #[derive(Default)]
-pub(super) struct Recording {
+pub(super) struct Recording<'a> {
     pub(super) trace: Trace,
+    /// Takes the steps and links in place of the trace.
+    pub(super) sink: Option<&'a mut dyn StepSink>,
     /// The digest of all steps, if it is kept instead of them.
     pub(super) contents: Option<Digest>,
     /// The events whose nodes' states are kept.
@@ -30,15 +29,14 @@ pub(super) struct Recording {
     pub(super) states: Vec<NodeState>,
     /// The event that armed each running timer.
     pub(super) armed_by: SortedMap<(InstanceId, TimerId), u64>,
-    /// The bytes of the steps since the first safety violation, if there was one.
-    pub(super) aftermath: Option<usize>,
 }
 
-impl Recording {
-    /// Whether steps are kept in words, and not their digest or the states alone.
-    fn has_steps(&self) -> bool {
-        self.contents.is_none() && self.pictured.is_empty() && self.aftermath < Some(AFTERMATH)
-    }
+/// The description of a step.
+enum Text {
+    /// With the digest of its value.
+    Given(String, u64),
+    /// It is made only if somebody reads it.
+    Of(Subject),
 }
 
 impl World<'_> {
@@ -51,7 +49,7 @@ impl World<'_> {
         what: impl FnOnce() -> String,
     ) {
         if self.traced {
-            self.keep(kind, instance, None, (what(), 0));
+            self.keep(kind, instance, None, Text::Given(what(), 0));
         }
     }
 
@@ -61,7 +59,12 @@ impl World<'_> {
         let line = self.protocol.take_log(slot);
         if self.traced {
             // With a value of its own, a step is compared without its words.
-            self.keep(StepKind::Landmark, Some(instance), None, (format!("log: {line}"), 1));
+            self.keep(
+                StepKind::Landmark,
+                Some(instance),
+                None,
+                Text::Given(format!("log: {line}"), 1),
+            );
         }
     }
 
@@ -75,7 +78,7 @@ impl World<'_> {
         what: &str,
     ) {
         if self.traced {
-            self.keep(kind, instance, Some(ends), (what.to_owned(), 0));
+            self.keep(kind, instance, Some(ends), Text::Given(what.to_owned(), 0));
         }
     }
 
@@ -83,8 +86,7 @@ impl World<'_> {
     #[inline]
     pub(super) fn show(&mut self, kind: StepKind, instance: InstanceId, subject: Subject) {
         if self.traced {
-            let described = self.protocol.describe(subject, self.recording.has_steps());
-            self.keep(kind, Some(instance), None, described);
+            self.keep(kind, Some(instance), None, Text::Of(subject));
         }
     }
 
@@ -98,16 +100,14 @@ impl World<'_> {
         ends: Ends,
         message: MessageId,
     ) {
-        let in_words = self.recording.has_steps();
-        let described = self.protocol.describe(Subject::Message(message), in_words);
-        self.keep(kind, Some(instance), Some(ends), described);
+        self.keep(kind, Some(instance), Some(ends), Text::Of(Subject::Message(message)));
     }
 
     /// Adds a step about a protocol event to the trace, if one is kept.
     #[inline]
     pub(super) fn show_event(&mut self, instance: InstanceId, announced: ProtocolEvent) {
         if self.traced {
-            let described = (format!("{announced:?}"), Digest::of(&announced));
+            let described = Text::Given(format!("{announced:?}"), Digest::of(&announced));
             self.keep(StepKind::Landmark, Some(instance), None, described);
         }
     }
@@ -118,51 +118,43 @@ impl World<'_> {
         kind: StepKind,
         instance: Option<InstanceId>,
         ends: Option<Ends>,
-        (what, value): (String, u64),
+        text: Text,
     ) {
         let node = instance.map(|instance| self.nodes[instance.index()].identity);
         let (at, event, cause) = (self.now, self.event, self.cause);
-        if let Some(contents) = &mut self.recording.contents {
-            contents.pair(event, kind as u64);
-            contents.word(if value == 0 { Digest::of(&what) } else { value });
+        let Recording { trace, sink, contents, pictured, touched, .. } = &mut self.recording;
+        if !pictured.is_empty() {
+            let pictured = instance.filter(|_| pictured.contains(&event));
+            touched.extend(pictured.map(|it| (event, it)).filter(|it| !touched.contains(it)));
             return;
         }
-        if let Some(instance) = instance.filter(|_| self.recording.pictured.contains(&event)) {
-            let touched = (event, instance);
-            if !self.recording.touched.contains(&touched) {
-                self.recording.touched.push(touched);
+        let mut step = Step { at, event, cause, node, kind, ends, value: 0, what: String::new() };
+        (step.what, step.value) = match text {
+            Text::Given(what, value) => (what, value),
+            Text::Of(subject) => {
+                let is_read = sink.as_mut().map_or(contents.is_none(), |sink| sink.reads(&step));
+                self.protocol.describe(subject, is_read)
             }
+        };
+        match (contents, sink) {
+            (Some(contents), _) => {
+                contents.pair(event, kind as u64);
+                contents.word(if step.value == 0 { Digest::of(&step.what) } else { step.value });
+            }
+            (None, Some(sink)) => {
+                sink.step(step);
+                if sink.is_done() {
+                    (self.is_cancelled, self.next_check) = (true, 0);
+                }
+            }
+            (None, None) => trace.steps.push(step),
         }
-        if self.recording.has_steps() {
-            self.recording.aftermath =
-                self.recording.aftermath.map(|bytes| bytes + size_of::<Step>() + what.len());
-            self.recording.trace.steps.push(Step {
-                at,
-                event,
-                cause,
-                node,
-                kind,
-                ends,
-                value,
-                what,
-            });
-            if !self.recording.has_steps() {
-                let what = format!(
-                    "the run goes on; no more than {} MB of steps are kept after a violation",
-                    AFTERMATH >> 20
-                );
-                let last = Step {
-                    at,
-                    event,
-                    cause,
-                    node: None,
-                    kind: StepKind::Fault,
-                    ends: None,
-                    value: 1,
-                    what,
-                };
-                self.recording.trace.steps.push(last);
-            }
+    }
+
+    /// Hands the link that has ended to the sink, if there is one.
+    pub(super) fn pass_link_on(&mut self) {
+        if let Some(sink) = &mut self.recording.sink {
+            self.recording.trace.links.drain(..).for_each(|link| sink.link(link));
         }
     }
 
@@ -171,6 +163,7 @@ impl World<'_> {
     pub(super) fn link(&mut self, kind: EventKind, node: Option<NodeId>) {
         if self.traced && self.recording.contents.is_none() {
             self.end_link();
+            self.pass_link_on();
             let link = Link { at: self.now, kind, node, fingerprint: 0 };
             self.recording.trace.links.push(link);
         }

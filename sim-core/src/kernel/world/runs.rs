@@ -10,7 +10,7 @@ use crate::interface::protocol::{History, Protocol};
 use crate::kernel::host::{ErasedExperiment, ProtocolHost};
 use crate::results::exploration::{Bounds, Position};
 use crate::results::outcome::Outcome;
-use crate::results::trace::{NodeState, Trace};
+use crate::results::trace::{NodeState, StepSink, Struck, Trace};
 use crate::values::extras::Extras;
 use crate::values::id::NodeSet;
 use crate::values::time::{Duration, Time};
@@ -22,13 +22,15 @@ pub(crate) type Runnable<'a> = (&'a dyn ErasedExperiment, &'a Extras);
 fn with_world(
     (experiment, extras): Runnable<'_>,
     seed: u64,
-    keep: Keep,
+    (keep, mut sink): (Keep, Option<&mut dyn StepSink>),
     run: &mut dyn FnMut(World<'_>) -> Option<NodeSet>,
 ) -> Vec<Section> {
     let (setup, workload, contract) = experiment.parts();
-    let keeps_history = matches!(keep, Keep::Trace | Keep::History);
+    let keeps_history = matches!(keep, Keep::Trace | Keep::History) && sink.is_none();
     experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
-        run(World::new(host, (setup, extras), workload, &contract, seed, keep))
+        let mut world = World::new(host, (setup, extras), workload, &contract, seed, keep);
+        world.recording.sink = sink.as_mut().map(|sink| &mut **sink as &mut dyn StepSink);
+        run(world)
     })
 }
 
@@ -36,18 +38,18 @@ fn with_world(
 fn complete(
     experiment: Runnable<'_>,
     seed: u64,
-    keep: Keep,
+    kept: (Keep, Option<&mut dyn StepSink>),
     is_reported: bool,
 ) -> (Ended, Vec<Section>) {
     let mut ended = None;
     let sections = catch_unwind(AssertUnwindSafe(|| {
-        with_world(experiment, seed, keep, &mut |world| {
+        with_world(experiment, seed, kept, &mut |world| {
             let ended = ended.insert(world.run());
             is_reported.then(|| ended.corrupt.clone())
         })
     }));
     match sections {
-        Ok(sections) => (ended.expect("a host runs its world"), sections),
+        Ok(sections) => (ended.expect("a host runs its world").unpacked(), sections),
         // A report must not change the verdict of its run.
         Err(payload) if ended.is_some() => resume_unwind(payload),
         Err(payload) => (Ended::panicked(seed, message_of(payload)), Vec::new()),
@@ -55,8 +57,14 @@ fn complete(
 }
 
 impl Ended {
-    fn panicked(seed: u64, message: String) -> Self {
+    fn unpacked(mut self) -> Self {
+        self.outcome.requests = self.requests.take().map(|make| make()).unwrap_or_default();
+        self
+    }
+
+    pub(super) fn panicked(seed: u64, message: String) -> Self {
         Self {
+            requests: None,
             outcome: Outcome::panicked(seed, message),
             trace: Trace::default(),
             states: Vec::new(),
@@ -70,47 +78,61 @@ impl Ended {
 
 /// Keeps the outcome alone.
 pub(crate) fn run(experiment: Runnable<'_>, seed: u64) -> Outcome {
-    complete(experiment, seed, Keep::Nothing, false).0.outcome
+    complete(experiment, seed, (Keep::Nothing, None), false).0.outcome
 }
 
 /// Keeps the outcome, and counts all events.
 pub(crate) fn run_counted(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
-    let (Ended { outcome, events, .. }, _) = complete(experiment, seed, Keep::Nothing, false);
+    let (Ended { outcome, events, .. }, _) =
+        complete(experiment, seed, (Keep::Nothing, None), false);
     (outcome, events)
 }
 
 /// Returns the horizon from which on liveness can be judged.
 pub(crate) fn horizon_needed(experiment: Runnable<'_>, seed: u64) -> Option<Duration> {
-    let (Ended { judged_from, .. }, _) = complete(experiment, seed, Keep::Nothing, false);
+    let (Ended { judged_from, .. }, _) = complete(experiment, seed, (Keep::Nothing, None), false);
     judged_from.map(|from| from.since(Time::ZERO))
 }
 
 /// Keeps the digest of all steps.
 pub(crate) fn run_with_contents(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
-    let (Ended { outcome, contents, .. }, _) = complete(experiment, seed, Keep::Contents, false);
+    let (Ended { outcome, contents, .. }, _) =
+        complete(experiment, seed, (Keep::Contents, None), false);
     (outcome, contents)
 }
 
 /// Keeps everything that happened.
 pub(crate) fn trace(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace) {
-    let (Ended { outcome, trace, .. }, _) = complete(experiment, seed, Keep::Trace, false);
+    let (Ended { outcome, trace, .. }, _) = complete(experiment, seed, (Keep::Trace, None), false);
     (outcome, trace)
+}
+
+/// Hands everything that happens to a sink, and keeps the faults that were injected.
+pub(crate) fn stream(
+    experiment: Runnable<'_>,
+    seed: u64,
+    sink: &mut dyn StepSink,
+) -> (Outcome, Vec<Struck>) {
+    let (Ended { outcome, trace, .. }, _) =
+        complete(experiment, seed, (Keep::Trace, Some(sink)), false);
+    (outcome, trace.schedule)
 }
 
 /// Keeps the states of the nodes that took part in these events.
 pub(crate) fn states(experiment: Runnable<'_>, seed: u64, events: Range<u64>) -> Vec<NodeState> {
-    complete(experiment, seed, Keep::States(events.start, events.end), false).0.states
+    complete(experiment, seed, (Keep::States(events.start, events.end), None), false).0.states
 }
 
 /// Keeps the report and the trace.
 pub(crate) fn report(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-    let (Ended { outcome, trace, .. }, sections) = complete(experiment, seed, Keep::Trace, true);
+    let (Ended { outcome, trace, .. }, sections) =
+        complete(experiment, seed, (Keep::Trace, None), true);
     (outcome, trace, sections)
 }
 
 /// Keeps the report.
 pub(crate) fn sections(experiment: Runnable<'_>, seed: u64) -> (Outcome, Vec<Section>) {
-    let (Ended { outcome, .. }, sections) = complete(experiment, seed, Keep::History, true);
+    let (Ended { outcome, .. }, sections) = complete(experiment, seed, (Keep::History, None), true);
     (outcome, sections)
 }
 
@@ -121,7 +143,7 @@ pub(crate) fn explore(
 ) -> Position {
     let explored = catch_unwind(AssertUnwindSafe(|| {
         let mut position = None;
-        with_world(experiment, seed, Keep::Nothing, &mut |world| {
+        with_world(experiment, seed, (Keep::Nothing, None), &mut |world| {
             world.protocol.application().keep_digests();
             position = Some(world.explore(order, bounds));
             None
@@ -137,7 +159,7 @@ pub(crate) fn words_of_order(
     (seed, order, bounds): (u64, &[u16], Bounds),
 ) -> Vec<String> {
     let mut words = Vec::new();
-    with_world(experiment, seed, Keep::Nothing, &mut |world| {
+    with_world(experiment, seed, (Keep::Nothing, None), &mut |world| {
         words = world.words_of(order, bounds);
         None
     });
@@ -151,7 +173,10 @@ pub(crate) fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Ou
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         let host =
             host.insert(ProtocolHost::new(experiment, &contract.promise, extras, seed, true));
-        World::new(host, (setup, extras), workload, &contract, seed, Keep::History).run().outcome
+        World::new(host, (setup, extras), workload, &contract, seed, Keep::History)
+            .run()
+            .unpacked()
+            .outcome
     }));
     (
         outcome.unwrap_or_else(|payload| Outcome::panicked(seed, message_of(payload))),

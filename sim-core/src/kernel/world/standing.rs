@@ -177,13 +177,11 @@ impl World<'_> {
         self.clients.ids().map(of_client).sum()
     }
 
-    /// The requests of clients, without those that were answered if these do not matter.
-    pub(super) fn claims(&self, sound: &NodeSet, with_answered: bool) -> Vec<Claim> {
-        let requests =
-            self.clients.requests(with_answered).filter(|it| with_answered || !it.is_answered);
+    /// The requests without an answer: all of them, or only those that can still be owed.
+    pub(super) fn claims(&self, sound: &NodeSet, with_all: bool) -> Vec<Claim> {
+        let requests = self.clients.requests(with_all).filter(|it| !it.is_answered);
         let claim = |request: Request| Claim {
-            is_cut_off: !request.is_answered
-                && self.is_cut_off(request.op.client, request.node, sound),
+            is_cut_off: self.is_cut_off(request.op.client, request.node, sound),
             request,
         };
         requests.map(claim).collect()

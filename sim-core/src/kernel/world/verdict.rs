@@ -2,7 +2,7 @@
 
 use super::looking::Measures;
 use super::recording::Recording;
-use super::{Ended, World};
+use super::{Ended, Requests, World};
 use crate::checking::checker::{Class, End};
 use crate::environment::setup::Gst;
 use crate::interface::erased::{Closing, Shown};
@@ -10,7 +10,7 @@ use crate::interface::quorum_group::Shortfall;
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
 use crate::results::outcome::{
-    FaultEvent, Judgement, OutOfUse, Outcome, PropertyOutcome, RegionRequests, Unjudged, Verdict,
+    FaultEvent, Judgement, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
 };
 use crate::results::trace::StepKind;
 use crate::values::digest::Digest;
@@ -48,7 +48,7 @@ pub(super) struct Ending {
     fingerprint: Digest,
     /// What became of the operations until the end, if the measured time ended before.
     books: Option<Books>,
-    requests: Vec<RegionRequests>,
+    requests: Requests,
 }
 
 impl World<'_> {
@@ -113,6 +113,7 @@ impl World<'_> {
         let claims = self.claims(&end.core, true);
         let (mut answers, mut excuses) =
             Service::count(end.at, end.gst, (end.patience, self.clients.patience()), &claims);
+        answers.fulfilled = u64::from(self.clients.made()) - claims.len() as u64;
         let is_broken = self.silence.is_some()
             || self.breaches.iter().any(|breach| breach.property == TERMINATION);
         // A service that is stuck is not overloaded.
@@ -156,12 +157,22 @@ impl World<'_> {
             events: self.event,
             fingerprint: self.fingerprint,
             books,
-            requests: self.clients.by_region(
-                setup.regions_in_turn().into_iter().map(|(name, _)| name),
-                [end.at, Time::ZERO + setup.horizon],
-            ),
+            requests: self.requests_until(end.at),
             end,
         }
+    }
+
+    /// The requests by region. In a long run they are unpacked only when the nodes' memory is free.
+    fn requests_until(&self, end: Time) -> Requests {
+        let names = self.setup.regions_in_turn().into_iter().map(|(name, _)| name);
+        let times = [end, Time::ZERO + self.setup.horizon];
+        if !self.clients.are_packed() {
+            let requests = self.clients.by_region(names, times);
+            return Box::new(|| requests);
+        }
+        let (clients, names): (_, Vec<_>) =
+            (self.clients.clone(), names.map(str::to_owned).collect());
+        Box::new(move || clients.by_region(names.iter().map(String::as_str), times))
     }
 
     /// Concludes the run: checkers have their last word, also on what was seen after the measurements.
@@ -197,32 +208,32 @@ impl World<'_> {
             shown.iter().copied().chain(self.audited()).map(|it| property_of(&it)).collect();
         let Ending { end, held, strikes, events, fingerprint, excuses, is_cut, out_of_use, .. } =
             ending;
-        let ending_books = ending.books;
+        let mut ending_books = ending.books;
         let breaches = self.breaches.clone();
         let mut told: Vec<_> = breaches.iter().collect();
         if self.is_at_least(Edition::V4) {
             // The story of a trace leads to its first violation step.
             told.sort_by_key(|breach| breach.property != reason);
         }
-        self.recording.aftermath = None;
         for breach in told {
             self.step(StepKind::Violation, None, || {
                 format!("{}: {}", breach.property, breach.witness)
             });
         }
         let measured = self.measured.take().expect("they were taken at the end");
-        let Measures { books, mut gauges, curves } = measured;
-        let Books { mut metrics, latencies, timeline, marks, has_leader } = books;
+        let Measures { mut books, mut gauges, curves } = measured;
         // An answer after the measured time still belongs to its request.
-        let (latencies, timeline, marks, has_leader) = match ending_books {
+        let latencies = self.ledger.latencies_of(ending_books.as_mut().unwrap_or(&mut books));
+        let Books { mut metrics, timeline, marks, has_leader, .. } = books;
+        let (timeline, marks, has_leader) = match ending_books {
             Some(ended) => {
                 metrics = metrics.with_operations_of(&ended.metrics);
                 if self.is_at_least(Edition::V4) {
                     metrics.crashes_count = ended.metrics.crashes_count;
                 }
-                (ended.latencies, ended.timeline, ended.marks, ended.has_leader)
+                (ended.timeline, ended.marks, ended.has_leader)
             }
-            None => (latencies, timeline, marks, has_leader),
+            None => (timeline, marks, has_leader),
         };
         if is_cut && self.has_span {
             metrics = metrics.cut();
@@ -252,7 +263,7 @@ impl World<'_> {
             curves,
             timeline,
             latencies,
-            requests: ending.requests,
+            requests: Vec::new(),
             strikes,
             marks,
             has_leader,
@@ -265,9 +276,11 @@ impl World<'_> {
             outcome.assumptions_held = first.assumptions_held;
         }
         self.keep_states();
+        self.pass_link_on();
         let Recording { trace, states, contents, .. } = self.recording;
         Ended {
             outcome,
+            requests: Some(ending.requests),
             trace,
             states,
             contents: contents.map_or(0, Digest::value),

@@ -9,16 +9,20 @@ use sim_core::linearizability::{
     CallOutcome, CasOp, CasResult, Counterexample, KeyValue, Operation, Verdict, check,
 };
 use sim_core::map::{SortedMap, SortedSet};
+use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::Problem;
 use sim_core::session::{self, Moment};
-use sim_core::time::Time;
+use sim_core::time::{Duration, Time};
 
 use super::super::operation::PerOp;
-use super::{Indication, Kv, Request, Response, Value};
+use super::{Indication, Kv, Request, Response, Value, segments};
 
 /// How many states the search of one key may visit. A run of thousands of operations takes some
 /// thousands; only many writes that nobody answered take more.
 const BUDGET: usize = 100_000;
+
+/// The least number of operations of a key that are checked together in a long history.
+const SEGMENT: usize = 256;
 
 /// How many operations before the one that fits nowhere a witness names.
 const SHOWN: usize = 4;
@@ -30,6 +34,8 @@ pub(in crate::problem) type Call = (u32, CasOp<Option<Value>>);
 pub(in crate::problem) trait Accesses: Problem {
     /// An answer to an operation.
     type Heard: Clone + Debug + Send;
+    /// How old operations are packed.
+    const PACKING: Option<Packing<Option<AskedOf<Self>>>> = None;
     /// The answer that an indication gives to the operation that it answers, if it is one.
     fn heard(indication: &Self::Indication) -> Option<Self::Heard>;
     /// What an operation calls.
@@ -48,6 +54,7 @@ pub(in crate::problem) trait Accesses: Problem {
 
 impl Accesses for Kv {
     type Heard = Response;
+    const PACKING: Option<Packing<Option<AskedOf<Self>>>> = Some(Packing::OF_FIELDS);
 
     fn heard(indication: &Indication) -> Option<Response> {
         match indication {
@@ -90,7 +97,7 @@ impl Accesses for Kv {
 
 /// What became of an operation that asked for `Q` and was answered `H`.
 #[derive(Clone, Debug)]
-struct Asked<Q, H> {
+pub(in crate::problem) struct Asked<Q, H> {
     request: Q,
     at: Time,
     /// Whether any node heard of it: else it cannot take effect.
@@ -98,6 +105,24 @@ struct Asked<Q, H> {
     /// Nobody waits for the answer any more.
     abandoned: bool,
     answer: Option<Answered<H>>,
+}
+
+impl Pack for Asked<Request, Response> {
+    fn pack(&self, out: &mut Packer) {
+        (self.at, (self.reached, self.abandoned)).pack(out);
+        let answer = self.answer.as_ref();
+        answer.map(|it| (it.at.since(self.at), it.by)).pack(out);
+        self.request.pack(out);
+        answer.into_iter().for_each(|it| it.response.pack(out));
+    }
+
+    fn unpack(from: &mut Unpacker) -> Self {
+        let (at, (reached, abandoned)): (Time, _) = from.value();
+        let (answer, request): (Option<(Duration, _)>, _) = from.value();
+        let answer =
+            answer.map(|(after, by)| Answered { at: at + after, by, response: from.value() });
+        Self { request, at, reached, abandoned, answer }
+    }
 }
 
 /// How an operation was answered.
@@ -147,15 +172,18 @@ impl<Pr: Accesses> Checker<Pr::Request, Pr::Indication> for Linearizability<Pr> 
                     let (request, abandoned, answer) = (request.clone(), false, None);
                     Asked { request, at: entry.at, reached: false, abandoned, answer }
                 };
-                self.asked.slot(*op).get_or_insert_with(new).reached |= reached;
+                self.asked.slot_with(*op, Pr::PACKING).get_or_insert_with(new).reached |= reached;
             }
             Event::Abandoned { op } => {
-                self.asked.slot(*op).iter_mut().for_each(|asked| asked.abandoned = true);
+                self.asked
+                    .slot_with(*op, Pr::PACKING)
+                    .iter_mut()
+                    .for_each(|asked| asked.abandoned = true);
             }
             Event::Indicated { answers: Some(op), indication } => {
                 if let Some(heard) = Pr::heard(indication)
                     && (self.has_dated || !Pr::is_dated(indication))
-                    && let Some(asked) = self.asked.slot(*op)
+                    && let Some(asked) = self.asked.slot_with(*op, Pr::PACKING)
                     && !asked.abandoned
                 {
                     let by = (entry.node, entry.incarnation);
@@ -173,6 +201,16 @@ impl<Pr: Accesses> Checker<Pr::Request, Pr::Indication> for Linearizability<Pr> 
     }
 
     fn conclude(&mut self, _: &End) -> Option<Witness> {
+        let of_clients = || {
+            let clients = self.asked.by_client();
+            clients.map(|own| own.map(|(op, asked)| operation::<Pr>(op, &asked))).collect()
+        };
+        if self.asked.is_packed()
+            && self.deletions.values.is_empty()
+            && segments::are_linearizable(of_clients, SEGMENT, BUDGET)
+        {
+            return None;
+        }
         let all: Vec<(OpId, &AskedOf<Pr>)> = self.asked.iter().collect();
         let asked = || all.iter().map(|(op, asked)| operation::<Pr>(*op, asked));
         let mut history: Vec<_> = asked().collect();
@@ -404,8 +442,6 @@ impl Checker<Request, Indication> for Validity {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::time::Duration;
-
     use super::super::super::bench::{Bench, Found, end};
     use super::super::{FRESH_LINEARIZABILITY, LINEARIZABILITY, TIME_TO_LIVE, VALIDITY};
     use super::*;
@@ -457,6 +493,21 @@ mod tests {
             reads(C, Some(unheard)),
         ];
         assert_eq!(check(&history), (vec![], false));
+    }
+
+    #[test]
+    fn an_old_value_that_returns_is_found_in_a_long_history() {
+        let mut history = vec![asks(A, PUT), hears(A, Response::Written)];
+        for sequence in (1..18_000).step_by(2) {
+            let (put, get) = (op(0, sequence), op(0, sequence + 1));
+            history.extend([asks(put, PUT), hears(put, Response::Written)]);
+            history.extend([asks(get, GET), reads(get, Some(put))]);
+        }
+        assert_eq!(check(&history), (vec![], false));
+        history.extend([asks(B, GET), reads(B, Some(A))]);
+        let (found, _) = check(&history);
+        assert_eq!(found.iter().map(|(name, _)| *name).collect::<Vec<_>>(), [LINEARIZABILITY]);
+        assert!(found[0].1.contains("c0.0"), "{found:?}");
     }
 
     fn expires(value: OpId, millis: u64) -> Event<Request, Indication> {

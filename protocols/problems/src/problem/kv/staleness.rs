@@ -23,7 +23,7 @@ struct Write {
 #[derive(Default)]
 pub(super) struct BoundedStaleness {
     /// What was asked, when, and when it was first answered.
-    asked: PerOp<(Request, Time, Option<Time>)>,
+    asked: PerOp<((Request, Time), Option<Time>)>,
     /// By key, in the order of the acknowledgements.
     writes: SortedMap<u32, Vec<Write>>,
 }
@@ -39,7 +39,7 @@ impl BoundedStaleness {
     ) -> Option<Write> {
         // What nobody has acknowledged yet cannot have been replaced.
         let since = match found {
-            Some(value) => Some(self.asked.get(value.0)?.2?),
+            Some(value) => Some(self.asked.get(value.0)?.1?),
             None => None,
         };
         let later = self.writes.get(&key)?.iter().rev();
@@ -56,13 +56,13 @@ impl Checker<Request, Indication> for BoundedStaleness {
     fn observe(&mut self, entry: &Entry<Request, Indication>) -> Option<Witness> {
         let (op, indication) = match &entry.event {
             Event::Requested { op, request, .. } => {
-                self.asked.slot(*op).get_or_insert((*request, entry.at, None));
+                self.asked.slot(*op).get_or_insert(((*request, entry.at), None));
                 return None;
             }
             Event::Indicated { answers: Some(op), indication } => (*op, indication),
             _ => return None,
         };
-        let (request, invoked, answered) = self.asked.slot(op).as_mut()?;
+        let ((request, invoked), answered) = self.asked.slot(op).as_mut()?;
         let (request, invoked) = (*request, *invoked);
         match *indication {
             Indication::Answered(Response::Written | Response::Swapped(true))

@@ -2,14 +2,18 @@
 //!
 //! They run at every entry of every history, so their memory is dense: vectors by position and by
 //! client and sequence number. None allocates but to grow.
+//!
+//! Of old positions they keep the operation, which a node that restarts delivers again, and forget who said so when.
+//! That changes a witness, and no verdict.
 
 use sim_core::checker::{Checker, Proof, Witness};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::obligations::Obligations;
+use sim_core::packed::{BLOCK, Pack, PackedVec, Packer, Unpacker};
 use sim_core::time::{Duration, Time};
 
-use super::super::operation::{PerOp, place, rarely, slot};
+use super::super::operation::{PerOp, Slots, place, rarely, slot};
 use super::{Command, Indication};
 
 /// That a node said something about an operation and a position, and when.
@@ -26,7 +30,26 @@ impl std::fmt::Display for Saying {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { node, at, op, position, is_delivery } = self;
         let verb = if *is_delivery { "delivered" } else { "acknowledged" };
-        write!(f, "{node} {verb} {op} at position {position} at {at} s")
+        match *node {
+            FORGOTTEN => write!(f, "{op} was {verb} at position {position} long before"),
+            _ => write!(f, "{node} {verb} {op} at position {position} at {at} s"),
+        }
+    }
+}
+
+/// The node of an old saying, whose time is zero.
+const FORGOTTEN: NodeId = NodeId(u32::MAX);
+
+impl Pack for Saying {
+    #[inline]
+    fn pack(&self, out: &mut Packer) {
+        ((self.position, self.is_delivery), self.op).pack(out);
+    }
+
+    #[inline]
+    fn unpack(from: &mut Unpacker) -> Self {
+        let ((position, is_delivery), op) = from.value();
+        Self { node: FORGOTTEN, at: Time::ZERO, op, position, is_delivery }
     }
 }
 
@@ -67,7 +90,7 @@ fn acknowledgement(entry: &Entry<Command, Indication>) -> Option<Saying> {
 #[derive(Default)]
 pub(super) struct Agreement {
     /// The first delivery at each position.
-    first: Vec<Option<(Saying, Command)>>,
+    first: Slots<(Saying, Command)>,
 }
 
 impl Checker<Command, Indication> for Agreement {
@@ -125,7 +148,7 @@ impl Checker<Command, Indication> for Validity {
             return None;
         }
         let (saying, command) = delivery(entry)?;
-        match self.requested.get(saying.op) {
+        match self.requested.read(saying.op) {
             Some(requested) if *requested == command => None,
             Some(_) => against(entry, |saying, _| {
                 format!("{saying}, but its client had requested another command")
@@ -139,7 +162,22 @@ impl Checker<Command, Indication> for Validity {
 #[derive(Default)]
 pub(super) struct ExactlyOnce {
     /// What each node delivered in this life.
-    nodes: Vec<PerOp<(u64, Time)>>,
+    nodes: Vec<PerOp<Delivery>>,
+}
+
+/// Where and when a node delivered an operation; of an old one, position 0.
+#[derive(Clone, Copy)]
+struct Delivery {
+    position: u64,
+    at: Time,
+}
+
+impl Pack for Delivery {
+    fn pack(&self, _: &mut Packer) {}
+
+    fn unpack(_: &mut Unpacker) -> Self {
+        Self { position: 0, at: Time::ZERO }
+    }
 }
 
 impl Checker<Command, Indication> for ExactlyOnce {
@@ -150,9 +188,11 @@ impl Checker<Command, Indication> for ExactlyOnce {
         }
         let (saying, _) = delivery(entry)?;
         let delivered = place(&mut self.nodes, entry.node.index());
-        let (position, at) = delivered.slot(saying.op).replace((saying.position, saying.at))?;
-        against(entry, move |saying, _| {
-            format!("{saying}, and {}", Saying { position, at, ..saying })
+        let new = Delivery { position: saying.position, at: saying.at };
+        let Delivery { position, at } = delivered.slot(saying.op).replace(new)?;
+        against(entry, move |saying, _| match (position, at) {
+            (0, Time::ZERO) => format!("{saying}, and had delivered it long before"),
+            _ => format!("{saying}, and {}", Saying { position, at, ..saying }),
         })
     }
 }
@@ -162,11 +202,11 @@ impl Checker<Command, Indication> for ExactlyOnce {
 #[derive(Default)]
 pub(super) struct Durability {
     /// The first delivery at each position.
-    delivered: Vec<Option<Saying>>,
+    delivered: Slots<Saying>,
     /// The first delivery of each operation.
     placed: PerOp<Saying>,
     /// The first acknowledgement of each position.
-    acknowledged: Vec<Option<Saying>>,
+    acknowledged: Slots<Saying>,
     /// The first acknowledgement of each operation.
     answered: PerOp<Saying>,
     /// Whether an operation was delivered at two positions, or anything else contradicted.
@@ -181,8 +221,8 @@ impl Durability {
         slot(&mut self.delivered, at).get_or_insert(saying);
         let placed = self.placed.slot(saying.op).get_or_insert(saying);
         self.has_conflict |= placed.position != saying.position;
-        let here = self.acknowledged.get(at).and_then(Option::as_ref);
-        contradiction(&saying, here, self.answered.get(saying.op), &mut self.has_conflict)
+        let here = self.acknowledged.read(at).and_then(Option::as_ref);
+        contradiction(&saying, here, self.answered.read(saying.op), &mut self.has_conflict)
     }
 
     #[inline(never)]
@@ -219,7 +259,7 @@ impl Checker<Command, Indication> for Durability {
         let Some((saying, _)) = delivery(entry) else {
             return self.acknowledge(acknowledgement(entry)?);
         };
-        match self.delivered.get(saying.position as usize) {
+        match self.delivered.read(saying.position as usize) {
             // Each acknowledgement was held against the first delivery, so one like it shows nothing new.
             Some(Some(first)) if first.op == saying.op && !self.has_conflict => None,
             _ => self.deliver(entry),
@@ -249,7 +289,7 @@ struct Reached {
 pub(super) struct Totality {
     nodes: Vec<Reached>,
     /// The first delivery at each position, from 1.
-    first: Vec<Saying>,
+    first: PackedVec<Saying>,
     now: Time,
 }
 
@@ -263,6 +303,16 @@ impl Totality {
         let reached = self.nodes.get(node.index()).copied().unwrap_or_default();
         let next = self.first.get(reached.position as usize)?;
         Some((*next, next.at.max(reached.at)))
+    }
+
+    /// Keeps since when each node lacks a position, before the time of that position is forgotten.
+    #[cold]
+    fn note_lags(&mut self) {
+        for node in 0..self.nodes.len() {
+            if let Some((_, since)) = self.lacks(NodeId(node as u32)) {
+                self.nodes[node].at = since;
+            }
+        }
     }
 }
 
@@ -279,6 +329,9 @@ impl Checker<Command, Indication> for Totality {
         // A gap is a breach of another property.
         if position == self.first.len() as u64 + 1 {
             self.first.push(saying);
+            if position.is_multiple_of(BLOCK as u64) {
+                self.note_lags();
+            }
         }
         None
     }
@@ -403,6 +456,55 @@ mod tests {
                 );
             }
         }
+    }
+
+    /// Enough operations after those of `histories` that these are packed.
+    fn many_more() -> impl Iterator<Item = Entry<Command, Indication>> {
+        (10..9 * BLOCK as u32).flat_map(|number| {
+            let (position, op) = (u64::from(number), op(0, number));
+            let events = [requested(op), acknowledged(position, op)].map(|event| (0, event));
+            let deliveries = (0..3).map(move |node| (node, delivered(position, op)));
+            let entry =
+                |(node, event)| Entry { at: second(0), node: NodeId(node), incarnation: 0, event };
+            events.into_iter().chain(deliveries).map(entry)
+        })
+    }
+
+    #[test]
+    fn what_is_forgotten_of_old_operations_changes_no_verdict() {
+        fn compare<C: Checker<Command, Indication> + Default>() {
+            let mut of_forgotten = 0;
+            for history in histories().take(60) {
+                let (mut short, mut long) = (C::default(), C::default());
+                for (number, entry) in history.iter().enumerate() {
+                    if number == 6 {
+                        many_more().for_each(|entry| drop(long.observe(&entry)));
+                    }
+                    let found = [short.observe(entry), long.observe(entry)];
+                    assert_eq!(found[0].is_some(), found[1].is_some(), "{history:?}");
+                    of_forgotten += usize::from(found[0] != found[1]);
+                }
+            }
+            let names_old_events = !std::any::type_name::<C>().ends_with("Validity");
+            assert_eq!(of_forgotten > 0, names_old_events, "{}", std::any::type_name::<C>());
+        }
+        compare::<Agreement>();
+        compare::<Validity>();
+        compare::<ExactlyOnce>();
+        compare::<Durability>();
+    }
+
+    #[test]
+    fn a_node_lacks_a_forgotten_position_since_its_first_delivery() {
+        let mut totality = Totality::default();
+        let mut see = |at, node, position| {
+            let event = delivered(position, op(0, position as u32));
+            totality.observe(&Entry { at: second(at), node: NodeId(node), incarnation: 0, event });
+        };
+        see(1, 1, 1);
+        (1..20_000).for_each(|position| see(position * 7, 0, position));
+        let (lacked, since) = totality.lacks(NodeId(1)).unwrap();
+        assert_eq!((lacked.node, lacked.position, since), (FORGOTTEN, 2, second(14)));
     }
 
     #[test]

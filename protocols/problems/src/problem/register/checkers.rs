@@ -134,15 +134,15 @@ impl<S: Sight> Follower<S> {
                 let writes = self.writes.get(&request.key()).map_or(0, Vec::len);
                 let (at, request, answered) = (entry.at, *request, None);
                 let new = Asked { request, at, writes, answered, abandoned: false };
-                self.asked.slot(*op).get_or_insert(new);
+                self.asked.slot_with(*op, None).get_or_insert(new);
                 None
             }
             Event::Abandoned { op } => {
-                self.asked.slot(*op).iter_mut().for_each(|asked| asked.abandoned = true);
+                self.asked.slot_with(*op, None).iter_mut().for_each(|asked| asked.abandoned = true);
                 None
             }
             Event::Indicated { answers: Some(op), indication } => {
-                let asked = self.asked.slot(*op).as_mut()?;
+                let asked = self.asked.slot_with(*op, None).as_mut()?;
                 if asked.abandoned || asked.answered.is_some() {
                     return None;
                 }
@@ -233,7 +233,7 @@ impl Checker<Request, Indication> for Validity {
     fn observe(&mut self, entry: &Entry<Request, Indication>) -> Option<Witness> {
         let Event::Indicated { answers, indication } = &entry.event else {
             if let Event::Requested { op, request, .. } = entry.event {
-                self.requested.slot(op).get_or_insert(request);
+                self.requested.slot_with(op, None).get_or_insert(request);
             }
             return None;
         };
@@ -450,7 +450,7 @@ impl Checker<Request, Indication> for NoLostUpdate {
         self.copies.observe(entry);
         match &entry.event {
             Event::Requested { op, request, .. } => {
-                let asked = self.requested.slot(*op);
+                let asked = self.requested.slot_with(*op, None);
                 if asked.is_none() && request.is_write() {
                     let known = self.known.entry((op.client, request.key())).or_default();
                     let replaced = std::mem::take(known).into_iter().collect();

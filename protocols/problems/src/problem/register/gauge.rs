@@ -207,7 +207,7 @@ impl Freshness {
     }
 
     fn answered(&mut self, entry: &Entry<Request, Indication>, op: OpId, told: &Indication) {
-        let Some((request, asked)) = *self.requested.slot(op) else { return };
+        let Some((request, asked)) = *self.requested.slot_with(op, None) else { return };
         let waited = entry.at.since(asked).as_millis_f64();
         let (value, version) = match told {
             Indication::Found { values, version } => {
@@ -303,7 +303,7 @@ impl Gauge<Request, Indication> for Freshness {
     fn observe(&mut self, entry: &Entry<Request, Indication>) {
         match &entry.event {
             Event::Requested { op, request, .. } => {
-                let asked = self.requested.slot(*op);
+                let asked = self.requested.slot_with(*op, None);
                 if asked.is_none() {
                     *asked = Some((*request, entry.at));
                     let write = request.is_write().then_some(Value(*op));

@@ -1,0 +1,158 @@
+//! The steps that explain a run, in bounded memory. Of an ordinary run these are all.
+//!
+//! Of a long run it keeps the faults, the leaders and the operations that the witness names, and every step from
+//! shortly before the first violation, or else from the start, as far as there is room.
+
+use std::collections::VecDeque;
+
+use sim_core::outcome::Outcome;
+use sim_core::time::Time;
+use sim_core::trace::{Step, StepKind, StepSink, UNSYNCED};
+
+use crate::export::witness::operations;
+
+/// The bytes of steps that are kept before the violation, and again after it.
+const ROOM: usize = 32 << 20;
+
+/// About so many events fill that room, so that earlier ones need no description.
+const EVENTS: u64 = 200_000;
+
+/// The most main steps that are kept without those around them.
+const MOST_MAIN: usize = 50_000;
+
+pub(super) struct Excerpt {
+    /// The time of the first violation, or zero.
+    focus: Time,
+    /// From when on all steps are kept.
+    from: Time,
+    operations: Vec<String>,
+    /// The main steps before `steps`.
+    earlier: VecDeque<Step>,
+    steps: VecDeque<Step>,
+    /// The bytes of steps until the focus, and after it.
+    bytes: [usize; 2],
+    later: usize,
+    count: usize,
+}
+
+const fn size(step: &Step) -> usize {
+    size_of::<Step>() + step.what.len()
+}
+
+impl Excerpt {
+    pub(super) fn of(outcome: &Outcome) -> Self {
+        let violation = outcome.first_violation();
+        let focus = violation.map_or(Time::ZERO, |it| it.at);
+        let span = (outcome.ended.as_nanos() / outcome.events.max(1)).saturating_mul(EVENTS);
+        let named = violation.map(|it| operations(&it.witness)).unwrap_or_default();
+        Self {
+            focus,
+            from: match outcome.events > EVENTS {
+                true => Time::from_nanos(focus.as_nanos().saturating_sub(span)),
+                false => Time::ZERO,
+            },
+            operations: named.into_iter().map(str::to_owned).collect(),
+            earlier: VecDeque::new(),
+            steps: VecDeque::new(),
+            bytes: [0; 2],
+            later: 0,
+            count: 0,
+        }
+    }
+
+    /// The steps that were kept, and the number of all.
+    pub(super) fn finish(self) -> (Vec<Step>, usize) {
+        (self.earlier.into_iter().chain(self.steps).collect(), self.count)
+    }
+
+    fn is_main(&self, step: &Step) -> bool {
+        match step.kind {
+            StepKind::Fault | StepKind::Violation | StepKind::Boot => true,
+            StepKind::Landmark => step.what.starts_with("Leader "),
+            StepKind::Lose => step.what.starts_with(UNSYNCED),
+            StepKind::Request | StepKind::Indicate => {
+                let operation = step.what.split(' ').next();
+                self.operations.iter().any(|named| Some(named.as_str()) == operation)
+            }
+            _ => false,
+        }
+    }
+
+    fn keep_if_main(&mut self, step: Step) {
+        if self.is_main(&step) {
+            self.earlier.push_back(step);
+            if self.earlier.len() > MOST_MAIN {
+                self.earlier.pop_front();
+            }
+        }
+    }
+}
+
+impl StepSink for Excerpt {
+    fn reads(&mut self, step: &Step) -> bool {
+        let may_be_named = matches!(step.kind, StepKind::Request | StepKind::Indicate);
+        step.at >= self.from && self.bytes[1] < ROOM || may_be_named && !self.operations.is_empty()
+    }
+
+    fn step(&mut self, step: Step) {
+        self.count += 1;
+        if step.at < self.from {
+            self.keep_if_main(step);
+        } else if step.at <= self.focus {
+            self.bytes[0] += size(&step);
+            self.steps.push_back(step);
+            while self.bytes[0] > ROOM
+                && let Some(oldest) = self.steps.pop_front()
+            {
+                self.bytes[0] -= size(&oldest);
+                self.keep_if_main(oldest);
+            }
+        } else if self.bytes[1] < ROOM {
+            self.bytes[1] += size(&step);
+            self.steps.push_back(step);
+        } else if step.kind == StepKind::Violation || self.later < MOST_MAIN && self.is_main(&step)
+        {
+            self.later += 1;
+            self.steps.push_back(step);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::checker::Class;
+    use sim_core::outcome::ViolationEvent;
+
+    use super::*;
+
+    fn step(event: u64, kind: StepKind, what: &str) -> Step {
+        let (at, what) = (Time::from_nanos(event), what.to_owned());
+        Step { at, event, cause: 0, node: None, kind, ends: None, value: 0, what }
+    }
+
+    #[test]
+    fn a_flood_leaves_the_faults_the_named_operations_and_the_steps_around_the_violation() {
+        let mut outcome = Outcome::panicked(0, String::new());
+        outcome.breaches.push(ViolationEvent {
+            property: "agreement",
+            class: Class::Safety,
+            at: Time::from_nanos(1_000),
+            witness: "c1.2 was lost".to_owned(),
+            assumptions_held: true,
+        });
+        let (mut excerpt, long) = (Excerpt::of(&outcome), "x".repeat(100_000));
+        for event in 0..2_000 {
+            excerpt.step(match event {
+                1 | 1_990 => step(event, StepKind::Fault, "crash n0"),
+                2 => step(event, StepKind::Request, "c1.2 put"),
+                3 => step(event, StepKind::Request, "c1.3 put"),
+                _ => step(event, StepKind::Send, &long),
+            });
+        }
+        assert!(!excerpt.reads(&step(2_000, StepKind::Send, "")));
+        let (steps, count) = excerpt.finish();
+        let events: Vec<u64> = steps.iter().map(|step| step.event).collect();
+        let expected: Vec<u64> = [1, 2].into_iter().chain(666..=1_336).chain([1_990]).collect();
+        assert_eq!((events, count), (expected, 2_000));
+    }
+}

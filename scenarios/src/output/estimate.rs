@@ -1,0 +1,170 @@
+//! The time and memory that a sweep will take, extrapolated from its first second, and a cheaper command.
+
+use sim_core::time::Duration;
+
+use crate::plan::Plan;
+use crate::terminal::quoted;
+
+/// A sweep that takes less of both gets no estimate.
+const LONG_SECONDS: f64 = 60.0;
+const LARGE_BYTES: f64 = 1e9;
+
+/// The seconds after which the start of a run no longer decides its pace; twice as many are measured.
+const SETTLED_SECONDS: f64 = 0.5;
+
+/// The seconds that the cheaper command should take.
+const CHEAP_SECONDS: f64 = 10.0;
+
+/// How far a sweep has come.
+#[derive(Clone, Copy)]
+pub(super) struct Moment {
+    pub(super) seconds: f64,
+    /// The runs that were made, and all that are to be.
+    pub(super) made: u64,
+    pub(super) planned: u64,
+    /// The sum of the shares that were made of the runs under way, and the largest of them.
+    pub(super) running: f64,
+    pub(super) furthest: f64,
+    pub(super) bytes: Option<f64>,
+}
+
+/// The memory that the process has now, where the system tells.
+pub(super) fn resident_bytes() -> Option<f64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let value = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    value.trim().strip_suffix("kB")?.trim().parse().ok().map(|kibibytes: f64| kibibytes * 1024.0)
+}
+
+/// Gives one estimate, as soon as a sweep proves expensive.
+pub(super) struct Estimator {
+    /// The arguments of the command.
+    words: Vec<String>,
+    points: f64,
+    jobs: f64,
+    /// The duration of a run, if the command can shorten it.
+    duration: Option<Duration>,
+    settled: Option<Moment>,
+    is_told: bool,
+}
+
+impl Estimator {
+    pub(super) fn new(plan: &Plan, jobs: usize) -> Self {
+        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+        let words: Vec<String> = words.collect();
+        let is_typed = words.iter().any(|word| word.starts_with("duration="));
+        let simulations = || plan.points.iter().map(|point| &point.simulation);
+        let can_shorten = simulations()
+            .all(|it| it.workload().until.is_none() && (is_typed || it.setup().faults.is_empty()));
+        let duration = simulations().map(|it| it.setup().horizon).max();
+        let (points, jobs) = (plan.points.len() as f64, jobs as f64);
+        let duration = duration.filter(|_| can_shorten);
+        Self { words, points, jobs, duration, settled: None, is_told: false }
+    }
+
+    /// The line with the estimate, if it is due now.
+    pub(super) fn line(&mut self, now: &Moment) -> Option<String> {
+        let done = now.made as f64 + now.running;
+        if self.is_told || now.seconds < SETTLED_SECONDS || done == 0.0 {
+            return None;
+        }
+        let settled = *self.settled.get_or_insert(*now);
+        if now.seconds < settled.seconds + SETTLED_SECONDS {
+            return None;
+        }
+        let seconds = now.seconds * now.planned as f64 / done;
+        // Memory grows within a run, and the next one uses it again.
+        let covered = now.furthest - settled.furthest;
+        let left =
+            if now.made == 0 && covered > 0.0 { (1.0 - now.furthest) / covered } else { 0.0 };
+        let bytes =
+            now.bytes.zip(settled.bytes).map(|(now, then)| now + (now - then).max(0.0) * left);
+        let large = bytes.filter(|bytes| *bytes > LARGE_BYTES);
+        self.is_told = seconds - now.seconds > LONG_SECONDS || large.is_some();
+        self.is_told.then(|| {
+            let memory =
+                large.map(|bytes| format!(" and {:.1} GB", bytes / 1e9)).unwrap_or_default();
+            let each = seconds * self.jobs.min(now.planned as f64) / now.planned as f64;
+            let cheaper = self
+                .cheaper((now.planned, each), large)
+                .map(|it| format!("; cheaper: {it}"))
+                .unwrap_or_default();
+            format!("estimate about {}{memory}{cheaper}", rounded(seconds))
+        })
+    }
+
+    /// The command with fewer seeds, and with shorter runs if one of `each` seconds is too long or too large.
+    fn cheaper(&self, (planned, each): (u64, f64), large: Option<f64>) -> Option<String> {
+        let has = |flag: &str| self.words.iter().any(|word| word.split('=').next() == Some(flag));
+        if has("--resume") || has("--shard") || self.words.first().is_some_and(|it| it == "merge") {
+            return None;
+        }
+        let one_seed = each * (self.points / self.jobs).max(1.0);
+        let seeds = (CHEAP_SECONDS * self.jobs / (each * self.points)).max(1.0) as u64;
+        let factor = (one_seed / CHEAP_SECONDS).max(large.map_or(0.0, |it| 2.0 * it / LARGE_BYTES));
+        let shorter = self.duration.filter(|_| factor > 2.0).map(|duration| {
+            match (duration.as_millis_f64() / 1e3 / factor).max(1.0) as u64 {
+                seconds @ ..120 => format!("duration={seconds}s"),
+                seconds @ ..7_200 => format!("duration={}m", seconds / 60),
+                seconds => format!("duration={}h", seconds / 3_600),
+            }
+        });
+        if shorter.is_none() && seeds * self.points as u64 >= planned {
+            return None;
+        }
+        let (mut command, mut words) =
+            (vec![crate::registry::program().to_owned()], self.words.iter());
+        while let Some(word) = words.next() {
+            match word.split('=').next() {
+                Some("--seeds") if word == "--seeds" => _ = words.next(),
+                Some("--seeds" | "seeds" | "--quick") => {}
+                Some("duration") if shorter.is_some() => {}
+                _ => command.push(quoted(word)),
+            }
+        }
+        command.extend(shorter);
+        Some(format!("{} --seeds 0..{seeds}", command.join(" ")))
+    }
+}
+
+/// A time with no more digits than an estimate has.
+fn rounded(seconds: f64) -> String {
+    match seconds {
+        ..100.0 => format!("{:.0} s", (seconds / 5.0).ceil() * 5.0),
+        ..6_000.0 => format!("{:.0} min", seconds / 60.0),
+        _ => format!("{:.0} h", seconds / 3_600.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The lines of a sweep on two threads, whose runs each take so many seconds and bytes.
+    fn lines(words: &str, planned: u64, (each, bytes): (f64, f64)) -> Vec<String> {
+        let words = words.split(' ').map(str::to_owned).collect();
+        let duration = Some(Duration::from_secs(86_400));
+        let mut estimator =
+            Estimator { words, points: 1.0, jobs: 2.0, duration, settled: None, is_told: false };
+        let line = |tick: u32| {
+            let seconds = f64::from(tick) / 8.0;
+            let (made, furthest) = (2 * (seconds / each) as u64, (seconds / each).fract());
+            let (running, bytes) = (2.0 * furthest, Some(2.0 * bytes * (seconds / each).min(1.0)));
+            estimator.line(&Moment { seconds, made, planned, running, furthest, bytes })
+        };
+        (1..40).filter_map(line).collect()
+    }
+
+    #[test]
+    fn only_an_expensive_sweep_gets_an_estimate_and_only_one() {
+        assert_eq!(lines("raft", 400, (0.25, 1e6)), [""; 0]);
+        assert_eq!(
+            lines("raft seeds=0..4000 nodes=5", 4_000, (0.25, 1e6)),
+            ["estimate about 8 min; cheaper: synod raft nodes=5 --seeds 0..80"]
+        );
+        assert_eq!(
+            lines("raft duration=24h --seeds 0..2", 2, (32.0, 2e9)),
+            ["estimate about 35 s and 4.0 GB; cheaper: synod raft duration=3h --seeds 0..1"]
+        );
+        assert_eq!(lines("sweep --resume results", 4_000, (0.25, 1e6)), ["estimate about 8 min"]);
+    }
+}

@@ -1,0 +1,66 @@
+//! Progress of a run under way, and its cancellation, for another thread.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use crate::values::time::Time;
+
+thread_local! {
+    static ATTACHED: RefCell<Option<Probe>> = const { RefCell::new(None) };
+}
+
+/// Shows how far the runs of one thread have come, and cancels them. Clones refer to the same probe.
+#[derive(Clone, Debug, Default)]
+pub struct Probe {
+    is_cancelled: Arc<AtomicBool>,
+    /// The bits of an `f64`.
+    share: Arc<AtomicU64>,
+}
+
+/// Restores the probe that was attached before, also after a panic.
+struct Attached(Option<Probe>);
+
+impl Drop for Attached {
+    fn drop(&mut self) {
+        ATTACHED.set(self.0.take());
+    }
+}
+
+impl Probe {
+    /// Returns a probe for another thread, which is cancelled together with this one.
+    #[must_use]
+    pub fn sibling(&self) -> Self {
+        Self { is_cancelled: Arc::clone(&self.is_cancelled), share: Arc::default() }
+    }
+
+    /// Watches the runs that `work` makes on this thread. Returns `None` if they were cancelled.
+    pub fn watch<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        let _attached = Attached(ATTACHED.replace(Some(self.clone())));
+        let result = work();
+        self.share.store(0, Ordering::Relaxed);
+        (!self.is_cancelled.load(Ordering::Relaxed)).then_some(result)
+    }
+
+    /// Ends the runs under way within a few hundred events.
+    pub fn cancel(&self) {
+        self.is_cancelled.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns the share of its simulated time that the run under way has covered, from 0 to 1.
+    pub fn share(&self) -> f64 {
+        f64::from_bits(self.share.load(Ordering::Relaxed))
+    }
+
+    /// The probe that watches this thread.
+    pub(crate) fn attached() -> Option<Self> {
+        ATTACHED.with_borrow(Clone::clone)
+    }
+
+    /// Notes how far a run has come. Returns whether it goes on.
+    pub(crate) fn report(&self, now: Time, end: Time) -> bool {
+        let share = now.as_nanos() as f64 / end.as_nanos().max(1) as f64;
+        self.share.store(share.min(1.0).to_bits(), Ordering::Relaxed);
+        !self.is_cancelled.load(Ordering::Relaxed)
+    }
+}
