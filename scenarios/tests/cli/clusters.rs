@@ -132,15 +132,11 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
                 ));
             }
         }
-        let before = known
-            .before
-            .map_or("none".to_owned(), |it| format!("{:+.0} %", 100.0 * (it[1] / real[1] - 1.0)));
         let label = if rows.is_empty() { &series.label } else { "" };
         let bold = if is_met { "" } else { "**" };
         let (count, real, own) = (measured.len(), seconds(real), seconds(own));
-        rows += &format!(
-            "| {label} | {what} | {count} | {real} | {own} | {bold}{gap:+.0} %{bold} | {before} |\n"
-        );
+        rows +=
+            &format!("| {label} | {what} | {count} | {real} | {own} | {bold}{gap:+.0} %{bold} |\n");
     }
     (rows, errors)
 }
@@ -153,7 +149,7 @@ fn presets_agree_with_the_trials() {
     let (rows, errors): (Vec<String>, Vec<Vec<String>>) =
         plan.series.par_iter().map(|it| compare(&plan, it)).unzip();
     let table = format!(
-        "| case | time | trials | measured | Synod | gap | gap before the trials |\n|---|---|--:|---|---|--:|--:|\n{}",
+        "| case | time | trials | measured | Synod | gap |\n|---|---|--:|---|---|--:|\n{}",
         rows.concat()
     );
     assert!(errors.concat().is_empty(), "{}\n{table}", errors.concat().join("\n"));

@@ -23,6 +23,7 @@ mod hostile;
 mod judged;
 mod loading;
 #[cfg(target_os = "linux")]
+mod long_runs;
 mod maelstrom;
 mod newcomer;
 mod numbers;
@@ -44,6 +45,7 @@ mod shrink;
 mod stored;
 mod story;
 mod sweeps;
+mod upgrading;
 mod values;
 mod verbs;
 mod systems;

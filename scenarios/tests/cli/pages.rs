@@ -52,7 +52,13 @@ fn guides() -> Vec<String> {
 
 /// All pages that people write.
 fn pages() -> Vec<String> {
-    guides().into_iter().chain(["benches/README.md".to_owned()]).collect()
+    let others = [
+        "CHANGELOG.md",
+        "benches/README.md",
+        "docs/reference/code-map.md",
+        "docs/reference/exit-codes.md",
+    ];
+    guides().into_iter().chain(others.map(str::to_owned)).collect()
 }
 
 /// Follows a page at a desk of its own, which is left as the page leaves it, and counts the commands
@@ -155,6 +161,15 @@ fn what_a_page_leads_to_is_there() {
         for source in sources(&name) {
             assert!(root().join(&source).exists(), "{name}: there is no {source}");
         }
+    }
+}
+
+#[test]
+fn the_contents_name_every_page() {
+    let named: Vec<PathBuf> = links("docs/README.md").into_iter().map(|(file, _)| file).collect();
+    let reference = GENERATED.iter().map(|(file, ..)| (*file).to_owned());
+    for page in pages().into_iter().chain(reference).filter(|page| page.starts_with("docs/")) {
+        assert!(page == "docs/README.md" || named.contains(&PathBuf::from(&page)), "{page}");
     }
 }
 

@@ -1,0 +1,61 @@
+//! The lines of `docs/upgrading.md` give the rows that each release stored for its sample scenarios.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use crate::driver::Desk;
+use crate::page::Page;
+
+/// The page says that the fix of SWIM in the second release cannot be switched off.
+const WITHOUT_WAY_BACK: &str = "05-swim";
+
+fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
+    let mut reader = csv::Reader::from_reader(text.as_bytes());
+    reader.deserialize().map(|row| row.expect("a row")).collect()
+}
+
+#[test]
+fn each_way_back_restores_the_stored_rows() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let released = root.join("../shared/released");
+    if !released.is_dir() {
+        return eprintln!("skipped: there is no {}", released.display());
+    }
+    let blocks = Page::read(&root, "docs/upgrading.md").blocks();
+    let recipes: Vec<_> = blocks.iter().filter(|block| block.language == "toml").collect();
+    // The newest release first, as on the page: its folder, and what the names of its tables begin with.
+    let releases = [("baf7b124", "scenarios-"), ("c5f4bfb", ""), (".", "")];
+    assert_eq!(recipes.len(), releases.len());
+    for (recipe, (folder, prefix)) in recipes.into_iter().zip(releases) {
+        let (desk, folder) = (Desk::new("upgrading"), released.join(folder));
+        let mut samples = Vec::new();
+        for file in fs::read_dir(folder.join("scenarios")).expect("samples") {
+            let name = file.expect("a file").file_name().into_string().expect("UTF-8");
+            desk.put(&name, fs::read(folder.join("scenarios").join(&name)).expect("a file"));
+            samples.extend(
+                name.strip_suffix(".toml").filter(|it| !it.starts_with('_')).map(str::to_owned),
+            );
+        }
+        assert!(samples.len() >= 8);
+        for sample in samples {
+            let stored = fs::read_to_string(folder.join(format!("rows/{prefix}{sample}.csv")));
+            let stored = rows(&stored.expect("a table"));
+            let file = format!("{sample}.toml");
+            desk.put(&file, format!("{}\n{}", recipe.text, desk.text(&file)));
+            let last = stored.last().expect("a row")["seed"].parse::<u64>().expect("a seed");
+            let seeds = format!("{}..{}", stored[0]["seed"], last + 1);
+            desk.synod(&["sweep", &file, "--seeds", &seeds, "-o", &sample, "--no-figures", "-q"]);
+            let again = rows(&desk.text(&format!("{sample}/latest/runs.csv")));
+            assert_eq!(again.len(), stored.len(), "{sample}");
+            let is_same = |(old, new): (&BTreeMap<_, _>, &BTreeMap<_, _>)| {
+                old.iter().all(|(column, cell)| new.get(column) == Some(cell))
+            };
+            assert_eq!(
+                stored.iter().zip(&again).all(is_same),
+                sample != WITHOUT_WAY_BACK,
+                "{sample}"
+            );
+        }
+    }
+}
