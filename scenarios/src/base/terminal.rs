@@ -140,10 +140,18 @@ impl Terminal {
 
     /// Writes to stdout, whatever it is for.
     pub(crate) fn out(&mut self, text: &str) -> Result<(), Error> {
+        self.write_line(&mut anstream::stdout().lock(), text)
+    }
+
+    /// The same for a line of JSON, which has no colours to remove. Looking for them takes longer than all else.
+    pub(crate) fn json_line(&mut self, text: &str) -> Result<(), Error> {
+        self.write_line(&mut io::stdout().lock(), text)
+    }
+
+    fn write_line(&mut self, stdout: &mut impl io::Write, text: &str) -> Result<(), Error> {
         if self.closed {
             return Ok(());
         }
-        let mut stdout = anstream::stdout().lock();
         match writeln!(stdout, "{text}").and_then(|()| stdout.flush()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
                 self.closed = true;

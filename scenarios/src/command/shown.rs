@@ -48,6 +48,9 @@ pub(super) struct Shown<'a> {
 /// Takes a line, and returns whether anybody still reads.
 type Lines<'a> = &'a mut dyn FnMut(&str) -> Result<bool, Error>;
 
+/// How a line goes to stdout.
+type Print = fn(&mut Terminal, &str) -> Result<(), Error>;
+
 impl Shown<'_> {
     /// The trace file of the run, whose scenario is `text`.
     pub(super) fn file(&self, text: String) -> Result<RunFile, Error> {
@@ -75,17 +78,19 @@ impl Shown<'_> {
             (Some(export), Some((trace, view))) if !is_streamed => {
                 write(&exported(view, export, trace, &stamp)?, out, terminal)?;
             }
-            (Some(Export::Ndjson), _) => write_lines(out, terminal, |line| {
-                line(&json!({ "run": stamp }).to_string())?;
-                let mut objects = ndjson::Lines::default();
-                self.each(steps, &mut |step| line(&objects.line(step))).map(drop)
-            })?,
-            (Some(_), _) => write_lines(out, terminal, |line| {
+            (Some(Export::Ndjson), _) => {
+                write_lines(out, (terminal, Terminal::json_line), |line| {
+                    line(&json!({ "run": stamp }).to_string())?;
+                    let mut objects = ndjson::Lines::default();
+                    self.each(steps, &mut |step| line(&objects.line(step))).map(drop)
+                })?;
+            }
+            (Some(_), _) => write_lines(out, (terminal, Terminal::exact), |line| {
                 line(&format!("# {stamp}"))?;
                 self.text(steps, line)
             })?,
             (None, _) if format == Format::Json => {
-                write_lines(None, terminal, |line| self.document(steps, line))?;
+                write_lines(None, (terminal, Terminal::exact), |line| self.document(steps, line))?;
             }
             (None, _) => self.lines(steps, terminal)?,
         }
@@ -245,17 +250,19 @@ fn exported(
 }
 
 pub(super) fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<(), Error> {
-    write_lines(out, terminal, |line| text.lines().try_for_each(|text| line(text).map(drop)))
+    write_lines(out, (terminal, Terminal::exact), |line| {
+        text.lines().try_for_each(|text| line(text).map(drop))
+    })
 }
 
 /// Writes what `make` hands on to a file, or else to stdout.
 fn write_lines(
     out: Option<&Path>,
-    terminal: &mut Terminal,
+    (terminal, print): (&mut Terminal, Print),
     make: impl FnOnce(Lines<'_>) -> Result<(), Error>,
 ) -> Result<(), Error> {
     let Some(path) = out else {
-        return make(&mut |line| terminal.exact(line).map(|()| !terminal.is_closed()));
+        return make(&mut |line| print(terminal, line).map(|()| !terminal.is_closed()));
     };
     crate::text_file::write_with(path, |file: &mut dyn Write| {
         make(&mut |line| writeln!(file, "{line}").map(|()| true).map_err(Error::io("write", path)))

@@ -42,8 +42,12 @@ fn a_restart_from_packed_state_passes_and_a_lost_disk_is_found() {
             outcome.requests.iter().map(|it| it.in_time.len() + it.late.len()).sum();
         assert!(by_region > 24_000 && by_region <= outcome.latencies.len(), "{by_region}");
     }
-    let wiped = format!("protocol = 'raft'\n{}", RESTARTS.replace("'crash'", "'wipe'"));
-    let outcome = simulation(&wiped).run(0);
+    let wiped = |protocol| {
+        simulation(&format!("protocol = '{protocol}'\n{}", RESTARTS.replace("'crash'", "'wipe'")))
+            .run(0)
+    };
+    assert!(wiped("raft-kv").breaches.iter().any(|it| it.property == "linearizability"));
+    let outcome = wiped("raft");
     let agreement =
         outcome.breaches.iter().find(|it| it.property == "agreement").expect("a violation");
     assert!(

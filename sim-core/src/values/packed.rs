@@ -169,13 +169,13 @@ impl<T: Clone> PackedVec<T> {
         self.recent.push(item);
     }
 
-    /// Appends copies of `fill` until there are `len` items.
+    /// Appends what `fill` returns until there are `len` items.
     #[inline]
-    pub fn grow(&mut self, len: usize, fill: T, packing: Option<Packing<T>>) {
+    pub fn grow(&mut self, len: usize, fill: impl FnMut() -> T, packing: Option<Packing<T>>) {
         if let Some(packing) = packing.filter(|_| self.recent.len() >= 2 * RECENT) {
             self.pack_oldest(packing);
         }
-        self.recent.resize(len.max(self.len()) - self.packed, fill);
+        self.recent.resize_with(len.max(self.len()) - self.packed, fill);
     }
 
     #[cold]

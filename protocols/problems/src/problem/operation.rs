@@ -106,7 +106,7 @@ fn slot_with<T: Clone>(
 ) -> &mut Option<T> {
     slots.get_or_grow(at, move |slots| {
         let len = (at + 1).next_power_of_two().min((at + 1).next_multiple_of(BLOCK));
-        slots.grow(len.max(4), None, packing);
+        slots.grow(len.max(4), || None, packing);
     })
 }
 

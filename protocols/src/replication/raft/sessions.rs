@@ -48,17 +48,14 @@ impl Sessions {
     }
 
     /// The operation entered the log.
-    #[inline]
+    #[inline(always)]
     pub fn enter(&mut self, op: OpId) {
-        let (ops, logged) =
-            (place(&mut self.0, op.client.0 as usize), Status::Logged { awaited: false });
-        if ops.len() <= op.sequence as usize {
-            while ops.len() < op.sequence as usize {
-                ops.push(Status::Unknown);
-            }
-            ops.push(logged);
-        } else if let status @ Status::Unknown = status_at(ops, op.sequence as usize) {
-            *status = logged;
+        let ops = place(&mut self.0, op.client.0 as usize);
+        // Mostly it is the next one of its client.
+        if ops.len() == op.sequence as usize {
+            ops.push(Status::Logged { awaited: false });
+        } else {
+            enter_out_of_order(ops, op.sequence as usize);
         }
     }
 
@@ -91,5 +88,15 @@ impl Sessions {
 
 #[inline(always)]
 fn status_at(ops: &mut PackedVec<Status>, at: usize) -> &mut Status {
-    ops.get_or_grow(at, move |ops| ops.grow(at + 1, Status::Unknown, Some(Packing::OF_FIELDS)))
+    ops.get_or_grow(at, move |ops| ops.grow(at + 1, Status::default, Some(Packing::OF_FIELDS)))
+}
+
+#[inline(never)]
+fn enter_out_of_order(ops: &mut PackedVec<Status>, at: usize) {
+    while ops.len() <= at {
+        ops.push(Status::Unknown);
+    }
+    if ops[at] == Status::Unknown {
+        ops[at] = Status::Logged { awaited: false };
+    }
 }

@@ -44,7 +44,7 @@ fn any_operations_leave_the_items_of_a_plain_vector() {
                     }
                 }
                 4 => {
-                    packed.grow(at + 3_000, (7, None), Some(Packing::OF_FIELDS));
+                    packed.grow(at + 3_000, || (7, None), Some(Packing::OF_FIELDS));
                     plain.resize(plain.len().max(at + 3_000), (7, None));
                 }
                 _ => {

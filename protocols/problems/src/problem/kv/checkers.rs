@@ -24,6 +24,11 @@ const BUDGET: usize = 100_000;
 /// The least number of operations of a key that are checked together in a long history.
 const SEGMENT: usize = 256;
 
+/// In a history of more operations, a broken session guarantee is sought only among so many near the violation:
+/// that search takes cubic time.
+const LONG: usize = 4_000;
+const NEAR: usize = 300;
+
 /// How many operations before the one that fits nowhere a witness names.
 const SHOWN: usize = 4;
 
@@ -238,7 +243,9 @@ impl<Pr: Accesses> Checker<Pr::Request, Pr::Indication> for Linearizability<Pr> 
                     None => "the deletion of an expired key".to_owned(),
                 };
                 let last: Vec<_> = prefix.iter().rev().take(SHOWN).rev().map(told).collect();
-                let broken = broken_session::<Pr>(&all).map(|broken| format!("; {broken}"));
+                let near = (all.len() > LONG).then(|| near::<Pr>(&all, key, misfit));
+                let broken = broken_session::<Pr>(near.as_ref().unwrap_or(&all))
+                    .map(|broken| format!("; {broken}"));
                 Some(format!(
                     "k{key}: {} fits in no order; the {} operations before it have one, which \
                      ends: {}{}",
@@ -264,6 +271,27 @@ fn told<Q: Debug, H: Debug>(op: OpId, asked: &Asked<Q, H>) -> String {
         None => "not answered".to_owned(),
     };
     format!("{op} {request:?} (asked at {at} s, {outcome})")
+}
+
+/// The last operations on a key up to the one at `misfit`, without reads of what was written before them.
+fn near<'a, Pr: Accesses>(
+    all: &[(OpId, &'a AskedOf<Pr>)],
+    key: u32,
+    misfit: usize,
+) -> Vec<(OpId, &'a AskedOf<Pr>)> {
+    let until = all.get(misfit).map_or(Time::ZERO, |(_, asked)| asked.at);
+    let is_before = |(op, asked): &(OpId, &AskedOf<Pr>)| {
+        Pr::call(*op, &asked.request).0 == key && asked.at <= until
+    };
+    let mut near: Vec<_> = all.iter().copied().filter(is_before).collect();
+    near.sort_by_key(|(_, asked)| asked.at);
+    near.drain(..near.len().saturating_sub(NEAR));
+    let kept: SortedSet<OpId> = near.iter().map(|(op, _)| *op).collect();
+    near.retain(|(_, asked)| match asked.answer.as_ref().map(|it| Pr::result(&it.response)) {
+        Some(CasResult::Value(Some(Value(writer)))) => kept.contains(&writer),
+        _ => true,
+    });
+    near
 }
 
 /// The session guarantee that the history breaks, if it breaks one: what is not linearizable may
