@@ -28,8 +28,8 @@ fn the_limit_on_events_follows_from_the_question_unless_it_is_written() {
     assert_eq!(limit("protocol = 'raft'"), 2_000_000);
 }
 
-/// A power failure of all after 18,000 requests, so that the nodes boot from packed records and deliver packed entries.
-const RESTARTS: &str = "nodes = 3\nclients = 1\nrate = '500/s'\nduration = '52s'\n\
+/// A power failure of all after 36,000 requests, so that the nodes boot from packed records and deliver packed entries.
+const RESTARTS: &str = "nodes = 3\nclients = 1\nrate = '1000/s'\nduration = '52s'\n\
     fault = [{ kind = 'crash', target = 'all', at = '37s', for = '1s' }]\n";
 
 #[test]
@@ -40,7 +40,7 @@ fn a_restart_from_packed_state_passes_and_a_lost_disk_is_found() {
         assert_eq!(outcome.verdict, Verdict::Pass, "{protocol}: {:?}", outcome.breaches);
         let by_region: usize =
             outcome.requests.iter().map(|it| it.in_time.len() + it.late.len()).sum();
-        assert!(by_region > 24_000 && by_region <= outcome.latencies.len(), "{by_region}");
+        assert!(by_region > 48_000 && by_region <= outcome.latencies.len(), "{by_region}");
     }
     let wiped = |protocol| {
         simulation(&format!("protocol = '{protocol}'\n{}", RESTARTS.replace("'crash'", "'wipe'")))

@@ -23,7 +23,7 @@ pub const BLOCK: usize = 2_048;
 const RECENT: usize = 2 * BLOCK;
 
 /// The length at which packing begins. Shorter vectors would save too little.
-const SHORTEST: usize = 8 * BLOCK;
+const SHORTEST: usize = 16 * BLOCK;
 
 /// A vector that packs its older items. Reading or changing one of them unpacks its block for a while.
 #[derive(Clone)]

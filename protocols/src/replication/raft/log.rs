@@ -200,13 +200,13 @@ mod tests {
 
     #[test]
     fn a_range_of_packed_entries_follows_the_changes_of_the_log() {
-        let mut log = log(&(0..20_000).collect::<Vec<_>>());
-        assert_eq!(log.range(2, usize::MAX).len(), 19_999);
-        log.cut(19_000);
-        assert_eq!(log.range(2, usize::MAX).len(), 18_998);
-        log.push(Entry { term: 30_000, payload: Payload::Nothing });
-        assert_eq!(log.range(1, usize::MAX)[18_999].term, 30_000);
-        assert_eq!(log.last_shared(Place { index: 19_000, term: 6 }), Place { index: 7, term: 6 });
+        let mut log = log(&(0..40_000).collect::<Vec<_>>());
+        assert_eq!(log.range(2, usize::MAX).len(), 39_999);
+        log.cut(39_000);
+        assert_eq!(log.range(2, usize::MAX).len(), 38_998);
+        log.push(Entry { term: 50_000, payload: Payload::Nothing });
+        assert_eq!(log.range(1, usize::MAX)[38_999].term, 50_000);
+        assert_eq!(log.last_shared(Place { index: 39_000, term: 6 }), Place { index: 7, term: 6 });
     }
 
     #[test]

@@ -85,7 +85,7 @@ mod tests {
 
     fn survives<T: Pack + Clone + PartialEq + std::fmt::Debug>(items: &[T]) {
         let mut packed = PackedVec::new();
-        let all = || items.iter().cycle().take(20_000).cloned();
+        let all = || items.iter().cycle().take(40_000).cloned();
         all().for_each(|item| packed.push(item));
         assert!(packed.packed_len() > 0);
         assert!(packed.iter().eq(all()));

@@ -48,7 +48,7 @@ fn any_operations_leave_the_items_of_a_plain_vector() {
                     plain.resize(plain.len().max(at + 3_000), (7, None));
                 }
                 _ => {
-                    for _ in 0..random.below(8_000) {
+                    for _ in 0..random.below(16_000) {
                         plain.push(item(seed % 5, plain.len(), &mut random));
                         packed.push(plain[plain.len() - 1]);
                     }
@@ -68,8 +68,8 @@ fn any_operations_leave_the_items_of_a_plain_vector() {
 #[test]
 fn a_search_finds_packed_and_recent_items() {
     let mut numbers = PackedVec::new();
-    (0..20_000_u64).for_each(|number| numbers.push(number));
-    for first in [0, 1, 5_000, numbers.packed_len(), numbers.packed_len() + 1, 19_999, 20_000] {
+    (0..40_000_u64).for_each(|number| numbers.push(number));
+    for first in [0, 1, 5_000, numbers.packed_len(), numbers.packed_len() + 1, 39_999, 40_000] {
         assert_eq!(numbers.partition_point(|number| *number < first as u64), first);
     }
 }

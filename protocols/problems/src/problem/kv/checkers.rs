@@ -526,7 +526,7 @@ mod tests {
     #[test]
     fn an_old_value_that_returns_is_found_in_a_long_history() {
         let mut history = vec![asks(A, PUT), hears(A, Response::Written)];
-        for sequence in (1..18_000).step_by(2) {
+        for sequence in (1..36_000).step_by(2) {
             let (put, get) = (op(0, sequence), op(0, sequence + 1));
             history.extend([asks(put, PUT), hears(put, Response::Written)]);
             history.extend([asks(get, GET), reads(get, Some(put))]);

@@ -460,7 +460,7 @@ mod tests {
 
     /// Enough operations after those of `histories` that these are packed.
     fn many_more() -> impl Iterator<Item = Entry<Command, Indication>> {
-        (10..9 * BLOCK as u32).flat_map(|number| {
+        (10..17 * BLOCK as u32).flat_map(|number| {
             let (position, op) = (u64::from(number), op(0, number));
             let events = [requested(op), acknowledged(position, op)].map(|event| (0, event));
             let deliveries = (0..3).map(move |node| (node, delivered(position, op)));
@@ -502,7 +502,7 @@ mod tests {
             totality.observe(&Entry { at: second(at), node: NodeId(node), incarnation: 0, event });
         };
         see(1, 1, 1);
-        (1..20_000).for_each(|position| see(position * 7, 0, position));
+        (1..40_000).for_each(|position| see(position * 7, 0, position));
         let (lacked, since) = totality.lacks(NodeId(1)).unwrap();
         assert_eq!((lacked.node, lacked.position, since), (FORGOTTEN, 2, second(14)));
     }
