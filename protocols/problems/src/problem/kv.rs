@@ -7,11 +7,13 @@
 //! own name.
 
 mod packing;
-mod segments;
+mod forgetting;
+mod window;
+mod linearizability;
 mod checkers;
 mod staleness;
 
-pub(super) use checkers::{Accesses, Call, Linearizability};
+pub(super) use linearizability::{Accesses, Call, Linearizability};
 
 use std::fmt;
 
@@ -355,8 +357,8 @@ impl Problem for Kv {
 
     fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Request, Indication>> {
         promise.checked_by([
-            safety(LINEARIZABILITY, checkers::Linearizability::<Self>::default()),
-            safety(FRESH_LINEARIZABILITY, checkers::Linearizability::<Self>::of_fresh_answers()),
+            safety(LINEARIZABILITY, Linearizability::<Self>::default()),
+            safety(FRESH_LINEARIZABILITY, Linearizability::<Self>::of_fresh_answers()),
             safety(VALIDITY, checkers::Validity::default()),
             safety(TIME_TO_LIVE, checkers::TimeToLive::default()),
             safety(BOUNDED_STALENESS, staleness::BoundedStaleness::default()),

@@ -60,19 +60,6 @@ impl<T: Clone> PerOp<T> {
         slot_with(place(&mut self.0, op.client.0 as usize), op.sequence as usize, packing)
     }
 
-    /// Whether there are so many operations that old ones are packed.
-    pub(super) fn is_packed(&self) -> bool {
-        self.0.iter().any(|ops| ops.packed_len() > 0)
-    }
-
-    /// Copies of what is remembered of each client, by sequence number.
-    pub(super) fn by_client(&self) -> impl Iterator<Item = impl Iterator<Item = (OpId, T)>> {
-        self.0.iter().zip(0..).map(|(ops, client)| {
-            let op = move |sequence| OpId { client: ClientId(client), sequence };
-            ops.iter().zip(0..).filter_map(move |(it, sequence)| Some((op(sequence), it?)))
-        })
-    }
-
     /// All that is remembered, by client and sequence number.
     pub(super) fn iter(&self) -> impl Iterator<Item = (OpId, &T)> {
         self.0.iter().zip(0..).flat_map(|(ops, client)| {
