@@ -9,7 +9,7 @@ use crate::cli::{Format, RunArgs};
 use crate::error::Error;
 use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
 use crate::expect::{Claim, Expectation, Share, Stat};
-use crate::guard::{guarded, shielded};
+use crate::guard::shielded;
 use crate::output::check;
 use crate::point::Point;
 use crate::scenario::Scenario;
@@ -29,7 +29,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let laid = &args.scenario.over;
     let (scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
-    let outcome = guarded(point.simulation.as_ref(), seed);
+    let outcome = crate::progress::run_one(&point, seed, terminal);
     let (checks, code) = alone(&scenario, &point, &outcome);
     if format == Format::Json {
         let judgements: Vec<Evaluation> =

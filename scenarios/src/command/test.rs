@@ -16,6 +16,7 @@ use crate::export::mermaid;
 use crate::findings::sweep::{Findings, forgiven};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
+use crate::progress;
 use crate::results::{self, ENGINE, Folder, Lock};
 use crate::scenario::{self, Overrides};
 use crate::sources::Sources;
@@ -66,8 +67,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             .transpose()?;
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
+        let job = (plan, arguments_for(plan, args));
         let (suite, wording, screen) =
-            one(plan, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
+            one(job, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
         drop(held);
         suites.push(suite);
         wordings.push(wording);
@@ -141,6 +143,21 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         tell_github(&suites, &wordings, &plans, terminal)?;
     }
     Ok(code)
+}
+
+/// The arguments of this command with one scenario in place of its paths, for the cheaper command of an estimate.
+fn arguments_for(plan: &Plan, args: &TestArgs) -> Vec<String> {
+    let mut words = progress::arguments();
+    let places = args.paths.iter().filter_map(|path| words.iter().rposition(|word| word == path));
+    let mut places: Vec<usize> = places.collect();
+    places.sort_unstable();
+    places.dedup();
+    let reference = plan.scenarios[0].reference.clone();
+    for place in places.iter().rev() {
+        words.remove(*place);
+    }
+    words.insert(places.first().copied().unwrap_or(words.len()), reference);
+    words
 }
 
 /// The command that repeats a test.
@@ -223,7 +240,7 @@ fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
 
 /// Runs one scenario; the results are kept in this folder, or nowhere.
 fn one(
-    plan: &Plan,
+    (plan, arguments): (&Plan, Vec<String>),
     recipe: &PlanFile,
     sources: &Sources,
     (folder, terminal): (Option<&Folder>, &Terminal),
@@ -246,7 +263,8 @@ fn one(
         evidence[made.point].add(&made.outcome);
         Ok(())
     };
-    let made = sweep::run_in_memory(plan, jobs, interrupted, &mut take)?;
+    let made =
+        progress::run_in_memory((plan, arguments), (jobs, interrupted), terminal, &mut take)?;
     let seconds = watch.seconds();
     super::gather::learn_horizons(plan, &mut folds);
     let findings = Findings::of(plan, &folds, false);

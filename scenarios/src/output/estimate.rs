@@ -1,8 +1,8 @@
-//! The time and memory that a sweep will take, extrapolated from its first second, and a cheaper command.
+//! The time and memory that a sweep will take, extrapolated from its first seconds, and a cheaper command.
 
 use sim_core::time::Duration;
 
-use crate::plan::Plan;
+use crate::point::Point;
 use crate::terminal::quoted;
 
 /// A sweep that takes less of both gets no estimate.
@@ -11,6 +11,9 @@ const LARGE_BYTES: f64 = 1e9;
 
 /// The seconds after which the start of a run no longer decides its pace; twice as many are measured.
 const SETTLED_SECONDS: f64 = 0.5;
+
+/// The seconds after which a slow growth of memory is extrapolated.
+const PACKED_SECONDS: f64 = 4.0;
 
 /// The seconds that the cheaper command should take.
 const CHEAP_SECONDS: f64 = 10.0;
@@ -35,6 +38,11 @@ pub(super) fn resident_bytes() -> Option<f64> {
     value.trim().strip_suffix("kB")?.trim().parse().ok().map(|kibibytes: f64| kibibytes * 1024.0)
 }
 
+/// The arguments of this process.
+pub(crate) fn arguments() -> Vec<String> {
+    std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
+}
+
 /// Gives one estimate, as soon as a sweep proves expensive.
 pub(super) struct Estimator {
     /// The arguments of the command.
@@ -43,22 +51,22 @@ pub(super) struct Estimator {
     jobs: f64,
     /// The duration of a run, if the command can shorten it.
     duration: Option<Duration>,
+    /// The command makes one run, and takes no seeds.
+    pub(super) is_one_run: bool,
     settled: Option<Moment>,
     is_told: bool,
 }
 
 impl Estimator {
-    pub(super) fn new(plan: &Plan, jobs: usize) -> Self {
-        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
-        let words: Vec<String> = words.collect();
+    pub(super) fn new(points: &[Point], jobs: usize, words: Vec<String>) -> Self {
         let is_typed = words.iter().any(|word| word.starts_with("duration="));
-        let simulations = || plan.points.iter().map(|point| &point.simulation);
+        let simulations = || points.iter().map(|point| &point.simulation);
         let can_shorten = simulations()
             .all(|it| it.workload().until.is_none() && (is_typed || it.setup().faults.is_empty()));
         let duration = simulations().map(|it| it.setup().horizon).max();
-        let (points, jobs) = (plan.points.len() as f64, jobs as f64);
+        let (points, jobs) = (points.len() as f64, jobs as f64);
         let duration = duration.filter(|_| can_shorten);
-        Self { words, points, jobs, duration, settled: None, is_told: false }
+        Self { words, points, jobs, duration, is_one_run: false, settled: None, is_told: false }
     }
 
     /// The line with the estimate, if it is due now.
@@ -68,7 +76,7 @@ impl Estimator {
             return None;
         }
         let settled = *self.settled.get_or_insert(*now);
-        if now.seconds < settled.seconds + SETTLED_SECONDS {
+        if now.seconds < 2.0 * settled.seconds {
             return None;
         }
         let seconds = now.seconds * now.planned as f64 / done;
@@ -79,6 +87,12 @@ impl Estimator {
         let bytes =
             now.bytes.zip(settled.bytes).map(|(now, then)| now + (now - then).max(0.0) * left);
         let large = bytes.filter(|bytes| *bytes > LARGE_BYTES);
+        // Memory grows fastest before a run begins to pack its old state.
+        let is_small = now.bytes.is_some_and(|bytes| bytes < LARGE_BYTES / 4.0);
+        if now.made == 0 && is_small && now.seconds < PACKED_SECONDS {
+            self.settled = Some(*now);
+            return None;
+        }
         self.is_told = seconds - now.seconds > LONG_SECONDS || large.is_some();
         self.is_told.then(|| {
             let memory =
@@ -122,7 +136,8 @@ impl Estimator {
             }
         }
         command.extend(shorter);
-        Some(format!("{} --seeds 0..{seeds}", command.join(" ")))
+        command.extend((!self.is_one_run).then(|| format!("--seeds 0..{seeds}")));
+        Some(command.join(" "))
     }
 }
 
@@ -143,8 +158,15 @@ mod tests {
     fn lines(words: &str, planned: u64, (each, bytes): (f64, f64)) -> Vec<String> {
         let words = words.split(' ').map(str::to_owned).collect();
         let duration = Some(Duration::from_secs(86_400));
-        let mut estimator =
-            Estimator { words, points: 1.0, jobs: 2.0, duration, settled: None, is_told: false };
+        let mut estimator = Estimator {
+            words,
+            points: 1.0,
+            jobs: 2.0,
+            duration,
+            is_one_run: false,
+            settled: None,
+            is_told: false,
+        };
         let line = |tick: u32| {
             let seconds = f64::from(tick) / 8.0;
             let (made, furthest) = (2 * (seconds / each) as u64, (seconds / each).fract());
@@ -152,6 +174,33 @@ mod tests {
             estimator.line(&Moment { seconds, made, planned, running, furthest, bytes })
         };
         (1..40).filter_map(line).collect()
+    }
+
+    #[test]
+    fn early_growth_of_memory_is_not_extrapolated() {
+        let (words, duration) = (Vec::new(), None);
+        let mut estimator = Estimator {
+            words,
+            points: 1.0,
+            jobs: 1.0,
+            duration,
+            is_one_run: true,
+            settled: None,
+            is_told: false,
+        };
+        let line = |tick: u32| {
+            let seconds = f64::from(tick) / 8.0;
+            let (share, bytes) = (seconds / 50.0, Some(5e7 * seconds.min(1.5) + 5e6 * seconds));
+            estimator.line(&Moment {
+                seconds,
+                made: 0,
+                planned: 1,
+                running: share,
+                furthest: share,
+                bytes,
+            })
+        };
+        assert_eq!((1..400).find_map(line), None);
     }
 
     #[test]

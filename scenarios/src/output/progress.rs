@@ -1,15 +1,22 @@
 //! Progress of a sweep: a bar on a terminal, a few lines in a log.
 
 use std::fmt::Write;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
-use sim_core::outcome::Verdict;
+use sim_core::outcome::{Outcome, Verdict};
+use sim_core::progress::Probe;
 
+pub(crate) use super::estimate::arguments;
 use super::estimate::{Estimator, Moment, resident_bytes};
+use crate::error::Error;
+use crate::guard::guarded;
 use crate::plan::Plan;
+use crate::point::Point;
+use crate::shard::Shard;
 use crate::stopwatch::Stopwatch;
+use crate::sweep::{self, RunResult, Work, watched};
 use crate::terminal::Terminal;
 
 /// Failures that are told at once; the others are counted.
@@ -113,10 +120,14 @@ impl<'a> Progress<'a> {
     }
 
     /// What is told of the runs under way. It moves the bar, and gives the estimate of an expensive sweep.
-    pub(crate) fn status(&self, plan: &'a Plan, jobs: usize) -> impl Fn(&[f64]) + Sync + use<'a> {
+    pub(crate) fn status(&self, plan: &Plan, jobs: usize) -> impl Fn(&[f64]) + Sync + use<'a> {
+        self.status_with(Estimator::new(&plan.points, jobs, arguments()))
+    }
+
+    fn status_with(&self, estimator: Estimator) -> impl Fn(&[f64]) + Sync + use<'a> {
         let (bar, counts) = (self.bar.clone(), Arc::clone(&self.counts));
         let Self { terminal, watch, total, on_terminal, .. } = *self;
-        let estimator = Mutex::new(Estimator::new(plan, jobs));
+        let estimator = Mutex::new(estimator);
         move |shares| {
             let running: f64 = shares.iter().sum();
             bar.set_position(counts.all().saturating_mul(STEPS) + (running * STEPS as f64) as u64);
@@ -213,4 +224,31 @@ impl<'a> Progress<'a> {
             self.failed
         ));
     }
+}
+
+/// Makes all runs of a plan like [`sweep::run_in_memory`], with a bar and an estimate. `arguments` are those of a
+/// command that makes these runs alone.
+pub(crate) fn run_in_memory(
+    (plan, arguments): (&Plan, Vec<String>),
+    (jobs, stopped): (usize, &AtomicBool),
+    terminal: &Terminal,
+    take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
+) -> Result<u64, Error> {
+    let progress = Progress::new(plan.runs(), terminal);
+    let work = Work { plan, shard: Shard::WHOLE, jobs, stopped, made: &progress.ticker() };
+    let status = progress.status_with(Estimator::new(&plan.points, jobs, arguments));
+    let result = sweep::run_in_memory_showing((&work, &status), take);
+    progress.finish();
+    result
+}
+
+/// Makes one run, with a bar and an estimate.
+pub(crate) fn run_one(point: &Point, seed: u64, terminal: &Terminal) -> Outcome {
+    let progress = Progress::new(1, terminal);
+    let mut estimator = Estimator::new(std::slice::from_ref(point), 1, arguments());
+    estimator.is_one_run = true;
+    let run = |probes: &[Probe]| probes[0].watch(|| guarded(point.simulation.as_ref(), seed));
+    let outcome = watched((1, &AtomicBool::new(false)), &progress.status_with(estimator), run);
+    progress.finish();
+    outcome.expect("nothing cancels the run")
 }

@@ -20,7 +20,7 @@ pub use crate::renamed::sweep::*;
 use crate::run_log::Kept;
 use crate::shard::Shard;
 
-pub(crate) use super::watch::Status;
+pub(crate) use super::watch::{Status, watched};
 pub(crate) use blocks::sweep_with;
 
 /// One run, made just now or before.
@@ -88,7 +88,7 @@ pub fn sweep(
 }
 
 /// The same, with a status that is told of the runs under way.
-pub(crate) fn sweep_showing(
+fn sweep_showing(
     work: (&Work<'_>, Status<'_>),
     places: Range<u64>,
     kept: &mut Kept,
@@ -112,8 +112,16 @@ pub fn run_in_memory(
     take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
 ) -> Result<u64, Error> {
     let work = Work { plan, shard: Shard::WHOLE, jobs, stopped, made: &|| {} };
+    run_in_memory_showing((&work, &|_| {}), take)
+}
+
+/// The same, with a status that is told of the runs under way.
+pub(crate) fn run_in_memory_showing(
+    work: (&Work<'_>, Status<'_>),
+    take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
+) -> Result<u64, Error> {
     let mut all = |block: Vec<RunResult>, _: &Kept| block.into_iter().try_for_each(&mut *take);
-    sweep(&work, 0..plan.runs(), &mut Kept::default(), &mut all)
+    sweep_showing(work, 0..work.0.plan.runs(), &mut Kept::default(), &mut all)
 }
 
 /// Makes the run at a place of the shard, unless the work was stopped.

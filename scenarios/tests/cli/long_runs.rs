@@ -108,27 +108,48 @@ fn a_probe_sees_a_run_advance_and_cancels_it() {
     });
 }
 
+/// Starts a command, and sends it a signal once it has given an estimate. Returns the cheaper command, the rest of
+/// stderr and the exit code.
 #[cfg(unix)]
-#[test]
-fn a_sweep_of_years_gives_an_estimate_and_ends_on_a_signal() {
+fn interrupted(desk: &Desk, arguments: &str) -> (String, Vec<String>, Option<i32>) {
     use std::io::{BufRead as _, BufReader};
     use std::process::{Command, Stdio};
 
-    let desk = Desk::new("years");
-    let mut command = desk.command(&["raft", "duration=8760h", "--seeds", "0..4", "-j", "1"]);
+    let mut command = desk.command(&arguments.split(' ').collect::<Vec<_>>());
     let mut child =
-        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program");
+        command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program");
     let mut lines =
         BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
     let estimate = lines.find(|line| line.starts_with("estimate about ")).expect("an estimate");
     assert!(Command::new("kill").arg(child.id().to_string()).status().expect("kill").success());
-    assert!(lines.any(|line| line == "interrupted after 0 of 4 runs"));
-    assert_eq!(child.wait().expect("the program").code(), Some(5));
     let (_, cheaper) = estimate.split_once("; cheaper: synod ").expect("a command");
+    (cheaper.to_owned(), lines.collect(), child.wait().expect("the program").code())
+}
+
+#[cfg(unix)]
+#[test]
+fn a_sweep_of_years_gives_an_estimate_and_ends_on_a_signal() {
+    let (cheaper, rest, code) =
+        interrupted(&Desk::new("years"), "raft duration=8760h --seeds 0..4 -j 1");
+    assert!(rest.iter().any(|line| line == "interrupted after 0 of 4 runs"), "{rest:?}");
+    assert_eq!(code, Some(5));
     assert!(
         cheaper.starts_with("raft -j 1 duration=") && cheaper.ends_with(" --seeds 0..1"),
         "{cheaper}"
     );
+}
+
+#[cfg(unix)]
+#[test]
+fn a_test_and_a_single_run_give_an_estimate() {
+    let desk = Desk::new("years_tested");
+    desk.put("a.toml", "protocol = 'voting'\nseeds = '0..2'");
+    desk.put("b.toml", "protocol = 'pbft'\nduration = '8760h'");
+    let (cheaper, _, code) = interrupted(&desk, "test a.toml b.toml -j 1");
+    assert!(cheaper.starts_with("test b.toml -j 1 duration="), "{cheaper}");
+    assert_eq!(code, Some(5));
+    let (cheaper, ..) = interrupted(&desk, "swim duration=8760h --seed 3");
+    assert!(cheaper.starts_with("swim --seed 3 duration=") && !cheaper.contains("--seeds"));
 }
 
 #[test]

@@ -10,11 +10,8 @@ use crate::cli::CompareArgs;
 use crate::comparison::{About, Run, Runs, Side};
 use crate::error::Error;
 use crate::plan::Plan;
-use crate::progress::Progress;
-use crate::run_log::Kept;
-use crate::shard::Shard;
-use crate::sweep::{self, RunResult};
-use crate::sweep::{Status, Work};
+use crate::progress;
+use crate::sweep::RunResult;
 use crate::terminal::Terminal;
 
 /// All sides with their runs, and the plan of those that were run.
@@ -81,14 +78,7 @@ fn make(
         (crate::command::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
     terminal.detail(&format!("{} runs", plan.runs()));
     let run_all = |take: &mut dyn FnMut(RunResult) -> Result<(), Error>| {
-        let progress = Progress::new(plan.runs(), terminal);
-        let work =
-            Work { plan, shard: Shard::WHOLE, jobs, stopped: &never, made: &progress.ticker() };
-        let mut all = |block: Vec<RunResult>, _: &Kept| block.into_iter().try_for_each(&mut *take);
-        let work = (&work, &progress.status(plan, jobs) as Status<'_>);
-        let result = sweep::sweep_showing(work, 0..plan.runs(), &mut Kept::default(), &mut all);
-        progress.finish();
-        result
+        progress::run_in_memory((plan, progress::arguments()), (jobs, &never), terminal, take)
     };
     #[cfg(feature = "charts")]
     if args.keep.chart.is_some() {
