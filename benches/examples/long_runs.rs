@@ -2,12 +2,13 @@
 //!
 //! With the argument `largest`, each protocol runs at its largest number of nodes instead.
 
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 use std::process::{Command, ExitCode, Stdio};
 use std::{env, fs};
 
 use benches::clock::Clock;
 use scenarios::scenario::of_text;
+use sim_core::setup::MAX_NODES;
 
 /// Tells a child process what to do with its arguments: `run` or `command`.
 const ROLE: &str = "LONG_RUNS_ROLE";
@@ -53,11 +54,30 @@ fn child(role: &str, arguments: &[&str]) -> Command {
     command
 }
 
-/// Runs `synod`, and prints its usage.
-fn command(what: &str, arguments: &[&str]) {
+/// What a command of `synod` took; not a number if it was killed.
+struct Usage {
+    seconds: f64,
+    megabytes: f64,
+    code: Option<i32>,
+}
+
+impl fmt::Display for Usage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let code = self.code.map_or("killed".to_owned(), |code| format!("exit {code}"));
+        write!(f, "{:>7.1} s{:>7.0} MB  {code}", self.seconds, self.megabytes)
+    }
+}
+
+fn measure(arguments: &[&str]) -> Usage {
     let output = child("command", arguments).stdout(Stdio::null()).output().expect("a child");
     let said = String::from_utf8_lossy(&output.stderr);
-    println!("{what:44}{}  {}", said.lines().last().unwrap_or_default(), output.status);
+    let mut words = said.lines().last().unwrap_or_default().split(' ');
+    let mut number = || words.next().and_then(|word| word.parse().ok()).unwrap_or(f64::NAN);
+    Usage { seconds: number(), megabytes: number(), code: output.status.code() }
+}
+
+fn command(what: &str, arguments: &[&str]) {
+    println!("{what:44}{}", measure(arguments));
 }
 
 /// A history of adds to a set, and a read that lacks the first.
@@ -71,20 +91,61 @@ fn lost_element(adds: u32) -> String {
     text + &format!("{{:process 0, :type :ok, :f :read, :value [{}]}}\n", read.join(" "))
 }
 
-fn largest(names: &[String]) {
-    let is_named = |name: &str| names.is_empty() || names.iter().any(|it| it == name);
-    for entry in protocols::REGISTRY.iter().filter(|entry| is_named(entry.name)) {
-        let text = format!("protocol = '{}'\nnodes = {}\n", entry.name, sim_core::setup::MAX_NODES);
-        let refusal =
-            of_text("largest.toml", &text).err().map(|it| it.to_string()).unwrap_or_default();
-        let stated = refusal.split_once("at most ").and_then(|(_, rest)| rest.split(' ').next());
-        // Bargains are between two, and gossip takes as many as any scenario can have.
-        let otherwise = if entry.problem == "bargain" { 2 } else { sim_core::setup::MAX_NODES };
-        let nodes =
-            stated.and_then(|it| it.trim_end_matches([':', ',']).parse().ok()).unwrap_or(otherwise);
-        let nodes = format!("nodes={nodes}");
-        command(&format!("{} {nodes}", entry.name), &[entry.name, &nodes, "--seed", "0"]);
+/// Settings under which a protocol accepts more nodes than by default.
+const WIDENED: [(&str, &str); 4] = [
+    ("oral_messages", "protocol.m=0"),
+    ("delphi", "workload.epsilon=1000"),
+    ("approximate-agreement", "workload.epsilon=1000"),
+    ("voting", "protocol.form='collector'"),
+];
+
+/// The most nodes that a protocol accepts, by bisection from its default number.
+fn most_nodes(protocol: &str, setting: &str) -> u32 {
+    let load = |nodes: &str| {
+        of_text("largest.toml", &format!("protocol.kind = '{protocol}'\n{setting}\n{nodes}"))
+    };
+    let default = load("").unwrap_or_else(|error| panic!("{error}"));
+    let (mut accepted, mut refused) =
+        (default.points[0].simulation.setup().cluster().n, MAX_NODES + 1);
+    while accepted + 1 < refused {
+        let middle = accepted.midpoint(refused);
+        match load(&format!("protocol.nodes = {middle}")) {
+            Ok(_) => accepted = middle,
+            Err(_) => refused = middle,
+        }
     }
+    accepted
+}
+
+/// Runs each protocol at its most nodes and with one more. Returns whether all limits held.
+fn largest(names: &[String]) -> bool {
+    let all = protocols::REGISTRY.iter().map(|entry| (entry.name, "")).chain(WIDENED);
+    let mut holds = true;
+    for (name, setting) in
+        all.filter(|(it, _)| names.is_empty() || names.iter().any(|name| name == it))
+    {
+        let most = most_nodes(name, setting);
+        let run = |nodes: u32| {
+            let nodes = format!("nodes={nodes}");
+            let mut arguments = vec![name, &nodes, "--seed", "0"];
+            if !setting.is_empty() {
+                arguments.extend(["--set", setting]);
+            }
+            measure(&arguments)
+        };
+        let (at_most, above) = (run(most), run(most + 1));
+        let has_ended = at_most.code.is_some_and(|code| ![2, 3, 101].contains(&code))
+            && at_most.megabytes < 4_000.0;
+        let is_refused = above.code == Some(3) && above.seconds < 1.0;
+        holds &= has_ended && is_refused;
+        let mark = if has_ended && is_refused { "" } else { "  FAILED" };
+        println!(
+            "{:60}{at_most}; one more: {:.2} s{mark}",
+            format!("{name} nodes={most} {setting}"),
+            above.seconds
+        );
+    }
+    holds
 }
 
 fn main() -> ExitCode {
@@ -94,10 +155,14 @@ fn main() -> ExitCode {
         (Ok(_), _) => {
             let code = scenarios::main_with(&[protocols::REGISTRY]);
             let (peak, seconds) = usage();
-            eprintln!("{seconds:>7.1} s{peak:>7.0} MB");
+            eprintln!("{seconds} {peak}");
             return code;
         }
-        (_, [mode, names @ ..]) if mode == "largest" => largest(names),
+        (_, [mode, names @ ..]) if mode == "largest" => {
+            if !largest(names) {
+                return ExitCode::FAILURE;
+            }
+        }
         _ => {
             println!(
                 "protocol duration  verdict     events  ns/event  peak MB  without latencies MB"

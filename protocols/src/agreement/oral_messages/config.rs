@@ -100,9 +100,8 @@ impl Config {
         if m >= n {
             errors.refuse("m", format!("m is {m}, but must be less than nodes = {n}"));
         } else if messages > MESSAGES_MAX {
-            let reason = format!(
-                "m = {m} takes {messages} messages, more than {MESSAGES_MAX}: write a smaller m"
-            );
+            let reason =
+                format!("m = {m} takes more than {MESSAGES_MAX} messages: write a smaller m");
             errors.refuse("m", reason);
         } else if u64::from(n) <= 3 * u64::from(m) {
             let (safe, least) = ((n - 1) / 3, 3 * m + 1);

@@ -34,7 +34,7 @@ pub struct DeGroot {
 impl Protocol for DeGroot {
     const NAME: &'static str = "degroot";
     const SUMMARY: &'static str = "DeGroot's opinion dynamics: repeated weighted means of opinions";
-    const MOST_NODES: u32 = 10_000;
+    const MOST_NODES: u32 = crate::algorithms::opinion::AGENTS_MAX as u32;
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;
