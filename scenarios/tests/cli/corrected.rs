@@ -561,3 +561,15 @@ fn every_command_prints_json_when_asked() {
     assert_eq!(json(&desk, "fmt long.toml --check")["schema"], "synod.fmt/1");
     assert_eq!(json(&desk, "explain outage")["schema"], "synod.meaning/1");
 }
+
+/// The numbers of events are those of the third release's own program.
+#[test]
+fn fixed_stalls_leave_released_runs_unchanged() {
+    let tendermint =
+        "protocol = 'tendermint'\nfault = 'reactive'\nnodes = 4\nloss = '20%'\nrate = '10/s'";
+    let mysticeti = "protocol = 'mysticeti'\nfault = 'chaos'";
+    for (text, seed, events) in [(tendermint, 9, 10_446), (mysticeti, 4, 91_857)] {
+        assert_eq!(run_as_released(text, seed).events, events, "{text}");
+        assert_ne!(run(text, seed).events, events, "the fix has no effect on {text}");
+    }
+}
