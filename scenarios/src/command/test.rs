@@ -148,15 +148,17 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
 /// The arguments of this command with one scenario in place of its paths, for the cheaper command of an estimate.
 fn arguments_for(plan: &Plan, args: &TestArgs) -> Vec<String> {
     let mut words = progress::arguments();
-    let places = args.paths.iter().filter_map(|path| words.iter().rposition(|word| word == path));
-    let mut places: Vec<usize> = places.collect();
-    places.sort_unstable();
-    places.dedup();
-    let reference = plan.scenarios[0].reference.clone();
-    for place in places.iter().rev() {
-        words.remove(*place);
+    let mut first = words.len();
+    for path in &args.paths {
+        // The short form has added a prefix such as `protocol:` to a typed name.
+        let name = path.split_once(':').map_or(path.as_str(), |(_, name)| name);
+        let Some(place) = words.iter().rposition(|word| word == path || word == name) else {
+            return progress::arguments();
+        };
+        words.remove(place);
+        first = first.min(place);
     }
-    words.insert(places.first().copied().unwrap_or(words.len()), reference);
+    words.insert(first, plan.scenarios[0].reference.clone());
     words
 }
 

@@ -148,6 +148,8 @@ fn a_test_and_a_single_run_give_an_estimate() {
     let (cheaper, _, code) = interrupted(&desk, "test a.toml b.toml -j 1");
     assert!(cheaper.starts_with("test b.toml -j 1 duration="), "{cheaper}");
     assert_eq!(code, Some(5));
+    let (cheaper, ..) = interrupted(&desk, "test raft pbft duration=8760h");
+    assert!(cheaper.starts_with("test protocol:raft duration="), "{cheaper}");
     let (cheaper, ..) = interrupted(&desk, "swim duration=8760h --seed 3");
     assert!(cheaper.starts_with("swim --seed 3 duration=") && !cheaper.contains("--seeds"));
 }
