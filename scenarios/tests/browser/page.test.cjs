@@ -47,11 +47,23 @@ async function open(file, options = {}) {
   return { page, wrong };
 }
 
+/** Waits until what was asked for is drawn: the page draws in the next frame. */
+function drawn(page) {
+  return page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))));
+}
+
+/** Chooses a run, and waits until it is unpacked and drawn. */
+async function choose(page, place) {
+  await page.$eval("#note", note => { note.textContent = "not shown yet"; });
+  await page.selectOption("#run", String(place));
+  await page.waitForFunction(() => document.querySelector("#note").textContent !== "not shown yet");
+  await drawn(page);
+}
+
 /** Chooses the failure as it was; what was made small of it comes first. */
 async function original(page) {
   assert.match(await page.locator("#run option").first().textContent(), /shrunk/);
-  await page.selectOption("#run", "1");
-  await page.waitForTimeout(300);
+  await choose(page, 1);
 }
 
 let stale;
@@ -84,7 +96,7 @@ test("every key and control does what the page says", async () => {
     const [before, told] = [await view(), await detail()];
     await page.focus("#stage");
     await page.keyboard.press(key);
-    await page.waitForTimeout(60);
+    await drawn(page);
     return { before, after: await view(), changed: told !== await detail() };
   };
   const span = ([from, to]) => to - from;
@@ -108,25 +120,25 @@ test("every key and control does what the page says", async () => {
   assert.notDeepEqual(step.after, whole);
   await page.click("text=Whole run");
   await page.click("#viewer [data-key=v]");
-  await page.waitForTimeout(60);
+  await drawn(page);
   assert.ok(span(await view()) < 2);
   // A click chooses the event that is nearest, and the wheel zooms once the diagram has the focus.
   await page.click("#canvas", { position: { x: 300, y: 120 } });
   const before = await view();
   await page.mouse.wheel(0, 200);
-  await page.waitForTimeout(60);
+  // The call returns before the page has the event.
+  await page.waitForFunction(to => +document.querySelector("#stage").dataset.to !== to, before[1]);
   assert.ok(span(await view()) > span(before));
   assert.match(await detail(), /State of n\d/);
   await page.fill("#filter", "lost -node:n0");
   await page.click("#events summary");
-  await page.waitForTimeout(60);
+  await drawn(page);
   assert.ok(await page.locator("#rows tr").count() > 3);
   await page.locator("#rows button").first().click();
   const runs = await page.locator("#run option").count();
   assert.ok(runs >= 3, "a failure, the slowest run and a typical one");
   const note = await page.textContent("#note");
-  await page.selectOption("#run", String(runs - 1));
-  await page.waitForTimeout(300);
+  await choose(page, runs - 1);
   assert.notEqual(await page.textContent("#note"), note);
   const paper = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
   const light = await paper();

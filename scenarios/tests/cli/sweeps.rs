@@ -344,28 +344,19 @@ fn through(starter: &[&str], command: &Command) -> Command {
 const HEEDS_CTRL_C: &[&str] =
     if cfg!(target_os = "linux") { &["env", "--default-signal=INT"] } else { &["env"] };
 
+/// A sweep that outlasts any test.
+#[cfg(unix)]
+const ENDLESS: [&str; 8] =
+    ["sweep", "vote.toml", "--seeds", "0..5000000", "--no-figures", "-j", "1", "-q"];
+
 #[cfg(unix)]
 #[test]
 fn ctrl_c_keeps_what_was_made_and_says_how_to_go_on() {
     let desk = Desk::with_vote("ctrl_c");
-    let arguments =
-        ["sweep", "vote.toml", "--seeds", "0..5000000", "--no-figures", "-j", "1", "-q"];
-    let mut command = through(HEEDS_CTRL_C, &desk.command(&arguments));
+    let mut command = through(HEEDS_CTRL_C, &desk.command(&ENDLESS));
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program");
-    let growing = desk.path("results");
-    let has_rows = || {
-        let is_part = |path: &std::path::PathBuf| path.ends_with("seeds-0.shard-0-of-1.0.csv");
-        let part = walk(&growing).into_iter().find(is_part);
-        part.and_then(|path| std::fs::metadata(path).ok()).is_some_and(|file| file.len() > 100_000)
-    };
-    for _ in 0..600 {
-        if has_rows() {
-            break;
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
-    let pid = child.id().to_string();
-    assert!(Command::new("kill").args(["-INT", &pid]).status().expect("kill").success());
+    wait_for_rows(&desk, 100_000);
+    signal(&child, "-INT");
     let output = child.wait_with_output().expect("the program");
     assert_eq!(output.status.code(), Some(5), "{}", String::from_utf8_lossy(&output.stderr));
     let err = String::from_utf8(output.stderr).expect("UTF-8");
@@ -389,25 +380,55 @@ fn ctrl_c_keeps_what_was_made_and_says_how_to_go_on() {
     );
 }
 
+/// Waits until a sweep has stored more than so many bytes of runs. By then it handles signals.
+#[cfg(unix)]
+fn wait_for_rows(desk: &Desk, bytes: u64) {
+    let has_rows = || {
+        let is_part = |path: &std::path::PathBuf| path.ends_with("seeds-0.shard-0-of-1.0.csv");
+        let part = walk(&desk.path("results")).into_iter().find(is_part);
+        part.and_then(|path| std::fs::metadata(path).ok()).is_some_and(|file| file.len() > bytes)
+    };
+    for _ in 0..6_000 {
+        if has_rows() {
+            return;
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    panic!("the sweep stores no runs");
+}
+
+#[cfg(unix)]
+fn signal(child: &std::process::Child, name: &str) {
+    let status = Command::new("kill").args([name, &child.id().to_string()]).status();
+    assert!(status.expect("kill").success());
+}
+
 #[cfg(unix)]
 #[test]
-fn a_second_ctrl_c_does_not_wait_for_the_runs_on_their_way() {
-    let desk = Desk::with_log("ctrl_c_twice");
-    let long = ["sweep", "log.toml", "--set", "horizon=5000s", "--set", "workload.until=4000s"];
-    let more = ["--set", "workload.rate=1000/s", "--seeds", "0..50", "-j", "1", "-q"];
-    let command = desk.command(&[&long[..], &more].concat());
-    let mut child = through(HEEDS_CTRL_C, &command).spawn().expect("the program");
-    std::thread::sleep(Duration::from_millis(300));
-    let pid = child.id().to_string();
-    for _ in 0..200 {
-        // It may be gone already.
-        let _ = Command::new("kill").args(["-INT", &pid]).stderr(Stdio::null()).status();
+fn a_second_ctrl_c_ends_a_sweep_that_is_blocked() {
+    use std::io::Write as _;
+    use std::os::{fd::OwnedFd, unix::net::UnixStream};
+
+    // Its stderr is full, so it cannot report the first Ctrl-C and end in the ordinary way.
+    let (mut full, _unread) = UnixStream::pair().expect("a socket pair");
+    full.set_nonblocking(true).expect("a socket");
+    while full.write(&[0; 512]).is_ok() {}
+    full.set_nonblocking(false).expect("a socket");
+    let desk = Desk::with_vote("ctrl_c_twice");
+    let mut command = through(HEEDS_CTRL_C, &desk.command(&ENDLESS));
+    command.stdout(Stdio::null()).stderr(OwnedFd::from(full));
+    let mut child = command.spawn().expect("the program");
+    wait_for_rows(&desk, 0);
+    // Two signals that are pending at once count as one.
+    for _ in 0..2_000 {
+        signal(&child, "-INT");
         std::thread::sleep(Duration::from_millis(30));
-        if let Some(status) = child.try_wait().expect("the program") {
-            return assert_eq!(status.code(), Some(130));
+        if child.try_wait().expect("the program").is_some() {
+            break;
         }
     }
-    panic!("it does not end");
+    child.kill().expect("a kill");
+    assert_eq!(child.wait().expect("the program").code(), Some(130));
 }
 
 #[cfg(target_os = "linux")]
@@ -417,10 +438,9 @@ fn a_sweep_under_nohup_goes_on_when_its_terminal_closes() {
     let sweep = desk.command(&["sweep", "vote.toml", "--seeds", "0..20000", "--no-figures", "-q"]);
     let mut shell = through(&["sh", "-c", "trap '' HUP; exec \"$@\"", "sh"], &sweep);
     let mut child = shell.stdout(Stdio::null()).spawn().expect("a shell");
-    let pid = child.id().to_string();
-    std::thread::sleep(Duration::from_millis(200));
+    wait_for_rows(&desk, 0);
     loop {
-        let _ = Command::new("kill").args(["-HUP", &pid]).stderr(Stdio::null()).status();
+        signal(&child, "-HUP");
         std::thread::sleep(Duration::from_millis(30));
         if let Some(status) = child.try_wait().expect("the program") {
             return assert_eq!(status.code(), Some(0));
