@@ -148,9 +148,19 @@ pub enum Conflict {
 /// If a value is written twice to a key, or an operation is answered before it was invoked.
 pub fn check<P: Ord, K: Ord, V: Ord>(history: &[Operation<P, K, V>]) -> Findings {
     let moments = moments(history);
+    let values = Values::of(history, moments.iter().filter(|(.., is_answer, _)| *is_answer));
+    let binds = binding_answers(history);
+    let mut showings = vec![0; values.writer.len()];
+    for (value, binds) in values.of_operation.iter().zip(&binds) {
+        if let Some(value) = value {
+            showings[*value] += usize::from(*binds);
+        }
+    }
     let mut sweep = Sweep {
         history,
-        values: Values::of(history, moments.iter().filter(|(.., is_answer, _)| *is_answer)),
+        values,
+        binds,
+        showings,
         done: BTreeMap::new(),
         before: BTreeMap::new(),
         owed: BTreeMap::new(),
@@ -184,6 +194,21 @@ fn moments<P, K, V>(history: &[Operation<P, K, V>]) -> Vec<(Moment, bool, usize)
     moments
 }
 
+/// For each operation, whether its place is read after the answer. No other answer constrains a read.
+fn binding_answers<P: Ord, K, V>(history: &[Operation<P, K, V>]) -> Vec<bool> {
+    let mut last_read = BTreeMap::new();
+    for operation in history {
+        if let Operation { write: None, invoked, answer: Some(answer), .. } = operation {
+            let last = last_read.entry(&answer.place).or_insert(invoked);
+            *last = invoked.max(*last);
+        }
+    }
+    let binds = |answer: &Response<P, V>| {
+        last_read.get(&answer.place).is_some_and(|invoked| **invoked > answer.at)
+    };
+    history.iter().map(|operation| operation.answer.as_ref().is_some_and(binds)).collect()
+}
+
 /// The newest that a session has written to a key, and read from it, with the operations.
 #[derive(Clone, Default)]
 struct Done {
@@ -203,8 +228,12 @@ struct Reason {
 struct Sweep<'a, P, K, V> {
     history: &'a [Operation<P, K, V>],
     values: Values,
+    /// See [`binding_answers`].
+    binds: Vec<bool>,
+    /// For each value, the number of binding answers with it that are still to come.
+    showings: Vec<usize>,
     done: BTreeMap<ClientId, BTreeMap<&'a K, Done>>,
-    /// What the session of each write had done when it was invoked.
+    /// What the session of each write had done when it was invoked, while the value has showings.
     before: BTreeMap<usize, BTreeMap<&'a K, Done>>,
     /// What each place must show of each key, by monotonic writes and by writes follow reads.
     owed: BTreeMap<(&'a P, &'a K), [Floor<Reason>; 2]>,
@@ -234,9 +263,11 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
             }
         }
         if write.is_some() {
-            let mut before = self.done.get(session).cloned().unwrap_or_default();
-            before.remove(key);
-            self.before.insert(place, before);
+            if self.showings[high] > 0 {
+                let mut before = self.done.get(session).cloned().unwrap_or_default();
+                before.remove(key);
+                self.before.insert(place, before);
+            }
         } else if let Some(answer) = answer
             && let Some(owed) = self.owed.get(&(&answer.place, key))
         {
@@ -278,6 +309,9 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
         let floor = if write.is_some() { &mut done.writes } else { &mut done.reads };
         floor.add(value, place, &self.values);
         let (Some(writer), Some(answer)) = (self.values.writer[value], answer) else { return };
+        if !self.binds[place] {
+            return;
+        }
         let before = self.before.get(&writer).into_iter().flatten();
         for (other, done) in before {
             let owed = self.owed.entry((&answer.place, other)).or_default();
@@ -286,6 +320,10 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
                     floor.add(low, Reason { earlier, later: writer, seen: place }, &self.values);
                 }
             }
+        }
+        self.showings[value] -= 1;
+        if self.showings[value] == 0 {
+            self.before.remove(&writer);
         }
     }
 }
