@@ -173,3 +173,10 @@ impl Said {
         self
     }
 }
+
+/// Sends a signal such as `-INT`. It uses the shell's `kill`, since minimal systems have no such program.
+#[cfg(unix)]
+pub(crate) fn signal(child: &std::process::Child, name: &str) {
+    let status = Command::new("sh").args(["-c", &format!("kill {name} {}", child.id())]).status();
+    assert!(status.expect("a shell").success());
+}

@@ -230,7 +230,7 @@ fn a_full_disk_leaves_the_old_file_and_no_cut_one() {
 #[test]
 fn an_interrupted_shrink_writes_what_it_has() {
     use std::io::{BufRead as _, BufReader};
-    use std::process::{Command, Stdio};
+    use std::process::Stdio;
     let desk = Desk::with_log_that_stalls("interrupted-shrink");
     // With so many seeds it would not end by itself.
     let mut command =
@@ -240,7 +240,7 @@ fn an_interrupted_shrink_writes_what_it_has() {
     let mut lines =
         BufReader::new(child.stderr.take().expect("its notes")).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.contains("tries")));
-    Command::new("sh").args(["-c", &format!("kill {}", child.id())]).status().expect("a signal");
+    crate::driver::signal(&child, "-TERM");
     assert!(String::from_iter(lines).contains("smallest scenario so far"));
     assert_eq!(child.wait().expect("its end").code(), Some(5));
     desk.says("run small.toml", 11, "stalled");

@@ -113,7 +113,7 @@ fn a_probe_sees_a_run_advance_and_cancels_it() {
 #[cfg(unix)]
 fn interrupted(desk: &Desk, arguments: &str) -> (String, Vec<String>, Option<i32>) {
     use std::io::{BufRead as _, BufReader};
-    use std::process::{Command, Stdio};
+    use std::process::Stdio;
 
     let mut command = desk.command(&arguments.split(' ').collect::<Vec<_>>());
     let mut child =
@@ -121,7 +121,7 @@ fn interrupted(desk: &Desk, arguments: &str) -> (String, Vec<String>, Option<i32
     let mut lines =
         BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
     let estimate = lines.find(|line| line.starts_with("estimate about ")).expect("an estimate");
-    assert!(Command::new("kill").arg(child.id().to_string()).status().expect("kill").success());
+    crate::driver::signal(&child, "-TERM");
     let (_, cheaper) = estimate.split_once("; cheaper: synod ").expect("a command");
     (cheaper.to_owned(), lines.collect(), child.wait().expect("the program").code())
 }

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use expect_test::expect;
 
+#[cfg(unix)]
+use crate::driver::signal;
 use crate::driver::{Desk, LOG, VOTE};
 
 /// The tables that are functions of the plan.
@@ -395,12 +397,6 @@ fn wait_for_rows(desk: &Desk, bytes: u64) {
         std::thread::sleep(Duration::from_millis(20));
     }
     panic!("the sweep stores no runs");
-}
-
-#[cfg(unix)]
-fn signal(child: &std::process::Child, name: &str) {
-    let status = Command::new("kill").args([name, &child.id().to_string()]).status();
-    assert!(status.expect("kill").success());
 }
 
 #[cfg(unix)]
