@@ -134,8 +134,9 @@ fn largest(names: &[String]) -> bool {
             measure(&arguments)
         };
         let (at_most, above) = (run(most), run(most + 1));
-        let has_ended = at_most.code.is_some_and(|code| ![2, 3, 101].contains(&code))
-            && at_most.megabytes < 4_000.0;
+        // A verdict, or undecided at a named limit.
+        let has_ended =
+            matches!(at_most.code, Some(0 | 10..=12 | 20)) && at_most.megabytes < 4_000.0;
         let is_refused = above.code == Some(3) && above.seconds < 1.0;
         holds &= has_ended && is_refused;
         let mark = if has_ended && is_refused { "" } else { "  FAILED" };
