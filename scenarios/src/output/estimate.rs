@@ -154,19 +154,15 @@ fn rounded(seconds: f64) -> String {
 mod tests {
     use super::*;
 
+    /// For one configuration of a simulated day, on two threads.
+    fn estimator(words: &str) -> Estimator {
+        let new = Estimator::new(&[], 2, words.split(' ').map(str::to_owned).collect());
+        Estimator { points: 1.0, duration: Some(Duration::from_secs(86_400)), ..new }
+    }
+
     /// The lines of a sweep on two threads, whose runs each take so many seconds and bytes.
     fn lines(words: &str, planned: u64, (each, bytes): (f64, f64)) -> Vec<String> {
-        let words = words.split(' ').map(str::to_owned).collect();
-        let duration = Some(Duration::from_secs(86_400));
-        let mut estimator = Estimator {
-            words,
-            points: 1.0,
-            jobs: 2.0,
-            duration,
-            is_one_run: false,
-            settled: None,
-            is_told: false,
-        };
+        let mut estimator = estimator(words);
         let line = |tick: u32| {
             let seconds = f64::from(tick) / 8.0;
             let (made, furthest) = (2 * (seconds / each) as u64, (seconds / each).fract());
@@ -178,16 +174,7 @@ mod tests {
 
     #[test]
     fn early_growth_of_memory_is_not_extrapolated() {
-        let (words, duration) = (Vec::new(), None);
-        let mut estimator = Estimator {
-            words,
-            points: 1.0,
-            jobs: 1.0,
-            duration,
-            is_one_run: true,
-            settled: None,
-            is_told: false,
-        };
+        let mut estimator = estimator("raft");
         let line = |tick: u32| {
             let seconds = f64::from(tick) / 8.0;
             let (share, bytes) = (seconds / 50.0, Some(5e7 * seconds.min(1.5) + 5e6 * seconds));

@@ -149,18 +149,18 @@ pub enum Conflict {
 pub fn check<P: Ord, K: Ord, V: Ord>(history: &[Operation<P, K, V>]) -> Findings {
     let moments = moments(history);
     let values = Values::of(history, moments.iter().filter(|(.., is_answer, _)| *is_answer));
-    let binds = binding_answers(history);
-    let mut showings = vec![0; values.writer.len()];
-    for (value, binds) in values.of_operation.iter().zip(&binds) {
+    let is_followed = followed_by_reads(history);
+    let mut uses_left = vec![0; values.writer.len()];
+    for (value, is_followed) in values.of_operation.iter().zip(&is_followed) {
         if let Some(value) = value {
-            showings[*value] += usize::from(*binds);
+            uses_left[*value] += usize::from(*is_followed);
         }
     }
     let mut sweep = Sweep {
         history,
         values,
-        binds,
-        showings,
+        is_followed,
+        uses_left,
         done: BTreeMap::new(),
         before: BTreeMap::new(),
         owed: BTreeMap::new(),
@@ -195,7 +195,7 @@ fn moments<P, K, V>(history: &[Operation<P, K, V>]) -> Vec<(Moment, bool, usize)
 }
 
 /// For each operation, whether its place is read after the answer. No other answer constrains a read.
-fn binding_answers<P: Ord, K, V>(history: &[Operation<P, K, V>]) -> Vec<bool> {
+fn followed_by_reads<P: Ord, K, V>(history: &[Operation<P, K, V>]) -> Vec<bool> {
     let mut last_read = BTreeMap::new();
     for operation in history {
         if let Operation { write: None, invoked, answer: Some(answer), .. } = operation {
@@ -203,10 +203,10 @@ fn binding_answers<P: Ord, K, V>(history: &[Operation<P, K, V>]) -> Vec<bool> {
             *last = invoked.max(*last);
         }
     }
-    let binds = |answer: &Response<P, V>| {
+    let is_followed = |answer: &Response<P, V>| {
         last_read.get(&answer.place).is_some_and(|invoked| **invoked > answer.at)
     };
-    history.iter().map(|operation| operation.answer.as_ref().is_some_and(binds)).collect()
+    history.iter().map(|operation| operation.answer.as_ref().is_some_and(is_followed)).collect()
 }
 
 /// The newest that a session has written to a key, and read from it, with the operations.
@@ -228,12 +228,12 @@ struct Reason {
 struct Sweep<'a, P, K, V> {
     history: &'a [Operation<P, K, V>],
     values: Values,
-    /// See [`binding_answers`].
-    binds: Vec<bool>,
-    /// For each value, the number of binding answers with it that are still to come.
-    showings: Vec<usize>,
+    /// See [`followed_by_reads`].
+    is_followed: Vec<bool>,
+    /// For each value, the answers with it that are still to come and are followed by a read.
+    uses_left: Vec<usize>,
     done: BTreeMap<ClientId, BTreeMap<&'a K, Done>>,
-    /// What the session of each write had done when it was invoked, while the value has showings.
+    /// What the session of each write had done when it was invoked, while its value has uses left.
     before: BTreeMap<usize, BTreeMap<&'a K, Done>>,
     /// What each place must show of each key, by monotonic writes and by writes follow reads.
     owed: BTreeMap<(&'a P, &'a K), [Floor<Reason>; 2]>,
@@ -263,7 +263,7 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
             }
         }
         if write.is_some() {
-            if self.showings[high] > 0 {
+            if self.uses_left[high] > 0 {
                 let mut before = self.done.get(session).cloned().unwrap_or_default();
                 before.remove(key);
                 self.before.insert(place, before);
@@ -309,7 +309,7 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
         let floor = if write.is_some() { &mut done.writes } else { &mut done.reads };
         floor.add(value, place, &self.values);
         let (Some(writer), Some(answer)) = (self.values.writer[value], answer) else { return };
-        if !self.binds[place] {
+        if !self.is_followed[place] {
             return;
         }
         let before = self.before.get(&writer).into_iter().flatten();
@@ -321,8 +321,8 @@ impl<'a, P: Ord, K: Ord, V: Ord> Sweep<'a, P, K, V> {
                 }
             }
         }
-        self.showings[value] -= 1;
-        if self.showings[value] == 0 {
+        self.uses_left[value] -= 1;
+        if self.uses_left[value] == 0 {
             self.before.remove(&writer);
         }
     }
