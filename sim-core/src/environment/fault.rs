@@ -348,6 +348,11 @@ impl Fault {
         };
         match self {
             Self::Partition { groups } => {
+                // A final `all` means the nodes that no earlier group has.
+                let groups = match &groups[..] {
+                    [earlier @ .., last] if last.0 == [Target::All] => earlier,
+                    all => all,
+                };
                 let mut seen = NodeSet::EMPTY;
                 groups.iter().find_map(|group| side(group).iter().find(|node| !seen.insert(*node)))
             }

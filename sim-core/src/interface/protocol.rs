@@ -64,7 +64,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     const PRESETS: &'static [Preset] = &[];
     /// Numbers that never fall, such as a term: the kernel checks what [`rising`](Self::rising) reports.
     const RISING: &'static [RisingNumber] = &[];
-    /// The most nodes with which a run under default settings ends within 4 GB; a larger cluster is refused.
+    /// The most nodes with which a run under default settings ends within 4 GB. The program estimates the
+    /// memory of a larger cluster before it runs.
     const MOST_NODES: u32 = u32::MAX;
     /// Keys of `[protocol]` that came after [`Config`](Self::Config) was released. A node reads them with
     /// [`Context::extras`].

@@ -115,6 +115,10 @@ pub trait Simulation: Send + Sync {
     fn hands_over(&self) -> bool {
         false
     }
+    /// Returns the [largest cluster](Protocol::MOST_NODES) that is known to fit into memory.
+    fn most_nodes(&self) -> u32 {
+        u32::MAX
+    }
     /// Returns what safety assumes of wall clocks and of the time of requests.
     fn premises(&self) -> Premises {
         Premises::default()
@@ -295,14 +299,6 @@ impl<P: Protocol> Experiment<P> {
     #[inline(never)]
     fn errors(&self, extras: &Extras) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
-        // Earlier releases had higher limits, and their stored runs must still open.
-        let is_limited = extras.edition() >= Edition::V4;
-        if is_limited
-            && cluster.n > P::MOST_NODES
-            && cluster.n <= crate::environment::setup::MAX_NODES
-        {
-            return too_many(cluster.n, P::MOST_NODES, P::NAME);
-        }
         let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
             .or_else(|| P::load_error(&self.config, &self.load));
         let known = Known {
@@ -399,6 +395,10 @@ macro_rules! simulate {
 
         fn hands_over(&self) -> bool {
             P::HANDS_OVER
+        }
+
+        fn most_nodes(&self) -> u32 {
+            P::MOST_NODES
         }
 
         fn premises(&self) -> Premises {
@@ -511,13 +511,6 @@ fn check_operations<Pr: Problem>(
         };
     }
     errors.extend(wrong_operations(setup, workload, &reasons));
-}
-
-fn too_many(nodes: u32, most: u32, protocol: &str) -> Vec<ConfigError> {
-    let reason = format!(
-        "nodes is {nodes}, but must be at most {most}: more nodes of {protocol} take too much memory or time"
-    );
-    vec![ConfigError { path: "protocol.nodes".to_owned(), reason, runnable: false }]
 }
 
 /// The errors of a set-up and a workload, with those that the protocol and the problem found.

@@ -1,7 +1,7 @@
-//! Corrections: what releases repaired in the course of runs.
+//! Corrections: the fixes of the third release that change runs.
 //!
-//! A scenario that people write has all of them. What was stored has those of the build that made it, so
-//! that it is repeated as it was.
+//! The list is frozen. A new scenario has all of them, and what an earlier release stored keeps those it had.
+//! Fixes of protocol bugs apply to every run, whether or not they are listed.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ pub enum Correction {
     MeasuredSpan,
     /// A value in a file ends an axis over the same setting that the file inherits.
     OwnValues,
-    /// After a restart, an agent of `secure-messaging` has its earlier actions recorded that were not.
+    /// After a restart, an agent of `secure-messaging` has its earlier actions recorded that were not. Always applied.
     LastingRecords,
     /// Whoever was elected has a quorum, also in protocols that do not announce it: `first_leader_ms` counts it.
     ElectedLeaders,
@@ -29,7 +29,7 @@ pub enum Correction {
     CostsOnce,
     /// A leader of Multi-Paxos proposes again what takes longer than others did, and not all that is open.
     MeasuredRepeats,
-    /// In Viewstamped Replication, votes from before a disk was lost do not count after it.
+    /// In Viewstamped Replication, votes from before a disk was lost do not count after it. Always applied.
     CountedLives,
     /// Protocols do what their papers say, and safety assumes what they say of clocks and requests, where earlier
     /// builds did not.

@@ -1,8 +1,8 @@
 //! Editions: under which release's rules a run is made.
 //!
-//! A fix that changes runs, their metrics or their verdicts holds for every new run. A stored run is repeated
-//! under the edition that stored it. The releases before the third differ by their
-//! [`Correction`](super::corrections::Correction)s, a list that no longer grows.
+//! Editions are frozen: a wrong result is fixed for every run, and a different model gets a key. The branches
+//! that remain keep the meaning of what the first three releases stored. Those before the third also differ by
+//! their [`Correction`](super::corrections::Correction)s.
 
 use std::fmt;
 

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::corrections::Correction;
 use sim_core::id::NodeId;
 use sim_core::protocol::Context;
 use sim_core::protocol_event::ProtocolEvent;
@@ -166,10 +165,7 @@ impl ConsensusBuilder {
         let Some(chair) = &mut self.chair else { return };
         let ballots = std::mem::take(&mut chair.ballots);
         // Whoever is slow still has a vote.
-        let missing = match ctx.has(Correction::AsPublished) {
-            true => ctx.cluster().n - ballots.len() as u32,
-            false => 0,
-        };
+        let missing = ctx.cluster().n - ballots.len() as u32;
         let ballots = ballots.into_iter().filter_map(|(from, vote)| Some((from, vote?)));
         let minutes = minutes.after((ballots.collect(), missing), ctx.config(), ctx.cluster());
         let minutes = Arc::new(minutes);

@@ -38,7 +38,6 @@ pub use record::PIVOT_TRIES;
 pub use vote::{Filling, Vote};
 
 use sim_core::audit::RestartCheck;
-use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
@@ -55,7 +54,6 @@ use crate::support::awaited::answer_all;
 use config::{ExtraConfig, Needs};
 use marks::{DUPLICATE_BALLOT, EARLY_FINALISATION, EQUIVOCATION, LATE_BALLOT, MISSING_BALLOT, TIE};
 use reliable::Broadcasts;
-use sim_core::edition::Edition;
 use sim_core::extras::ExtraKeys;
 use sim_core::time::{Duration, Time};
 use tally::{Lead, Tally};
@@ -157,6 +155,11 @@ impl Protocol for Voting {
             summary: "a ballot that arrives after the outcome is counted, and may change it",
             breaks: &[AGREEMENT, INTEGRITY],
         },
+        Mutant {
+            id: "N06",
+            summary: "a veto whose ballot lists every option rejects nothing, not even the last",
+            breaks: &[VETO_RESPECTED],
+        },
     ];
     const HAS_COMMIT_MARKERS: bool = true;
     const EXTRA_KEYS: Option<ExtraKeys> =
@@ -197,7 +200,7 @@ impl Protocol for Voting {
             ballot: None,
             abstains: false,
             needs: ctx.config().needs(ctx.cluster()),
-            tally: Tally::new(ctx.extras().edition() < Edition::V4),
+            tally: Tally::new(ctx.mutant("N06")),
             heard: SortedMap::new(),
             broadcasts: Broadcasts::default(),
             pushes: 0,
@@ -246,8 +249,7 @@ impl Protocol for Voting {
         if before.is_none() && !self.unanswered.contains(&op) {
             self.unanswered.push(op);
         }
-        let blank =
-            || ctx.config().abstention(&opinion).filter(|_| ctx.has(Correction::AsPublished));
+        let blank = || ctx.config().abstention(&opinion);
         let vote = ctx.config().vote(choice, &opinion).or_else(blank);
         if let Some(vote) = vote.filter(|_| self.ballot.is_none() && !self.abstains) {
             self.ballot = Some(vote);

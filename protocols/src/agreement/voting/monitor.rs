@@ -109,11 +109,7 @@ impl Invariants {
 
     /// The voter whose counted veto is against what the agent decided by counting, and what that was.
     fn overruled(&self, state: &Voting) -> Option<(NodeId, Choice)> {
-        let rule = self
-            .config
-            .rule
-            .as_ref()
-            .filter(|rule| heeds_vetoes(rule) && !state.tally.spares_last)?;
+        let rule = self.config.rule.as_ref().filter(|rule| heeds_vetoes(rule))?;
         let choice = state
             .outcome
             .filter(|outcome| matches!(outcome.basis, Basis::Count | Basis::Deadline))?

@@ -32,7 +32,7 @@ pub(super) struct Tally {
     /// How many ballots the profile was given, and be they void.
     cast: u32,
     voters: NodeSet,
-    /// Whether a veto whose ballot supports every option rejects nothing, as up to the third edition.
+    /// The planted bug N06: a veto whose ballot supports every option rejects nothing.
     pub(super) spares_last: bool,
 }
 

@@ -6,7 +6,6 @@
 
 use std::sync::Arc;
 
-use sim_core::corrections::Correction;
 use sim_core::id::NodeId;
 use sim_core::protocol_event::ProtocolEvent;
 
@@ -34,7 +33,7 @@ impl Replica {
             }
             _ => {}
         }
-        if !has_work && !self.is_polling && ctx.has(Correction::AsPublished) {
+        if !has_work && !self.is_polling {
             self.is_polling = true;
             ctx.set_timer(Timer::Idle, ctx.config().view_change_timeout);
         }
@@ -114,7 +113,8 @@ impl Replica {
             (self.pacemaker.given_up_by(self.quorum), self.pacemaker.given_up_by(self.liars + 1));
         let next = self.leader(by_quorum, ctx).1;
         // A quorum has left this leader, also for a replica that saw one more of its views.
-        let has_left = next > self.view && ctx.has(Correction::AsPublished);
+        // Views begin at 1: the 0 of an idle poll means that its sender has given up none.
+        let has_left = by_quorum > 0 && next > self.view;
         if by_quorum >= self.view || has_left {
             self.pacemaker.give_up(ctx.me(), by_quorum.max(self.view));
             self.pacemaker.failures += 1;

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use sim_core::edition::Edition;
 use sim_core::id::NodeId;
 use sim_core::map::SortedMap;
 
@@ -66,8 +65,9 @@ impl Replica {
         after: Round,
         ctx: &mut Context<'_>,
     ) {
-        let names_none = blocks.is_empty() && ctx.extras().edition() >= Edition::V4;
-        if let Some(last) = self.last.as_ref().filter(|_| names_none) {
+        if blocks.is_empty()
+            && let Some(last) = &self.last
+        {
             return ctx.send(from, Message::Block(Arc::clone(last)));
         }
         let old = blocks.iter().filter(|it| it.round <= after);
@@ -98,7 +98,7 @@ impl Replica {
     /// Repeats its last block to those whose block of that round it lacks.
     pub(super) fn repeat(&mut self, ctx: &mut Context<'_>) {
         let Some(last) = &self.last else {
-            if ctx.extras().edition() < Edition::V4 {
+            if ctx.mutant("D07") {
                 return;
             }
             // It may have lost its disk, and the others take it to be up to date.

@@ -27,7 +27,9 @@ use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants};
 use super::pbft::certificates;
-use crate::problem::log::{AGREEMENT, Command, DURABILITY, Indication, Log, PREFIX_AGREEMENT};
+use crate::problem::log::{
+    AGREEMENT, Command, DURABILITY, Indication, Log, PREFIX_AGREEMENT, TERMINATION,
+};
 
 pub mod marks;
 pub mod message;
@@ -115,6 +117,11 @@ impl Protocol for Mysticeti {
             id: "D06",
             summary: "the other blocks of a leader's round are committed with its own",
             breaks: &[AGREEMENT, PREFIX_AGREEMENT, DURABILITY],
+        },
+        Mutant {
+            id: "D07",
+            summary: "a replica that restarts without a block of its own asks nobody for blocks",
+            breaks: &[TERMINATION],
         },
     ];
     const MARKS: &'static [CoverageMark] = marks::MARKS;

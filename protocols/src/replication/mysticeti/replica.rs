@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sim_core::coverage::CoverageMark;
-use sim_core::edition::Edition;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::protocol::{DiskMark, Stored};
 use sim_core::protocol_event::ProtocolEvent;
@@ -106,7 +105,7 @@ impl Replica {
         if let Some(last) = &replica.last {
             ctx.broadcast(Message::Repeat(Arc::clone(last)));
             replica.watch(ctx);
-        } else if ctx.elapsed() > Time::ZERO && ctx.extras().edition() >= Edition::V4 {
+        } else if ctx.elapsed() > Time::ZERO {
             replica.repeat(ctx);
         }
         replica.advance(ctx);

@@ -33,8 +33,7 @@ use super::sessions::Status;
 use super::{Context, Raft, Role, Timer, snapshots};
 use crate::problem::log::Command;
 use crate::replication::batching::Due;
-use crate::replication::machine::Machine;
-use sim_core::edition::Edition;
+use crate::replication::machine::{Kind, Machine};
 
 /// The most appends that go to one follower without an answer between them.
 const APPENDS_AT_ONCE: usize = 16;
@@ -508,7 +507,8 @@ impl<M: Machine> Raft<M> {
 impl<M: Machine> Raft<M> {
     pub(super) fn on_append(&mut self, leader: NodeId, append: &Append, ctx: &mut Context<'_, M>) {
         // Rounds count anew in each term: the number of an old one would confirm a round that began later.
-        let is_current = append.term >= self.term || ctx.extras().edition() < Edition::V4;
+        let is_current =
+            append.term >= self.term || (M::KIND == Kind::KeyValue && ctx.mutant("R25"));
         let heartbeat = append.entries.heartbeat().filter(|_| is_current);
         let previous = append.previous;
         let outcome = if append.term < self.term {

@@ -21,7 +21,9 @@ use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants};
 use super::pbft::certificates;
-use crate::problem::log::{AGREEMENT, Command, DURABILITY, Indication, Log, PREFIX_AGREEMENT};
+use crate::problem::log::{
+    AGREEMENT, Command, DURABILITY, Indication, Log, PREFIX_AGREEMENT, TERMINATION,
+};
 
 pub mod message;
 mod config;
@@ -81,6 +83,11 @@ impl Protocol for Tendermint {
             id: "T02",
             summary: "a proposer's word that a quorum accepted a block earlier is not verified",
             breaks: FORK,
+        },
+        Mutant {
+            id: "T03",
+            summary: "a replica leaves a round at the precommit timeout without a precommit of its own",
+            breaks: &[TERMINATION],
         },
     ];
     const MARKS: &'static [CoverageMark] =

@@ -5,9 +5,7 @@ mod audits;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sim_core::corrections::Correction;
 use sim_core::coverage::CoverageMark;
-use sim_core::edition::Edition;
 use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::order::Order as _;
@@ -181,7 +179,7 @@ impl Replica {
             }
             Record::Proposed(proposal) if proposal.height == self.height => {
                 // What it voted before was of earlier rounds.
-                if proposal.round > self.round && ctx.has(Correction::AsPublished) {
+                if proposal.round > self.round {
                     self.step = Step::Propose;
                 }
                 (self.is_running, self.round) = (true, proposal.round);
@@ -540,7 +538,7 @@ impl Replica {
             // Lines 57 to 67.
             Timer::Step(Step::Precommit) => {
                 // The others may need its precommit to leave the round too; so does CometBFT (`handleTimeout`).
-                if self.step != Step::Precommit && ctx.extras().edition() >= Edition::V4 {
+                if self.step != Step::Precommit && !ctx.mutant("T03") {
                     self.vote(Phase::Precommit, None, None, ctx);
                 }
                 self.start_round(self.round + 1, ctx);
@@ -562,7 +560,7 @@ impl Replica {
             self.is_polling = false;
             let pause = ctx.config().view_change_timeout.as_nanos() / LOOKS;
             ctx.set_timer(Timer::Repeat, Duration::from_nanos(pause.max(1)));
-        } else if !self.is_running && !self.is_polling && ctx.has(Correction::AsPublished) {
+        } else if !self.is_running && !self.is_polling {
             (self.is_polling, self.repeating) = (true, None);
             ctx.set_timer(Timer::Repeat, ctx.config().view_change_timeout);
         }

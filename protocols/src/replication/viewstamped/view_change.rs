@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use sim_core::corrections::Correction;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::protocol_event::ProtocolEvent;
@@ -237,8 +236,8 @@ impl<M: Machine> Viewstamped<M> {
     /// The disk is lost: takes part in nothing before it has the state of a view that a majority knows.
     pub(super) fn recover(&mut self, ctx: &mut Context<'_, M>) {
         let nonce = ctx.random().below(u64::MAX);
-        let is_counted = !ctx.has(Correction::CountedLives);
-        self.status = Status::Recovering(Recovery { nonce, is_counted, views: SortedMap::new() });
+        let recovery = Recovery { nonce, is_counted: false, views: SortedMap::new() };
+        self.status = Status::Recovering(recovery);
         self.ask_for_recovery(ctx);
     }
 

@@ -1,6 +1,5 @@
 //! An agent: it carries out its user's requests and renews its certificates and capabilities.
 
-use sim_core::corrections::Correction;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::protocol::Stored;
@@ -123,10 +122,8 @@ impl Agent {
         }
         agent.enrol(ctx);
         // It does not know any more what the log acknowledged.
-        if ctx.has(Correction::LastingRecords) {
-            let me = ctx.me();
-            let entries = taken.into_iter().map(|about| LogEntry { by: me, about });
-            entries.for_each(|entry| agent.recorder.record(entry, ctx));
+        for about in taken {
+            agent.recorder.record(LogEntry { by: ctx.me(), about }, ctx);
         }
         ctx.repeat_timer(Timer::Gossip, ctx.config().gossip);
         ctx.repeat_timer(Timer::Retransmit, ctx.config().retransmit);

@@ -2,9 +2,9 @@
 
 use super::{Gst, MAX_NODES, Setup};
 use crate::environment::adversary::{AttackSpec, Authentication, Strategy};
-use crate::environment::fault::{FaultSpec, When};
+use crate::environment::fault::{Fault, FaultSpec, When};
 use crate::environment::link_fault::MAX_COPIES;
-use crate::environment::target::Target;
+use crate::environment::target::{Target, Targets};
 use crate::values::clock::DRIFT_PPM;
 use crate::values::id::NodeId;
 use crate::values::id::NodeSet;
@@ -104,10 +104,17 @@ impl Setup {
         self.faults.iter().enumerate().filter_map(move |(at, spec)| {
             let is_told = spec.fault.node_on_both_sides(&mut named).is_some();
             let node = spec.fault.node_on_both_sides(&mut fixed).filter(|_| !is_told)?;
-            let reason = format!(
-                "node {node} is on both sides of this partition; to cut only the link between two regions, \
-                 write cut=A:B on the command line, or two one-way faults"
-            );
+            let names_all = |group: &Targets| group.0.contains(&Target::All);
+            let advice = match &spec.fault {
+                Fault::Partition { groups } if groups.iter().rev().skip(1).any(names_all) => {
+                    "`all` means the remaining nodes only as the last group"
+                }
+                _ => {
+                    "to cut only the link between two regions, write cut=A:B on the command line, or two \
+                     one-way faults"
+                }
+            };
+            let reason = format!("node {node} is on both sides of this partition; {advice}");
             Some(ConfigError { path: format!("fault[{at}]"), reason, runnable: false })
         })
     }
