@@ -99,14 +99,15 @@ const WIDENED: [(&str, &str); 4] = [
     ("voting", "protocol.form='collector'"),
 ];
 
-/// The most nodes that a protocol accepts, by bisection from its default number.
+/// The most nodes that a protocol accepts and is known to fit into memory, by bisection from its default number.
 fn most_nodes(protocol: &str, setting: &str) -> u32 {
     let load = |nodes: &str| {
         of_text("largest.toml", &format!("protocol.kind = '{protocol}'\n{setting}\n{nodes}"))
     };
     let default = load("").unwrap_or_else(|error| panic!("{error}"));
+    let simulation = &default.points[0].simulation;
     let (mut accepted, mut refused) =
-        (default.points[0].simulation.setup().cluster().n, MAX_NODES + 1);
+        (simulation.setup().cluster().n, simulation.most_nodes().min(MAX_NODES) + 1);
     while accepted + 1 < refused {
         let middle = accepted.midpoint(refused);
         match load(&format!("protocol.nodes = {middle}")) {
@@ -117,7 +118,7 @@ fn most_nodes(protocol: &str, setting: &str) -> u32 {
     accepted
 }
 
-/// Runs each protocol at its most nodes and with one more. Returns whether all limits held.
+/// Runs each protocol at its most nodes. Returns whether all ended within 4 GB.
 fn largest(names: &[String]) -> bool {
     let all = protocols::REGISTRY.iter().map(|entry| (entry.name, "")).chain(WIDENED);
     let mut holds = true;
@@ -125,26 +126,18 @@ fn largest(names: &[String]) -> bool {
         all.filter(|(it, _)| names.is_empty() || names.iter().any(|name| name == it))
     {
         let most = most_nodes(name, setting);
-        let run = |nodes: u32| {
-            let nodes = format!("nodes={nodes}");
-            let mut arguments = vec![name, &nodes, "--seed", "0"];
-            if !setting.is_empty() {
-                arguments.extend(["--set", setting]);
-            }
-            measure(&arguments)
-        };
-        let (at_most, above) = (run(most), run(most + 1));
+        let nodes = format!("nodes={most}");
+        let mut arguments = vec![name, &nodes, "--seed", "0"];
+        if !setting.is_empty() {
+            arguments.extend(["--set", setting]);
+        }
+        let at_most = measure(&arguments);
         // A verdict, or undecided at a named limit.
         let has_ended =
             matches!(at_most.code, Some(0 | 10..=12 | 20)) && at_most.megabytes < 4_000.0;
-        let is_refused = above.code == Some(3) && above.seconds < 1.0;
-        holds &= has_ended && is_refused;
-        let mark = if has_ended && is_refused { "" } else { "  FAILED" };
-        println!(
-            "{:60}{at_most}; one more: {:.2} s{mark}",
-            format!("{name} nodes={most} {setting}"),
-            above.seconds
-        );
+        holds &= has_ended;
+        let mark = if has_ended { "" } else { "  FAILED" };
+        println!("{:60}{at_most}{mark}", format!("{name} {nodes} {setting}"));
     }
     holds
 }

@@ -270,11 +270,60 @@ fn nothing_is_left_over() {
         _ => format!("{start}X"),
     });
     let macros = ["dbg", "todo", "unimplemented"].map(|name| format!("{name}!("));
-    let attributes = ["allow", "ignore"].map(|name| format!("#[{name}"));
+    let attributes = [format!("#[{}", "allow")];
     for (name, source) in sources() {
         for leftover in leftovers.iter().chain(&macros).chain(&attributes) {
             assert!(!source.contains(leftover), "{name} contains `{leftover}`");
         }
+    }
+}
+
+/// `.ci/run` reads the reason to decide whether it can run the test.
+#[test]
+fn no_test_skips_silently() {
+    for (name, source) in sources() {
+        if name == file!() {
+            continue;
+        }
+        for rest in source.split("#[ignore").skip(1) {
+            assert!(rest.starts_with(" = \"needs "), "{name}: write #[ignore = \"needs PROGRAM\"]");
+        }
+        if source.contains("#[test]") {
+            assert!(!source.contains("ln!(\"skipped"), "{name}: ignore the test, and let it fail");
+            let reads_outside = source.contains("/shared/") || source.contains("third_party(\"");
+            let is_ignored = source.contains("#[ignore = \"needs ../shared/");
+            assert!(is_ignored || !reads_outside, "{name}: a clone has no ../shared");
+        }
+    }
+}
+
+/// The uses of an edition or a correction outside tests. A fix applies to everyone, so this may only fall.
+const USES_OF_OLD_RULES: usize = 0;
+
+#[test]
+fn old_rules_are_frozen() {
+    let mut uses = 0;
+    for (name, source) in sources() {
+        if name.contains("/tests/") {
+            continue;
+        }
+        let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        let editions = code.matches("Edition::").count();
+        assert!(editions == 0 || !name.starts_with("protocols/src/"), "{name} has an edition");
+        uses += editions + code.matches("Correction::").count();
+    }
+    assert_eq!(uses, USES_OF_OLD_RULES, "never add a use; lower the number when you remove one");
+    assert_eq!(sim_core::edition::Edition::LATEST, sim_core::edition::Edition::V4);
+    assert_eq!(sim_core::corrections::Correction::ALL.len(), 11);
+}
+
+#[test]
+fn version_is_the_same_everywhere() {
+    let version = env!("CARGO_PKG_VERSION");
+    for (file, line) in [("CITATION.cff", "version: "), ("CHANGELOG.md", "## ")] {
+        let text = fs::read_to_string(root().join(file)).expect(file);
+        let first = text.lines().find_map(|it| it.strip_prefix(line)).expect(file);
+        assert!(first.starts_with(version), "{file} has {first}");
     }
 }
 

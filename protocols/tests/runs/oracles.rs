@@ -197,12 +197,14 @@ fn raft_elections_on_the_simulated_wan_take_as_long_as_published() {
     assert_near("p90", quantile(0.90), 489.2, 0.015);
     assert_near("p99", quantile(0.99), 833.0, 0.03);
     assert_near("P(one term)", one_term, 0.973, 0.005);
+}
 
+#[test]
+#[ignore = "needs ../shared/data/raft"]
+fn raft_elections_follow_the_published_curve() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/data/raft/cdf_wan_f0.csv");
-    let Ok(text) = std::fs::read_to_string(file) else {
-        println!("skipped the distance to the published curve: {file} is absent");
-        return;
-    };
+    let text = std::fs::read_to_string(file).expect("this test needs ../shared/data/raft");
+    let (times, _) = wan(20_000);
     let curve: Vec<(f64, f64)> = text
         .lines()
         .skip(1)

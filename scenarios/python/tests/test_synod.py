@@ -70,10 +70,7 @@ class Synod(unittest.TestCase):
         self.assertEqual((shared.folder / "runs.csv").read_bytes(), (whole.folder / "runs.csv").read_bytes())
 
     def test_a_worker_that_dies_costs_nothing_but_time(self) -> None:
-        try:
-            from distributed import Client, LocalCluster
-        except ImportError:
-            self.skipTest("distributed is not installed")
+        from distributed import Client, LocalCluster
         from synod import _spread
 
         whole = (self.sweep("one").folder / "runs.csv").read_bytes()
@@ -90,10 +87,7 @@ class Synod(unittest.TestCase):
         self.assertEqual((shared.folder / "runs.csv").read_bytes(), whole)
 
     def test_dask_tries_a_failed_task_again(self) -> None:
-        try:
-            from distributed import Client
-        except ImportError:
-            self.skipTest("pip install distributed")
+        from distributed import Client
         from unittest import mock
 
         work, mark = synod._spread.work, self.out / "failed"

@@ -70,8 +70,8 @@ pub struct SweepArgs {
     /// Files, names from `synod list scenarios`, protocols, or - for standard input.
     #[arg(required_unless_present = "resume")]
     pub scenarios: Vec<String>,
-    /// Resume the sweep stored in this folder. Another build may have started it, if a sample of
-    /// the stored runs is identical in this build.
+    /// Resume the sweep stored in this folder. If this version makes other runs than the stored
+    /// ones, these move to a folder beside it, and all runs are made anew.
     #[arg(
         long,
         value_name = "DIR",

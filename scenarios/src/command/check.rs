@@ -173,8 +173,8 @@ fn linearizability<'a>(
         Found::Violation(part) => Finding {
             code: 10,
             answer: format!(
-                "Not linearizable: no {model} gives these answers to {} of {count}, in any order that keeps who had ended \
-                 before another began.{}",
+                "Not linearizable: no {model} gives these answers to {} of {count}, in any order that respects real \
+                 time.{}",
                 part.len(),
                 reason(history, object)
             ),

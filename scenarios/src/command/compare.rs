@@ -53,6 +53,11 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
     let mut compared = Compared::of(&sides, &rows, labels, &named);
     compared.caveats.extend(caveat::of_models(points));
+    for caveat in sides::of_versions(args) {
+        if !compared.caveats.contains(&caveat) {
+            compared.caveats.push(caveat);
+        }
+    }
     let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
     let code = worst(limits.chain(is_unsafe.then_some(10)));
     let mut screen = brief::screen(&compared, plan.as_ref());

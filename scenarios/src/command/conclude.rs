@@ -65,7 +65,8 @@ pub fn conclude(
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
     let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
-    let findings = Findings::of(plan, &result.folds, args.no_fail);
+    let mut findings = Findings::of(plan, &result.folds, args.no_fail);
+    findings.caveats.splice(0..0, caveat::of_versions(&plan_file.engines));
     let (summary, code) = (Summary::of(&findings), findings.code);
     let ending = Ending {
         recipe: plan_file,

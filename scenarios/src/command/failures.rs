@@ -10,11 +10,12 @@ use serde_json::{Value as Json, json};
 use crate::cli::OverArgs;
 use crate::error::Error;
 use crate::export::mermaid;
+use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::registry;
 use crate::reproduce::TracedRun;
-use crate::results::Folder;
+use crate::results::{ENGINE, Folder};
 use crate::run_file::{one_point, text_of};
 use crate::scenario::Scenario;
 use crate::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
@@ -133,6 +134,11 @@ struct Smaller {
 }
 
 impl FailureStore<'_> {
+    fn has_other_version(&self) -> bool {
+        let engines = crate::plan_file::check(self.folder.dir()).unwrap_or_default();
+        engines.iter().any(|engine| engine != ENGINE)
+    }
+
     fn keep(&self, failure: &Failure, root: &Path, terminal: &Terminal) -> Option<Kept> {
         let (run, events) = (failure.run, failure.events);
         if events > MOST_EVENTS {
@@ -146,6 +152,13 @@ impl FailureStore<'_> {
         let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
         if !point.simulation.is_repeatable() {
             keep_logs(point, failure.seed, &dir, terminal);
+            return None;
+        }
+        // A stored row of another version may stand for a run that this one does not make.
+        let is_same = || guarded(point.simulation.as_ref(), failure.seed).events == events;
+        if self.has_other_version() && !is_same() {
+            terminal
+                .note(&format!("run {run} has no trace: this version runs its seed differently"));
             return None;
         }
         let made = fs::create_dir_all(&dir).map_err(Error::io("create", &dir));

@@ -25,7 +25,7 @@ use crate::progress::Progress;
 use crate::question;
 use crate::results::Folder;
 use crate::run_log::{Appender, Kept, Series, compact};
-use crate::sample::Sample;
+use crate::sample::{Repeated, Sample};
 use crate::seeds::Seeds;
 use crate::shard::Shard;
 use crate::sweep::{self, Origin, RunResult, Work};
@@ -76,12 +76,27 @@ impl SweepJob<'_> {
     /// That this build makes other runs, with the first that differs; when parts cannot be read.
     pub fn check(&self, stopped: &AtomicBool, terminal: &Terminal) -> Result<(), Error> {
         let sample = Sample::of_parts(self.plan, self.kept()?)?;
-        let again = sample.check(&self.recipe.engines, self.jobs, stopped)?;
-        if again > 0 {
-            let runs = plural(again as u64);
-            terminal.note(&format!("  {again} stored run{runs} repeated: identical"));
-        }
+        note_identical(sample.check(&self.recipe.engines, self.jobs, stopped)?, terminal);
         Ok(())
+    }
+
+    /// The same, for a caller that goes on when runs differ.
+    pub(super) fn repeat(
+        &self,
+        stopped: &AtomicBool,
+        terminal: &Terminal,
+    ) -> Result<Repeated, Error> {
+        let repeated = Sample::of_parts(self.plan, self.kept()?)?.repeat(self.jobs, stopped)?;
+        if let Repeated::Identical(runs) = repeated {
+            note_identical(runs, terminal);
+        }
+        Ok(repeated)
+    }
+}
+
+fn note_identical(runs: usize, terminal: &Terminal) {
+    if runs > 0 {
+        terminal.note(&format!("  {runs} stored run{} repeated: identical", plural(runs as u64)));
     }
 }
 
@@ -172,6 +187,17 @@ pub fn gather(
 /// Writes what says of the folder whose it is, before any run goes there. From then on it is the
 /// latest: a sweep that is killed is gone on with by that name. Returns the aggregates, which have no run yet.
 pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggregate>, Error> {
+    let folds = describe(job)?;
+    // Not every file system has links, and no run needs this one.
+    if let Err(error) = job.folder.point_latest() {
+        let dir = job.folder.dir().display();
+        terminal.warn(&format!("{error}; `latest` does not point to {dir}"));
+    }
+    Ok(folds)
+}
+
+/// Writes the scenarios and a manifest without runs.
+pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
     let SweepJob { plan, recipe, folder, shard, jobs, .. } = *job;
     if shard.is_none() {
         folder.clear()?;
@@ -185,7 +211,7 @@ pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggre
             folder.write(&name, resolved.as_bytes())
         })
     };
-    let folds = pool(jobs)?.install(|| {
+    pool(jobs)?.install(|| {
         let (written, folds) = both(scenarios, || folds(plan, recipe.until.as_ref()));
         written?;
         let begun = Ending {
@@ -198,13 +224,7 @@ pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggre
             code: None,
         };
         Manifest::of(plan, &begun, jobs).write(folder).map(|()| folds)
-    })?;
-    // Not every file system has links, and no run needs this one.
-    if let Err(error) = folder.point_latest() {
-        let dir = folder.dir().display();
-        terminal.warn(&format!("{error}; `latest` does not point to {dir}"));
-    }
-    Ok(folds)
+    })
 }
 
 /// The most runs of a sweep whose scenario names no metric that all keep the one it is about: so the

@@ -12,6 +12,7 @@ use crate::evaluate::worst;
 use crate::plan_file::{self, PlanFile};
 use crate::precision::{Adaptive, Precision};
 use crate::results::{self, Folder, Lock};
+use crate::sample::Repeated;
 use crate::terminal::Terminal;
 
 use super::conclude::{Finished, conclude, tell_kept, title};
@@ -29,7 +30,9 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     }
     let (mut recipe, ids) = common(&folders)?;
     let mut plan = recipe.plan(None)?;
-    let folder = Folder::create(&args.out, &results::folder_name(&plan), &recipe.id)?;
+    let name = results::folder_name(&plan);
+    recipe.id = free_id(&args.out, &name, &recipe, &folders)?;
+    let folder = Folder::create(&args.out, &name, &recipe.id)?;
     let stopped = AtomicBool::new(false);
     let _lock = hold(&folder, &Lock::whole(), &stopped, terminal)?;
     recipe.add_engines(plan_file::check(folder.dir())?);
@@ -41,14 +44,20 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     terminal.note(&title(&plan));
     let jobs = super::threads::jobs(None, terminal);
     let job = SweepJob { plan: &plan, recipe: &recipe, folder: &folder, shard: None, jobs, others };
-    job.check(&stopped, terminal)?;
-    let result = gather(&job, &AtomicBool::new(true), terminal)?;
+    let explained = |error: Error| of_versions(error, &recipe.engines);
+    let repeated = job.repeat(&stopped, terminal).map_err(explained)?;
+    let result = gather(&job, &AtomicBool::new(true), terminal).map_err(explained)?;
     plan.seeds = result.seeds.clone();
     tell_kept(&result, &folder, terminal);
     let finished =
         Finished { plan: &plan, recipe: &recipe, folder: &folder, gathered: &result, jobs };
     let judged = conclude(&finished, args.ending, format, terminal)?;
     let code = judged.draw(args.ending, &folder, terminal)?;
+    if let Repeated::Changed(difference) = repeated {
+        let dir = super::quoted(&folder.dir().to_string_lossy());
+        terminal.warn(&format!("the result has the stored runs, but {difference}"));
+        terminal.next(&format!("synod sweep --resume {dir}, which makes all runs anew"));
+    }
     let missing = plan.runs() - result.made;
     if missing > 0 {
         let named: Vec<String> = result.missing.iter().map(u64::to_string).collect();
@@ -71,6 +80,35 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     Ok(code)
 }
 
+/// The id of the folder that takes the shards: theirs, unless another version has its own results there.
+fn free_id(out: &Path, name: &str, recipe: &PlanFile, shards: &[PathBuf]) -> Result<String, Error> {
+    let [newest, next] = results::newest(out, name, &recipe.id);
+    for id in [recipe.id.clone(), newest] {
+        let dir = out.join(name).join(&id);
+        let real = fs::canonicalize(&dir).ok();
+        let is_shard = shards.iter().any(|shard| fs::canonicalize(shard).ok() == real);
+        if is_shard || plan_file::check(&dir)?.iter().all(|engine| recipe.engines.contains(engine))
+        {
+            return Ok(id);
+        }
+    }
+    Ok(next)
+}
+
+/// Two rows of one run that differ are no sign of nondeterminism if two versions made them.
+fn of_versions(error: Error, engines: &[String]) -> Error {
+    match error {
+        Error::Nondeterministic { message, .. } if engines.len() > 1 => Error::Foreign {
+            message: format!(
+                "{message}; the folders are of different versions of Synod ({})",
+                crate::diagnostic::clean(&engines.join(", "))
+            ),
+            next: "synod merge, with the folders of one version".into(),
+        },
+        error => error,
+    }
+}
+
 /// The folders of sweeps in a folder of results, or that folder itself.
 fn sweeps_in(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_sweep = |dir: &Path| dir.join(results::MANIFEST).is_file();
@@ -79,7 +117,11 @@ fn sweeps_in(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     }
     let mut found = Vec::new();
     for named in folders_in(dir)? {
-        found.extend(folders_in(&named)?.into_iter().filter(|dir| is_sweep(dir)));
+        found.extend(
+            folders_in(&named)?
+                .into_iter()
+                .filter(|dir| is_sweep(dir) && !results::is_set_aside(dir)),
+        );
     }
     if found.is_empty() {
         let shown = dir.display();

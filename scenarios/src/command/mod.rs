@@ -3,6 +3,7 @@
 pub(crate) mod threads;
 mod save;
 mod shown;
+mod changed;
 pub mod trace;
 pub mod failures;
 pub mod run;
@@ -21,6 +22,7 @@ pub mod check;
 pub mod frontier;
 pub mod gather;
 pub mod conclude;
+mod opening;
 pub mod sweep;
 pub mod merge;
 pub mod test;
@@ -42,6 +44,7 @@ pub use crate::output::{answer, manifest, summary};
 #[cfg(feature = "charts")]
 use crate::output::{charts, figure};
 use crate::point::Point;
+use crate::runs::memory;
 pub use crate::runs::tables;
 use crate::scenario::{self, Scenario};
 use crate::terminal::{Terminal, quoted};
@@ -81,6 +84,18 @@ fn announce(scenario: &Scenario, terminal: &Terminal) {
     }
     if let Some(caveat) = crate::findings::caveat::before_runs(&scenario.points) {
         terminal.note(&caveat.to_string());
+    }
+    warn_of_memory(scenario, terminal);
+}
+
+/// Warns of a cluster that is larger than its protocol is known to fit, unless its settings make it cheap.
+fn warn_of_memory(scenario: &Scenario, terminal: &Terminal) {
+    let nodes = |point: &&Point| point.simulation.setup().nodes;
+    let is_large = |point: &&Point| nodes(point) > point.simulation.most_nodes();
+    if let Some(point) = scenario.points.iter().filter(is_large).max_by_key(nodes)
+        && let Some(line) = crate::output::estimate::of_cluster(point, memory::estimate(point))
+    {
+        terminal.warn(&line);
     }
 }
 

@@ -1,14 +1,13 @@
 //! `synod replay`: repeats a run from its trace or from the row of a sweep.
 
-use std::ops::ControlFlow;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
 use sim_core::outcome::{Outcome, Verdict};
-use sim_core::trace::{Step, Trace};
+use sim_core::trace::Trace;
 
 use crate::cli::{Format, ReplayArgs};
-use crate::divergence::{brief, first, first_step, sentence, steps_of};
+use crate::divergence::{first, first_step, sentence, steps_of};
 use crate::error::Error;
 use crate::evaluate::{self, worst};
 use crate::point::Point;
@@ -19,6 +18,7 @@ use crate::run_file::{Finding, RunFile};
 use crate::scenario::Scenario;
 use crate::terminal::{Terminal, painted};
 
+use super::changed::{self, Parting};
 use super::outcome::{broken, concluded};
 use super::run::alone;
 use super::shown::{Shown, check_nodes};
@@ -59,6 +59,8 @@ struct Rerun {
     label: String,
     /// The verdict that it had, with its reason where that is known.
     was: (String, Option<String>),
+    /// Whether this version stored it. Only then is a difference a sign of nondeterminism.
+    is_ours: bool,
     told: ReplayReport,
 }
 
@@ -78,17 +80,7 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     check(&args.view, format)?;
     let source = results::meant(&args.from_where);
     let rerun = match args.run {
-        Some(run) => {
-            let recorded = rerun::find(&source, run)?;
-            let is_ours = recorded.is_ours;
-            let rerun = of_row(recorded)?;
-            // In the build that made it, a run that goes another way is nondeterminism, and is shown. A
-            // bisection asks of each build, and about this run alone.
-            if !args.bisect && (rerun.told.alike || !is_ours) {
-                rerun::check(&source, run)?;
-            }
-            rerun
-        }
+        Some(run) => of_row(&source, run)?,
         None if source.is_dir() => return Err(rerun::which("replay", &source)),
         None => of_capsule(&source, terminal)?,
     };
@@ -113,34 +105,37 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     Ok(code)
 }
 
-fn of_row(recorded: Recorded) -> Result<Rerun, Error> {
-    let run = TracedRun::of(&recorded.point, recorded.seed)?;
+fn of_row(folder: &Path, number: u64) -> Result<Rerun, Error> {
+    let Recorded { scenario, point, seed, verdict, trace_hash, is_ours, .. } =
+        rerun::find(folder, number)?;
+    let run = TracedRun::of(&point, seed)?;
     let outcome = &run.outcome;
-    let got = (outcome.verdict.word().to_owned(), format!("{:016x}", outcome.fingerprint));
-    let expected = (recorded.verdict, recorded.trace_hash);
-    let hash = u64::from_str_radix(&expected.1, 16).ok();
-    let told = if expected == got {
+    let got = format!("{:016x}", outcome.fingerprint);
+    let hash = u64::from_str_radix(&trace_hash, 16).ok();
+    let mut told = if verdict == outcome.verdict.word() && trace_hash == got {
         alike(outcome)
     } else if hash.is_some_and(|hash| outcome.has_events_of(hash)) {
-        judged_anew(&expected.0, outcome)
+        judged_anew(&verdict, outcome)
     } else {
-        let line = |word: &str, (verdict, hash): &(String, String)| {
-            format!("  {word}  {verdict}, fingerprint {hash}")
-        };
-        ReplayReport {
-            alike: false,
-            word: "diverged",
-            lines: vec![
-                "diverged; the table does not show at which event".to_owned(),
-                line("expected", &expected),
-                line("got     ", &got),
-            ],
-            details: json!({ "expected": expected.1, "got": got.1 }),
-        }
+        let details = json!({ "expected": trace_hash, "got": got });
+        ReplayReport { alike: false, word: "diverged", lines: vec![headline(is_ours)], details }
     };
-    let (scenario, point) = (recorded.scenario, recorded.point);
+    let shown = Shown { scenario: &scenario, point: &point, run: &run };
+    let change = changed::of_row(folder, number, &shown)?;
+    told.lines.extend(change.lines);
+    if let Some(parting) = change.parting {
+        told.details["event"] = json!(parting.event);
+    }
     let label = crate::label::label(&point);
-    Ok(Rerun { scenario, point, run, label, was: (expected.0, None), told })
+    Ok(Rerun { scenario, point, run, label, was: (verdict, None), is_ours, told })
+}
+
+/// The first line about a run whose events differ from the stored ones.
+fn headline(is_ours: bool) -> String {
+    match is_ours {
+        true => format!("{} diverged from the stored run", painted("✗")),
+        false => format!("{} this version runs the seed differently", painted("!")),
+    }
 }
 
 fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
@@ -167,12 +162,14 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
         Finding::Retold { part, .. } => part != "faults" && part != "end",
         Finding::Identical => false,
     };
-    let was = &file.head.verdict;
+    let (was, is_ours) = (&file.head.verdict, file.head.engine == ENGINE);
     let mut told = match finding {
         _ if has_its_events && is_of_judgement && *was == outcome.verdict.word() => alike(outcome),
         _ if has_its_events && is_of_judgement => judged_anew(was, outcome),
         Finding::Identical => alike(outcome),
-        Finding::Diverged(event) => diverged(&file, &again, &steps_in(&run, &point, event)?, event),
+        Finding::Diverged(event) => {
+            diverged(&Parting::at(event, [&file, &again], &run, &point)?, is_ours)
+        }
         Finding::Retold { part, expected, got } => ReplayReport {
             alike: false,
             word: if part == "verdict" { "verdict changed" } else { "retold" },
@@ -184,13 +181,12 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
             details: json!({ "part": part, "expected": expected, "got": got }),
         },
     };
-    if !told.alike && file.head.engine != ENGINE {
-        let engine = crate::diagnostic::clean(&file.head.engine);
-        told.lines.push(format!("  made by   {engine}; this is {ENGINE}"));
+    if !told.alike && !is_ours {
+        told.lines.splice(1..1, changed::of_trace(&file, outcome));
     }
     let label = crate::diagnostic::clean(&file.head.point);
     let was = (file.head.verdict, Some(file.head.reason));
-    Ok(Rerun { scenario, point, run, label, was, told })
+    Ok(Rerun { scenario, point, run, label, was, is_ours, told })
 }
 
 fn alike(outcome: &Outcome) -> ReplayReport {
@@ -210,52 +206,29 @@ fn judged_anew(was: &str, outcome: &Outcome) -> ReplayReport {
     ReplayReport { alike: true, word: "checked anew", lines: vec![line], details }
 }
 
-/// The steps of one event.
-fn steps_in(run: &TracedRun, point: &Point, event: u64) -> Result<Vec<Step>, Error> {
-    let mut steps = Vec::new();
-    let take = |step: Step| {
-        let flow =
-            if step.event > event { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        steps.extend((step.event == event).then_some(step));
-        flow
+fn diverged(parting: &Parting, is_ours: bool) -> ReplayReport {
+    let Parting { event, expected, got, .. } = parting;
+    let lines = match is_ours {
+        true => [vec![format!("{} diverged at event {event}", painted("✗"))], parting.events()],
+        false => [vec![headline(is_ours)], parting.lines()],
     };
-    run.each_step(point, |step| step.event == event, take)?;
-    Ok(steps)
-}
-
-/// What is known of the event that was expected, and all that is known of the one that came.
-fn diverged(was: &RunFile, is: &RunFile, steps: &[Step], event: u64) -> ReplayReport {
-    let at = |file: &RunFile| {
-        let link = file.chain.get(event as usize)?;
-        Some(brief(link.kind.words(), link.node, link.at))
-    };
-    let over = || "nothing: the run had ended".to_owned();
-    let (was, is) = (at(was), at(is));
-    let expected = match &was {
-        was if *was == is => "the same event at the same time, with other contents".to_owned(),
-        Some(was) => was.clone(),
-        None => over(),
-    };
-    let got = is.unwrap_or_else(over);
-    let steps = steps.iter().map(|step| format!("    {step}"));
-    let mut lines = vec![
-        format!("{} diverged at event {event}", painted("✗")),
-        format!("  expected  {expected}"),
-        format!("  got       {got}"),
-    ];
-    lines.extend(steps);
     let details = json!({ "event": event, "expected": expected, "got": got });
-    ReplayReport { alike: false, word: "diverged", lines, details }
+    ReplayReport { alike: false, word: "diverged", lines: lines.concat(), details }
 }
 
 impl Rerun {
-    /// As `synod run` exits; a run that went another way is worse than most.
+    /// Whether the version that stored the run now makes another one.
+    const fn is_nondeterministic(&self) -> bool {
+        self.is_ours && !self.told.alike
+    }
+
+    /// As `synod run` exits for today's run; nondeterminism is worse than most.
     fn code(&self) -> u8 {
         if self.told.word == "checked anew" {
             return 0;
         }
         let (_, evaluated) = alone(&self.scenario, &self.point, &self.run.outcome);
-        if self.told.alike { evaluated } else { worst([evaluated, NONDETERMINISTIC]) }
+        if self.is_nondeterministic() { worst([evaluated, NONDETERMINISTIC]) } else { evaluated }
     }
 
     /// Whether this build shows what the trace shows: that a revision goes another way on its way
@@ -321,7 +294,8 @@ fn diff(one: &Path, other: &Path, format: Format, terminal: &mut Terminal) -> Re
             terminal.warn(&format!("{name} does not replay:\n{}", rerun.told.lines.join("\n")));
         }
     }
-    let code = if one.told.alike && other.told.alike { 0 } else { NONDETERMINISTIC };
+    let code =
+        if one.is_nondeterministic() || other.is_nondeterministic() { NONDETERMINISTIC } else { 0 };
     let whole = |rerun: &Rerun| rerun.run.collect(&rerun.point, |_| true);
     let traces = [whole(&one)?, whole(&other)?];
     let parting = first(&traces[0], &traces[1]);

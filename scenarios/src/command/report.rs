@@ -8,8 +8,9 @@ use serde_json::json;
 use super::charts;
 use crate::cli::{Format, ReportArgs};
 use crate::error::Error;
+use crate::findings::caveat;
 use crate::plan::Plan;
-use crate::plan_file::PlanFile;
+use crate::plan_file::{self, PlanFile};
 use crate::results;
 use crate::terminal::Terminal;
 
@@ -21,6 +22,7 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
     let dir = results::meant(&args.dir);
     let (mut rendered, page) =
         write(&dir, None, &args.chart, super::threads::jobs(None, terminal))?;
+    let versions = caveat::of_versions(&plan_file::check(&dir)?);
     let mut sheets = Vec::new();
     if args.contact_sheet {
         let asked = match page {
@@ -49,6 +51,7 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
         let document = json!({
             "schema": "synod.report/1", "figures": figures, "skipped": skipped,
             "warnings": rendered.warnings, "page": page, "contact_sheets": sheets,
+            "caveats": crate::output::caveat::json(versions.as_slice()),
         });
         terminal.document(&document)?;
         return Ok(0);
@@ -64,6 +67,9 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
     }
     for warning in &rendered.warnings {
         terminal.detail(warning);
+    }
+    if let Some(versions) = &versions {
+        terminal.line(&crate::output::caveat::line(versions))?;
     }
     if let Some(page) = page {
         terminal.exact(&format!("  report   {}", page.display()))?;

@@ -87,7 +87,7 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
     match args.run {
         Some(run) => {
             let Recorded { scenario, point, place, seed, .. } = rerun::find(&source, run)?;
-            rerun::check(&source, run)?;
+            super::changed::warn(&source, run, (&scenario, &point, seed), terminal)?;
             Ok(Wanted { scenario, point, place, seed })
         }
         None if source.join(results::MANIFEST).is_file() => Err(rerun::which("shrink", &source)),

@@ -1,7 +1,6 @@
 //! `synod sweep`: runs many seeds, checks the expectations, writes tables and charts.
 
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 
 use serde_json::json;
 
@@ -10,10 +9,10 @@ use crate::diagnostic::clean;
 use crate::error::Error;
 use crate::evaluate::undecidable;
 use crate::plan::Plan;
-use crate::plan_file::{self, PlanFile};
+use crate::plan_file::PlanFile;
 use crate::point::{build, settings};
 use crate::pool::pool;
-use crate::results::{self, Folder, HeldLock, Lock};
+use crate::results::{self, ENGINE};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::shard::Shard;
 use crate::stopwatch::Stopwatch;
@@ -22,6 +21,7 @@ use crate::terminal::{Terminal, plural};
 use super::conclude::{Finished, conclude, tell_kept, title};
 use super::gather::{SweepJob, SweepResult, gather};
 use super::manifest::{Ending, manifest};
+use super::opening::{Opening, continued};
 pub use super::threads::hold;
 use super::threads::{interruption, jobs};
 
@@ -41,21 +41,32 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     if recipe.until.is_none() {
         too_few_seeds(&plan).iter().for_each(|line| terminal.warn(line));
     }
-    let (folder, _locks) = home((args, resumed), &plan, &mut recipe, jobs, &stopped, terminal)?;
-    let others = Vec::new();
-    let job = SweepJob {
-        plan: &plan,
-        recipe: &recipe,
-        folder: &folder,
-        shard: args.share(),
-        jobs,
-        others,
+    let opening = Opening { args, jobs, stopped: &stopped, terminal };
+    let opened = match resumed {
+        Some(dir) => opening.resume(&dir, &mut plan, &mut recipe)?,
+        None => opening.begin(&plan, &mut recipe)?,
     };
-    let result = gather(&job, &stopped, terminal)?;
+    let folder = &opened.folder;
+    // A sweep that is killed has named this version already.
+    let earlier = recipe.engines.clone();
+    recipe.add_engines(vec![ENGINE.to_owned()]);
+    let others = Vec::new();
+    let job = SweepJob { plan: &plan, recipe: &recipe, folder, shard: args.share(), jobs, others };
+    let mut result = gather(&job, &stopped, terminal)?;
+    // A shard of `--until-ci` makes one round at a time. One that was begun anew first repeats those it had.
+    let has_rounds = recipe.until.is_some() && args.share().is_some();
+    while has_rounds && result.kept < result.made && result.made <= opened.replaced {
+        result = gather(&job, &stopped, terminal)?;
+    }
     plan.seeds = result.seeds.clone();
-    tell_kept(&result, &folder, terminal);
-    let finished =
-        Finished { plan: &plan, recipe: &recipe, folder: &folder, gathered: &result, jobs };
+    // The manifest names the versions that made runs. A shard knows only its own runs.
+    if result.kept == result.made && opened.replaced == 0 {
+        recipe.engines = earlier;
+    } else if result.kept == 0 && args.share().is_none() {
+        recipe.engines = vec![ENGINE.to_owned()];
+    }
+    tell_kept(&result, folder, terminal);
+    let finished = Finished { plan: &plan, recipe: &recipe, folder, gathered: &result, jobs };
     let made = result.made;
     let planned = args.share().map_or(plan.runs(), |shard| shard.runs(plan.runs()));
     let code = match args.share() {
@@ -70,7 +81,7 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
                 terminal.wrote("chart", file)
             });
             drop(result);
-            let code = judged.with(recipe, plan).draw(args.ending, &folder, terminal)?;
+            let code = judged.with(recipe, plan).draw(args.ending, folder, terminal)?;
             // The answer and its page do not depend on the chart.
             #[cfg(feature = "charts")]
             chart.transpose()?;
@@ -114,10 +125,7 @@ fn too_few_seeds(plan: &Plan) -> Vec<String> {
 /// shard which an earlier release began.
 fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option<PathBuf>), Error> {
     let resumed = |dir: PathBuf| {
-        let mut recipe = PlanFile::read(&dir)?;
-        let plan = Plan { verify: args.verify, ..recipe.plan(args.seeds.clone())? };
-        recipe.seeds = plan.seeds.clone();
-        recipe.until = args.until_ci.clone().or(recipe.until);
+        let (plan, recipe) = continued(PlanFile::read(&dir)?, args)?;
         Ok((plan, recipe, Some(dir)))
     };
     if let Some(dir) = &args.resume {
@@ -146,62 +154,10 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
         })
     });
     if let Some(dir) = begun {
-        terminal.note("  an earlier release began this sweep, and it goes on by the rules of then");
+        terminal.note("  an earlier release began this sweep, so it continues under the rules of that release");
         return resumed(dir);
     }
     Ok((plan, recipe, None))
-}
-
-/// The folder that the runs go to, with its locks. A sweep goes on with what is kept there if a sample
-/// of it goes as before; if not, a sweep that is begun anew has a folder beside it.
-fn home(
-    (args, resumed): (&SweepArgs, Option<PathBuf>),
-    plan: &Plan,
-    recipe: &mut PlanFile,
-    jobs: usize,
-    stopped: &AtomicBool,
-    terminal: &Terminal,
-) -> Result<(Folder, Vec<HeldLock>), Error> {
-    let open = |recipe: &mut PlanFile, folder: Folder| {
-        let locks = locks(&folder, args.share(), stopped, terminal)?;
-        recipe.engines = plan_file::check(folder.dir())?;
-        let (shard, others) = (args.share(), Vec::new());
-        let job = SweepJob { plan, recipe, folder: &folder, shard, jobs, others };
-        let checked = job.check(stopped, terminal);
-        Ok::<_, Error>(((folder, locks), checked))
-    };
-    if let Some(dir) = resumed {
-        let (home, checked) = open(recipe, Folder::existing(&dir)?)?;
-        return checked.map(|()| home);
-    }
-    let name = results::folder_name(plan);
-    let [newest, next] = results::newest(&args.out, &name, &recipe.id);
-    recipe.id = newest;
-    let (mut home, mut checked) = open(recipe, Folder::create(&args.out, &name, &recipe.id)?)?;
-    if let Err(Error::Foreign { message, .. }) = checked {
-        terminal.note(&format!("  {message}; this sweep gets a new folder"));
-        recipe.id = next;
-        (home, checked) = open(recipe, Folder::create(&args.out, &name, &recipe.id)?)?;
-    }
-    checked.map(|()| home)
-}
-
-/// Shards work side by side in one folder; whoever writes its tables works there alone.
-fn locks(
-    folder: &Folder,
-    shard: Option<Shard>,
-    stopped: &AtomicBool,
-    terminal: &Terminal,
-) -> Result<Vec<HeldLock>, Error> {
-    let locks = match shard {
-        None => vec![Lock::whole()],
-        Some(shard) => vec![Lock::among_others(), Lock::of_parts(&shard.stem())],
-    };
-    if !folder.is_durable() {
-        let dir = folder.dir().display();
-        terminal.note(&format!("after a power failure, the newest files in {dir} may be missing"));
-    }
-    locks.iter().map(|lock| hold(folder, lock, stopped, terminal)).collect()
 }
 
 /// Says what a shard made. Nothing is judged: a shard that found something has done its work.

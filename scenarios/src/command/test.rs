@@ -49,6 +49,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let (scenarios, sources) =
         scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
     scenarios.iter().flat_map(|one| &one.notes).for_each(|note| terminal.note(note));
+    scenarios.iter().for_each(|one| super::warn_of_memory(one, terminal));
     let plans = scenarios.into_iter().map(|one| {
         let seeds = args.seeds.clone().or_else(|| args.quick.then(|| one.seeds.tenth()));
         Plan::new(vec![one], seeds)

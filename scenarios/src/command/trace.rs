@@ -71,7 +71,6 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
     }
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed), Ok)?;
     let Recorded { scenario, point, seed, .. } = rerun::find(&folder, run)?;
-    rerun::check(&folder, run)?;
     let label = crate::label::label(&point);
     terminal.note(
         format!(
@@ -80,6 +79,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
         )
         .trim_end(),
     );
+    super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
     let again = format!("{} trace {} --run {run}", crate::registry::program(), super::quoted(name));
     Ok((scenario, point, seed, again))
 }

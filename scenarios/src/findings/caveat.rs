@@ -15,6 +15,7 @@ use crate::diagnostic::clean;
 use crate::label::Labels;
 use crate::plan::Plan;
 use crate::point::Point;
+use crate::results::ENGINE;
 
 /// One caveat. JSON has its name as `kind`, and its fields.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -28,6 +29,16 @@ pub(crate) enum Caveat {
     PlantedBug {
         scenario: String,
         bug: String,
+    },
+    /// `edition`, `corrections`, a generated header or a manifest selects the rules of an earlier release.
+    EarlierRules,
+    /// Stored runs were made by these versions, of which one at least is not this one.
+    OtherVersions {
+        versions: Vec<String>,
+    },
+    /// The sides of a comparison were made by different versions: the label and the versions of each.
+    UnlikeVersions {
+        sides: Vec<[String; 2]>,
     },
     /// Voters have a veto, and the rule does not count it.
     IgnoredVeto {
@@ -145,10 +156,19 @@ pub(super) fn of_presets<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec
 pub(crate) fn of_models(points: &[Point]) -> Vec<Caveat> {
     let mut all = of_settings(points);
     all.retain(|caveat| {
-        matches!(caveat, Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. })
+        matches!(
+            caveat,
+            Caveat::EarlierRules | Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. }
+        )
     });
     all.extend(of_presets(points));
     all
+}
+
+/// That stored runs are of another version than this one, if they are.
+pub(crate) fn of_versions(engines: &[String]) -> Option<Caveat> {
+    let versions = engines.iter().map(|engine| clean(engine)).collect();
+    engines.iter().any(|engine| engine != ENGINE).then_some(Caveat::OtherVersions { versions })
 }
 
 /// What is worth knowing before the runs are made.
@@ -160,6 +180,9 @@ pub(crate) fn before_runs(points: &[Point]) -> Option<Caveat> {
 pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
     let mut all = Vec::new();
     for point in points {
+        if point.has_earlier_rules() {
+            push_new(&mut all, Caveat::EarlierRules);
+        }
         for setting in &point.allowed {
             let (scenario, setting) = (clean(&point.scenario), setting.clone());
             push_new(&mut all, Caveat::UnsafeSetting { scenario, setting });

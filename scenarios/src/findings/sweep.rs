@@ -325,6 +325,8 @@ impl<'a> Findings<'a> {
                 |it| !matches!(it, Caveat::RarelyChecked { property, .. } if *property == named),
             );
         }
+        // It qualifies all others, and a screen shows only the first few.
+        all.sort_by_key(|it| *it != Caveat::EarlierRules);
         all
     }
 }

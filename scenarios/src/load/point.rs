@@ -137,6 +137,13 @@ fn resolved_of(document: &Document) -> Json {
 }
 
 impl Point {
+    /// Whether its runs follow the rules of an earlier release.
+    pub(crate) fn has_earlier_rules(&self) -> bool {
+        let setup = self.simulation.setup();
+        let has_all = sim_core::corrections::Correction::ALL.iter().all(|it| setup.has(*it));
+        self.simulation.edition() < Edition::LATEST || !has_all
+    }
+
     /// The resolved value of a swept setting; `None` if this point does not sweep it.
     pub fn param(&self, path: &str) -> Option<Json> {
         let place = self.params.iter().position(|(known, _)| known == path)?;

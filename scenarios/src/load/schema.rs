@@ -336,11 +336,11 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         },
         "corrections": section(
             generator.subschema_for::<Vec<Correction>>(),
-            "Corrections of how runs go that hold; all by default. Stored runs name those of the release that made them.",
+            "The fixes of the third release that apply; all by default. Only files of earlier releases need this key.",
         ),
         "edition": section(
             generator.subschema_for::<sim_core::edition::Edition>(),
-            "The release under whose rules runs are made; the latest by default, or 3 where `corrections` is written. Kept files name theirs.",
+            "Selects the rules of an earlier release: 4 (today's) by default, or 3 where `corrections` is written. New files need neither key.",
         ),
         "linger": said(
             &time,

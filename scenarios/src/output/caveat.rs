@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 use crate::findings::caveat::{self, Caveat};
 use crate::point::Point;
 use crate::question::plain_words;
+use crate::results::ENGINE;
 use crate::terminal::painted;
 
 /// The name of a scenario before what is said of it, if it has one.
@@ -22,6 +23,28 @@ impl fmt::Display for Caveat {
             }
             Self::PlantedBug { scenario, bug } => {
                 write!(f, "{}planted bug: {bug}", prefix(scenario))
+            }
+            Self::EarlierRules => write!(
+                f,
+                "The rules of an earlier release apply. For today's, run the scenario without `edition`, \
+                 `corrections` or a generated \"Shrunk from\" header."
+            ),
+            Self::OtherVersions { versions } => match &versions[..] {
+                [only] => write!(f, "These runs were made by Synod {only}; this is {ENGINE}."),
+                all => write!(
+                    f,
+                    "These runs were made by different versions of Synod: {}.",
+                    all.join(", ")
+                ),
+            },
+            Self::UnlikeVersions { sides } => {
+                let each: Vec<_> =
+                    sides.iter().map(|[side, versions]| format!("{side} by {versions}")).collect();
+                write!(
+                    f,
+                    "The sides were made by different versions of Synod, so a difference may come from a fix: {}.",
+                    each.join("; ")
+                )
             }
             Self::NotGuaranteed { property, violated, runs } => {
                 write!(f, "{property} is not guaranteed, violated in {violated} of {runs} runs.")

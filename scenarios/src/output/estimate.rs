@@ -3,6 +3,7 @@
 use sim_core::time::Duration;
 
 use crate::point::Point;
+use crate::runs::memory::Memory;
 use crate::terminal::quoted;
 
 /// A sweep that takes less of both gets no estimate.
@@ -31,11 +32,21 @@ pub(super) struct Moment {
     pub(super) bytes: Option<f64>,
 }
 
-/// The memory that the process has now, where the system tells.
-pub(super) fn resident_bytes() -> Option<f64> {
-    let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let value = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    value.trim().strip_suffix("kB")?.trim().parse().ok().map(|kibibytes: f64| kibibytes * 1024.0)
+/// The warning before a cluster runs that is larger than its protocol is known to fit; none if it needs little.
+pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String> {
+    let (name, nodes) = (point.entry.name, point.simulation.setup().nodes);
+    let need = match memory {
+        Some(Memory { bytes, .. }) if bytes < LARGE_BYTES => return None,
+        Some(Memory { bytes, measured_nodes }) => format!(
+            "about {} GB to finish a run, extrapolated from {measured_nodes} nodes",
+            records::numbers::short(bytes / 1e9)
+        ),
+        None => "more than 4 GB to finish a run".to_owned(),
+    };
+    let most = point.simulation.most_nodes();
+    Some(format!(
+        "warning  {nodes} nodes of {name} may need {need}. With default settings, nodes={most} fits into 4 GB."
+    ))
 }
 
 /// The arguments of this process.

@@ -230,7 +230,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
         })
     });
     let mut engines: Vec<&str> = ending.recipe.engines.iter().map(String::as_str).collect();
-    if !engines.contains(&ENGINE) {
+    if engines.is_empty() {
         engines.push(ENGINE);
     }
     json!({

@@ -1,6 +1,6 @@
 //! Formats findings for the terminal, JSON, the page, charts, JUnit and GitHub.
 
-mod estimate;
+pub(crate) mod estimate;
 pub mod progress;
 pub(crate) mod caveat;
 pub(crate) mod check;

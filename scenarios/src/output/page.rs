@@ -32,6 +32,9 @@ const MOST_CELLS: usize = 5;
 #[derive(Deserialize)]
 struct Manifest {
     engine: String,
+    /// The versions that made the runs; the oldest manifests have only `engine`.
+    #[serde(default)]
+    engines: Vec<String>,
     /// Results of earlier releases have none.
     #[serde(default)]
     answer: Option<String>,
@@ -43,6 +46,10 @@ struct Manifest {
 }
 
 impl Manifest {
+    fn versions(&self) -> &[String] {
+        if self.engines.is_empty() { std::slice::from_ref(&self.engine) } else { &self.engines }
+    }
+
     fn read(dir: &Path) -> Result<Self, Error> {
         let path = dir.join(MANIFEST);
         let text = fs::read_to_string(&path).map_err(Error::io("read", &path))?;
@@ -144,8 +151,20 @@ fn earlier(manifest: &Manifest, plan: &Plan, recipe: &PlanFile) -> Brief {
     brief
 }
 
-/// The caveats. Of an earlier release, only those about the settings are known.
-fn warnings(manifest: &Manifest) -> Vec<String> {
+/// The caveats: the stored ones, after those that an earlier version could not know of.
+fn warnings(manifest: &Manifest, plan: &Plan) -> Vec<String> {
+    use crate::findings::caveat::{Caveat, of_versions};
+    let stored = stored_warnings(manifest);
+    let rules = plan.points.iter().any(|it| it.has_earlier_rules()).then_some(Caveat::EarlierRules);
+    let added = of_versions(manifest.versions()).into_iter().chain(rules);
+    let mut all: Vec<String> = added.map(|caveat| caveat.to_string()).collect();
+    all.retain(|text| !stored.contains(text));
+    all.extend(stored);
+    all
+}
+
+/// Of the first releases, only the caveats about the settings are known.
+fn stored_warnings(manifest: &Manifest) -> Vec<String> {
     if let Some(caveats) = &manifest.caveats {
         return caveats.iter().map(|caveat| caveat.text.clone()).collect();
     }
@@ -195,7 +214,7 @@ impl Report<'_> {
             question: &deployment::question(&plan.points),
             points: &plan.points,
             pictures: &pictures,
-            caveats: &warnings(manifest),
+            caveats: &warnings(manifest, plan),
             failures: if has_failure { views } else { &[] },
         })?;
         let expectations = self.expectations(manifest)?;
@@ -345,7 +364,7 @@ impl Report<'_> {
              Student's t with Hall's correction for skewness for means, and order statistics for \
              percentiles. The scenario file has all settings.",
             protocols.join(", "),
-            manifest.engine,
+            manifest.versions().join(" and "),
             seeds.len(),
             seeds,
             plan.points.len(),

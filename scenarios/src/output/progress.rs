@@ -9,11 +9,12 @@ use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
 
 pub(crate) use super::estimate::arguments;
-use super::estimate::{Estimator, Moment, resident_bytes};
+use super::estimate::{Estimator, Moment};
 use crate::error::Error;
 use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::point::Point;
+use crate::runs::memory::resident_bytes;
 use crate::shard::Shard;
 use crate::stopwatch::Stopwatch;
 use crate::sweep::{self, RunResult, Work, watched};

@@ -14,6 +14,8 @@ use crate::numbers::amount;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::question::{asked, label};
+use crate::rerun::StoredRow;
+use crate::results::ENGINE;
 use crate::run_file::{RunFile, one_point};
 
 use crate::reproduce::TracedRun;
@@ -129,7 +131,25 @@ impl Viewer<'_> {
         let run = at * self.plan.points.len() as u64 + chosen.point as u64;
         let command = format!("{} trace . --run {run}", crate::registry::program());
         let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
-        view((point, chosen.seed), most, (name, format!("In the folder of this page: {command}")))
+        let mut note = format!("In the folder of this page: {command}");
+        if self.has_changed(run, point, chosen.seed)? {
+            note = format!(
+                "This is the run of Synod {ENGINE}, which differs from the stored one. {note}"
+            );
+            let name = format!("seed {} as Synod {ENGINE} runs it", chosen.seed);
+            return view((point, chosen.seed), most, (name, note));
+        }
+        view((point, chosen.seed), most, (name, note))
+    }
+
+    /// Whether another version stored this run, with other events than it has today.
+    fn has_changed(&self, run: u64, point: &Point, seed: u64) -> Result<bool, Error> {
+        if crate::plan_file::check(self.dir)?.iter().all(|engine| engine == ENGINE) {
+            return Ok(false);
+        }
+        let today = crate::guard::guarded(point.simulation.as_ref(), seed);
+        let row = StoredRow::read(self.dir, self.plan, run, &today)?;
+        Ok(row.changed.iter().any(|cell| cell.column == "trace_hash"))
     }
 }
 
@@ -141,8 +161,14 @@ pub(crate) fn failure(point: &Point, seed: u64, label: &str) -> Result<Option<Vi
 /// The smaller scenario that was found for a failure, if one was.
 fn smaller(folder: &Path, most: usize) -> Option<View> {
     let text = fs::read_to_string(folder.join("shrunk.toml")).ok()?;
-    let seed = RunFile::load(&folder.join("shrunk.trace")).ok()?.head.seed;
+    let head = RunFile::load(&folder.join("shrunk.trace")).ok()?.head;
+    let seed = head.seed;
     let (_, point) = one_point(&text).ok()?;
+    // A later version may have fixed the failure.
+    let today = || crate::guard::guarded(point.simulation.as_ref(), seed).verdict;
+    if head.engine != ENGINE && today().word() != head.verdict {
+        return None;
+    }
     let name = format!("failure, shrunk, seed {seed} ({})", point.entry.name);
     let note = "This scenario is shrunk.toml in the folder of the failure.".to_owned();
     view((&point, seed), most, (name, note)).ok().flatten()

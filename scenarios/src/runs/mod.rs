@@ -16,6 +16,8 @@ pub mod results;
 pub(crate) mod capacity;
 #[cfg(feature = "command-line")]
 pub mod plan_file;
+#[cfg(feature = "command-line")]
+pub(crate) mod memory;
 pub mod run_file;
 #[cfg(feature = "command-line")]
 pub mod rerun;

@@ -53,11 +53,39 @@ impl PlanFile {
     /// # Errors
     /// When there is none, it cannot be understood, or is not what was written.
     pub fn read(dir: &Path) -> Result<Self, Error> {
+        let (mut recipe, manifest) = Self::read_unpinned(dir)?;
+        recipe.pin_rules(&manifest["recipe"]);
+        Ok(recipe)
+    }
+
+    /// The recipe in a folder, for runs under today's rules. Its settings keep their meaning.
+    pub(crate) fn read_for_new_runs(dir: &Path) -> Result<Self, Error> {
+        let (mut recipe, _) = Self::read_unpinned(dir)?;
+        recipe.engines.clear();
+        Ok(recipe)
+    }
+
+    fn read_unpinned(dir: &Path) -> Result<(Self, Json), Error> {
         let manifest = manifest(dir)?.ok_or_else(|| Error::Usage {
             message: format!("{} has no {MANIFEST}, so it holds no sweep", dir.display()),
             next: format!("synod sweep SCENARIO -o {}", dir.display()),
         })?;
-        parse(&manifest, dir)?.ok_or_else(|| foreign(dir, "its manifest is incomplete"))
+        let recipe = parse(&manifest, dir)?;
+        Ok((recipe.ok_or_else(|| foreign(dir, "its manifest is incomplete"))?, manifest))
+    }
+
+    /// Selects the rules of the release that stored this recipe, so that its runs repeat.
+    fn pin_rules(&mut self, stored: &Json) {
+        let set = &mut self.overrides.set;
+        let corrections = serde_json::from_value::<Vec<Correction>>(stored["corrections"].clone());
+        let corrections = corrections.unwrap_or_default();
+        if corrections != Correction::ALL && !set.iter().any(|it| it.starts_with("corrections=")) {
+            set.insert(0, format!("corrections={}", crate::point::inline(&json!(corrections))));
+        }
+        let edition = serde_json::from_value(stored["edition"].clone()).unwrap_or(Edition::V3);
+        if edition < Edition::LATEST && !set.iter().any(|it| pins_rules(it)) {
+            set.insert(0, format!("edition={edition}"));
+        }
     }
 
     /// Plans the sweep again, under these seeds or those that it had.
@@ -193,16 +221,17 @@ pub fn check(dir: &Path) -> Result<Vec<String>, Error> {
     manifest(dir).map(|manifest| manifest.as_ref().map_or_else(Vec::new, engines))
 }
 
-/// The builds that a manifest names: all that made runs, and the last, which is all that old ones name.
+/// How many runs the manifest of a folder counts.
+pub(crate) fn runs_made(dir: &Path) -> Result<u64, Error> {
+    Ok(manifest(dir)?.and_then(|manifest| manifest["runs"]["made"].as_u64()).unwrap_or(0))
+}
+
+/// The builds that made the runs. The oldest manifests name only the one that wrote them.
 fn engines(manifest: &Json) -> Vec<String> {
-    let named = manifest["engines"].as_array().into_iter().flatten();
-    let mut engines: Vec<String> = Vec::new();
-    for engine in named.chain([&manifest["engine"]]).filter_map(Json::as_str) {
-        if engines.iter().all(|known| known != engine) {
-            engines.push(engine.to_owned());
-        }
-    }
-    engines
+    let named = manifest["engines"]
+        .as_array()
+        .map_or(std::slice::from_ref(&manifest["engine"]), Vec::as_slice);
+    named.iter().filter_map(Json::as_str).map(str::to_owned).collect()
 }
 
 /// The manifest of a folder, if there is one.
@@ -300,22 +329,6 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
             let is_older = defaults < u64::from(DEFAULTS);
             if let Some(recipe) = recipe.as_mut().filter(|_| is_older) {
                 recipe.overrides.set.insert(0, format!("defaults={defaults}"));
-            }
-            // Its runs go on as they went, with the corrections that there were.
-            let has = serde_json::from_value::<Vec<Correction>>(json["corrections"].clone());
-            let has = has.unwrap_or_default();
-            if let Some(recipe) = recipe.as_mut().filter(|_| has != Correction::ALL) {
-                let names = crate::point::inline(&json!(has));
-                if !recipe.overrides.set.iter().any(|set| set.starts_with("corrections=")) {
-                    recipe.overrides.set.insert(0, format!("corrections={names}"));
-                }
-            }
-            let edition = serde_json::from_value(json["edition"].clone()).unwrap_or(Edition::V3);
-            if let Some(recipe) = &mut recipe
-                && edition < Edition::LATEST
-                && !recipe.overrides.set.iter().any(|set| pins_rules(set))
-            {
-                recipe.overrides.set.insert(0, format!("edition={edition}"));
             }
             Ok(recipe)
         }

@@ -7,12 +7,16 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use sim_core::outcome::Outcome;
+
 use crate::error::Error;
-use crate::plan_file::PlanFile;
+use crate::plan::Plan;
+use crate::plan_file::{self, PlanFile};
 use crate::point::Point;
 use crate::results::ENGINE;
-use crate::sample::Sample;
+use crate::sample::{ChangedCell, Sample, changed_cells};
 use crate::scenario::Scenario;
+use crate::table::{run_row, runs_header};
 
 /// A run of a sweep, and what its row says.
 pub struct Recorded {
@@ -70,6 +74,37 @@ pub fn check(folder: &Path, run: u64) -> Result<(), Error> {
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let sample = Sample::of_table(&plan, &folder.join("runs.csv"), run)?;
     sample.check(&recipe.engines, jobs, &AtomicBool::new(false)).map(|_| ())
+}
+
+/// A stored row beside today's run of it.
+pub(crate) struct StoredRow {
+    /// The versions that made the runs of its table.
+    pub(crate) engines: Vec<String>,
+    cells: BTreeMap<String, String>,
+    /// What today's run has otherwise.
+    pub(crate) changed: Vec<ChangedCell>,
+}
+
+impl StoredRow {
+    /// Reads the row of a run of this plan, and compares it with today's outcome.
+    pub(crate) fn read(
+        folder: &Path,
+        plan: &Plan,
+        run: u64,
+        today: &Outcome,
+    ) -> Result<Self, Error> {
+        let (cells, header) = (row(folder, run)?, runs_header(plan));
+        let stored: Vec<String> =
+            header.iter().map(|column| cells.get(column).cloned().unwrap_or_default()).collect();
+        let again = run_row(run, plan.locate(run).0, plan, today);
+        let changed = changed_cells(&header, [&stored, &again], today);
+        Ok(Self { engines: plan_file::check(folder)?, cells, changed })
+    }
+
+    /// A cell, safe to print; empty where the table has none.
+    pub(crate) fn cell(&self, column: &str) -> String {
+        self.cells.get(column).map(|cell| crate::diagnostic::clean(cell)).unwrap_or_default()
+    }
 }
 
 /// The first run of a sweep that failed, or else its first one; of those with this seed, if one is given.

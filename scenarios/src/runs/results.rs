@@ -23,7 +23,7 @@ pub use crate::renamed::results::*;
 pub use crate::values::pretty;
 
 /// The name of this build, for people who ask what made a result: what `SYNOD_VERSION` was when it
-/// was compiled, as in `0.1.0+1a2b3c4`, or else the version of the package. Nothing is refused for it.
+/// was compiled, as in `0.1.5+1a2b3c4`, or else the version of the package. Nothing is refused for it.
 pub const ENGINE: &str = match option_env!("SYNOD_VERSION") {
     Some(name) if !name.is_empty() => name,
     _ => env!("CARGO_PKG_VERSION"),
@@ -70,8 +70,33 @@ pub fn newest(out: &Path, name: &str, id: &str) -> [String; 2] {
 pub fn folders(out: &Path, name: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(out.join(name)).into_iter().flatten().flatten();
     let mut folders: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+    folders.retain(|dir| !is_set_aside(dir));
     folders.sort();
     folders
+}
+
+/// In the name of a folder whose runs a later version replaced, before the name of that version.
+const SET_ASIDE: &str = ".before-";
+
+/// A free name beside a folder, for its runs once this version replaces them.
+#[cfg(feature = "command-line")]
+pub(crate) fn aside(dir: &Path) -> PathBuf {
+    let mut name = dir.as_os_str().to_owned();
+    name.push(format!("{SET_ASIDE}{}", slug(ENGINE)));
+    let mut path = PathBuf::from(&name);
+    let mut number = 1;
+    while path.exists() {
+        number += 1;
+        let mut numbered = name.clone();
+        numbered.push(format!("-{number}"));
+        path = numbered.into();
+    }
+    path
+}
+
+/// Whether a later version replaced the runs of this folder. Such a folder is read only when it is named.
+pub(crate) fn is_set_aside(dir: &Path) -> bool {
+    dir.file_name().is_some_and(|name| name.to_string_lossy().contains(SET_ASIDE))
 }
 
 /// JSON with its keys in order, whatever order the library keeps them in.

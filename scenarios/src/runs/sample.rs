@@ -38,6 +38,21 @@ pub struct Sample<'a> {
     chosen: BTreeMap<(Group, bool), Stored>,
 }
 
+/// What became of a sample that was repeated.
+pub(crate) enum Repeated {
+    /// So many runs, all as they were stored.
+    Identical(usize),
+    /// How the first one differs.
+    Changed(String),
+}
+
+/// A cell of a stored row that this build fills differently.
+pub(crate) struct ChangedCell {
+    pub(crate) column: String,
+    pub(crate) stored: String,
+    pub(crate) today: String,
+}
+
 /// What a run in the sample stands for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Group {
@@ -154,6 +169,15 @@ impl<'a> Sample<'a> {
         jobs: usize,
         stopped: &AtomicBool,
     ) -> Result<usize, Error> {
+        let engines = crate::diagnostic::clean(&engines.join(", "));
+        match self.repeat(jobs, stopped)? {
+            Repeated::Identical(runs) => Ok(runs),
+            Repeated::Changed(message) => Err(foreign(message, &format!(" ({engines})"))),
+        }
+    }
+
+    /// Repeats the runs on so many threads.
+    pub(crate) fn repeat(self, jobs: usize, stopped: &AtomicBool) -> Result<Repeated, Error> {
         let events = self.header.iter().position(|column| column == "events_count");
         let mut left = Some(MOST_EVENTS);
         let mut runs: BTreeMap<u64, &Stored> = BTreeMap::new();
@@ -179,8 +203,7 @@ impl<'a> Sample<'a> {
             let message = "interrupted before anything was run; nothing was changed".to_owned();
             return Err(Error::Incomplete { message, next: "the same command".into() });
         }
-        let engines = crate::diagnostic::clean(&engines.join(", "));
-        message.map_or(Ok(runs.len()), |message| Err(foreign(message, &format!(" ({engines})"))))
+        Ok(message.map_or(Repeated::Identical(runs.len()), Repeated::Changed))
     }
 
     /// How a run differs that is made again, if it does.
@@ -189,23 +212,37 @@ impl<'a> Sample<'a> {
         let (point, seed) = self.plan.locate(*run);
         let outcome = guarded(self.plan.points[point].simulation.as_ref(), seed);
         let again = run_row(*run, point, self.plan, &outcome);
-        let cells = self.header.iter().zip(row.iter().zip(&again));
-        // The same events may be judged otherwise by a later release.
-        let hash = cells.clone().find(|(column, _)| *column == "trace_hash");
-        let hash = hash.and_then(|(_, (was, _))| u64::from_str_radix(was, 16).ok());
-        let has_its_events = hash.is_some_and(|hash| outcome.has_events_of(hash));
-        let is_judgement =
-            |column: &str| VERDICT.iter().chain(&FINGERPRINT[1..]).any(|known| *known == column);
-        let (column, (was, is)) = cells
-            .into_iter()
-            .filter(|(column, _)| !(has_its_events && is_judgement(column)))
-            .find(|(_, (was, is))| !was.is_empty() && !is_same(was, is))?;
-        let was = crate::diagnostic::clean(was);
-        let is = if is.is_empty() { "empty" } else { is };
+        let changed = changed_cells(&self.header, [row, &again], &outcome);
+        let ChangedCell { column, stored, today } = changed.first()?;
         Some(format!(
-            "run {run} of {file} differs in this build: {column} was {was}, and is now {is}"
+            "run {run} of {file} differs in this build: {column} was {stored}, and is now {today}"
         ))
     }
+}
+
+/// The cells in which today's row of a run, made from this outcome, differs from the stored one.
+pub(crate) fn changed_cells(
+    header: &[String],
+    [stored, today]: [&[String]; 2],
+    outcome: &Outcome,
+) -> Vec<ChangedCell> {
+    // The same events may be judged otherwise by a later release.
+    let hash = header.iter().position(|column| column == "trace_hash");
+    let hash = hash.and_then(|at| u64::from_str_radix(&stored[at], 16).ok());
+    let has_its_events = hash.is_some_and(|hash| outcome.has_events_of(hash));
+    let mut changed = Vec::new();
+    for (column, (was, is)) in header.iter().zip(stored.iter().zip(today)) {
+        let is_judgement = VERDICT.iter().chain(&FINGERPRINT[1..]).any(|known| known == column);
+        if was.is_empty() || is_same(was, is) || (has_its_events && is_judgement) {
+            continue;
+        }
+        changed.push(ChangedCell {
+            column: column.clone(),
+            stored: crate::diagnostic::clean(was),
+            today: if is.is_empty() { "empty".to_owned() } else { is.clone() },
+        });
+    }
+    changed
 }
 
 /// Whether two cells say the same. A spreadsheet keeps ten digits of a number that is not whole, and may write

@@ -19,13 +19,9 @@ workload = { options = ["<b>yes</b>; end", "no # %% of all"] }
 
 /** One file of the package: what it depends on is in it. */
 function library(folder) {
-  try {
-    const said = execFileSync("npm", ["pack", "--silent", "mermaid@12"], { cwd: folder, stdio: "pipe", timeout: 60_000 });
-    execFileSync("tar", ["-xzf", said.toString().trim(), "package/dist/mermaid.min.js"], { cwd: folder });
-    return readFileSync(join(folder, "package/dist/mermaid.min.js"), "utf8");
-  } catch {
-    return undefined;
-  }
+  const said = execFileSync("npm", ["pack", "--silent", "mermaid@12"], { cwd: folder, stdio: "pipe", timeout: 300_000 });
+  execFileSync("tar", ["-xzf", said.toString().trim(), "package/dist/mermaid.min.js"], { cwd: folder });
+  return readFileSync(join(folder, "package/dist/mermaid.min.js"), "utf8");
 }
 
 test("Mermaid draws every exported diagram", async context => {
@@ -36,7 +32,6 @@ test("Mermaid draws every exported diagram", async context => {
     rmSync(folder, { recursive: true, force: true });
   });
   const mermaid = library(folder);
-  if (!mermaid) return context.skip("the package `mermaid` cannot be had");
   const page = await browser.newPage();
   await page.setContent("<pre></pre>");
   await page.addScriptTag({ content: mermaid });

@@ -1,7 +1,6 @@
 //! Votes on recorded answers.
 
 use std::fmt::Write as _;
-use std::path::Path;
 
 use serde_json::Value as Json;
 
@@ -49,11 +48,10 @@ fn the_rows_are_those_that_counting_gives() {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/answers"]
 fn five_real_models_give_the_published_counts() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/data/answers/mmlu-pro.csv");
-    if !Path::new(file).is_file() {
-        return eprintln!("skipped: the answers to MMLU-Pro are not there");
-    }
+    let file = crate::driver::third_party("data/answers/mmlu-pro.csv");
+    let file = &*file.to_string_lossy();
     let said = Desk::new("answers-mmlu").synod(&[file, "--no-figures"]).exits(0);
     assert_eq!(
         row(&said.out, "all 5 rule=majority(all)"),

@@ -1,28 +1,21 @@
 //! What people bring: cases after public reports, with the answer that each needs.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
-use crate::driver::{Desk, Said};
+use crate::driver::{Desk, Said, input, third_party};
 
-/// Runs a case with this command; `None` where the cases are not.
-fn tried(command: &str, name: &str, more: &[&str]) -> Option<Said> {
-    let path = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases")).join(name);
-    if !path.is_file() {
-        eprintln!("skipped: {name} is not there");
-        return None;
-    }
+/// Runs a case with this command.
+fn tried(command: &str, name: &str, more: &[&str]) -> Said {
     let desk = Desk::new(&name.replace(['/', '.'], "-"));
-    let path = path.to_string_lossy().into_owned();
-    Some(desk.verbose(&[&[command, &path], more].concat()))
+    let path = input("cases").join(name).to_string_lossy().into_owned();
+    desk.verbose(&[&[command, &path], more].concat())
 }
 
 #[test]
 fn writes_that_were_acknowledged_and_lost_are_found_although_an_invariant_broke_first() {
-    let Some(said) = tried("test", "a4c-durability-holds.toml", &[]) else { return };
-    let said = said.exits(10);
+    let said = tried("test", "a4c-durability-holds.toml", &[]).exits(10);
     assert!(said.out.contains("durability holds; broken in 60 of 60"), "{}", said.out);
-    tried("test", "a4-nats7567-lazy-sync.toml", &[]).expect("the other case").exits(0);
+    tried("test", "a4-nats7567-lazy-sync.toml", &[]).exits(0);
 }
 
 #[test]
@@ -36,7 +29,7 @@ fn what_people_brought_and_works_goes_on_working() {
         "ci/awkward.toml",
     ] {
         let seeds = if case.starts_with("a1-") { "0..40" } else { "0..30" };
-        let Some(said) = tried("test", case, &["--seeds", seeds]) else { return };
+        let said = tried("test", case, &["--seeds", seeds]);
         // The last one expects an answer within 1 ms.
         said.exits(if case == "ci/awkward.toml" { 12 } else { 0 });
     }
@@ -44,8 +37,7 @@ fn what_people_brought_and_works_goes_on_working() {
 
 #[test]
 fn the_time_until_the_first_leader_has_a_metric() {
-    let Some(said) = tried("test", "a2-etcd15784-simultaneous-start.toml", &[]) else { return };
-    said.exits(0);
+    tried("test", "a2-etcd15784-simultaneous-start.toml", &[]).exits(0);
 }
 
 /// Clients of the region `b` ask its only node, which does not reach the leader.
@@ -63,8 +55,7 @@ fn users_of_a_follower_that_is_cut_off_from_the_leader_wait_whether_it_forwards_
     for followers in ["redirect", "forward"] {
         let set = format!("workload.followers={followers}");
         let more = [&more[..], &["--set", "workload.asks=nearest", "--set", &set]].concat();
-        let Some(said) = tried("run", case, &more) else { return };
-        let said = said.exits(0);
+        let said = tried("run", case, &more).exits(0);
         let outage = |region: &str| -> f64 {
             let line = said.out.lines().find(|line| line.contains(&format!("outage_{region}_ms")));
             let value = line.and_then(|line| line.split_whitespace().nth(1)).expect("a metric");
@@ -93,8 +84,7 @@ fn runs_that_were_too_short_name_a_horizon_that_is_enough() {
 #[test]
 fn sides_are_compared_with_clients_at_the_same_distance() {
     let more = ["--seeds", "0..10", "--no-figures", "-q"];
-    let Some(said) = tried("sweep", "new-users/fair.toml", &more) else { return };
-    let said = said.exits(0);
+    let said = tried("sweep", "new-users/fair.toml", &more).exits(0);
     let words = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(words.contains("raft ✓ 12 ms") && words.contains("pbft ✓ 15 ms"), "{}", said.out);
 }
@@ -103,14 +93,13 @@ fn sides_are_compared_with_clients_at_the_same_distance() {
 #[test]
 fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
     let case = "new-users/regions.toml";
-    let Some(said) = tried("test", case, &[]) else { return };
-    let said = said.exits(3);
+    let said = tried("test", case, &[]).exits(3);
     assert!(said.err.contains("nodes n5, n6 are in no region"), "{}", said.err);
     let cut =
         "fault=[{ at = \"10s\", for = \"30s\", kind = \"partition\", groups = [[\"zone eu\"]] }]";
     let regions = "network.regions=[\"eu\", \"us\", \"asia\"]";
     let more = ["--set", regions, "--set", cut, "--seeds", "0..6", "--no-figures"];
-    let said = tried("sweep", case, &more).expect("the same case").exits(0);
+    let said = tried("sweep", case, &more).exits(0);
     let cells = |start: &str| -> Vec<String> {
         let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");
         row.split("  ").map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect()
@@ -123,19 +112,14 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
     assert!((29.0..33.0).contains(&seconds), "{}", said.out);
 }
 
-/// The text of a file that a command wrote for a case; `None` where the cases are not.
-fn written(name: &str, words: &[&str], file: &str) -> Option<String> {
-    let cases = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases"));
-    if !cases.is_dir() {
-        eprintln!("skipped: {name} is not there");
-        return None;
-    }
+/// The text of a file that a command wrote for a case.
+fn written(name: &str, words: &[&str], file: &str) -> String {
     let desk = Desk::new(&format!("written-{}", name.replace(['/', '.'], "-")));
-    let folder = cases.to_string_lossy().into_owned();
+    let folder = input("cases").to_string_lossy().into_owned();
     let words: Vec<String> = words.iter().map(|word| word.replace("CASES", &folder)).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     desk.synod(&words);
-    Some(desk.text(file))
+    desk.text(file)
 }
 
 /// Every protocol, size and loss rate has its place: nothing is chosen by even spacing.
@@ -144,7 +128,6 @@ fn latency_over_loss_is_one_figure_for_all_protocols_and_sizes() {
     let words =
         ["sweep", "CASES/new-users/figure.toml", "--seeds", "0..2", "--verify=0%", "-o", "out"];
     let data = written("figure", &words, "out/latest/figures/fig-answer.csv");
-    let Some(data) = data else { return };
     assert_eq!(data.lines().count(), 1 + 2 * 6 * 6, "raft and pbft, six sizes, six loss rates");
 }
 
@@ -154,7 +137,7 @@ fn the_diagram_of_a_stale_read_shows_the_read_and_what_made_it_possible() {
     let words = ["sweep", "CASES/new-users/drift.toml", "--set", "workload.clients_at=node"];
     let more = ["--seeds", "8..9", "--no-figures", "-o", "out"];
     let file = "out/latest/failures/0/diagram.mmd";
-    let Some(diagram) = written("drift", &[&words[..], &more].concat(), file) else { return };
+    let diagram = written("drift", &[&words[..], &more].concat(), file);
     for told in
         ["clock-drift", "partition", "answered: c2.62 Answered(read c0.52)", "asked: c1.78 put k0"]
     {
@@ -169,7 +152,7 @@ fn the_diagram_of_a_stale_read_shows_the_read_and_what_made_it_possible() {
 fn two_suites_of_one_name_stay_two_for_who_reads_their_results() {
     let words =
         ["test", "CASES/ci/fast/basic.toml", "CASES/ci/slow/basic.toml", "--junit", "j.xml"];
-    let Some(xml) = written("gitlab", &words, "j.xml") else { return };
+    let xml = written("gitlab", &words, "j.xml");
     let document = roxmltree::Document::parse(&xml).expect("XML");
     let cases = document.descendants().filter(|node| node.has_tag_name("testcase"));
     let mut seen = std::collections::BTreeSet::new();
@@ -206,8 +189,7 @@ fn arrows_of_a_trace_begin_at_the_message_that_they_belong_to() {
 #[test]
 fn a_recorded_register_is_judged_as_edn_and_as_a_log() {
     for file in ["b5-register.edn", "b5-register.log"] {
-        let Some(said) = tried("check", file, &[]) else { return };
-        let said = said.exits(10);
+        let said = tried("check", file, &[]).exits(10);
         assert!(said.out.contains("read → nil"), "{}", said.out);
     }
 }
@@ -215,11 +197,7 @@ fn a_recorded_register_is_judged_as_edn_and_as_a_log() {
 /// The table has no time between two of the places, and more places than the scenario.
 #[test]
 fn a_matrix_of_round_trips_is_read_and_its_empty_cell_is_named() {
-    let path = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases/b4-rtt.csv"));
-    let Ok(table) = std::fs::read_to_string(&path) else {
-        eprintln!("skipped: {} is not there", path.display());
-        return;
-    };
+    let table = std::fs::read(input("cases/b4-rtt.csv")).expect("the case");
     let desk = Desk::new("matrix");
     desk.put("rtt.csv", table);
     let scenario = |regions: &str| {
@@ -243,16 +221,18 @@ fn a_matrix_of_round_trips_is_read_and_its_empty_cell_is_named() {
 /// Hints for each miss are replayed at intervals; the longer these are, the older are reads at one replica.
 #[test]
 fn reads_at_one_replica_are_older_where_hints_are_replayed_late() {
-    let stale = |replay: &str| -> Option<f64> {
+    let stale = |replay: &str| -> f64 {
         let replay = format!("protocol.hint_replay={replay}");
         let sets = ["protocol.hints=each-miss", "protocol.retransmit=100ms", &replay];
         let more: Vec<&str> = sets.into_iter().flat_map(|set| ["--set", set]).collect();
-        let said = tried("run", "a7-scylla19813-hints.toml", &more)?.exits(0);
+        let said = tried("run", "a7-scylla19813-hints.toml", &more).exits(0);
         let line = said.out.lines().find(|line| line.contains("stale_reads_count"));
-        line.and_then(|line| line.split_whitespace().nth(1)).expect("a metric").parse().ok()
+        line.and_then(|line| line.split_whitespace().nth(1))
+            .expect("a metric")
+            .parse()
+            .expect("a number")
     };
-    let Some(soon) = stale("100ms") else { return };
-    let late = stale("10s").expect("a number");
+    let (soon, late) = (stale("100ms"), stale("10s"));
     assert!(soon < late, "{soon} and {late}");
 }
 
@@ -260,50 +240,47 @@ fn reads_at_one_replica_are_older_where_hints_are_replayed_late() {
 fn deleted_entries_return_where_tombstones_go_by_age_and_a_node_was_away_for_longer() {
     let case = "a11-tombstones-by-time.toml";
     let by_age = ["--set", "protocol.collect=age"];
-    let Some(said) = tried("test", case, &by_age) else { return };
-    said.exits(0);
-    let said = tried("run", case, &by_age).expect("the case").exits(0);
+    tried("test", case, &by_age).exits(0);
+    let said = tried("run", case, &by_age).exits(0);
     assert!(said.out.contains("no_resurrection") && said.out.contains("exceeded"), "{}", said.out);
-    tried("test", case, &[]).expect("the case").exits(10);
+    tried("test", case, &[]).exits(10);
 }
 
-#[test]
-fn the_ballots_of_an_election_give_its_winner_under_each_rule() {
-    let desk = Desk::new("ballots");
-    for (file, winners) in [
-        (
-            "b1-leader-vote.soi",
-            [("schulze", "Cleo"), ("instant-runoff", "Cleo"), ("borda", "Cleo")],
-        ),
-        ("b3-scores.abif", [("score", "Sue Yi"), ("plurality", "Dora Gil"), ("schulze", "Sue Yi")]),
-    ] {
-        let path =
-            PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases")).join(file);
-        let Ok(ballots) = std::fs::read(&path) else {
-            eprintln!("skipped: {file} is not there");
-            return;
-        };
-        desk.put(file, ballots);
-        for (rule, winner) in winners {
-            let scenario = format!(
-                "horizon = \"10s\"\nprotocol = {{ kind = \"voting\", form = \"collector\", rule = \"{rule}\" }}\n\
-                 workload.ballots = \"{file}\"\n"
-            );
-            desk.put("vote.toml", scenario);
-            let said = desk.verbose(&["run", "vote.toml"]).exits(0);
-            let decided = said.out.lines().find(|line| line.starts_with("decided"));
-            assert!(decided.is_some_and(|line| line.contains(winner)), "{rule}: {}", said.out);
-        }
+/// Checks the winner of a file of ballots under each rule.
+fn elects(ballots: &std::path::Path, winners: [(&str, &str); 3]) {
+    let file = ballots.file_name().expect("a name").to_string_lossy();
+    let desk = Desk::new(&format!("ballots-{file}"));
+    desk.put(&file, std::fs::read(ballots).expect("ballots"));
+    for (rule, winner) in winners {
+        let scenario = format!(
+            "horizon = \"10s\"\nprotocol = {{ kind = \"voting\", form = \"collector\", rule = \"{rule}\" }}\n\
+             workload.ballots = \"{file}\"\n"
+        );
+        desk.put("vote.toml", scenario);
+        let said = desk.verbose(&["run", "vote.toml"]).exits(0);
+        let decided = said.out.lines().find(|line| line.starts_with("decided"));
+        assert!(decided.is_some_and(|line| line.contains(winner)), "{rule}: {}", said.out);
     }
 }
 
 #[test]
+fn scored_ballots_elect_their_winner() {
+    let winners = [("score", "Sue Yi"), ("plurality", "Dora Gil"), ("schulze", "Sue Yi")];
+    elects(&input("cases/b3-scores.abif"), winners);
+}
+
+#[test]
+#[ignore = "needs ../shared/cases/b1-leader-vote.soi"]
+fn preflib_ballots_elect_their_winner() {
+    let winners = [("schulze", "Cleo"), ("instant-runoff", "Cleo"), ("borda", "Cleo")];
+    elects(&third_party("cases/b1-leader-vote.soi"), winners);
+}
+
+#[test]
 fn given_requests_end_in_the_state_that_they_mean() {
-    let Some(said) = tried("run", "a10-ycrdt607-scripted.toml", &[]) else { return };
-    let said = said.exits(0);
+    let said = tried("run", "a10-ycrdt607-scripted.toml", &[]).exits(0);
     assert!(said.out.contains("state     n0, n1: {}"), "{}", said.out);
-    let cases = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases"));
-    let session = std::fs::read(cases.join("b6-editing.json")).expect("the other case");
+    let session = std::fs::read(input("cases/b6-editing.json")).expect("the other case");
     let desk = Desk::new("given");
     desk.put("session.json", session);
     desk.put(
@@ -377,17 +354,15 @@ fn a_long_halt_ends_when_the_replicas_are_back() {
     for kind in ["pbft", "tendermint", "hotstuff"] {
         let set = format!("protocol.kind={kind}");
         let more = ["--set", &set, "--set", "workload.rate=4/s", "--seeds", "0..40"];
-        let Some(said) = tried("test", "a8-tendermint-long-halt.toml", &more) else { return };
-        said.exits(0);
+        tried("test", "a8-tendermint-long-halt.toml", &more).exits(0);
     }
 }
 
 #[test]
 fn a_server_is_removed_while_others_restart() {
-    let Some(said) = tried("test", "a5-nats7545-remove-server.toml", &[]) else { return };
-    said.exits(0);
+    tried("test", "a5-nats7545-remove-server.toml", &[]).exits(0);
     let case = "a5-nats7545-remove-server.toml";
-    let said = tried("test", case, &["--set", "protocol.kind=pbft"]).expect("the case").exits(3);
+    let said = tried("test", case, &["--set", "protocol.kind=pbft"]).exits(3);
     assert!(said.err.contains("the members of pbft cannot change"), "{}", said.err);
 }
 
@@ -415,10 +390,9 @@ fn the_operations_of_a_run_are_a_history_that_others_can_judge() {
 fn a_leader_that_hangs_in_a_write_has_live_keys_deleted_where_its_findings_are_forwarded() {
     let case = "a3-etcd15247-stuck-leader.toml";
     let keys = ["--set", "protocol.ttl=5s", "--seeds", "0..20"];
-    let Some(said) = tried("test", case, &keys) else { return };
-    said.exits(0);
+    tried("test", case, &keys).exits(0);
     let forwarded = [&keys[..], &["--set", "protocol.expiry=forwarded"]].concat();
-    let said = tried("test", case, &forwarded).expect("the case").exits(10);
+    let said = tried("test", case, &forwarded).exits(10);
     assert!(said.out.contains("fault[0].kind=disk-stall"), "{}", said.out);
     assert!(!said.out.contains("fault[0].kind=pause"), "{}", said.out);
     assert!(said.out.contains("its time to live is 5s"), "{}", said.out);
@@ -427,8 +401,7 @@ fn a_leader_that_hangs_in_a_write_has_live_keys_deleted_where_its_findings_are_f
 /// The partition lasts longer than the outage that is allowed, and no read is stale.
 #[test]
 fn a_lease_holds_and_the_outage_that_it_costs_is_told() {
-    let Some(said) = tried("test", "new-users/lease.toml", &[]) else { return };
-    let said = said.exits(12);
+    let said = tried("test", "new-users/lease.toml", &[]).exits(12);
     assert!(said.out.contains("p90 outage ≤ 300 ms"), "{}", said.out);
     assert!(!said.out.contains("linearizability"), "{}", said.out);
 }
@@ -436,12 +409,7 @@ fn a_lease_holds_and_the_outage_that_it_costs_is_told() {
 /// An operation takes four delays, of which the shortest in the file is 3.77 ms.
 #[test]
 fn delays_are_drawn_from_a_column_of_measurements() {
-    let path =
-        PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/cases/b7-wars.csv"));
-    let Ok(measured) = std::fs::read(&path) else {
-        eprintln!("skipped: {} is not there", path.display());
-        return;
-    };
+    let measured = std::fs::read(input("cases/b7-wars.csv")).expect("the case");
     let desk = Desk::new("measured-delays");
     desk.put("wars.csv", measured);
     desk.put(

@@ -113,29 +113,36 @@ fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
     assert_eq!(times, [1, 1, 0, 1, 1]);
 }
 
+const SLIDE: &str = "preset = 'slide', title = false, reference = { name = 'our target', y = 50 }";
+
+#[test]
+#[ignore = "needs pdftotext"]
+fn pdf_has_the_text_of_its_chart() {
+    let desk = swept("charts_pdf_text");
+    let text = |keys: &str| {
+        chart(&desk, &format!("y = 'latency', name = 'a', {keys}")).exits(0);
+        let pdf = desk.path("results/latest/figures/fig-a.pdf");
+        let output = Command::new("pdftotext").arg(pdf).arg("-").output();
+        let output = output.expect("this test needs pdftotext");
+        assert!(output.status.success());
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    };
+    let slide = text(SLIDE);
+    assert!(slide.contains("Network loss (%)") && slide.contains("our target"), "{slide}");
+    assert!(!slide.contains(" by "), "{slide}");
+    assert_eq!(text("outlines = true").trim(), "");
+}
+
 #[test]
 fn a_chart_has_the_size_and_the_parts_that_are_asked_for() {
     let desk = swept("charts_fitted");
     let drawn = |keys: &str| {
         chart(&desk, &format!("y = 'latency', name = 'a', {keys}")).exits(0);
-        let pdf = Command::new("pdftotext")
-            .arg(desk.path("results/latest/figures/fig-a.pdf"))
-            .arg("-")
-            .output();
-        let text = pdf.inspect_err(|_| eprintln!("skipped in part: pdftotext is not there")).ok();
-        (
-            desk.text("results/latest/figures/fig-a.svg"),
-            text.map(|it| String::from_utf8_lossy(&it.stdout).into_owned()),
-        )
+        desk.text("results/latest/figures/fig-a.svg")
     };
-    let (svg, text) =
-        drawn("preset = 'slide', title = false, reference = { name = 'our target', y = 50 }");
+    let svg = drawn(SLIDE);
     assert!(svg.contains("width=\"1280\" height=\"720\"") && !svg.contains("N = "));
-    assert!(text.is_none_or(|it| it.contains("Network loss (%)")
-        && it.contains("our target")
-        && !it.contains(" by ")));
-    let (svg, text) = drawn("outlines = true");
-    assert!(!svg.contains("<text") && text.is_none_or(|it| it.trim().is_empty()));
+    assert!(svg.contains("our target") && !drawn("outlines = true").contains("<text"));
     assert!(
         chart(&desk, "y = 'latency', height = '20mm'")
             .exits(0)

@@ -17,6 +17,11 @@ fn run_as_released(text: &str, seed: u64) -> Outcome {
     run(&format!("edition = 3\n{text}"), seed)
 }
 
+/// The same with a planted bug.
+fn run_with_bug(bug: &str, text: &str, seed: u64) -> Outcome {
+    run(&format!("bug = '{bug}'\n{text}"), seed)
+}
+
 fn measure(run: &Outcome, name: &str) -> Measure {
     run.measures().find(|(metric, _)| metric.name == name).expect(name).1
 }
@@ -50,7 +55,7 @@ fault = [{{ kind = "clog", at = "2s", for = "600ms", to = ["n2"] }}, {{ kind = "
         )
     };
     let by_index = text(r#"reads = "read_index""#);
-    assert_eq!(run_as_released(&by_index, 4).reason, "linearizability");
+    assert_eq!(run_with_bug("R25", &by_index, 4).reason, "linearizability");
     let by_lease = text(r#"reads = "lease", check_quorum = true, clock_drift_bound = "1%""#);
     for (text, seed) in
         [&by_index, &by_lease].into_iter().flat_map(|it| (0..20).map(move |seed| (it, seed)))
@@ -137,7 +142,7 @@ fn a_veto_rejects_what_its_holder_ranks_last() {
         assert_eq!(decided(run(&text("reject"), 0)), (Verdict::Pass, 0.0), "{rule}");
         assert_eq!(decided(run(&text("approve"), 0)), (Verdict::Pass, 3.0), "{rule}");
         if rule == "majority" {
-            assert_eq!(decided(run_as_released(&text("reject"), 0)), (Verdict::Pass, 3.0));
+            assert_eq!(run_with_bug("N06", &text("reject"), 0).reason, "veto_respected");
         }
     }
 }
@@ -257,7 +262,7 @@ fn groups_that_share_a_node_are_not_changed_silently() {
     for (groups, code, part) in [
         (r#"[["a", "c"], ["b", "c"]]"#, 3, "n2 is on both sides"),
         (r#"["zone a", "n0"]"#, 3, "n0 is on both sides"),
-        (r#"["n1", "all"]"#, 3, "n1 is on both sides"),
+        (r#"["all", "n1"]"#, 3, "`all` means the remaining nodes only as the last group"),
         (r#"["leader", "n0"]"#, 20, "share no node"),
         (r#"["leader", "n1"]"#, 0, ""),
         (r#"["a", "b"]"#, 0, ""),
@@ -267,6 +272,18 @@ fn groups_that_share_a_node_are_not_changed_silently() {
             format!("{SITES}[[fault]]\nkind = \"partition\"\ngroups = {groups}\nfor = \"1s\"\n"),
         );
         desk.says("split.toml seeds=0..2 --no-figures", code, part);
+    }
+}
+
+#[test]
+fn a_final_all_is_the_rest() {
+    let split = |groups: &str| {
+        run(&format!("{SITES}[[fault]]\nkind = 'partition'\ngroups = [{groups}]\nfor = '1s'\n"), 0)
+    };
+    for first in ["'n1'", "'leader'", "'a'", "'2 random'", "'n0', ['n1', 'n2']"] {
+        let (named, implied) = (split(&format!("{first}, 'all'")), split(first));
+        assert_eq!((named.verdict, named.events), (Verdict::Pass, implied.events), "{first}");
+        assert_eq!(named.metrics, implied.metrics, "{first}");
     }
 }
 
@@ -562,14 +579,19 @@ fn every_command_prints_json_when_asked() {
     assert_eq!(json(&desk, "explain outage")["schema"], "synod.meaning/1");
 }
 
-/// The numbers of events are those of the third release's own program.
+/// The numbers of events with the bug are those of the third release's own program.
 #[test]
-fn fixed_stalls_leave_released_runs_unchanged() {
+fn fixed_stalls_stay_fixed_under_old_rules() {
     let tendermint =
         "protocol = 'tendermint'\nfault = 'reactive'\nnodes = 4\nloss = '20%'\nrate = '10/s'";
     let mysticeti = "protocol = 'mysticeti'\nfault = 'chaos'";
-    for (text, seed, events) in [(tendermint, 9, 10_446), (mysticeti, 4, 91_857)] {
-        assert_eq!(run_as_released(text, seed).events, events, "{text}");
-        assert_ne!(run(text, seed).events, events, "the fix has no effect on {text}");
+    for (bug, text, seed, events) in [("T03", tendermint, 9, 10_446), ("D07", mysticeti, 4, 91_857)]
+    {
+        assert_eq!(
+            run_with_bug(bug, &format!("edition = 3\n{text}"), seed).events,
+            events,
+            "{text}"
+        );
+        assert_ne!(run_as_released(text, seed).events, events, "the fix has no effect on {text}");
     }
 }

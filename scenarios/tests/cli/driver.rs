@@ -75,6 +75,14 @@ impl Desk {
         desk
     }
 
+    /// The folder with the contents of an archive below `tests`.
+    pub(crate) fn unpacked(test: &str, archive: &str) -> Self {
+        let (desk, tests) = (Self::new(test), Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"));
+        let file = fs::File::open(tests.join(archive)).expect(archive);
+        tar::Archive::new(flate2::read::GzDecoder::new(file)).unpack(&desk.folder).expect(archive);
+        desk
+    }
+
     /// Puts a file there.
     pub(crate) fn put(&self, name: &str, text: impl AsRef<[u8]>) {
         fs::write(self.path(name), text).expect("a file in the folder");
@@ -140,6 +148,25 @@ impl Drop for Desk {
         }
         taken().remove(&self.folder);
     }
+}
+
+/// A file or folder in `tests/inputs`.
+pub(crate) fn input(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/inputs").join(name)
+}
+
+/// Third-party data, which is not part of the repository. A test that calls this is ignored by default.
+#[track_caller]
+pub(crate) fn third_party(name: &str) -> PathBuf {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared").join(name);
+    assert!(path.exists(), "this test needs {}", path.display());
+    path
+}
+
+/// Fails unless this program is installed. A test that calls this is ignored by default.
+#[track_caller]
+pub(crate) fn require(program: &str) {
+    assert!(Command::new(program).arg("--version").output().is_ok(), "this test needs {program}");
 }
 
 /// The folders of the tests that are running.

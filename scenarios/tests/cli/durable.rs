@@ -268,6 +268,7 @@ fn leftovers(folder: &Path) -> Vec<PathBuf> {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "needs unshare"]
 fn a_full_disk_is_told_and_what_was_there_stays() {
     let desk = Desk::with_vote("full");
     fs::create_dir(desk.path("full")).expect("a folder");
@@ -288,8 +289,8 @@ fn a_full_disk_is_told_and_what_was_there_stays() {
     let status = unshare.args(arguments).current_dir(desk.path(".")).status();
     match status.map(|status| status.code()) {
         Ok(Some(0)) => {}
-        Ok(Some(code @ 95..=98)) => panic!("step {code} of the script failed"),
-        other => return eprintln!("skipped: no file system can be mounted here ({other:?})"),
+        Ok(Some(99)) | Err(_) => panic!("this test needs unshare, and the right to mount a tmpfs"),
+        Ok(code) => panic!("the script failed with {code:?}"),
     }
     let said = desk.text("said.txt");
     assert!(said.contains("No space left") && said.contains("next: free disk space"), "{said}");

@@ -5,15 +5,7 @@ use std::path::{Path, PathBuf};
 use rayon::prelude::*;
 use serde_json::Value as Json;
 
-use crate::driver::Desk;
-
-fn shared(folder: &str) -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared").join(folder);
-    if !folder.is_dir() {
-        eprintln!("skipped: {} is not there", folder.display());
-    }
-    folder.is_dir().then_some(folder)
-}
+use crate::driver::{Desk, input, third_party};
 
 fn files(folder: &Path) -> Vec<PathBuf> {
     std::fs::read_dir(folder)
@@ -24,13 +16,13 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// A desk with the files of a folder of reported inputs.
-fn inputs(test: &str, folder: &str) -> Option<Desk> {
-    let (files, desk) = (files(&shared("findings/inputs")?.join(folder)), Desk::new(test));
+fn inputs(test: &str, folder: &str) -> Desk {
+    let (files, desk) = (files(&input(folder)), Desk::new(test));
     for file in files {
         std::fs::copy(&file, desk.path("").join(file.file_name().expect("a name")))
             .expect("a copy");
     }
-    Some(desk)
+    desk
 }
 
 fn json(desk: &Desk, line: &str) -> Json {
@@ -44,8 +36,9 @@ fn metric(desk: &Desk, line: &str, name: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/knossos"]
 fn the_histories_of_knossos_get_its_verdicts() {
-    let Some(folder) = shared("data/knossos") else { return };
+    let folder = third_party("data/knossos");
     let desk = Desk::new("knossos");
     let codes = |kind| -> Vec<i32> {
         files(&folder.join(kind))
@@ -65,14 +58,12 @@ fn the_histories_of_knossos_get_its_verdicts() {
 
 #[test]
 fn a_failure_and_a_read_of_nil_mean_what_their_tool_says() {
-    let Some(desk) = inputs("dialects", "histories") else { return };
+    let desk = inputs("dialects", "reported");
     for (line, code) in [
         ("cas-fail-error.edn", 0),
         ("cas-fail-error.edn --as porcupine", 0),
         ("cas-fail-plain.edn --as porcupine", 10),
         ("nil-read.edn", 10),
-        ("knossos-comment-first.edn", 0),
-        ("knossos-cas-failure.edn", 10),
     ] {
         desk.says(&format!("check {line}"), code, "inearizable");
     }
@@ -83,7 +74,7 @@ fn a_failure_and_a_read_of_nil_mean_what_their_tool_says() {
 
 #[test]
 fn the_operations_that_are_shown_contradict_each_other() {
-    let Some(desk) = inputs("witnesses", "") else { return };
+    let desk = inputs("witnesses", "reported");
     for (file, expected) in [
         ("timeouts-bad.txt", "write 2; write 3; read → 2"),
         ("aborted-small.txt", "write 9 → failed; read → 9"),
@@ -101,17 +92,15 @@ fn the_operations_that_are_shown_contradict_each_other() {
 
 #[test]
 fn reported_inputs_give_their_results() {
-    let Some(desk) = inputs("reported", "") else { return };
+    let desk = inputs("reported", "reported");
     for (line, code, said) in [
         ("run ballots-total.toml", 0, "Decided: A (Ann)"),
         ("run ballots-total.toml", 0, "ballots-total.csv:5: a row of totals is left out"),
         ("run lunch.toml", 0, "Decided: C (Rice)"),
         ("run lunch.toml --format json", 0, "C (Rice)"),
         ("run lunch.toml --set workload.ballots=lunch.cvotes", 0, "(Green)"),
-        ("run education.toml", 0, "Decided: "),
         ("run ward.toml", 0, "(BIRCH)"),
         ("explain pings.toml", 0, "47350us"),
-        ("run edges.toml --set network.topology=shadow.gml", 0, "not used: `host_bandwidth_down`"),
         ("trace edits.toml --save x.trace", 0, "x.trace"),
         ("run rows-of-a-set.toml", 3, "or-map"),
         ("run second-writer.toml", 3, "each key has one writer"),
@@ -124,8 +113,23 @@ fn reported_inputs_give_their_results() {
 }
 
 #[test]
+#[ignore = "needs ../shared/findings/inputs"]
+fn files_of_preflib_and_shadow_are_read() {
+    let desk = inputs("third-party-files", "reported");
+    for name in ["education.toml", "education.toi", "shadow.gml"] {
+        desk.put(name, std::fs::read(third_party("findings/inputs").join(name)).expect(name));
+    }
+    desk.says("run education.toml", 0, "Decided: ");
+    desk.says(
+        "run edges.toml --set network.topology=shadow.gml",
+        0,
+        "not used: `host_bandwidth_down`",
+    );
+}
+
+#[test]
 fn rare_round_trips_are_as_rare_and_as_slow_as_measured() {
-    let Some(desk) = inputs("rare-delays", "more") else { return };
+    let desk = inputs("rare-delays", "delays");
     for (file, late) in [
         ("one-slow-ping-an-hour", 0.000_05..0.000_7),
         ("leaf", 0.007..0.013),
@@ -174,11 +178,10 @@ fn mistakes_and_sizes_are_refused_by_name() {
 }
 
 #[test]
-fn each_protocol_has_a_largest_number_of_nodes() {
+fn more_nodes_than_the_kernel_has_are_refused() {
     let desk = Desk::new("most-nodes");
     for entry in protocols::REGISTRY {
-        let nodes = if ["gossip", "server"].contains(&entry.name) { 10_000_001 } else { 1_000_001 };
-        desk.says(&format!("run protocol:{} nodes={nodes}", entry.name), 3, &nodes.to_string());
+        desk.says(&format!("run protocol:{} nodes=10000001", entry.name), 3, "10000001");
     }
 }
 

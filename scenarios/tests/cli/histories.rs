@@ -117,12 +117,10 @@ fn the_log_of_jepsen_is_a_history() {
 
 /// The verdicts that Porcupine's tests have, on histories recorded from etcd and of a key–value store.
 #[test]
+#[ignore = "needs ../shared/data/porcupine"]
 fn published_verdicts_on_recorded_histories_come_out() {
-    let folder = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../shared/data/porcupine"));
-    let Ok(text) = std::fs::read_to_string(folder.join("verdicts.json")) else {
-        eprintln!("skipped: {} is not there", folder.display());
-        return;
-    };
+    let folder = crate::driver::third_party("data/porcupine");
+    let text = std::fs::read_to_string(folder.join("verdicts.json")).expect("the verdicts");
     let verdicts: serde_json::Value = serde_json::from_str(&text).expect("JSON");
     let desk = Desk::new("published_histories");
     let check = |section: &str, folder: PathBuf, model: &str| {

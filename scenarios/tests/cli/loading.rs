@@ -118,7 +118,7 @@ fn every_label_can_be_typed() {
 }
 
 #[test]
-fn edition_is_stored_and_kept() {
+fn edition_is_stored_but_not_kept() {
     let desk = Desk::new("editions");
     let edition = |more: &str| {
         let explained = json(&desk, &format!("explain protocol:raft{more}"));
@@ -133,7 +133,13 @@ fn edition_is_stored_and_kept() {
     desk.synod(&["raft", "crash=3", "--seeds", "0..1", "--no-figures"]).exits(11);
     desk.synod(&["shrink", "results/latest", "--run", "0", "--tries", "5", "-o", "small.toml"])
         .exits(0);
-    assert!(desk.text("small.toml").contains("\nedition = 4\n"));
+    let kept = desk.text("small.toml");
+    assert!(
+        kept.contains("\ndefaults = ")
+            && !kept.contains("edition")
+            && !kept.contains("corrections"),
+        "{kept}"
+    );
 }
 
 const OPEN_VOTE: &str = r#"

@@ -2,23 +2,19 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
-use crate::driver::Desk;
+use crate::driver::{Desk, require};
 
-/// A desk with the nodes in the folder `own`; `None` if the interpreter is missing.
-fn desk(test: &str, interpreter: &str) -> Option<Desk> {
-    if Command::new(interpreter).arg("--version").output().is_err() {
-        eprintln!("skipped: {interpreter} is not installed");
-        return None;
-    }
+/// A desk with the nodes in the folder `own`.
+fn desk(test: &str, interpreter: &str) -> Desk {
+    require(interpreter);
     let desk = Desk::new(test);
     fs::create_dir(desk.path("own")).expect("a folder");
     for name in ["maelstrom.py", "interfaces.py", "interfaces.js", "interfaces.go", "echo.sh"] {
         let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes").join(name);
         fs::copy(node, desk.path("own").join(name)).expect("a node");
     }
-    Some(desk)
+    desk
 }
 
 const WIRE: &str = "wire = 'maelstrom'";
@@ -41,8 +37,9 @@ fn check(desk: &Desk, more: &str, cases: &[(&str, &str, &str, i32, &str)]) {
 const KEPT: &str = "kept its guarantees";
 
 #[test]
+#[ignore = "needs python3"]
 fn lines_are_those_of_maelstrom() {
-    let Some(desk) = desk("maelstrom-lines", "python3") else { return };
+    let desk = desk("maelstrom-lines", "python3");
     check(
         &desk,
         WIRE,
@@ -65,8 +62,9 @@ fn lines_are_those_of_maelstrom() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn wrong_nodes_fail() {
-    let Some(desk) = desk("maelstrom-checks", "python3") else { return };
+    let desk = desk("maelstrom-checks", "python3");
     let uncommitted = "nodes=2 protocol.isolation=read-uncommitted";
     let total = format!("{uncommitted} protocol.availability=total");
     check(
@@ -91,8 +89,9 @@ fn wrong_nodes_fail() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn two_silent_nodes_survive_a_partition() {
-    let Some(desk) = desk("maelstrom-partition", "python3") else { return };
+    let desk = desk("maelstrom-partition", "python3");
     let more = format!(
         "{WIRE}\n[[fault]]\nkind = 'partition'\ntarget = 'minority'\nat = '0.5s'\nfor = '1s'"
     );
@@ -109,8 +108,9 @@ fn two_silent_nodes_survive_a_partition() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn figures_cover_all_messages_and_operations() {
-    let Some(desk) = desk("maelstrom-figures", "python3") else { return };
+    let desk = desk("maelstrom-figures", "python3");
     // Only the first message is quick, and only half of the operations send one.
     let expect = "stable_p50_ms = 'min > 2900ms'\nstable_max_ms = 'max < 3010ms'\nmsgs_per_op_ratio = 'max < 0.7'";
     let more = format!("{WIRE}\n[expect]\n{expect}");
@@ -125,16 +125,18 @@ fn repeats(desk: &Desk, command: &[&str], more: &str) {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn python_shim_covers_inputs_clocks_and_launchers() {
-    let Some(desk) = desk("maelstrom-python", "python3") else { return };
+    let desk = desk("maelstrom-python", "python3");
     for how in ["streams", "callbacks", "thread", "selector", "launcher"] {
         repeats(&desk, &["python3", "interfaces.py", how], "");
     }
 }
 
 #[test]
+#[ignore = "needs node"]
 fn javascript_shim_covers_timers_clocks_and_launchers() {
-    let Some(desk) = desk("maelstrom-javascript", "node") else { return };
+    let desk = desk("maelstrom-javascript", "node");
     repeats(&desk, &["node", "interfaces.js"], "");
     // As `npx` does, the launcher starts a link to the script.
     std::os::unix::fs::symlink("own/interfaces.js", desk.path("link.js")).expect("a link");
@@ -142,8 +144,9 @@ fn javascript_shim_covers_timers_clocks_and_launchers() {
 }
 
 #[test]
+#[ignore = "needs go"]
 fn go_follows_the_clocks_of_synod() {
-    let Some(desk) = desk("maelstrom-go", "go") else { return };
+    let desk = desk("maelstrom-go", "go");
     desk.says("go build -o own/node own/interfaces.go", 0, "");
     let step = "[[fault]]\nkind = 'clock-step'\ntarget = 'all'\nby = '+60s'\nat = '500ms'";
     repeats(&desk, &["./node"], &format!("{step}\n[expect]\nlatency = 'p50 > 29ms'"));
@@ -151,8 +154,9 @@ fn go_follows_the_clocks_of_synod() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn command_line_of_maelstrom_works() {
-    let Some(desk) = desk("maelstrom-command", "python3") else { return };
+    let desk = desk("maelstrom-command", "python3");
     let test = "maelstrom test -w broadcast --bin own/maelstrom.py --node-count 2 --time-limit 2 --rate 20 --no-figures";
     let said = desk.says(&format!("{test} --latency 10 --concurrency 2n"), 0, "stable latency");
     let words = said.err.lines().find_map(|line| line.strip_prefix("same as  synod "));
@@ -173,8 +177,9 @@ fn command_line_of_maelstrom_works() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn results_move_with_their_checkout() {
-    let Some(desk) = desk("maelstrom-moves", "python3") else { return };
+    let desk = desk("maelstrom-moves", "python3");
     scenario(&desk, &["python3", "maelstrom.py", "invent"], "lin-kv", WIRE);
     let rename =
         |from: &str, to: &str| fs::rename(desk.path(from), desk.path(to)).expect("it moves");

@@ -48,6 +48,7 @@ mod sweeps;
 mod upgrading;
 mod values;
 mod verbs;
+mod versions;
 mod systems;
 mod weather;
 mod work;

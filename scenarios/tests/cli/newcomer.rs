@@ -240,18 +240,34 @@ fn what_cannot_be_written_is_told_with_where_it_could_be() {
     );
 }
 
-/// Root may read everything, so this says so and tells nothing where it is root who asks.
 #[cfg(unix)]
 #[test]
 fn what_may_not_be_read_is_told_with_the_command_that_allows_it() {
     use std::os::unix::fs::PermissionsExt as _;
-    let desk = desk("unreadable");
-    fs::set_permissions(desk.path("vote.toml"), fs::Permissions::from_mode(0o000)).expect("a file");
-    if fs::read(desk.path("vote.toml")).is_ok() {
-        return eprintln!("skipped: who runs this test may read everything");
+    use std::os::unix::process::CommandExt as _;
+    use std::process::Command;
+    // Root may read everything, so another user then runs a copy of the program, in a folder that it can reach.
+    let folder = std::env::temp_dir().join(format!("synod-unreadable-{}", std::process::id()));
+    fs::create_dir_all(&folder).expect("a folder");
+    let (file, mut program) = (folder.join("vote.toml"), Command::new(env!("CARGO_BIN_EXE_synod")));
+    fs::write(&file, crate::driver::VOTE).expect("a file");
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o000)).expect("a file");
+    if fs::read(&file).is_ok() {
+        const NOBODY: u32 = 65_534;
+        // By another process: a file that this one has open for writing cannot be executed.
+        let copy = Command::new("cp").arg(program.get_program()).arg(&folder).status();
+        assert!(copy.expect("cp").success());
+        program = Command::new(folder.join("synod"));
+        program.uid(NOBODY).gid(NOBODY);
     }
-    let says = &["cannot read vote.toml: Permission denied", "next: chmod u+r vote.toml"];
-    check(&desk, &[(&["run", "vote.toml"], 74, says)]);
+    let output = program.args(["run", "vote.toml"]).current_dir(&folder).output();
+    fs::remove_dir_all(&folder).expect("a folder");
+    let output = output.expect("the program");
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(74) && output.stdout.is_empty(), "{said}");
+    for part in ["cannot read vote.toml: Permission denied", "next: chmod u+r vote.toml"] {
+        assert!(said.contains(part), "{said}");
+    }
 }
 
 #[test]

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use expect_test::expect_file;
 use rayon::prelude::*;
 
-use crate::driver::Desk;
+use crate::driver::{Desk, require};
 use crate::page::{Command, Page};
 
 /// Pages that other tests follow: two have programs of their own, and the tables of one are read too.
@@ -53,6 +53,7 @@ fn guides() -> Vec<String> {
 /// All pages that people write.
 fn pages() -> Vec<String> {
     let others = [
+        ".github/CONTRIBUTING.md",
         "CHANGELOG.md",
         "benches/README.md",
         "docs/reference/code-map.md",
@@ -74,14 +75,40 @@ fn follow(page: &str, test: &str) -> (Desk, usize) {
 
 #[test]
 fn the_guides_say_what_is_said() {
-    let here = |page: &String| !FOLLOWED_ELSEWHERE.contains(&page.as_str());
-    let mut pages: Vec<String> = guides().into_iter().filter(here).collect();
-    for (needy, program) in NEEDS {
-        if !cfg!(unix) || std::process::Command::new(program).arg("--version").output().is_err() {
-            eprintln!("skipped: {needy} needs Unix and {program}");
-            pages.retain(|page| page != needy);
-        }
-    }
+    let mut pages = guides();
+    pages.retain(|page| !FOLLOWED_ELSEWHERE.contains(&page.as_str()));
+    pages.retain(|page| NEEDS.iter().all(|(needy, _)| needy != page));
+    let count = follow_all(pages);
+    assert!(count >= 20, "only {count} commands");
+}
+
+/// Follows the pages that need this program.
+fn follow_those_of(program: &str) {
+    require(program);
+    let pages = NEEDS.iter().filter(|(_, needed)| *needed == program);
+    assert!(follow_all(pages.map(|(page, _)| (*page).to_owned()).collect()) > 0);
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn guides_with_python_hold() {
+    follow_those_of("python3");
+}
+
+#[test]
+#[ignore = "needs node"]
+fn guides_with_javascript_hold() {
+    follow_those_of("node");
+}
+
+#[test]
+#[ignore = "needs go"]
+fn guides_with_go_hold() {
+    follow_those_of("go");
+}
+
+/// Returns the number of commands that were run.
+fn follow_all(pages: Vec<String>) -> usize {
     // All pages that are wrong are told at once.
     let found: Vec<Result<usize, String>> = pages
         .into_par_iter()
@@ -93,8 +120,7 @@ fn the_guides_say_what_is_said() {
     let wrong: Vec<&str> =
         found.iter().filter_map(|it| it.as_ref().err()).map(|it| &**it).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
-    let count: usize = found.into_iter().flatten().sum();
-    assert!(count >= 20, "only {count} commands");
+    found.into_iter().flatten().sum()
 }
 
 #[test]
@@ -251,14 +277,12 @@ fn what_a_page_tells_cargo_is_in_the_manifests() {
 }
 
 /// Takes hours on two cores, needs `valgrind`, and fetches crates: to be run where a page, a profile or a
-/// benchmark changed, with `BUILD=docs/performance.md cargo test -p scenarios --test cli the_commands_that_build`.
+/// benchmark changed, with `BUILD=docs/performance.md cargo test -p scenarios --test cli -- --ignored that_build`.
 /// An empty `BUILD` takes all pages.
 #[test]
+#[ignore = "needs $BUILD"]
 fn the_commands_that_build_run() {
-    let Ok(place) = std::env::var("BUILD") else {
-        eprintln!("skipped: it builds everything several times; set BUILD to a page");
-        return;
-    };
+    let place = std::env::var("BUILD").expect("this test needs BUILD to name a page");
     // Outside the workspace, which would take in a new package.
     let outside = std::env::temp_dir().join(format!("synod-pages-{}", std::process::id()));
     fs::create_dir_all(&outside).expect("a folder");

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::driver::Desk;
+use crate::driver::{Desk, require};
 
 const ECHO: &str = r#"
 import os, sys
@@ -43,12 +43,9 @@ problem = "echo"
 metrics = ["peers_count"]
 "#;
 
-/// A desk with the examples in a folder; `None` if the interpreter is missing.
-fn desk(test: &str, interpreter: &str) -> Option<Desk> {
-    if Command::new(interpreter).arg("--version").output().is_err() {
-        eprintln!("skipped: {interpreter} is not installed");
-        return None;
-    }
+/// A desk with the examples in a folder.
+fn desk(test: &str, interpreter: &str) -> Desk {
+    require(interpreter);
     let desk = Desk::new(test);
     std::fs::create_dir(desk.path("own")).expect("a folder");
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/examples");
@@ -61,12 +58,13 @@ fn desk(test: &str, interpreter: &str) -> Option<Desk> {
     }
     desk.put("own/echo.py", ECHO);
     desk.put("own/echo.toml", SCENARIO);
-    Some(desk)
+    desk
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
-    let Some(desk) = desk("program-store", "python3") else { return };
+    let desk = desk("program-store", "python3");
     // The tables of two sweeps are compared, so no run is repeated within one.
     let sweep = "sweep own/store.toml --seeds 0..6 --no-figures --verify 0%";
     let said = desk.says(&format!("{sweep} -j 1 -o one"), 0, "PASS safety");
@@ -90,15 +88,17 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
 }
 
 #[test]
+#[ignore = "needs node"]
 fn a_broadcast_without_retries_is_found_in_javascript() {
-    let Some(desk) = desk("program-broadcast", "node") else { return };
+    let desk = desk("program-broadcast", "node");
     desk.says("run own/broadcast.toml", 0, "kept its guarantees");
     desk.says("run own/broadcast.toml protocol.environment=BUG=1", 11, "has not learned");
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn each_misbehaviour_has_its_verdict_and_reason() {
-    let Some(desk) = desk("program-misbehaves", "python3") else { return };
+    let desk = desk("program-misbehaves", "python3");
     for (does, code, reason) in [
         ("end", 70, "has ended; its last lines: last words"),
         ("loop protocol.work_limit=1s", 70, "for more than 1s"),
@@ -121,16 +121,18 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_claimed_metric_is_judged() {
-    let Some(desk) = desk("program-metric", "python3") else { return };
+    let desk = desk("program-metric", "python3");
     desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"max < 2\"\n"));
     desk.says("sweep own/echo.toml --no-figures", 0, "PASS safety");
     desk.says("sweep own/echo.toml nodes=3 --no-figures", 12, "FAIL: expected");
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_program_without_a_disk_is_not_restarted_by_a_profile() {
-    let Some(desk) = desk("program-no-disk", "python3") else { return };
+    let desk = desk("program-no-disk", "python3");
     desk.put("own/echo.toml", format!("{SCENARIO}[[fault]]\nprofile = \"chaos\"\n"));
     let crashes = |disk| {
         let line = format!("trace own/echo.toml nodes=3 protocol.disk={disk} --all");
@@ -140,8 +142,9 @@ fn a_program_without_a_disk_is_not_restarted_by_a_profile() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_busy_program_ends_when_synod_is_killed() {
-    let Some(desk) = desk("program-killed", "python3") else { return };
+    let desk = desk("program-killed", "python3");
     let mut command = desk.command(&["run", "own/echo.toml", "protocol.environment=DOES=stay"]);
     let mut synod = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("synod");
     // A process that has ended has no working directory, even before it is reaped.
@@ -163,8 +166,9 @@ fn scenario(desk: &Desk, command: &[&str], problem: &str, more: &str) {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn each_service_is_as_strong_as_its_name_says() {
-    let Some(desk) = desk("program-services", "python3") else { return };
+    let desk = desk("program-services", "python3");
     for (service, problem, code, said) in [
         ("lin-kv", "kv", 0, "kept its guarantees"),
         ("seq-kv", "kv", 10, "linearizability"),
@@ -177,8 +181,9 @@ fn each_service_is_as_strong_as_its_name_says() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
-    let Some(desk) = desk("program-folder", "python3") else { return };
+    let desk = desk("program-folder", "python3");
     let (crash, step) = ("kind = 'crash'\nfor = '1s'", "kind = 'clock-step'\nby = '-1s'");
     for (from, fault, code, said) in [
         ("synced-file", crash, 0, "kept its guarantees"),
@@ -194,15 +199,16 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
 
 #[test]
 fn a_program_in_real_time_is_judged_and_not_shrunk() {
-    let Some(desk) = desk("program-real", "sed") else { return };
+    let desk = desk("program-real", "sed");
     scenario(&desk, &["sh", "echo.sh"], "echo", "time = 'real'\n[workload]\nuntil = '1s'");
     desk.says("run own/it.toml", 0, "kept its guarantees");
     desk.says("shrink own/it.toml", 2, "repeat");
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn suites_reports_and_lists_know_programs() {
-    let Some(desk) = desk("program-commands", "python3") else { return };
+    let desk = desk("program-commands", "python3");
     desk.says("explain program", 0, "work_limit");
     desk.synod(&["test", "own/echo.toml", "--junit", "a.xml", "protocol.environment=DOES=lie"])
         .exits(10);
@@ -213,8 +219,9 @@ fn suites_reports_and_lists_know_programs() {
 }
 
 #[test]
+#[ignore = "needs go"]
 fn go_runs_in_virtual_time_with_the_library_and_without() {
-    let Some(desk) = desk("program-go", "go") else { return };
+    let desk = desk("program-go", "go");
     let go = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/go");
     let build = |command: &mut Command, source: &Path| {
         let built =
@@ -234,8 +241,9 @@ fn go_runs_in_virtual_time_with_the_library_and_without() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn transactions_are_judged_at_the_level_that_they_promise() {
-    let Some(desk) = desk("program-transactions", "python3") else { return };
+    let desk = desk("program-transactions", "python3");
     for problem in ["txn-list-append", "txn-rw-register"] {
         scenario(&desk, &["python3", "transactions.py"], problem, "");
         desk.says("run own/it.toml nodes=1", 0, "kept its guarantees");

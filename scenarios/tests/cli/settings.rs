@@ -94,7 +94,8 @@ fn a_number_of_faults_that_a_protocol_tolerates_can_be_left_out() {
 #[test]
 fn what_the_first_release_shrank_keeps_its_defaults() {
     let desk = Desk::new("first_shrunk");
-    let comments = "# Shrunk from vote, seed 0 (synod 0.1.0).\n# What is left: 3 nodes.\n";
+    let comments = "# Shrunk from vote, seed 0 (synod 0.1.0).\n# What is left: 3 nodes.\n\
+                    # unsafe: agreement at 1 s, assumptions held.\n# events 286→94   214 tries.\n";
     for (top, linger) in [(comments, "linger = \"0ms\""), ("", "linger = \"1s\"")] {
         desk.put(
             "small.toml",

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use scenarios::codec;
@@ -274,26 +274,16 @@ fn what_an_old_row_lacks_is_empty_in_the_new_table() {
     desk.synod(&["report", &shown(&dir)]).exits(0);
 }
 
-/// What people stored with release 0.1.0, if it is there.
+/// `.ci/released` tries all other samples.
 #[test]
 fn the_traces_of_a_release_replay() {
-    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/released");
-    let Ok(traces) = fs::read_dir(released.join("traces")) else {
-        return eprintln!("skipped: there is no {}", released.display());
-    };
-    let desk = Desk::new("stored_released");
+    let desk = Desk::unpacked("stored_released", "released/aa4e9e1.tar.gz");
+    let traces: Vec<_> = fs::read_dir(desk.path("traces")).expect("traces").collect();
+    assert!(traces.len() > 1);
     for trace in traces {
         let path = trace.expect("a trace").path();
         let code = if path.ends_with("unsafe.trace") { 10 } else { 0 };
         let said = desk.synod(&["replay", &shown(&path)]).exits(code);
         assert!(said.out.contains("✓ identical: "), "{}: {}", path.display(), said.out);
     }
-    let check = Command::new("sh")
-        .arg(released.join("check.sh"))
-        .arg(env!("CARGO_BIN_EXE_synod"))
-        .output()
-        .expect("a shell");
-    let said = String::from_utf8_lossy(&check.stdout);
-    let opens = |line: &str| !line.starts_with("refused ") && !line.starts_with("FAILS ");
-    assert!(said.lines().count() > 20 && said.lines().all(opens), "{said}");
 }

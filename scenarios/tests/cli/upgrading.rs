@@ -18,17 +18,14 @@ fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
 #[test]
 fn each_way_back_restores_the_stored_rows() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let released = root.join("../shared/released");
-    if !released.is_dir() {
-        return eprintln!("skipped: there is no {}", released.display());
-    }
     let blocks = Page::read(&root, "docs/upgrading.md").blocks();
     let recipes: Vec<_> = blocks.iter().filter(|block| block.language == "toml").collect();
     // The newest release first, as on the page: its folder, and what the names of its tables begin with.
-    let releases = [("baf7b124", "scenarios-"), ("c5f4bfb", ""), (".", "")];
+    let releases = [("baf7b124", "scenarios-"), ("c5f4bfb", ""), ("aa4e9e1", "")];
     assert_eq!(recipes.len(), releases.len());
     for (recipe, (folder, prefix)) in recipes.into_iter().zip(releases) {
-        let (desk, folder) = (Desk::new("upgrading"), released.join(folder));
+        let stored = Desk::unpacked("upgrading-stored", &format!("released/{folder}.tar.gz"));
+        let (desk, folder) = (Desk::new("upgrading"), stored.path(""));
         let mut samples = Vec::new();
         for file in fs::read_dir(folder.join("scenarios")).expect("samples") {
             let name = file.expect("a file").file_name().into_string().expect("UTF-8");

@@ -1,6 +1,6 @@
 """What Synod writes, read by the programs that it is written for, as their manuals say.
 
-Needs the program (SYNOD names it). Each test needs packages of its own, and is skipped without them:
+Needs the program (SYNOD names it). Each test needs packages of its own, and fails without them:
 pip install pandas polars duckdb xmlschema
 """
 
@@ -24,14 +24,6 @@ expect = [{ verdict = "pass" }, { metric = "msgs_count", stat = "p50", max = 1 }
 """
 # JSON's numbers end there in most programs.
 BEYOND = 2**53 + 1
-
-
-def package(name):
-    """A package, or a skipped test."""
-    try:
-        return importlib.import_module(name)
-    except ImportError:
-        raise unittest.SkipTest(f"pip install {name}") from None
 
 
 class Readers(unittest.TestCase):
@@ -65,17 +57,17 @@ class Readers(unittest.TestCase):
         self.assertNotEqual(medians[0], medians[2])
 
     def test_pandas_reads_the_table_of_runs(self) -> None:
-        runs = package("pandas").read_csv(self.runs)
+        runs = importlib.import_module("pandas").read_csv(self.runs)
         self.check(runs["run_hash"].tolist(), runs.groupby("network_loss_pct")["msgs_count"].median().to_dict())
 
     def test_polars_reads_the_table_of_runs(self) -> None:
-        polars = package("polars")
+        polars = importlib.import_module("polars")
         runs = polars.read_csv(self.runs, infer_schema_length=None)
         medians = runs.group_by("network_loss_pct").agg(polars.col("msgs_count").median())
         self.check(runs["run_hash"].to_list(), dict(medians.iter_rows()))
 
     def test_duckdb_reads_the_table_of_runs(self) -> None:
-        duckdb = package("duckdb")
+        duckdb = importlib.import_module("duckdb")
         hashes = duckdb.sql(f"select run_hash from '{self.runs}' order by run_id").fetchall()
         medians = duckdb.sql(f"select network_loss_pct, median(msgs_count) from '{self.runs}' group by 1").fetchall()
         self.check([row[0] for row in hashes], dict(medians))
@@ -87,7 +79,7 @@ class Readers(unittest.TestCase):
         self.assertEqual(run["seed_text"], str(BEYOND))
 
     def test_the_report_for_ci_follows_the_schema_of_jenkins(self) -> None:
-        schema = package("xmlschema").XMLSchema(self.schema_of_jenkins())
+        schema = importlib.import_module("xmlschema").XMLSchema(self.schema_of_jenkins())
         self.synod("test", "store.toml", "--junit", "junit.xml", code=12)
         report = self.folder / "junit.xml"
         self.assertIn("<failure", report.read_text())

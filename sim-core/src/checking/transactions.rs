@@ -32,7 +32,7 @@ pub enum Isolation {
     SnapshotIsolation,
     /// Some order of the transactions gives all answers.
     Serializable,
-    /// Some order gives all answers, and keeps who had ended before another began.
+    /// Some order gives all answers, and respects real time.
     StrictSerializable,
 }
 

@@ -383,7 +383,7 @@ pub struct Outcome {
     pub ended: Time,
     /// Number of events, from the first after all nodes have booted.
     pub events: u64,
-    /// Digest of time, node and kind of every event; runs with equal fingerprints are identical.
+    /// Digest of time, node and kind of every event. It omits the contents of messages and answers.
     pub fingerprint: u64,
     /// The fingerprints that the same events have with each verdict, in the order of [`Verdict::ALL`]:
     /// a later release may judge them otherwise. Empty for a run that was read back.

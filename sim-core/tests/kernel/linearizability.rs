@@ -15,13 +15,10 @@ use sim_core::time::Time;
 /// Far more states than any of the histories needs.
 const BUDGET: usize = 10_000_000;
 
-fn folder() -> Option<PathBuf> {
+fn folder() -> PathBuf {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/porcupine");
-    if !folder.is_dir() {
-        eprintln!("skipped: there is no {}", folder.display());
-        return None;
-    }
-    Some(folder)
+    assert!(folder.is_dir(), "this test needs {}", folder.display());
+    folder
 }
 
 /// The files of a section of the verdicts, with whether they are linearizable.
@@ -182,8 +179,9 @@ fn assert_verdict<K: std::fmt::Debug>(file: &str, verdict: &Verdict<K>, lineariz
 }
 
 #[test]
+#[ignore = "needs ../shared/data/porcupine"]
 fn every_published_verdict_on_etcd_is_ours() {
-    let Some(folder) = folder() else { return };
+    let folder = folder();
     let verdicts = verdicts(&folder, "jepsen_etcd");
     assert_eq!(verdicts.len(), 52);
     for (file, linearizable) in verdicts {
@@ -195,8 +193,9 @@ fn every_published_verdict_on_etcd_is_ours() {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/porcupine"]
 fn every_published_verdict_on_the_key_value_store_is_ours() {
-    let Some(folder) = folder() else { return };
+    let folder = folder();
     let verdicts = verdicts(&folder, "kv");
     assert_eq!(verdicts.len(), 4);
     for (file, linearizable) in verdicts {

@@ -39,20 +39,11 @@ struct Transaction {
     patches: Vec<(u32, u32, String)>,
 }
 
-/// The session of this name, unless it is not there.
-fn session(name: &str) -> Option<Session> {
-    let mut folders =
-        std::iter::successors(Some(PathBuf::from(env!("CARGO_MANIFEST_DIR"))), |path| {
-            path.parent().map(PathBuf::from)
-        });
-    let file = format!("shared/data/crdt/{name}.json.gz");
-    let Some(path) = folders.find_map(|path| Some(path.join(&file)).filter(|path| path.is_file()))
-    else {
-        eprintln!("skipped: {file} is not beside the project");
-        return None;
-    };
-    let unpacked = GzDecoder::new(File::open(path).expect("a readable file"));
-    Some(serde_json::from_reader(BufReader::new(unpacked)).expect("a recorded session"))
+fn session(name: &str) -> Session {
+    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/crdt");
+    let file = File::open(folder.join(format!("{name}.json.gz")));
+    let unpacked = GzDecoder::new(file.expect("this test needs ../shared/data/crdt"));
+    serde_json::from_reader(BufReader::new(unpacked)).expect("a recorded session")
 }
 
 struct Site {
@@ -130,7 +121,7 @@ fn storm(site: &mut Site, deltas: &[Delta], rng: &mut ChaCha) {
 /// One user types; two other replicas hear of it through a bad network.
 #[track_caller]
 fn one_user(name: &str) {
-    let Some(session) = session(name) else { return };
+    let session = session(name);
     let (mut writer, mut readers, mut rng) = (Site::new(0), [Site::new(1), Site::new(2)], rng());
     for some in session.txns.chunks(64) {
         let deltas: Vec<_> = some.iter().map(|transaction| writer.edit(transaction)).collect();
@@ -144,18 +135,21 @@ fn one_user(name: &str) {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/crdt"]
 fn a_component_written_by_one_user_ends_as_it_did() {
     one_user("sveltecomponent");
 }
 
 #[test]
+#[ignore = "needs ../shared/data/crdt"]
 fn a_paper_of_260_thousand_edits_ends_as_it_did() {
     one_user("automerge-paper");
 }
 
 #[test]
+#[ignore = "needs ../shared/data/crdt"]
 fn two_friends_who_type_at_once_end_as_they_did() {
-    let Some(session) = session("friendsforever") else { return };
+    let session = session("friendsforever");
     let (mut friends, mut observer) = ([Site::new(0), Site::new(1)], Site::new(2));
     let mut rng = rng();
     let mut deltas: Vec<Delta> = Vec::new();
@@ -187,8 +181,9 @@ fn two_friends_who_type_at_once_end_as_they_did() {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/crdt"]
 fn a_session_of_edits_keeps_its_text_below_a_few_bytes_a_character() {
-    let Some(session) = session("sveltecomponent") else { return };
+    let session = session("sveltecomponent");
     let mut writer = Site::new(0);
     session.txns.iter().for_each(|transaction| _ = writer.edit(transaction));
     let Data::Rga(text) = &writer.replica.data else { panic!("a text") };

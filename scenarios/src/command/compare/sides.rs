@@ -11,6 +11,7 @@ use crate::comparison::{About, Run, Runs, Side};
 use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::expect::Stat;
+use crate::findings::caveat::{self, Caveat};
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::layers::key_of;
 use crate::plan::Plan;
@@ -145,6 +146,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
             let seeds = &scenarios.first().unwrap_or(&scenario).seeds;
             agree(args.seeds.as_ref(), seeds, &scenario, reference)?;
             planned.push((sides.len() + planned.len(), label, laid));
+            super::super::warn_of_memory(&scenario, terminal);
             scenarios.push(scenario);
         }
     }
@@ -184,6 +186,32 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
     }
     matched(&sides)?;
     Ok(sides)
+}
+
+/// Which versions and rules made the sides that are folders, unless all runs are of this version.
+pub(super) fn of_versions(args: &CompareArgs) -> Vec<Caveat> {
+    let (mut sides, mut engines) = (Vec::new(), Vec::new());
+    let mut has_earlier_rules = false;
+    for reference in &meant(args) {
+        let folder = results::meant(Path::new(reference));
+        let own = if folder.is_dir() && args.faults.is_none() {
+            // Tables of other programs have no recipe.
+            let Ok(recipe) = PlanFile::read(&folder) else { continue };
+            let plan = recipe.plan(None);
+            has_earlier_rules |=
+                plan.is_ok_and(|it| it.points.iter().any(|it| it.has_earlier_rules()));
+            recipe.engines
+        } else {
+            vec![results::ENGINE.to_owned()]
+        };
+        sides.push([clean(reference), clean(&own.join(" and "))]);
+        engines = own;
+    }
+    let versions = match sides.iter().all(|side| side[1] == sides[0][1]) {
+        true => caveat::of_versions(&engines),
+        false => Some(Caveat::UnlikeVersions { sides }),
+    };
+    versions.into_iter().chain(has_earlier_rules.then_some(Caveat::EarlierRules)).collect()
 }
 
 /// The references of the sides. With `--faults` they are plain names of protocols.

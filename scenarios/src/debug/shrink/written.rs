@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value as Json, json};
 use sim_core::corrections::Correction;
+use sim_core::edition::Edition;
 use sim_core::fault::{CrashKeeps, Fault, FaultSpec, When};
 use sim_core::outcome::{Measure, Verdict};
 use sim_core::time::Duration;
@@ -131,6 +132,16 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
         (None, None) => Seeds::List(vec![after.seed]),
     };
     let mut root = longer.map_or_else(|| after.document.clone(), |it| it.document);
+    // A case that was found under earlier rules keeps them only if it needs them to fail.
+    if point.has_earlier_rules() {
+        let mut current = without_rules(root.clone());
+        if current["defaults"].is_null() {
+            current["defaults"] = json!(DEFAULTS);
+        }
+        if shows(&current, after.seed, failure) {
+            root = current;
+        }
+    }
     // A test is for the program as it will be.
     if let Some(keys) =
         root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::program::PROGRAM)
@@ -179,16 +190,29 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     file_of(&words, root)
 }
 
+/// A scenario without the keys that select the rules of an earlier release.
+fn without_rules(mut root: Json) -> Json {
+    if let Some(keys) = root.as_object_mut() {
+        keys.retain(|key, _| key != "edition" && key != "corrections");
+    }
+    root
+}
+
+/// Whether a scenario shows this failure under this seed.
+fn shows(root: &Json, seed: u64, failure: &Failure) -> bool {
+    point::build("", point::settings(root), Vec::new()).is_ok_and(|point| {
+        Failure::of(&guarded(point.simulation.as_ref(), seed)).as_ref() == Some(failure)
+    })
+}
+
 /// A scenario file with these comments at its top. It names its defaults, as a later release may have others.
 pub fn file_of(comments: &[String], mut root: Json) -> String {
     if root["defaults"].is_null() {
         root["defaults"] = json!(DEFAULTS);
     }
-    if root["corrections"].is_null() {
-        root["corrections"] = json!(Correction::ALL);
-        if root["edition"].is_null() {
-            root["edition"] = json!(sim_core::edition::Edition::LATEST);
-        }
+    // Today's rules need no key, and a later fix then applies to the file.
+    if root["corrections"] == json!(Correction::ALL) && root["edition"] == json!(Edition::LATEST) {
+        root = without_rules(root);
     }
     let mut text: String = comments.iter().map(|words| format!("# {words}\n")).collect();
     // A plain value after a table would belong to that table.

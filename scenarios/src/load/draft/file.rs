@@ -32,9 +32,6 @@ pub struct Chain {
     pub ended: Vec<(String, String)>,
 }
 
-/// What `synod shrink` of the first release wrote at the top of a file. Later ones write `defaults`.
-const SHRUNK: [&str; 2] = ["# Shrunk from ", "\n# What is left: "];
-
 /// What the passes over a file know.
 pub(crate) struct Context<'a> {
     found: Found,
@@ -61,17 +58,35 @@ pub fn extended(
     Ok(Draft::run(root, context, FILE)?.root)
 }
 
-/// What an earlier release shrank runs as it did there, although the file does not say so.
+/// What the first two releases shrank keeps its meaning, although it has no key that names their rules.
 pub(super) fn pin_rules_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
-    let text = &draft.context.found.text;
-    let is_of_first_release = SHRUNK.iter().all(|words| text.contains(words));
-    if text.starts_with(SHRUNK[0]) {
-        draft.set_default("corrections", &json!([]));
-    }
-    if is_of_first_release {
+    let Some(release) = release_of_header(&draft.context.found.text) else { return Ok(()) };
+    draft.set_default("corrections", &json!([]));
+    if release == 1 {
         draft.set_default("defaults", &json!(1));
     }
     Ok(())
+}
+
+/// The release whose `shrink` wrote the four comment lines at the top of a file, if it is the first or the second.
+/// The third wrote the header of the second, with `corrections`; later ones have another second line.
+fn release_of_header(text: &str) -> Option<u8> {
+    let is_comment = |line: &&str| line.is_empty() || line.starts_with('#');
+    let comments: Vec<&str> = text.lines().map(str::trim).take_while(is_comment).collect();
+    for header in comments.windows(4) {
+        let (origin, case, effort) = (header[0], header[1], header[3]);
+        let is_generated = origin.starts_with("# Shrunk from ")
+            && origin.contains(", seed ")
+            && origin.contains(" (synod ")
+            && effort.ends_with(" tries.");
+        if is_generated && case.starts_with("# What is left: ") {
+            return Some(1);
+        }
+        if is_generated && case.starts_with("# Smallest case: ") {
+            return Some(2);
+        }
+    }
+    None
 }
 
 /// Replaces short and old names by their paths.

@@ -173,25 +173,17 @@ impl Fixture {
     }
 }
 
-/// The fixtures, unless they are not there.
-fn fixtures() -> Option<BTreeMap<String, Fixture>> {
-    const FILE: &str = "shared/data/voting/fixtures.json";
-    let mut folders =
-        std::iter::successors(Some(PathBuf::from(env!("CARGO_MANIFEST_DIR"))), |path| {
-            path.parent().map(PathBuf::from)
-        });
-    let Some(path) = folders.find_map(|path| Some(path.join(FILE)).filter(|path| path.is_file()))
-    else {
-        eprintln!("skipped: {FILE} is not beside the project");
-        return None;
-    };
-    let text = fs::read_to_string(path).expect("a readable file");
-    Some(serde_json::from_str(&text).expect("profiles with what is expected of them"))
+fn fixtures() -> BTreeMap<String, Fixture> {
+    let path =
+        PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/voting/fixtures.json");
+    let text = fs::read_to_string(path).expect("this test needs ../shared/data/voting");
+    serde_json::from_str(&text).expect("profiles with what is expected of them")
 }
 
 #[test]
+#[ignore = "needs ../shared/data/voting"]
 fn every_fixture_has_its_winner_under_every_rule_that_it_names() {
-    let Some(fixtures) = fixtures() else { return };
+    let fixtures = fixtures();
     let mut count = 0;
     for (name, fixture) in &fixtures {
         let (names, profile, claims) = (fixture.names(), fixture.profile(), fixture.claims());

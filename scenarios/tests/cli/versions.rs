@@ -1,0 +1,297 @@
+//! A fix applies to every run, and what an earlier version stored still opens.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use scenarios::results::ENGINE;
+use scenarios::scenario::of_text;
+use serde_json::Value as Json;
+use sim_core::outcome::Verdict;
+use sim_core::protocol_event::ProtocolEvent;
+
+use crate::driver::{Desk, input};
+
+const OLD_RULES: &str = "The rules of an earlier release apply";
+
+/// The words and the folder of the sweep in [`stored`].
+const SWEEP: &str = "hotstuff nodes=4 rate=20/s --seeds 0..4 --no-figures";
+const WHOLE: &str = "whole/hotstuff/7c3e2567";
+
+/// What the fourth release stored of HotStuff, which then changed its view without a fault.
+fn stored(test: &str) -> Desk {
+    Desk::unpacked(test, "released/6405aac1-hotstuff.tar.gz")
+}
+
+fn json(desk: &Desk, line: &str) -> Json {
+    let said = desk.synod(&Vec::from_iter(line.split(' ').chain(["--format", "json"])));
+    serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{said:?}"))
+}
+
+fn column(desk: &Desk, folder: &str, name: &str) -> Vec<String> {
+    let table = desk.text(&format!("{folder}/runs.csv"));
+    let rows =
+        csv::Reader::from_reader(table.as_bytes()).into_deserialize::<BTreeMap<String, String>>();
+    rows.map(|row| row.expect("a row")[name].clone()).collect()
+}
+
+/// All files below a folder but its locks, which name their last holder.
+fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
+    let mut all = BTreeMap::new();
+    for entry in fs::read_dir(folder).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        let name = path.file_name().expect("a name").to_string_lossy().into_owned();
+        if path.is_dir() {
+            all.extend(
+                contents(&path).into_iter().map(|(it, bytes)| (format!("{name}/{it}"), bytes)),
+            );
+        } else if !name.contains("lock") {
+            all.insert(name, fs::read(&path).expect("a file"));
+        }
+    }
+    all
+}
+
+#[test]
+fn kept_test_of_a_fixed_bug_passes() {
+    let desk = Desk::new("kept-fixed");
+    let kept = fs::read_to_string(input("kept-stale-read.toml")).expect("the case");
+    let without = |starts: &[&str]| -> String {
+        let lines = kept.lines().filter(|line| !starts.iter().any(|it| line.starts_with(it)));
+        lines.map(|line| format!("{line}\n")).collect()
+    };
+    for (text, is_old) in [
+        (kept.clone(), true),
+        (without(&["corrections"]), false),
+        (without(&["corrections", "#"]), false),
+    ] {
+        desk.put("kept.toml", format!("{text}\n"));
+        let said = desk.says("test kept.toml", 0, "");
+        assert_eq!(said.out.contains(OLD_RULES), is_old, "{}", said.out);
+        desk.says("test kept.toml bug=R25", 10, "linearizability");
+    }
+}
+
+#[test]
+fn comment_does_not_change_a_run() {
+    let text = fs::read_to_string(input("comment.toml")).expect("the case");
+    let (own, bare) = text.split_once('\n').expect("a comment");
+    let run = |top: &str| {
+        let scenario =
+            of_text("a file", &format!("{top}\n{bare}")).unwrap_or_else(|_| panic!("{top}"));
+        let outcome = scenario.points[0].simulation.run(0);
+        (outcome.fingerprint, outcome.metrics.failover_ms)
+    };
+    let header = "# Shrunk from consul, seed 0 (synod 0.1.0).\n# Smallest case: 3 nodes.\n\
+                  # unsafe: agreement at 1 s, assumptions held.\n# events 286→94   214 tries.";
+    let (plain, pinned) = (run(""), run(header));
+    assert_ne!(pinned, plain);
+    assert_eq!(run(&header.replace('\n', "\r\n")), pinned);
+    assert_eq!(run(own), plain);
+    assert_eq!(run(&format!("{own}\n# What is left: three servers.")), plain);
+    for line in header.lines() {
+        assert_eq!(run(&header.replace(line, "")), plain, "without {line}");
+    }
+}
+
+#[test]
+fn every_command_names_old_rules() {
+    let desk = Desk::new("old-rules");
+    desk.put("s.toml", "protocol = 'raft'\nnodes = 3\nrate = '5/s'\nseeds = '0..2'\n");
+    for line in [
+        "sweep s.toml --no-figures",
+        "run s.toml",
+        "test s.toml",
+        "trace s.toml",
+        "compare s.toml s.toml",
+        "fuzz s.toml --events 2000",
+    ] {
+        for (rules, is_old) in [("", false), (" edition=3", true), (" --set corrections=[]", true)]
+        {
+            let said = desk.synod(&Vec::from_iter(format!("{line}{rules}").split(' ')));
+            assert_eq!(
+                format!("{}{}", said.err, said.out).contains(OLD_RULES),
+                is_old,
+                "{line}{rules}: {said:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn shrunk_case_drops_old_rules_that_it_does_not_need() {
+    let desk = Desk::new("shrunk-old-rules");
+    desk.says("shrink voting/two-liars-split edition=3 --tries 5 -o small.toml", 0, OLD_RULES);
+    let kept = desk.text("small.toml");
+    assert!(!kept.contains("edition") && !kept.contains("corrections"), "{kept}");
+    assert!(!desk.says("test small.toml", 10, "agreement").out.contains(OLD_RULES));
+}
+
+#[test]
+fn idle_hotstuff_keeps_its_view() {
+    for nodes in [4, 7] {
+        let text = format!("protocol = 'hotstuff'\nnodes = {nodes}\nrate = '20/s'\n");
+        let scenario = of_text("idle", &text).unwrap_or_else(|_| panic!("{text}"));
+        for seed in 0..10 {
+            let (outcome, trace) = scenario.points[0].simulation.trace(seed);
+            let changed = format!("{:?}", ProtocolEvent::ViewChanged { term: 0 });
+            let changed = changed.split(' ').next().expect("a name");
+            assert_eq!(outcome.verdict, Verdict::Pass);
+            assert!(!trace.steps.iter().any(|step| step.what.starts_with(changed)), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn resume_of_changed_runs_keeps_the_old_folder() {
+    let desk = stored("resume-changed");
+    let (before, aside) = (contents(&desk.path(WHOLE)), format!("{WHOLE}.before-{ENGINE}"));
+    desk.says("sweep --resume whole/latest --no-figures -q", 0, &aside);
+    assert!(contents(&desk.path(&aside)) == before);
+    desk.says(&format!("sweep {SWEEP} -o fresh"), 0, "");
+    assert_eq!(desk.text(&format!("{WHOLE}/runs.csv")), desk.text("fresh/latest/runs.csv"));
+    assert_ne!(column(&desk, WHOLE, "trace_hash"), column(&desk, &aside, "trace_hash"));
+    let again = json(&desk, "sweep --resume whole/latest --no-figures");
+    assert_eq!(again["engines"], serde_json::json!([ENGINE]));
+    assert_eq!(fs::read_dir(desk.path("whole/hotstuff")).expect("results").count(), 2);
+    desk.says(&format!("report {aside}"), 0, "made by Synod 0.1.0");
+}
+
+#[test]
+fn resume_keeps_a_table_without_parts() {
+    let desk = stored("resume-no-parts");
+    let table = desk.text(&format!("{WHOLE}/runs.csv"));
+    fs::remove_dir_all(desk.path(WHOLE).join("parts")).expect("parts");
+    desk.says(&format!("sweep --resume {WHOLE} --no-figures"), 0, "makes all runs anew");
+    assert_eq!(desk.text(&format!("{WHOLE}.before-{ENGINE}/runs.csv")), table);
+}
+
+#[test]
+fn resume_of_unchanged_runs_stays_in_place() {
+    let desk = Desk::with_vote("resume-unchanged");
+    desk.says("sweep vote.toml --seeds 0..3 --no-figures", 0, "");
+    let manifest = "results/latest/manifest.json";
+    desk.put(manifest, desk.text(manifest).replace(&format!("\"{ENGINE}\""), "\"0.1.0\""));
+    let engines = |more: &str| {
+        json(&desk, &format!("sweep --resume results --no-figures{more}"))["engines"].clone()
+    };
+    assert_eq!(engines(""), serde_json::json!(["0.1.0"]));
+    assert_eq!(engines(" --seeds 0..5"), serde_json::json!(["0.1.0", ENGINE]));
+    assert_eq!(fs::read_dir(desk.path("results/vote")).expect("results").count(), 1);
+    desk.says("report results", 0, &format!("different versions of Synod: 0.1.0, {ENGINE}"));
+}
+
+#[test]
+fn resumed_shards_merge_into_new_results() {
+    let desk = stored("resume-shards");
+    for shard in 0..2 {
+        desk.says(
+            &format!("sweep --resume part-{shard} --shard {shard}/2"),
+            0,
+            "makes all runs anew",
+        );
+    }
+    let said = desk.says("merge part-0 part-1 -o merged --no-figures", 0, "");
+    assert!(!said.out.contains("0.1.0"), "{}", said.out);
+    desk.says(&format!("sweep {SWEEP} -o fresh"), 0, "");
+    assert_eq!(desk.text("merged/latest/runs.csv"), desk.text("fresh/latest/runs.csv"));
+}
+
+#[test]
+fn merge_uses_the_stored_rows() {
+    let desk = stored("merge-changed");
+    // Results of this version are where the merged ones would go.
+    desk.says(&format!("sweep {SWEEP} -o out"), 0, "");
+    let today = fs::canonicalize(desk.path("out/latest")).expect("results");
+    let before = contents(&today);
+    let said = desk.says("merge part-0 part-1 -o out --no-figures", 0, "made by Synod 0.1.0");
+    assert!(said.err.contains("the result has the stored runs"), "{}", said.err);
+    assert_eq!(column(&desk, "out/latest", "trace_hash"), column(&desk, WHOLE, "trace_hash"));
+    assert!(contents(&today) == before);
+
+    desk.says(&format!("sweep {SWEEP} --shard 1/2 -o new-1"), 0, "");
+    desk.says(
+        "merge part-0 new-1 -o mixed --no-figures",
+        0,
+        &format!("versions of Synod: 0.1.0, {ENGINE}"),
+    );
+    desk.says("merge part-0 part-1 new-1 -o twice --no-figures", 125, "the folders of one version");
+}
+
+#[test]
+fn report_and_compare_name_the_versions() {
+    let desk = stored("report-changed");
+    let table = desk.text(&format!("{WHOLE}/runs.csv"));
+    desk.says("report whole", 0, &format!("made by Synod 0.1.0; this is {ENGINE}"));
+    assert_eq!(desk.text(&format!("{WHOLE}/runs.csv")), table);
+    let page = desk.text(&format!("{WHOLE}/report.html"));
+    assert!(
+        page.contains("made by Synod 0.1.0")
+            && page.contains(&format!("as Synod {ENGINE} runs it"))
+    );
+    desk.says(&format!("sweep {SWEEP} -o fresh"), 0, "");
+    desk.says("compare whole fresh", 0, &format!("whole by 0.1.0; fresh by {ENGINE}"));
+    assert!(!desk.says("compare fresh fresh", 0, "").out.contains("made by"));
+}
+
+#[test]
+fn replay_and_trace_show_both_runs() {
+    let desk = stored("replay-changed");
+    let today = format!("events, in Synod {ENGINE}");
+    for (line, code, stored, parting) in [
+        ("replay hotstuff.trace", 0, "pass after 6456 events", "they part at event"),
+        ("replay whole --run 0", 0, "pass after 6456 events", "kept no trace"),
+        ("trace whole --run 0", 0, "pass after 6456 events", "kept no trace"),
+        ("replay failing --run 0", 10, "unsafe (", "they part at event"),
+        ("trace failing", 0, "unsafe (", "they part at event"),
+    ] {
+        let said = desk.says(line, code, "in Synod 0.1.0");
+        let all = said.err + &said.out;
+        let places = [stored, &today, parting]
+            .map(|part| all.find(part).unwrap_or_else(|| panic!("no `{part}` in {all}")));
+        assert!(places.is_sorted(), "{all}");
+    }
+    let replayed = json(&desk, "replay hotstuff.trace");
+    assert!(
+        replayed["replay"] == "diverged" && replayed["difference"]["event"].is_u64(),
+        "{replayed}"
+    );
+}
+
+#[test]
+fn sizes_of_the_third_release_load() {
+    for entry in protocols::REGISTRY {
+        let load = |top: &str, nodes: u32| {
+            of_text("sizes", &format!("{top}protocol = '{}'\nnodes = {nodes}\n", entry.name))
+        };
+        let usual = of_text("sizes", &format!("protocol = '{}'\n", entry.name));
+        let most =
+            usual.unwrap_or_else(|_| panic!("{}", entry.name)).points[0].simulation.most_nodes();
+        for nodes in [most.saturating_add(1), most.saturating_add(most / 4)] {
+            if nodes <= 5_000 {
+                assert_eq!(
+                    load("", nodes).is_ok(),
+                    load("edition = 3\n", nodes).is_ok(),
+                    "{} {nodes}",
+                    entry.name
+                );
+            }
+        }
+    }
+    let said =
+        Desk::new("cheap-cluster").says("quorum-store nodes=2500 clients=5 --seed 1", 0, "PASS");
+    assert!(!cfg!(target_os = "linux") || !said.err.contains("may need"), "{}", said.err);
+}
+
+#[test]
+fn large_cluster_is_announced_before_it_runs() {
+    use std::io::BufRead as _;
+    let desk = Desk::new("large-cluster");
+    let mut command = desk.command(&["mysticeti", "nodes=2000", "--seed", "1"]);
+    let mut child = command.stderr(std::process::Stdio::piped()).spawn().expect("the program");
+    let lines = std::io::BufReader::new(child.stderr.take().expect("its errors")).lines();
+    let first = lines.map_while(Result::ok).find(|line| !line.starts_with("asked"));
+    child.kill().and_then(|()| child.wait()).expect("the program ends");
+    let first = first.expect("a warning");
+    assert!(first.contains("2000 nodes of mysticeti may need") && first.contains(" GB"), "{first}");
+}
