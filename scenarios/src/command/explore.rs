@@ -38,6 +38,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     over.set.extend(SETTINGS.map(str::to_owned));
     over.set.push(format!("check={}", json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, terminal)?;
+    super::note_earlier_rules(std::slice::from_ref(&point), terminal);
     let point = timeless(point);
     let seed = super::seed(args.seed, &scenario, terminal);
     let bounds = Bounds {

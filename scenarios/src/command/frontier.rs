@@ -53,7 +53,7 @@ struct Axis {
 /// # Errors
 /// When the scenario or an axis is wrong, or the results cannot be written.
 pub fn frontier(args: &FrontierArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let search = Search::new(args)?;
+    let search = Search::new(args, terminal)?;
     let stopped = super::threads::interruption();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let threads = crate::pool::pool(jobs)?;
@@ -134,9 +134,10 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(args: &'a FrontierArgs) -> Result<Self, Error> {
+    fn new(args: &'a FrontierArgs, terminal: &Terminal) -> Result<Self, Error> {
         let base = load(args, &[])?;
         let point = &base.points[0];
+        super::note_earlier_rules(std::slice::from_ref(point), terminal);
         let (nodes, contract) = (point.simulation.setup().nodes, point.simulation.contract());
         let mut axes = Vec::new();
         let mut sources = Sources::default();

@@ -48,6 +48,7 @@ pub(crate) fn fuzz_with(
         .filter(|it| !it.points.is_empty())
         .ok_or_else(|| Error::Internal("a scenario without points".into()))?;
     super::announce(&scenario, terminal);
+    super::note_earlier_rules(&scenario.points, terminal);
     super::repeatable(&scenario.points[0])?;
     let pool = crate::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
     let (stopped, swarm) = (super::threads::interruption(), Swarm::new(&scenario));

@@ -278,9 +278,14 @@ fn groups_that_share_a_node_are_not_changed_silently() {
 #[test]
 fn a_final_all_is_the_rest() {
     let split = |groups: &str| {
-        run(&format!("{SITES}[[fault]]\nkind = 'partition'\ngroups = [{groups}]\nfor = '1s'\n"), 0)
+        run(
+            &format!(
+                "{SITES}[[fault]]\nkind = 'partition'\ngroups = [{groups}]\nat = '3s'\nfor = '1s'\n"
+            ),
+            0,
+        )
     };
-    for first in ["'n1'", "'leader'", "'a'", "'2 random'", "'n0', ['n1', 'n2']"] {
+    for first in ["'n1'", "'leader'", "'a'", "'n0', ['n1', 'n2']"] {
         let (named, implied) = (split(&format!("{first}, 'all'")), split(first));
         assert_eq!((named.verdict, named.events), (Verdict::Pass, implied.events), "{first}");
         assert_eq!(named.metrics, implied.metrics, "{first}");

@@ -224,12 +224,10 @@ fn a_run_of_a_sweep_replays_by_its_number_whatever_order_the_axes_had() {
     assert!(said.err.contains("has no run 99") && said.err.contains("0 to 11"), "{}", said.err);
     // Another build may have made runs that this one does not make.
     let manifest = desk.text("results/latest/manifest.json");
-    let engine = format!("\"engine\": \"{ENGINE}\"");
-    assert!(manifest.contains(&engine), "{manifest}");
-    desk.put("results/latest/manifest.json", manifest.replace(&engine, "\"engine\": \"9.9.9\""));
+    desk.put("results/latest/manifest.json", manifest.replace(ENGINE, "9.9.9"));
     desk.synod(&["replay", "results/latest", "--run", "5"]).exits(0);
     desk.put("results/latest/runs.csv", runs.replace(hash_of_5, "00000000deadbeef"));
-    desk.synod(&["replay", "results/latest", "--run", "5"]).exits(125);
+    desk.says("replay results/latest --run 5", 0, "events, in Synod 9.9.9");
 }
 
 #[test]

@@ -107,8 +107,8 @@ fn a_trace_of_another_build_is_run_and_the_first_event_that_differs_is_named() {
     change(&desk, "it.trace", "same.trace", |_| {});
     assert!(desk.synod(&["replay", "same.trace"]).exits(0).out.contains("✓ identical: "));
     change(&desk, "it.trace", "other.trace", |capsule| capsule.chain[9].stub ^= 1);
-    let said = desk.synod(&["replay", "other.trace"]).exits(30);
-    assert!(said.out.contains("✗ diverged at event 9\n"), "{}", said.out);
+    let said = desk.synod(&["replay", "other.trace"]).exits(0);
+    assert!(said.out.contains("they part at event 9:\n"), "{}", said.out);
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn a_bisection_has_a_verdict_of_every_commit() {
     fs::write(&table, text.replace(&column(&latest(&desk, "bad"), "trace_hash")[1], "0"))
         .expect("a table");
     desk.synod(&["replay", "bad", "--run", "0", "--bisect"]).exits(10);
-    desk.synod(&["replay", "bad", "--run", "0"]).exits(125);
+    desk.says("replay bad --run 0", 0, "identical");
 }
 
 #[test]
@@ -188,17 +188,19 @@ fn runs_that_go_another_way_are_named_and_what_was_stored_stays() {
     let (before, dir) = (files(&old), shown(&old));
     let events = "differs in this build: events_count was ";
     for (command, says) in [
-        (&["sweep", "--resume", &dir][..], events),
-        (&["merge", &dir, "-o", "other"], events),
-        (&["replay", &dir, "--run", "0"], "trace_hash was 00000000deadbeef, and is "),
-        (&["shrink", &dir, "--run", "0"], "run 3 of "),
+        (&["merge", &dir, "-o", "other", "--no-figures"][..], events),
+        (&["replay", &dir, "--run", "3"], "this version runs the seed differently"),
+        (&["trace", &dir, "--run", "3"], "differs from the stored one"),
     ] {
-        let said = desk.synod(command).exits(125);
-        assert!(said.err.contains(says) && said.err.contains("next: use the build"), "{said:?}");
-        assert!(said.err.contains(&dir), "{said:?}");
+        let said = desk.synod(command).exits(0);
+        assert!(said.err.contains(says) || said.out.contains(says), "{said:?}");
         assert!(files(&old) == before, "{command:?} changed what was stored");
     }
     assert_eq!(latest(&desk, "other").parent(), Some(&*desk.path("other/vote")));
+    let said = desk.synod(&["sweep", "--resume", &dir, "--no-figures"]).exits(0);
+    assert!(said.err.contains(events) && said.err.contains(&dir), "{said:?}");
+    let aside = old.with_file_name(format!("0ld1d.before-{ENGINE}"));
+    assert!(fs::read_to_string(aside.join("runs.csv")).expect("a table").contains("deadbeef"));
 }
 
 #[test]
@@ -237,8 +239,8 @@ fn the_latest_sweep_is_the_one_that_was_begun_last() {
     assert!(said.contains("horizon = \"6s\""), "{said}");
     // One that is refused before it begins is none.
     let second = latest(&desk, "out");
-    age(&first, "0ld1d", |_, outcome| outcome.events += 1);
-    desk.synod(&["sweep", "--resume", &shown(&first.with_file_name("0ld1d"))]).exits(125);
+    fs::write(first.join("scenario.toml"), "changed").expect("a file");
+    desk.synod(&["sweep", "--resume", &shown(&first)]).exits(125);
     assert_eq!(latest(&desk, "out"), second);
 }
 

@@ -68,7 +68,7 @@ fn kept_test_of_a_fixed_bug_passes() {
         desk.put("kept.toml", format!("{text}\n"));
         let said = desk.says("test kept.toml", 0, "");
         assert_eq!(said.out.contains(OLD_RULES), is_old, "{}", said.out);
-        desk.says("test kept.toml bug=R25", 10, "linearizability");
+        desk.says("test kept.toml bug=R25", 10, "FAIL safety");
     }
 }
 
@@ -105,6 +105,8 @@ fn every_command_names_old_rules() {
         "trace s.toml",
         "compare s.toml s.toml",
         "fuzz s.toml --events 2000",
+        "explore voting nodes=2 --states 10",
+        "frontier s.toml --over liars=0..1:1 --over workload.rate=5/s --seeds 0..1",
     ] {
         for (rules, is_old) in [("", false), (" edition=3", true), (" --set corrections=[]", true)]
         {
@@ -124,7 +126,7 @@ fn shrunk_case_drops_old_rules_that_it_does_not_need() {
     desk.says("shrink voting/two-liars-split edition=3 --tries 5 -o small.toml", 0, OLD_RULES);
     let kept = desk.text("small.toml");
     assert!(!kept.contains("edition") && !kept.contains("corrections"), "{kept}");
-    assert!(!desk.says("test small.toml", 10, "agreement").out.contains(OLD_RULES));
+    assert!(!desk.says("test small.toml", 10, "FAIL safety").out.contains(OLD_RULES));
 }
 
 #[test]

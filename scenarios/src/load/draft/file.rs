@@ -78,6 +78,7 @@ fn release_of_header(text: &str) -> Option<u8> {
         let is_generated = origin.starts_with("# Shrunk from ")
             && origin.contains(", seed ")
             && origin.contains(" (synod ")
+            && header[2].starts_with("# ")
             && effort.ends_with(" tries.");
         if is_generated && case.starts_with("# What is left: ") {
             return Some(1);
