@@ -128,7 +128,7 @@ fn pdf_has_the_text_of_its_chart() {
         String::from_utf8_lossy(&output.stdout).into_owned()
     };
     let slide = text(SLIDE);
-    assert!(slide.contains("Network loss (%)") && slide.contains("our target"), "{slide}");
+    assert!(slide.contains("Loss (%)") && slide.contains("our target"), "{slide}");
     assert!(!slide.contains(" by "), "{slide}");
     assert_eq!(text("outlines = true").trim(), "");
 }

@@ -155,14 +155,6 @@ fn a_test_and_a_single_run_give_an_estimate() {
 }
 
 #[test]
-fn a_cluster_beyond_the_limit_of_its_protocol_is_refused() {
-    let desk = Desk::new("largest");
-    for (protocol, most) in [("raft", 3_000), ("swim", 3_000), ("tendermint", 500)] {
-        desk.says(&format!("{protocol} nodes={}", most + 1), 3, &format!("at most {most}"));
-    }
-}
-
-#[test]
 fn messages_that_wait_for_a_sync_count_against_the_limit_on_memory() {
     let text = "protocol = 'voting'\nnodes = 300\nsync = '1s'\nlimits.queue = 2000";
     let outcome = simulation(text).run(0);

@@ -8,7 +8,20 @@ use crate::driver::Desk;
 use crate::page::Page;
 
 /// The samples whose runs a fix of their protocol changes. The page says that these cannot be undone.
-const WITHOUT_WAY_BACK: &[&str] = &["aa4e9e1 02-kv-two-protocols", "aa4e9e1 03-regions", "aa4e9e1 05-swim", "aa4e9e1 12-chaos-profile", "baf7b124 03-extends", "baf7b124 04-store", "baf7b124 06-liar", "c5f4bfb 03-viewstamped-wipe", "c5f4bfb 04-tolerates", "c5f4bfb 10-append", "c5f4bfb 11-liars-beyond", "c5f4bfb 18-precise"];
+const WITHOUT_WAY_BACK: &[&str] = &[
+    "aa4e9e1 02-kv-two-protocols",
+    "aa4e9e1 03-regions",
+    "aa4e9e1 05-swim",
+    "aa4e9e1 12-chaos-profile",
+    "baf7b124 03-extends",
+    "baf7b124 04-store",
+    "baf7b124 06-liar",
+    "c5f4bfb 03-viewstamped-wipe",
+    "c5f4bfb 04-tolerates",
+    "c5f4bfb 10-append",
+    "c5f4bfb 11-liars-beyond",
+    "c5f4bfb 18-precise",
+];
 
 fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
     let mut reader = csv::Reader::from_reader(text.as_bytes());
