@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use sim_core::checker::Class;
 use sim_core::fault::{FaultKind, When};
+use sim_core::meaning::Described;
 use sim_core::outcome::{
     Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome, Verdict,
 };
@@ -30,7 +31,8 @@ const OWN_HEADLINES: usize = 3;
 
 /// The metrics that the summary shows of a problem that takes the measurements `own`.
 pub fn headlines(own: &[Metric]) -> impl Iterator<Item = &'static str> {
-    let own: Vec<_> = own.iter().take(OWN_HEADLINES).map(|metric| metric.name).collect();
+    let gauged = own.iter().filter(|metric| !Described::is_of_kernel(metric));
+    let own: Vec<_> = gauged.take(OWN_HEADLINES).map(|metric| metric.name).collect();
     HEADLINES.into_iter().chain(own)
 }
 

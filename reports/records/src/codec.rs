@@ -114,8 +114,8 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
     let marks = from.list(|from| Some((interned(&from.text()?), from.number()?)))?;
     let measured = from.list(Reader::measure)?;
     let places = place_metrics(setup);
-    let own = if measured.len() < gauges.len() + places.len() { released(gauges) } else { gauges };
-    let gauges: Vec<&Metric> = own.iter().chain(places).collect();
+    let mut gauges = stored(gauges, measured.len().saturating_sub(places.len()));
+    gauges.extend(places);
     if measured.len() > gauges.len() {
         return None;
     }
@@ -568,8 +568,31 @@ pub fn slice_at(at: Time, slice_ns: u64) -> usize {
     ((at.as_nanos() / slice_ns) as usize).min(Outcome::BUCKETS - 1)
 }
 
-/// The metrics of a problem that the third release had. Those of the regions follow them in a stored run, so
-/// a later metric must not take their place.
+/// The metrics of a problem that a stored run has, given their number. Those of programs and regions follow them,
+/// so a later metric must not take their place.
+fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
+    /// What version 0.1.5 added to a problem.
+    const ADDED: [&[&str]; 5] = [
+        &["stale_reads_ratio", "usual_latency_ms", "failover_max_ms", "leader_changes_count"],
+        &["usual_latency_ms", "failover_max_ms", "leader_changes_count"],
+        &["usual_latency_ms", "lost_writes_count"],
+        &["node_msgs_per_s"],
+        &["replica_lag_ms"],
+    ];
+    let mut own: Vec<&Metric> = metrics.iter().collect();
+    if count < own.len() {
+        let names: Vec<&str> = metrics.iter().map(|metric| metric.name).collect();
+        let is_listed = |added: &&[&str]| names.windows(added.len()).any(|it| it == *added);
+        let added = ADDED.into_iter().find(is_listed).unwrap_or_default();
+        own.retain(|metric| !added.contains(&metric.name));
+    }
+    if count < own.len() {
+        own.truncate(released(metrics).len());
+    }
+    own
+}
+
+/// The metrics of a problem that the third release had.
 fn released(metrics: &'static [Metric]) -> &'static [Metric] {
     const LAST: [&str; 8] = [
         "write_latency_at_local_quorum_p50_ms",

@@ -3,15 +3,29 @@
 //! These are `unavailable_ms` and the outage of each region. The terminal takes it from outcomes and the charts
 //! from `runs.csv`, both through this module, so it needs no column.
 
+use sim_core::meaning::Described;
 use sim_core::places::{Place, of_place};
 
-use crate::stats::Observation;
+use crate::stats::{CensoredSample, Observation};
 
 /// The name of the outage among metrics. It is a time in milliseconds.
 pub const OUTAGE: &str = "outage";
 
-/// The longest time in which no client is answered.
+/// The longest time in which clients wait and the service makes no progress.
 pub const UNAVAILABLE: &str = "unavailable_ms";
+
+/// The latency that no fault has raised.
+pub const USUAL_LATENCY: &str = Described::USUAL_LATENCY.metric.name;
+
+/// A wait of up to so many usual latencies is ordinary.
+const ORDINARY: f64 = 3.0;
+
+/// Whether the longest wait of each of some runs is ordinary latency, and so no outage, given their usual latencies.
+pub fn is_ordinary(waits: &[Observation], usual: &[Observation]) -> bool {
+    let Some(usual) = CensoredSample::new(usual.iter().copied()).median() else { return false };
+    // A wait that is still open at the end is a lower bound, but every run under load ends with a short one.
+    !waits.is_empty() && waits.iter().all(|wait| wait.value <= ORDINARY * usual.value)
+}
 
 /// Whether a metric is the outage of one region.
 pub fn is_of_region(metric: &str) -> bool {

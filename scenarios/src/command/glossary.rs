@@ -26,7 +26,7 @@ const TERMS: [(&str, &str); 10] = [
     ),
     (
         "outage",
-        "the longest time without service; a limit holds for all clients, and for those of each region",
+        "the longest time in which clients wait and no new request succeeds; a limit holds for all clients, and for those of each region",
     ),
     (
         "overloaded",

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use sim_core::fault::{Exit, Fault, FaultSpec};
-use sim_core::time::DurationRange;
+use sim_core::time::{Duration, DurationRange};
 
 use super::estimate::Estimate;
 use super::judged::properties;
@@ -67,6 +67,13 @@ pub(crate) enum Caveat {
     },
     /// A load has too few requests to tell whether it is sustained.
     LoadTooShort,
+    /// A run draws so many delays from a measured table, of which about one exceeds `met`.
+    RareTail {
+        key: &'static str,
+        draws: u64,
+        met: Duration,
+        longest: Duration,
+    },
     /// `gst` is "never".
     LivenessUnchecked,
     /// More than one request in a hundred got no answer.

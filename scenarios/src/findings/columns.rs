@@ -2,10 +2,12 @@
 
 use protocols::problem::decision::DECIDED_OPTION;
 use protocols::problem::register::{LINEARIZABILITY, REGULARITY};
-use records::outage::{OUTAGE, UNAVAILABLE};
+use records::outage::{self, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use reports::stats::{CensoredSample, Observation, is_share};
-use sim_core::meaning::{Better, Column};
+use sim_core::meaning::{Better, Column, Described};
+use sim_core::outcome::Metrics;
 
+use crate::aggregate::Aggregate;
 use crate::phrase::short_name;
 use crate::point::Point;
 use crate::question::{defaults, plain_words};
@@ -31,8 +33,11 @@ pub(crate) enum Cell {
     Split { hits: u64, of: u64 },
 }
 
-/// An outage in which no deadline was missed.
+/// Clients waited no longer than ordinary latency explains.
 pub(crate) const NO_OUTAGE: Cell = Cell::Absent("none");
+
+/// No value, because all runs stopped early. What the column says otherwise, such as "rumour lost", is not known.
+pub(crate) const CUT_SHORT: Cell = Cell::Absent("run cut short");
 
 /// The columns that the problem of a point declares, and the cost in tokens.
 pub(crate) fn declared(point: &Point) -> Vec<Column> {
@@ -66,6 +71,13 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         let open = columns.iter_mut().filter(|column| column.metric == UNDECIDED);
         open.for_each(|column| column.label = "by default");
     }
+    // The takeover counts from the surrender of a holder, which may come long after it was cut off.
+    if let Some(takeover) = columns.iter().position(|column| column.metric == "takeover_ms")
+        && point.resolved()["protocol"]["lock"] == true
+    {
+        let column = Column::occasional("since the fault", "failover_ms").as_mean();
+        columns.insert(takeover + 1, column);
+    }
     if point.simulation.setup().cost.tokens.is_some() {
         columns.push(Column::occasional("tokens", "tokens_count"));
     }
@@ -96,6 +108,7 @@ pub(crate) fn of_metric(metric: &'static str) -> Column {
         "decide_p50_ms" => "latency p50",
         "decide_p99_ms" => "latency p99",
         "decide_max_ms" => "latency max",
+        "failover_ms" => "first failover",
         UNAVAILABLE => OUTAGE,
         _ if is_clear => words,
         _ => short_name(metric),
@@ -134,13 +147,41 @@ pub(crate) fn is_mean(column: &Column) -> bool {
 /// Whether a column is shown, given all its cells: an occasional one only if its metric occurs.
 pub(crate) fn is_shown<'a>(column: &Column, mut cells: impl Iterator<Item = &'a Cell>) -> bool {
     let is_good = meaning(column.metric).better == Better::More;
-    column.absent.is_some()
-        || cells.any(|cell| cell.value().is_some_and(|value| is_good || value > 0.0))
+    let occurs = |cell: &Cell| match cell {
+        // The failover already tells of one leader change in each run.
+        Cell::Value { middle, worst } if column.metric == Described::LEADER_CHANGES.metric.name => {
+            middle.value > 0.0 && (middle.value != 1.0 || worst.is_some_and(|it| it.value > 1.0))
+        }
+        _ => cell.value().is_some_and(|value| is_good || value > 0.0),
+    };
+    column.absent.is_some() || cells.any(occurs)
 }
 
-/// Whether no run missed a deadline, given the periods of missed deadlines.
-pub(crate) fn has_no_outage(periods: &[Observation]) -> bool {
-    !periods.is_empty() && periods.iter().all(|period| period.value == 0.0 && !period.censored)
+/// Whether there are values, and all are exactly zero.
+pub(crate) fn is_all_zero(sample: &[Observation]) -> bool {
+    !sample.is_empty() && sample.iter().all(|seen| seen.value == 0.0 && !seen.censored)
+}
+
+/// Whether the longest waits of some runs are all ordinary latency. `sample` returns the values of a metric in these
+/// runs, or `None` if their problem lacks it.
+pub(crate) fn has_no_outage(
+    waits: &[Observation],
+    sample: impl Fn(&str) -> Option<Vec<Observation>>,
+) -> bool {
+    match sample(USUAL_LATENCY) {
+        Some(usual) => outage::is_ordinary(waits, &usual),
+        // The median latency of a whole run is the usual one only if no request was late.
+        None => {
+            is_all_zero(&sample(Metrics::OUTAGE).unwrap_or_default())
+                && outage::is_ordinary(waits, &sample(Metrics::LATENCY).unwrap_or_default())
+        }
+    }
+}
+
+/// The same for the runs of a point.
+pub(crate) fn is_without_outage(aggregate: &Aggregate) -> bool {
+    let sample = |metric: &str| aggregate.samples.get(metric).cloned();
+    aggregate.samples.get(OUTAGE).is_some_and(|waits| has_no_outage(waits, sample))
 }
 
 /// A key that grows as a value gets worse. A time that did not end is worse than any that did.

@@ -6,7 +6,7 @@ use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::places::of_place;
 
-use super::columns::{badness, has_no_outage};
+use super::columns::{badness, is_all_zero, is_without_outage};
 use crate::aggregate::Aggregate;
 use crate::capacity::is_overloaded;
 use crate::expect::{Claim, Stat};
@@ -156,8 +156,8 @@ pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str
     names
 }
 
-/// These metrics without those that no limit names and that did not occur: an outage that made no request miss its
-/// deadline, or stale reads of which there were none.
+/// These metrics without those that no limit names and that did not occur: an outage that is only ordinary
+/// latency, or stale reads of which there were none.
 pub(super) fn occurring(
     plan: &Plan,
     aggregates: &[Aggregate],
@@ -171,11 +171,11 @@ pub(super) fn occurring(
     };
     let is_zero = |name: &str| {
         let samples = aggregates.iter().filter_map(|it| it.samples.get(name));
-        has_no_outage(&samples.flatten().copied().collect::<Vec<_>>())
+        is_all_zero(&samples.flatten().copied().collect::<Vec<_>>())
     };
     let is_absent = |name: &str| {
         if is_outage(name) {
-            is_zero(Metrics::OUTAGE)
+            aggregates.iter().all(is_without_outage)
         } else {
             name == "stale_reads_ratio" && is_zero(name)
         }

@@ -23,6 +23,7 @@ pub(crate) mod columns;
 pub(crate) mod estimate;
 #[cfg(feature = "command-line")]
 pub(crate) mod caveat;
+mod tail;
 #[cfg(feature = "command-line")]
 pub(crate) mod sweep;
 #[cfg(feature = "command-line")]

@@ -3,7 +3,7 @@
 use records::outage::UNAVAILABLE;
 use reports::stats::{CensoredSample, Interval, Observation};
 use sim_core::meaning::{Better, Column};
-use sim_core::outcome::{Metrics, Verdict};
+use sim_core::outcome::Verdict;
 
 use super::columns::{self, Cell, NO_OUTAGE};
 use super::comparison::{Meaning, Row, Side, Wanted, is_comparable, rows};
@@ -121,11 +121,20 @@ impl Ranking {
                 if is_latency(column.metric) && is_overloaded(&sides[side], point) {
                     return OVERLOADED;
                 }
+                let of_side = |metric: &str| {
+                    let is_measured = sides[side].metrics.iter().any(|name| name == metric);
+                    is_measured.then(|| sample(&sides[side], point, metric))
+                };
                 if column.metric == UNAVAILABLE
                     && asked.is_none()
-                    && columns::has_no_outage(&sample(&sides[side], point, Metrics::OUTAGE))
+                    && columns::has_no_outage(&values, of_side)
                 {
                     return NO_OUTAGE;
+                }
+                if values.is_empty()
+                    && runs.values().all(|run| run.verdict == Verdict::Inconclusive.word())
+                {
+                    return Cell::Absent(Verdict::Inconclusive.word());
                 }
                 let share = match stat {
                     Stat::P90 => 0.9,

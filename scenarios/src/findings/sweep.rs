@@ -314,6 +314,8 @@ impl<'a> Findings<'a> {
         // These only qualify a pass.
         if self.failed.is_empty() {
             all.extend(caveat::unanswered(aggregates));
+            let mut points = plan.points.iter().zip(aggregates);
+            all.extend(points.find_map(|(point, it)| super::tail::caveat(point, it)));
             all.extend(caveat::of_faults(plan, aggregates, false));
             all.extend(caveat::of_guarantees(aggregates));
             if plan.points.iter().all(|point| point.answers.is_none()) {

@@ -2,13 +2,13 @@
 
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
 use rayon::prelude::*;
-use records::outage::{OUTAGE, UNAVAILABLE};
+use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use serde_json::json;
 use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::places::{of_place, place_metrics};
 
-use super::columns::{self, Cell, NO_OUTAGE};
+use super::columns::{self, CUT_SHORT, Cell, NO_OUTAGE};
 use super::estimate::{approximate, meaningless};
 use super::sweep::Findings;
 use crate::aggregate::Aggregate;
@@ -32,14 +32,19 @@ pub(crate) struct Table {
 
 /// The metrics whose values the table of a point needs.
 pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
-    let of_service =
-        [Metrics::OUTAGE, OUTAGE].into_iter().take(2 * usize::from(point.entry.about.is_service));
+    let mut of_service = Vec::new();
+    if point.entry.about.is_service {
+        let has_usual = point.entry.metrics.iter().any(|metric| metric.name == USUAL_LATENCY);
+        let usual = if has_usual { USUAL_LATENCY } else { Metrics::LATENCY };
+        of_service.extend([Metrics::OUTAGE, OUTAGE, usual]);
+    }
     let of_protocol = template::of_protocol(point.entry, || point.resolved());
     let named: Vec<&str> =
         point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
     let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
-    measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote)
+    let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote);
+    all.chain(super::tail::needed(point))
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
@@ -69,13 +74,20 @@ pub(super) fn cell(
     if let Some(reason) = meaningless(metric, point, aggregate) {
         return Cell::Absent(reason);
     }
-    if is_outage
-        && !is_limited
-        && aggregate.samples.get(Metrics::OUTAGE).is_some_and(|it| columns::has_no_outage(it))
-    {
-        return NO_OUTAGE;
+    if is_outage && !is_limited {
+        if columns::is_without_outage(aggregate) {
+            return NO_OUTAGE;
+        }
+        // The outage of a region is a period of missed deadlines, so it says nothing of a shorter one.
+        let missed = aggregate.samples.get(Metrics::OUTAGE);
+        if metric != OUTAGE && missed.is_some_and(|it| columns::is_all_zero(it)) {
+            return Cell::Absent("within the deadline");
+        }
     }
     match (aggregate.samples.get(metric), approximate(aggregate, column.metric)) {
+        (Some(sample), _) if sample.is_empty() && aggregate.cut == aggregate.runs.max(1) => {
+            CUT_SHORT
+        }
         (Some(sample), _) => Cell::of(column, sample, (Some(point), aggregate.runs)),
         (None, Some(middle)) => Cell::Value { middle, worst: None },
         (None, None) => Cell::Absent("in points.csv"),

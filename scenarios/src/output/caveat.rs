@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use records::numbers::spoken;
 use serde_json::{Value as Json, json};
 
 use crate::findings::caveat::{self, Caveat};
@@ -82,6 +83,13 @@ impl fmt::Display for Caveat {
                     "The load is too short to tell whether it is sustained: raise workload.until."
                 )
             }
+            Self::RareTail { key, draws, met, longest } => write!(
+                f,
+                "A run is too short for the tail of {key}: its {draws} draws reach about {}, and the table {}. \
+                 Raise duration.",
+                spoken(met.as_millis_f64()),
+                spoken(longest.as_millis_f64())
+            ),
             Self::LivenessUnchecked => {
                 write!(f, "Liveness was not checked, as `gst` is \"never\".")
             }

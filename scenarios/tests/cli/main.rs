@@ -25,8 +25,10 @@ mod loading;
 #[cfg(target_os = "linux")]
 mod long_runs;
 mod maelstrom;
+mod metrics;
 mod newcomer;
 mod numbers;
+mod oracle;
 mod outputs;
 mod page;
 mod pages;

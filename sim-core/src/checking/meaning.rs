@@ -84,6 +84,57 @@ pub struct Described {
 }
 
 impl Described {
+    /// The latency without an outage, against which a gap between answers is ordinary or not.
+    pub const USUAL_LATENCY: Self = Self::new(
+        Metric {
+            name: "usual_latency_ms",
+            summary: "median latency before the first fault; if faults or loss come first, the shortest latency \
+                      after the longest outage",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "usual latency",
+    )
+    .over_requests();
+    /// The longest failover.
+    pub const WORST_FAILOVER: Self = Self::new(
+        Metric {
+            name: "failover_max_ms",
+            summary: "longest time without a leader, over every crash, pause, isolation or resignation of one",
+            may_be_censored: true,
+        },
+        Better::Less,
+        "longest time without a leader",
+    );
+    /// The number of leader changes.
+    pub const LEADER_CHANGES: Self = Self::new(
+        Metric {
+            name: "leader_changes_count",
+            summary: "leaders elected for a later term, after the first answer or fault",
+            may_be_censored: false,
+        },
+        Better::Neither("a leader may have to be replaced, and some protocols rotate theirs"),
+        "leader changes",
+    );
+    /// The number of writes that violate the property `no_lost_update`.
+    pub const LOST_WRITES: Self = Self::new(
+        Metric {
+            name: "lost_writes_count",
+            summary: "acknowledged writes that violate `no_lost_update`, where that is checked",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "lost writes",
+    );
+
+    /// Whether a metric is one of the four above. A problem may list them after those of its gauge, and the
+    /// kernel measures them.
+    pub fn is_of_kernel(metric: &Metric) -> bool {
+        [Self::USUAL_LATENCY, Self::WORST_FAILOVER, Self::LEADER_CHANGES, Self::LOST_WRITES]
+            .iter()
+            .any(|own| own.metric == *metric)
+    }
+
     /// A metric of runs.
     pub const fn new(metric: Metric, better: Better, words: &'static str) -> Self {
         let meaning = Meaning { metric: metric.name, words, better, over: Over::Run };
@@ -145,6 +196,13 @@ impl Column {
         Self::fixed("outage", "unavailable_ms", "no request").with_worst(),
         Self::fixed("messages/op", "msgs_per_op_ratio", "no answer"),
         Self::occasional("failover", "failover_ms").with_worst(),
+    ];
+    /// The columns of problems that list [`Described::WORST_FAILOVER`] and [`Described::LEADER_CHANGES`].
+    pub const OF_LEADERS: [Self; 2] = [
+        Self::occasional("failover", Described::WORST_FAILOVER.metric.name).with_worst(),
+        Self::occasional("leader changes", Described::LEADER_CHANGES.metric.name)
+            .as_mean()
+            .with_worst(),
     ];
     /// The messages of a run.
     pub const MESSAGES: Self = Self::fixed("messages", "msgs_count", "none");

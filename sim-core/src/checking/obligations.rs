@@ -63,6 +63,7 @@ pub struct Obligations<'a> {
     fulfilled: u64,
     open: u64,
     late: u64,
+    missing: u64,
     of_requests: bool,
     next: Option<Time>,
     broken: Option<Witness>,
@@ -80,6 +81,7 @@ impl<'a> Obligations<'a> {
             fulfilled,
             open,
             late,
+            missing: 0,
             of_requests,
             next,
             broken,
@@ -152,6 +154,7 @@ impl<'a> Obligations<'a> {
 
     /// Reports something that must not be missing, whoever has it, and is since this time.
     pub fn missing(&mut self, since: Time, witness: impl FnOnce() -> Witness) {
+        self.missing += 1;
         let due = self.end.gst.and_then(|gst| gst.max(since).checked_add(self.end.patience));
         self.open_until(due, witness);
     }
@@ -182,8 +185,8 @@ impl<'a> Obligations<'a> {
 
     /// What was reported, in numbers.
     pub(crate) const fn counts(&self) -> Counts {
-        let Self { fulfilled, open, late, of_requests, .. } = *self;
-        Counts { fulfilled, open, late, of_requests }
+        let Self { fulfilled, open, late, missing, of_requests, .. } = *self;
+        Counts { fulfilled, open, late, missing, of_requests }
     }
 
     /// When the next obligation falls due that is open now.
@@ -198,6 +201,8 @@ pub(crate) struct Counts {
     pub(crate) fulfilled: u64,
     pub(crate) open: u64,
     pub(crate) late: u64,
+    /// How many things were reported as missing, due or not.
+    pub(crate) missing: u64,
     /// Whether they are answers to requests.
     pub(crate) of_requests: bool,
 }

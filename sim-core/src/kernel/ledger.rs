@@ -4,8 +4,10 @@ mod agreement;
 mod timeline;
 mod leadership;
 mod operations;
+mod repeats;
 
-use crate::checking::gauge::Traffic;
+use crate::checking::gauge::{Metric, Traffic};
+use crate::checking::meaning::Described;
 use crate::environment::setup::Setup;
 use crate::interface::coverage::{CoverageMark, Tally};
 use crate::interface::protocol_event::ProtocolEvent;
@@ -19,7 +21,8 @@ use crate::values::time::{Duration, Time};
 use self::agreement::Agreement;
 use self::leadership::Leadership;
 use self::operations::Operations;
-pub(crate) use self::operations::median;
+pub(crate) use self::operations::{Reply, median};
+use self::repeats::Repeats;
 use self::timeline::Timeline;
 
 /// Counts of the network and the disks.
@@ -68,6 +71,7 @@ impl Counts {
 #[derive(Clone)]
 pub(crate) struct Ledger {
     pub(crate) counts: Counts,
+    pub(crate) repeats: Repeats,
     operations: Operations,
     leadership: Leadership,
     agreement: Agreement,
@@ -85,9 +89,14 @@ pub(crate) struct Ledger {
 impl Ledger {
     pub(crate) fn new(setup: &Setup, marks: &'static [CoverageMark]) -> Self {
         let elects = setup.has(Correction::ElectedLeaders);
+        let mut operations = Operations::default();
+        if !setup.network.loss.is_never() {
+            operations.end_calm();
+        }
         Self {
             counts: Counts::default(),
-            operations: Operations::default(),
+            repeats: Repeats::default(),
+            operations,
             leadership: Leadership::new(elects),
             agreement: Agreement::new(setup.cluster()),
             timeline: Timeline::new(setup.horizon),
@@ -108,8 +117,10 @@ impl Ledger {
         self.operations.start_up_ends = None;
     }
 
+    /// The first fault begins.
     pub(crate) fn end_start_up(&mut self, now: Time) {
         self.operations.start_up_ends.get_or_insert(now);
+        self.operations.end_calm();
     }
 
     /// From when on an outage counts. A service that never starts is out from the beginning.
@@ -149,8 +160,8 @@ impl Ledger {
     }
 
     /// An operation that was meant to start at `started` is settled; `waiting` others are not.
-    pub(crate) fn settled(&mut self, now: Time, started: Time, done: bool, waiting: u32) {
-        self.operations.settled(now, started, done, waiting);
+    pub(crate) fn settled(&mut self, now: Time, started: Time, reply: Reply, waiting: u32) {
+        self.operations.settled(now, started, reply, waiting);
     }
 
     /// The node that leads the highest term.
@@ -202,16 +213,16 @@ impl Ledger {
         match event {
             ProtocolEvent::Candidate { term } => {
                 self.leadership.elections += 1;
-                self.leadership.reached(term);
-                self.follow(node);
+                self.leadership.step_down(now, node, term);
             }
             ProtocolEvent::QuorumFormed { .. } => {
                 self.leadership.first_quorum.get_or_insert(now);
             }
-            ProtocolEvent::Leader { term } => self.leadership.lead(now, node, term),
+            ProtocolEvent::Leader { term } => {
+                self.leadership.lead(now, node, term, self.operations.start_up_ends.is_some());
+            }
             ProtocolEvent::Follower { term } | ProtocolEvent::ViewChanged { term } => {
-                self.leadership.reached(term);
-                self.follow(node);
+                self.leadership.step_down(now, node, term);
             }
             ProtocolEvent::Round { round } => self.rounds = self.rounds.max(Some(round)),
             ProtocolEvent::Agreed { is_fast } => {
@@ -339,6 +350,11 @@ impl Ledger {
         };
         Books {
             metrics,
+            optional: [
+                (Described::USUAL_LATENCY.metric, operations.usual_latency()),
+                (Described::WORST_FAILOVER.metric, leadership.worst_failover(end)),
+                (Described::LEADER_CHANGES.metric, leadership.changes()),
+            ],
             has_leader: leadership.leaders > 0,
             timeline: self.timeline.buckets,
             answered: self.operations.latencies.len(),
@@ -351,6 +367,8 @@ impl Ledger {
 /// What a run measured.
 pub(crate) struct Books {
     pub(crate) metrics: Metrics,
+    /// Metrics that a run has only if its problem lists them.
+    pub(crate) optional: [(Metric, Measure); 3],
     pub(crate) timeline: Vec<Bucket>,
     /// How many operations were answered as done.
     answered: usize,

@@ -191,7 +191,7 @@ metrics! {
     decide_max_ms true Requests Less => "maximum latency" "maximum latency of operations",
     first_decide_ms true Requests Less => "time of the first answer" "time of the first answered operation",
     last_decide_ms true Requests Neither("a decision should come early, and a service answer to the end") => "time of the last answer" "time of the last answered operation",
-    unavailable_ms true Requests Less => "longest time without service" "longest period without an answer while an operation was waiting",
+    unavailable_ms true Requests Less => "longest time without service" "longest period without a new successful answer while an operation was waiting that no later one had overtaken; the stored result of a retry is not new",
     first_leader_ms true Run Less => "time until the first leader" "time until the first node had a quorum as leader",
     failover_ms true Run Less => "time without a leader" "time without a leader after the first crash or isolation of one",
     elections_count false Run Less => "candidacies" "candidacies in elections",

@@ -416,6 +416,7 @@ macro_rules! simulate {
         fn columns(&self) -> &'static [Column] {
             match P::Problem::columns(&self.experiment().load, &self.extras()) {
                 [rest @ .., last] if P::ROTATES_LEADER && last.metric == "failover_ms" => rest,
+                all if P::ROTATES_LEADER => all.strip_suffix(&Column::OF_LEADERS).unwrap_or(all),
                 all => all,
             }
         }

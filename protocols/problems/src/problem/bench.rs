@@ -6,6 +6,7 @@ use sim_core::checker::{End, Property, Witness};
 use sim_core::gauge::Measure;
 use sim_core::history::{Entry, Event};
 use sim_core::id::{Cluster, Incarnation, NodeId, NodeSet};
+use sim_core::meaning::Described;
 use sim_core::problem::{Problem, Promise};
 use sim_core::time::{Duration, Time};
 
@@ -55,7 +56,8 @@ pub(super) fn measured<Pr: Problem>(
     let mut gauge = Pr::gauge(&Pr::Load::default(), CLUSTER).expect("a problem with a gauge");
     entries::<Pr>(history).for_each(|entry| gauge.observe(&entry));
     let measures = gauge.conclude(&self::end(end, None, &[])).measures;
-    assert_eq!(measures.len(), Pr::METRICS.len(), "every metric is measured");
+    let gauged = Pr::METRICS.iter().filter(|metric| !Described::is_of_kernel(metric));
+    assert_eq!(measures.len(), gauged.count(), "every metric is measured");
     Pr::METRICS.iter().map(|metric| metric.name).zip(measures).collect()
 }
 

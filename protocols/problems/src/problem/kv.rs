@@ -12,6 +12,7 @@ mod window;
 mod linearizability;
 mod checkers;
 mod staleness;
+mod gauge;
 
 pub(super) use linearizability::{Accesses, Call, Linearizability};
 
@@ -20,11 +21,12 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::gauge::Metric;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
-use sim_core::meaning::{About, Column};
+use sim_core::meaning::{About, Column, Meaning, meanings, metrics};
 use sim_core::packed::{PackedVec, Packing};
-use sim_core::problem::{self, Answer, Problem, Promise};
+use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{GivenOperation, Workload};
@@ -249,7 +251,17 @@ pub struct Kv;
 impl Problem for Kv {
     const NAME: &'static str = "kv";
     const SUMMARY: &'static str = "a linearizable key–value store";
-    const COLUMNS: &'static [Column] = &Column::OF_SERVICES;
+    const COLUMNS: &'static [Column] = &[
+        Column::OF_SERVICES[0],
+        Column::OF_SERVICES[1],
+        Column::OF_SERVICES[2],
+        Column::OF_SERVICES[3],
+        Column::occasional("stale reads", "stale_reads_ratio"),
+        Column::OF_LEADERS[0],
+        Column::OF_LEADERS[1],
+    ];
+    const METRICS: &'static [Metric] = &metrics::<{ gauge::ALL.len() }>(gauge::ALL);
+    const MEANINGS: &'static [Meaning] = &meanings::<{ gauge::ALL.len() }>(gauge::ALL);
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["unavailable_ms"],
@@ -337,6 +349,10 @@ impl Problem for Kv {
             | Indication::AnsweredWithin { .. }
             | Indication::Expired { .. } => Answer::Done,
         }
+    }
+
+    fn gauge(_: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::StaleReads::default()))
     }
 
     /// A read of each key that was written.

@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Class::{Liveness, Safety};
 use sim_core::checker::Property;
 use sim_core::checker_set::Chain;
+use sim_core::gauge::Metric;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::meaning::{About, Column};
+use sim_core::meaning::{About, Column, Described, Meaning, meanings, metrics};
 use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
 use sim_core::rng::ChaCha;
@@ -87,6 +88,9 @@ pub enum Indication {
 #[serde(deny_unknown_fields)]
 pub struct Load {}
 
+const MEASURED: &[Described] =
+    &[Described::USUAL_LATENCY, Described::WORST_FAILOVER, Described::LEADER_CHANGES];
+
 /// The problem of the replicated log.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Log;
@@ -100,8 +104,11 @@ impl Problem for Log {
         Column::OF_SERVICES[2],
         Column::OF_SERVICES[3],
         Column::violations("lost writes", DURABILITY),
-        Column::OF_SERVICES[4],
+        Column::OF_LEADERS[0],
+        Column::OF_LEADERS[1],
     ];
+    const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
+    const MEANINGS: &'static [Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
     const ABOUT: About = About {
         answers: "replicated logs and stores",
         metrics: &["unavailable_ms"],

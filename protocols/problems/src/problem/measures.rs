@@ -80,3 +80,11 @@ pub(super) const MESSAGES_PER_NODE: Described = amount(
     "messages per node",
     "messages sent over the network, divided by the number of nodes",
 );
+
+/// The staleness of stores.
+pub(super) const STALE_READS: Described = amount(
+    "stale_reads_ratio",
+    Better::Less,
+    "stale reads",
+    "share of the answered reads that were stale",
+);

@@ -222,7 +222,7 @@ impl Problem for Membership {
     const COLUMNS: &'static [Column] = &[
         Column::fixed("detection time", "detect_all_ms", "no crash").with_worst(),
         Column::fixed("false positives", "false_deaths_count", "none").as_mean(),
-        Column::MESSAGES_PER_NODE,
+        Column::fixed("messages/node", "node_msgs_per_s", "none"),
     ];
     const ABOUT: About = About { answers: "", metrics: &["detect_all_ms"], is_service: false };
     type Request = Request;

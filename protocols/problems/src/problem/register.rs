@@ -309,7 +309,7 @@ impl Problem for Register {
         Column::OF_SERVICES[2],
         Column::OF_SERVICES[3],
         Column::occasional("stale reads", "stale_reads_ratio"),
-        Column::violations("lost writes", NO_LOST_UPDATE),
+        Column::occasional("lost writes", "lost_writes_count").as_mean(),
     ];
     const ABOUT: About = About {
         answers: "replicated logs and stores",

@@ -13,6 +13,7 @@
 mod text;
 mod meaning;
 mod checkers;
+mod lag;
 mod gauge;
 mod order;
 mod version;
@@ -285,6 +286,7 @@ impl Problem for ReplicatedData {
     const SPAN: Span = Span::Outcome;
     const COLUMNS: &'static [Column] = &[
         Column::fixed("convergence time", "convergence_ms", "no update"),
+        Column::fixed("longest lag", "replica_lag_ms", "no update"),
         Column::fixed("bytes per update", "bytes_per_update", "no update"),
         Column::occasional("updates discarded", "updates_discarded_count"),
         Column::occasional("updates lost", "updates_lost_count").as_mean(),

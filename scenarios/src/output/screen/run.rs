@@ -1,6 +1,7 @@
 //! The first screen of one run.
 
 use sim_core::fault::Fault;
+use sim_core::meaning::Described;
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use super::Screen;
@@ -139,7 +140,13 @@ pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, St
     );
     screen.block(lines);
 
-    let own: Vec<&str> = about(point).iter().map(|metric| metric.name).collect();
+    let mut own: Vec<&str> = about(point).iter().map(|metric| metric.name).collect();
+    let worst = Described::WORST_FAILOVER.metric;
+    if outcome.gauge(&worst) != outcome.metrics.failover_ms
+        && point.simulation.columns().iter().any(|column| column.metric == worst.name)
+    {
+        own.push(worst.name);
+    }
     let is_told =
         |name: &str| own.contains(&name) || ["failover_ms", "msgs_per_op_ratio"].contains(&name);
     let figures = outcome.measures().filter(|(metric, _)| is_told(metric.name)).filter_map(

@@ -19,6 +19,14 @@ pub(super) struct Leadership {
     lost: Option<(Time, u64)>,
     /// How long it took until a later term had a leader.
     failover: Option<Duration>,
+    /// When the latest leader was lost, and its term, until a later term has one.
+    vacant: Option<(Time, u64)>,
+    /// The longest such vacancy that is over.
+    longest_vacancy: Option<Duration>,
+    /// The highest term that had a leader.
+    last_led: Option<u64>,
+    /// How often a later term got a leader after the start-up.
+    changes: u64,
     pub(super) elections: u64,
     pub(super) leaders: u64,
     pub(super) highest_term: u64,
@@ -46,13 +54,15 @@ impl Leadership {
     }
 
     /// Somebody leads, stands or follows in a term.
-    pub(super) fn reached(&mut self, term: u64) {
+    fn reached(&mut self, term: u64) {
         self.highest_term = self.highest_term.max(term);
     }
 
     /// The node leads a term.
-    pub(super) fn lead(&mut self, now: Time, node: NodeId, term: u64) {
+    pub(super) fn lead(&mut self, now: Time, node: NodeId, term: u64, has_started: bool) {
         self.leaders += 1;
+        self.changes += u64::from(has_started && self.last_led.is_some_and(|last| term > last));
+        self.last_led = self.last_led.max(Some(term));
         self.reached(term);
         if self.leading.len() <= node.index() {
             self.leading.resize(node.index() + 1, None);
@@ -65,6 +75,27 @@ impl Leadership {
             && term > old
         {
             self.failover.get_or_insert(now.since(lost));
+        }
+        if let Some((since, _)) = self.vacant.take_if(|(_, old)| term > *old) {
+            self.longest_vacancy = self.longest_vacancy.max(Some(now.since(since)));
+        }
+    }
+
+    /// The node stands or follows in a term. If it was the leader, that is a loss even without a fault.
+    pub(super) fn step_down(&mut self, now: Time, node: NodeId, term: u64) {
+        self.reached(term);
+        if self.leads(node) {
+            self.vacate(now, node);
+            self.follow(node);
+        }
+    }
+
+    /// A node that still claims a term which has a successor leaves no vacancy.
+    fn vacate(&mut self, now: Time, node: NodeId) {
+        if let Some(term) = self.leading[node.index()]
+            && Some(term) == self.last_led
+        {
+            self.vacant.get_or_insert((now, term));
         }
     }
 
@@ -87,6 +118,7 @@ impl Leadership {
     pub(super) fn lose(&mut self, now: Time, node: NodeId) {
         if let Some(Some(term)) = self.leading.get(node.index()).copied() {
             self.lost.get_or_insert((now, term));
+            self.vacate(now, node);
         }
     }
 
@@ -98,6 +130,7 @@ impl Leadership {
         {
             self.lost = None;
         }
+        self.vacant.take_if(|(_, term)| self.leading.contains(&Some(*term)));
     }
 
     /// Writes down how long somebody led, if anybody did up to now.
@@ -105,6 +138,22 @@ impl Leadership {
         if let Some(since) = self.led_since.take() {
             timeline.led(since, now);
         }
+    }
+
+    /// The longest time without a leader, over all losses of one.
+    pub(super) fn worst_failover(&self, end: Time) -> Measure {
+        match self.vacant.map(|(since, _)| end.since(since)) {
+            Some(open) if Some(open) > self.longest_vacancy => {
+                Measure::Censored(open.as_millis_f64())
+            }
+            _ => {
+                self.longest_vacancy.map_or(Measure::None, |it| Measure::Value(it.as_millis_f64()))
+            }
+        }
+    }
+
+    pub(super) fn changes(&self) -> Measure {
+        self.last_led.map_or(Measure::None, |_| Measure::Value(self.changes as f64))
     }
 
     /// How long there was no leader after the first was lost.

@@ -1,5 +1,7 @@
 //! Operation metrics: counts and latencies.
 
+use std::collections::VecDeque;
+
 use super::timeline::Timeline;
 use crate::kernel::clients::Measured;
 use crate::results::outcome::Measure;
@@ -7,6 +9,16 @@ use crate::values::time::{Duration, Time};
 
 /// The sample below which a 99th percentile is not given: 0.99ⁿ ≤ 5 % from here on.
 const P99_LEAST: usize = 299;
+
+/// The answer that settles an operation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reply {
+    /// It was done just now: the service makes progress.
+    New,
+    /// It had been done before, and a node repeats the result.
+    Repeated,
+    Refused,
+}
 
 /// What became of the operations of a run so far.
 #[derive(Clone)]
@@ -18,9 +30,16 @@ pub(super) struct Operations {
     pub(super) latencies: Vec<(Time, Duration)>,
     pub(super) first_answer: Option<Time>,
     last_answer: Option<Time>,
-    /// Since when something has waited without any answer.
+    /// The starts of the waiting operations that no later one has overtaken, in order. The wait of any other is its
+    /// own latency, as after a lost request, and does not show that the service is out.
+    probes: VecDeque<Time>,
+    /// Since when some of these have waited without any progress.
     gap_since: Option<Time>,
     gap_longest: Duration,
+    /// When the longest gap ended.
+    gap_ended: Time,
+    /// How many were answered before the first fault; `None` until it begins.
+    calm: Option<usize>,
     /// From when on a gap counts; `None` during the start-up.
     pub(super) start_up_ends: Option<Time>,
 }
@@ -34,8 +53,11 @@ impl Default for Operations {
             latencies: Vec::new(),
             first_answer: None,
             last_answer: None,
+            probes: VecDeque::new(),
             gap_since: None,
             gap_longest: Duration::ZERO,
+            gap_ended: Time::ZERO,
+            calm: None,
             start_up_ends: Some(Time::ZERO),
         }
     }
@@ -59,7 +81,8 @@ impl Operations {
             };
             waiting -= 1;
             match is_done {
-                Some(is_done) => all.settled(at, start, is_done, waiting),
+                Some(true) => all.settled(at, start, Reply::New, waiting),
+                Some(false) => all.settled(at, start, Reply::Refused, waiting),
                 None if waiting == 0 => all.left(at),
                 None => {}
             }
@@ -72,33 +95,66 @@ impl Operations {
         Some(now.since(self.gap_since?.max(self.start_up_ends.unwrap_or(Time::ZERO))))
     }
 
+    fn close_gap(&mut self, now: Time) {
+        if let Some(gap) = self.gap(now).filter(|gap| *gap > self.gap_longest) {
+            (self.gap_longest, self.gap_ended) = (gap, now);
+        }
+        self.gap_since = None;
+    }
+
     /// The last client that waited left.
     pub(super) fn left(&mut self, now: Time) {
-        self.gap_longest = self.gap_longest.max(self.gap(now).unwrap_or_default());
-        self.gap_since = None;
+        self.probes.clear();
+        self.close_gap(now);
+    }
+
+    pub(super) fn end_calm(&mut self) {
+        self.calm.get_or_insert(self.latencies.len());
     }
 
     pub(super) fn asked(&mut self, now: Time) {
         self.started += 1;
+        self.probes.push_back(now);
         self.gap_since.get_or_insert(now);
     }
 
     /// An operation that was meant to start at `started` is settled; `waiting` others are not.
-    pub(super) fn settled(&mut self, now: Time, started: Time, done: bool, waiting: u32) {
-        if !done {
+    pub(super) fn settled(&mut self, now: Time, started: Time, reply: Reply, waiting: u32) {
+        if reply == Reply::Refused {
             self.refused += 1;
             self.refused_waits = self.refused_waits + now.since(started);
-            if waiting == 0 {
-                self.gap_since = None;
-            }
-            return;
+        } else {
+            self.latencies.push((started, now.since(started)));
+            self.first_answer.get_or_insert(now);
+            self.last_answer = Some(now);
+            self.start_up_ends.get_or_insert(now);
         }
-        self.latencies.push((started, now.since(started)));
-        self.first_answer.get_or_insert(now);
-        self.last_answer = Some(now);
-        self.start_up_ends.get_or_insert(now);
-        self.gap_longest = self.gap_longest.max(self.gap(now).unwrap_or_default());
-        self.gap_since = (waiting > 0).then_some(now);
+        let own = self.probes.partition_point(|start| *start < started);
+        if self.probes.get(own) == Some(&started) {
+            self.probes.remove(own);
+        }
+        if waiting == 0 {
+            self.probes.clear();
+        } else if reply == Reply::New {
+            self.probes.drain(..own);
+        }
+        if reply == Reply::New || self.probes.is_empty() {
+            self.close_gap(now);
+            self.gap_since = (!self.probes.is_empty()).then_some(now);
+        }
+    }
+
+    /// A latency that no outage has raised, as a scale for the gaps. Under a lasting fault most operations may be
+    /// slow, so only the fastest one stands in for the time before the faults.
+    pub(super) fn usual_latency(&self) -> Measure {
+        let calm = &self.latencies[..self.calm.unwrap_or(self.latencies.len())];
+        let latency = if calm.is_empty() {
+            let later = self.latencies.iter().filter(|(started, _)| *started >= self.gap_ended);
+            later.map(|(_, latency)| *latency).min()
+        } else {
+            nth_shortest(calm, (calm.len() - 1) / 2)
+        };
+        latency.map_or(Measure::None, |latency| Measure::Value(latency.as_millis_f64()))
     }
 
     /// Draws up how long everybody waited, and enters it into the timeline. `open` are the starts
@@ -169,7 +225,7 @@ impl Operations {
         }
     }
 
-    /// The longest time without an answer while something waited.
+    /// The longest time without progress while something waited.
     pub(super) fn longest_gap(&self, waits: &Waits<'_>, end: Time) -> Measure {
         let open = self.gap(end).unwrap_or_default();
         match (self.started > 0, open > self.gap_longest && waits.pending > 0) {

@@ -245,6 +245,7 @@ impl World<'_> {
                 match answer {
                     Answer::Done | Answer::Refused => {
                         self.clients.remember(op.client, from);
+                        self.ledger.repeats.arrived(to, self.cause);
                         self.settle(op, answer == Answer::Done && !corrupt);
                     }
                     Answer::Elsewhere(Some(leader)) if self.clients.wanders() => {

@@ -7,6 +7,7 @@ use super::World;
 use crate::checking::checker::{Class, End};
 use crate::checking::gauge::CurvePoint;
 use crate::checking::gauge::Totals;
+use crate::checking::meaning::Described;
 use crate::environment::setup::Gst;
 use crate::interface::problem::Span;
 use crate::kernel::clients::Served;
@@ -146,7 +147,12 @@ impl World<'_> {
             }
         }
         let reading = self.protocol.application().measure(self.ledger.traffic(), &end);
-        let own = self.facts.metrics.iter().zip(reading.measures);
+        // The kernel's own come last in a problem's list, and get their values when the run concludes.
+        let mut measures = reading.measures.into_iter();
+        let own = self.facts.metrics.iter().map_while(move |metric| {
+            let open = Described::is_of_kernel(metric).then_some(Measure::None);
+            Some((metric, measures.next().or(open)?))
+        });
         let (books, served) = self.books(&end);
         // Clients go to the regions in one order, and metrics name them in another.
         let in_turn = self.setup.regions_in_turn();

@@ -3,6 +3,7 @@
 use super::{Attempt, Occurrence, World, instance_of};
 use crate::interface::erased::{Input, Seen, Subject};
 use crate::interface::problem::Span;
+use crate::kernel::ledger::Reply;
 use crate::kernel::nemesis::DrawId;
 use crate::results::trace::StepKind;
 use crate::values::id::{ClientId, InstanceId, NodeId, OpId};
@@ -140,7 +141,14 @@ impl World<'_> {
         self.service.answered(settled.started, self.now);
         let waiting = self.clients.waiting();
         let start = self.clients.measured_start(op.sequence as usize, settled.started);
-        self.ledger.settled(self.now, start, settled.done, waiting);
+        let reply = if !settled.done {
+            Reply::Refused
+        } else if self.ledger.repeats.includes(self.common.cluster.node_of(op.client), self.event) {
+            Reply::Repeated
+        } else {
+            Reply::New
+        };
+        self.ledger.settled(self.now, start, reply, waiting);
         if let Some(next) = self.clients.next_closed(self.now) {
             self.later(next, Occurrence::Due { client: op.client });
         }

@@ -4,13 +4,14 @@ use super::looking::Measures;
 use super::recording::Recording;
 use super::{Ended, Requests, World};
 use crate::checking::checker::{Class, End};
+use crate::checking::meaning::Described;
 use crate::environment::setup::Gst;
 use crate::interface::erased::{Closing, Shown};
 use crate::interface::quorum_group::Shortfall;
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
 use crate::results::outcome::{
-    FaultEvent, Judgement, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
+    FaultEvent, Judgement, Measure, Metric, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
 };
 use crate::results::trace::StepKind;
 use crate::values::digest::Digest;
@@ -20,6 +21,9 @@ use crate::values::time::{Duration, Time};
 
 /// The name under which problems promise that requests are answered.
 const TERMINATION: &str = "termination";
+
+/// The name under which problems promise that acknowledged writes are kept.
+const NO_LOST_UPDATE: &str = "no_lost_update";
 
 /// How many of the longest timers anything good may take after GST, if the scenario does not say.
 const PATIENCE: u64 = 20;
@@ -224,6 +228,12 @@ impl World<'_> {
         let Measures { mut books, mut gauges, curves } = measured;
         // An answer after the measured time still belongs to its request.
         let latencies = self.ledger.latencies_of(ending_books.as_mut().unwrap_or(&mut books));
+        let optional = ending_books.as_ref().unwrap_or(&books).optional;
+        for (own, value) in optional.into_iter().chain([lost_writes(&shown)]) {
+            if let Some((_, measure)) = gauges.iter_mut().find(|(metric, _)| **metric == own) {
+                *measure = value;
+            }
+        }
         let Books { mut metrics, timeline, marks, has_leader, .. } = books;
         let (timeline, marks, has_leader) = match ending_books {
             Some(ended) => {
@@ -346,6 +356,13 @@ impl World<'_> {
         };
         (Verdict::Inconclusive, reason.to_owned())
     }
+}
+
+/// Only the checker can count them: a write is known to be lost once the store is at rest, after the measured time.
+fn lost_writes(shown: &[Shown]) -> (Metric, Measure) {
+    let checked = shown.iter().find(|it| it.property == NO_LOST_UPDATE && it.kept.is_some());
+    let count = checked.map_or(Measure::None, |it| Measure::Value(it.counts.missing as f64));
+    (Described::LOST_WRITES.metric, count)
 }
 
 fn property_of(shown: &Shown) -> PropertyOutcome {

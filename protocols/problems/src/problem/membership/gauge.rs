@@ -81,6 +81,12 @@ const ALL: &[Described] = &[
         "time during which the views of any two members differed",
     ),
     MESSAGES_PER_NODE,
+    amount(
+        "node_msgs_per_s",
+        Less,
+        "message rate of a node",
+        "messages sent over the network, per node and second of the run",
+    ),
 ];
 
 /// The metrics.
@@ -202,6 +208,8 @@ impl Gauge<Request, Indication> for Views {
         let detected = self.detection.as_ref().map(|detection| detection.times(end.at));
         let [first, all] = detected.unwrap_or([Measure::None; 2]);
         let divergence = self.divergence.close(end.at);
+        let seconds = end.at.as_millis_f64() / 1e3;
+        let rate = if seconds > 0.0 { self.messages_per_node.map(|it| it / seconds) } else { None };
         let measures = vec![
             first,
             divided(first, period),
@@ -214,6 +222,7 @@ impl Gauge<Request, Indication> for Views {
             Measure::Value(divergence.area_ms),
             Measure::Value(divergence.diverged_ms),
             measure(self.messages_per_node),
+            measure(rate),
         ];
         Reading { measures, points: divergence.points }
     }

@@ -424,11 +424,11 @@ impl NoLostUpdate {
         kept
     }
 
-    /// A write that was acknowledged and that nothing which is kept anywhere stands for.
-    fn gone(&self, key: u32, owing: &NodeSet) -> Option<OpId> {
+    /// The writes that were acknowledged and that nothing which is kept anywhere stands for.
+    fn gone(&self, key: u32, owing: &NodeSet) -> Vec<OpId> {
         let covered = self.covered(&self.kept(key, owing));
-        let acknowledged = self.acknowledged.get(&key)?;
-        acknowledged.iter().copied().find(|op| !covered.contains(&Value(*op)))
+        let acknowledged = self.acknowledged.get(&key).into_iter().flatten();
+        acknowledged.copied().filter(|op| !covered.contains(&Value(*op))).collect()
     }
 
     /// A write that was acknowledged and that nothing which this node keeps stands for. What a node
@@ -487,22 +487,25 @@ impl Checker<Request, Indication> for NoLostUpdate {
         let owing = obligations.owing().clone();
         for (key, since, _) in self.copies.keys(&owing) {
             let acknowledged = self.acknowledged.get(&key).map_or(0, Vec::len);
-            let Some(lost) = self.gone(key, &owing) else {
+            let gone = self.gone(key, &owing);
+            if gone.is_empty() {
                 obligations.fulfilled(acknowledged as u64);
                 continue;
-            };
+            }
             // What is on the disk of a node that stays down is out of reach: neither lost nor shown to be kept.
             let all = self.copies.cluster.nodes().collect();
-            if obligations.are_disks_intact() && self.gone(key, &all).is_none() {
+            if obligations.are_disks_intact() && self.gone(key, &all).is_empty() {
                 continue;
             }
-            obligations.missing(since, || {
-                format!(
-                    "{lost} wrote k{key} and was acknowledged, but at the end {} is kept, and no write \
-                     that could have seen {lost} replaced it",
-                    Shown(&self.kept(key, &owing))
-                )
-            });
+            for lost in gone {
+                obligations.missing(since, || {
+                    format!(
+                        "{lost} wrote k{key} and was acknowledged, but at the end {} is kept, and no write \
+                         that could have seen {lost} replaced it",
+                        Shown(&self.kept(key, &owing))
+                    )
+                });
+            }
         }
         true
     }

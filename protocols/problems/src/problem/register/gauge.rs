@@ -10,13 +10,13 @@ use sim_core::rng::{Stream, Streams};
 use sim_core::session::{self, Conflict, Guarantee, Recorder};
 use sim_core::time::Time;
 
-use super::super::measures::amount as metric;
+use super::super::measures::{STALE_READS, amount as metric};
 use super::super::operation::PerOp;
 use super::checkers::{Done, Follower};
 use super::{Indication, Level, Request, Upkeep, Value};
 use crate::algorithms::staleness::{Model, Prediction};
 
-/// Metrics, and at the end those of each consistency level.
+/// Metrics, then those of each consistency level, then those that the kernel measures.
 macro_rules! metrics {
     ([$($metric:expr),* $(,)?], $($name:literal is $level:literal),*) => {
         &[$($metric,)* $(
@@ -38,7 +38,7 @@ macro_rules! metrics {
                 concat!("write latency at level ", $level),
                 concat!("median time from the first request of a write at level ", $level, " to its answer"),
             ),
-        )*]
+        )* Described::USUAL_LATENCY, Described::LOST_WRITES]
     };
 }
 
@@ -49,7 +49,7 @@ const UPKEEP: Better = Better::Neither("it costs traffic, and later reads are fr
 const ALL: &[Described] = metrics!(
     [
         metric("stale_reads_count", Less, "stale reads", "reads of a value that had been overwritten before they began"),
-        metric("stale_reads_ratio", Less, "stale reads", "share of the answered reads that were stale"),
+        STALE_READS,
         metric("staleness_p50_count", Less, "newer writes that a stale read missed", "median number of newer writes that a stale read missed"),
         metric("staleness_p99_count", Less, "99th percentile of the newer writes that a stale read missed", "99th percentile of the newer writes that a stale read missed"),
         metric(

@@ -22,6 +22,7 @@ use sim_core::time::Time;
 
 use super::super::measures::{Crashes, LOAD, amount, point, time};
 use super::checkers::{Entry, update, view};
+use super::lag::Lag;
 use super::{Action, Dot, Indication, Request, Value, VersionVector};
 
 /// The measurements, in the order of [`Replicas::conclude`].
@@ -63,6 +64,12 @@ const ALL: &[Described] = &[
         Less,
         "discarded updates",
         "writes of a last-write-wins register that lost to a write whose replica had not seen them",
+    ),
+    time(
+        "replica_lag_ms",
+        Less,
+        "longest lag of a replica",
+        "longest time from an update until a replica first showed it, without replicas that crashed permanently",
     ),
 ];
 
@@ -121,6 +128,7 @@ pub(super) struct Replicas {
     writes: Vec<(u64, Dot, VersionVector)>,
     /// Whether the latest write wins; `None` under editions that do not count the others.
     latest_wins: Option<bool>,
+    lag: Lag,
 }
 
 impl Replicas {
@@ -128,6 +136,7 @@ impl Replicas {
         Self {
             crashes: Crashes::new(edition),
             writes: Vec::new(),
+            lag: Lag::new(cluster),
             latest_wins: (edition >= Edition::V4).then_some(false),
             pasts: vec![(VersionVector::EMPTY, Time::ZERO); cluster.n as usize],
             states: cluster.nodes().map(|node| (node, State::default())).collect(),
@@ -165,6 +174,7 @@ impl Replicas {
     fn made(&mut self, dot: Dot, at: Time) {
         if !self.made.has(dot) {
             self.made.advance(dot);
+            self.lag.made(dot, at);
             self.last_update = Some(at);
         }
     }
@@ -194,6 +204,7 @@ impl Replicas {
     fn show(&mut self, node: NodeId, state: State, at: Time) {
         let is_changed = self.states.get(&node).is_some_and(|before| before.digest != state.digest);
         if let Some((had, since)) = self.pasts.get_mut(node.index()).filter(|_| is_changed) {
+            self.lag.show(node, [had, &state.seen], at);
             had.join(&state.seen);
             *since = at;
         }
@@ -296,6 +307,8 @@ impl Gauge<Request, Indication> for Replicas {
         let left = (!gone.is_empty()).then(|| self.without(&gone));
         let lost = left.map(|(_, lost)| lost);
         let discarded = (self.latest_wins == Some(true)).then(|| self.discarded());
+        let staying = self.states.keys().filter(|node| !gone.contains(**node));
+        let staying: Vec<_> = staying.map(|node| (*node, &self.pasts[node.index()].0)).collect();
         let measures = vec![
             match left {
                 Some((_, lost)) if lost == updates => Measure::None,
@@ -308,6 +321,7 @@ impl Gauge<Request, Indication> for Replicas {
             per(self.traffic.redundant, self.traffic.bytes),
             lost.map_or(Measure::None, |lost| Measure::Value(lost as f64)),
             discarded.map_or(Measure::None, |count| Measure::Value(count as f64)),
+            self.lag.longest(&staying, end.at),
         ];
         Reading { measures, points: self.points(end.at) }
     }
