@@ -21,6 +21,7 @@ mod fuzz;
 mod histories;
 mod hostile;
 mod judged;
+mod laws;
 mod loading;
 #[cfg(target_os = "linux")]
 mod long_runs;
