@@ -125,7 +125,12 @@ pub(crate) fn write_out(
     }
     let is_changed = !(meant.is_empty() && flagged.is_empty());
     let scenario = if is_changed { references.first().and_then(|it| unchanged(it)) } else { None };
+    let kinds = meant.iter().find_map(|word| match word {
+        Word::Setting { path, value } if path == "protocol.kind" => Some(value.clone()),
+        _ => None,
+    });
     for word in &mut meant {
+        word.fill_in(|| all_have_leaders(&references, kinds.as_deref()));
         word.find_section(scenario.as_ref().and_then(|scenario| scenario.points.first()))?;
     }
     let is_strategy = |word: &Word| matches!(word, Word::Setting { path, .. } if path == STRATEGY);
@@ -238,6 +243,32 @@ fn unchanged(reference: &str) -> Option<Scenario> {
         return None;
     }
     scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?.0.pop()
+}
+
+/// Whether all protocols have a leader: those of the scenarios, or the `kinds` that replace them. A comparison has
+/// the same faults on each side.
+fn all_have_leaders(references: &[String], kinds: Option<&str>) -> bool {
+    let mut names: Vec<&str> = kinds.into_iter().flat_map(|kinds| kinds.split(',')).collect();
+    if names.is_empty() {
+        for scenario in references.iter().filter_map(|it| unchanged(it)) {
+            names.extend(scenario.points.iter().map(|point| point.entry.name));
+        }
+    }
+    names.sort_unstable();
+    names.dedup();
+    names.into_iter().all(has_leader)
+}
+
+/// Whether a protocol has a leader at the default time of a fault. Protocols announce leaders only as they run, so
+/// this takes one run with default settings. What cannot run so, such as a program, is taken to have one.
+fn has_leader(name: &str) -> bool {
+    if name == crate::program::PROGRAM {
+        return true;
+    }
+    let scenario = unchanged(&format!("{PROTOCOL}{name}"));
+    let Some(point) = scenario.as_ref().and_then(|it| it.points.first()) else { return true };
+    // Where clients ask once, faults begin before anybody is elected.
+    point.simulation.workload().requests.is_none() && point.simulation.run(0).has_leader
 }
 
 /// The settings under which agents disagree, if all scenarios are decisions that say nothing of opinions. Among

@@ -3,7 +3,9 @@
 //! They are written into the document of a point, so that everything after this reads them like any other.
 
 pub(crate) mod sizes;
+mod rounds;
 mod timing;
+mod churn;
 
 use protocols::problem::decision::Answers;
 use serde_json::{Value as Json, json};
@@ -96,6 +98,7 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     derivation.thinking();
     wrong.extend(derivation.distances().err());
     derivation.machines();
+    derivation.churn_first();
     derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
@@ -118,6 +121,11 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
             let _ = splice(root, "fault", faults.key, faults.settings);
         }
     }
+}
+
+/// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
+fn times(time: Duration, factor: u64) -> Duration {
+    Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
 }
 
 /// The usual number of nodes of a protocol with default settings.
@@ -360,7 +368,12 @@ impl Derivation<'_> {
                 words += &format!(", as {what} takes up to {}", spoken(slowest.as_millis_f64()));
             }
             // Without faults no timeout ends.
-            let words = if time.is_timeout && self.has("fault") { words } else { String::new() };
+            let mut words =
+                if time.is_timeout && self.has("fault") { words } else { String::new() };
+            // Detection and dissemination take a number of periods.
+            if time.has_grown && time.key == "period" && words.is_empty() {
+                words = format!("period {}", spoken_range(time.range));
+            }
             let path = format!("protocol.{}", time.key);
             match time.has_grown {
                 true => {

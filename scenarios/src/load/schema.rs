@@ -242,6 +242,10 @@ fn with_pace(load: Schema, generator: &mut SchemaGenerator) -> Json {
     let (mut schema, own) = keys(load);
     let (_, mut properties) = keys(Workload::json_schema(generator));
     properties.extend(own);
+    if let Some(rate) = properties.get_mut("rate") {
+        *rate =
+            json!({ "description": rate["description"], "anyOf": [rate, { "enum": ["none"] }] });
+    }
     if let Some(operations) = properties.get_mut("operations") {
         let description = operations["description"].clone();
         let session = json!({

@@ -1,7 +1,26 @@
 //! The keys that a fault has when it is a word on the command line.
 
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 use sim_core::fault::FaultKind as Kind;
+
+/// Whether a default value needs a leader.
+pub(super) fn names_leader(value: &Json) -> bool {
+    value == "leader"
+}
+
+/// Replaces the leader in default keys: delay and loss affect all links, and any other fault a random node.
+pub(super) fn without_leader(kind: Kind, keys: &mut Map<String, Json>) {
+    if matches!(kind, Kind::Delay | Kind::Loss) {
+        keys.retain(|_, value| !names_leader(value));
+    }
+    for value in keys.values_mut() {
+        if names_leader(value) {
+            *value = json!("random");
+        } else if value == "followers" {
+            *value = json!("all");
+        }
+    }
+}
 
 /// The default keys of a kind. Crashes and partitions have no end: one that nobody asked for would turn a
 /// failure into a pass.

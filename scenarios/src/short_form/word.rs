@@ -9,7 +9,7 @@ use sim_core::fault::{FaultKind, KindInfo, Profile};
 use sim_core::simulation::Entry;
 use sim_core::workload::Pace;
 
-use super::fault_defaults::defaults;
+use super::fault_defaults::{defaults, names_leader, without_leader};
 use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
 use crate::form::{LIE, kind, main_key};
@@ -142,15 +142,26 @@ fn section_of(key: &str, entry: &Entry) -> Option<&'static str> {
 }
 
 impl Word {
-    /// A fault with its default keys, and with this value for its main key.
+    /// A fault with this value for its main key.
     fn fault(name: &str, info: &KindInfo, value: Option<&str>) -> Self {
-        let mut keys = defaults(info.kind).as_object().cloned().unwrap_or_default();
-        keys.insert("kind".to_owned(), json!(name));
+        let keys = Map::from_iter([("kind".to_owned(), json!(name))]);
         let mut fault = Self::Fault { keys, varied: Vec::new() };
         if let Some(value) = value {
             fault.set(main_key(info).unwrap_or("at"), value);
         }
         fault
+    }
+
+    /// Gives a fault its default keys. `has_leader` is called only if one of these would name the leader.
+    pub(super) fn fill_in(&mut self, has_leader: impl FnOnce() -> bool) {
+        let Self::Fault { keys, .. } = self else { return };
+        let Some(info) = keys.get("kind").and_then(Json::as_str).and_then(kind) else { return };
+        let mut open = defaults(info.kind).as_object().cloned().unwrap_or_default();
+        open.retain(|key, _| !keys.contains_key(key));
+        if open.values().any(names_leader) && !has_leader() {
+            without_leader(info.kind, &mut open);
+        }
+        keys.extend(open);
     }
 
     /// Makes a setting of a plain key, if the protocol of the scenario has it, or else its workload.

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::notation::decimal;
 use crate::values::order::Order as _;
+use crate::values::settings::{Settings, SettingsError, Value};
 use crate::values::time::{Duration, DurationRange};
 
 /// A rate per second, from 0.001/s to 10⁹/s, written as `200/s`.
@@ -228,7 +229,8 @@ macro_rules! pace {
 pace! {
     /// Number of clients, from 1 to a million.
     clients: u32,
-    /// Request rate of all clients together (open loop); default: closed loop.
+    /// Request rate of all clients together (open loop), or "none" (closed loop); default: "none" if `think` is
+    /// set, or else the problem's.
     rate: Option<Rate>,
     /// Distribution of request arrivals in an open loop.
     arrivals: Arrivals,
@@ -264,6 +266,19 @@ pace! {
 }
 
 impl Pace {
+    /// Reads the general keys. `rate = "none"`, or `think` without a rate, lifts the problem's default rate.
+    pub(crate) fn read(keys: &Settings) -> Result<Self, SettingsError> {
+        let is_closed = match keys.get("rate") {
+            Some(rate) => matches!(&rate.value, Value::Text(text) if text == "none"),
+            None => keys.get("think").is_some(),
+        };
+        if !is_closed {
+            return keys.read();
+        }
+        let (_, others) = keys.split(&["rate"]);
+        Ok(Self { rate: Some(None), ..others.read()? })
+    }
+
     /// Returns the workload of a scenario. Clients are on the network where they ask several nodes, or
     /// are nodes of their own; the user of one node is there. Each of so many regions has as many clients as
     /// the others.

@@ -624,7 +624,7 @@ fn read_workload(
     read_load: &mut dyn FnMut(&Settings) -> Result<(), SettingsError>,
 ) -> Result<(), SettingsError> {
     let (pace, load) = settings.split(Pace::KEYS);
-    let pace = pace.read::<Pace>().map_err(|error| error.under("workload"))?;
+    let pace = Pace::read(&pace).map_err(|error| error.under("workload"))?;
     let regions = match setup.has(Correction::EvenClients) {
         true => setup.regions_in_turn().len() as u32,
         false => 1,

@@ -13,7 +13,8 @@ use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::Workload;
 
-use super::{Derivation, spoken, spoken_range};
+use super::rounds::Rounds;
+use super::{Derivation, spoken, spoken_range, times};
 use crate::document::{items, text_of};
 use crate::pace;
 use crate::program::PROGRAM;
@@ -64,13 +65,11 @@ const EVENTS: u64 = 20;
 /// The limit on events grows up to this cluster size. In larger clusters it also bounds the memory of a run.
 const MOST_SCALED_NODES: u64 = 100;
 
+/// The limit on events allows each client of a closed loop a request in each such time at most.
+const SHORTEST_CYCLE: Duration = Duration::from_millis(1);
+
 /// A run may take the default number of events in each such time.
 const USUAL_LENGTH: Duration = Duration::from_secs(60);
-
-/// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
-fn times(time: Duration, factor: u64) -> Duration {
-    Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
-}
 
 fn rounded_up(time: Duration, step: Duration) -> Duration {
     times(step, time.as_nanos().div_ceil(step.as_nanos()))
@@ -115,18 +114,43 @@ impl Derivation<'_> {
         let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
 
         let written: Option<Duration> = self.read("horizon");
+        let rounds = Rounds::of(trial.as_ref());
         let moment = match &work {
             Some(work) => during(work, workload.start),
-            None => self.moment(workload, timeout, written),
+            None => self.moment(workload, &rounds, timeout, written),
         };
         self.moments(moment);
+
+        // A client may have to ask every node once.
+        let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
+        // Its agents take over as facilitator in turn, each one period after the one before.
+        let is_current = crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4);
+        let round = if self.entry.name == "consensus-builder" && is_current {
+            round.max(times(period, 2 * nodes))
+        } else {
+            round
+        };
+        let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
+        // A request may have to wait for the work of others.
+        let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
+        let wait = wait.max(times(work, 4)).max(self.longest_task(&rounds));
+        let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
+        let quiet = wait + Duration::from_nanos(wait.as_nanos() / 10);
+
         if self.has("horizon") {
-            if let Some(horizon) = written {
-                self.event_limit(workload, nodes, (workload.until.unwrap_or(horizon), horizon), 0);
+            let mut timing = Timing { timeout, ..least };
+            let Some(horizon) = written else { return Some(timing) };
+            let mut until = workload.until.unwrap_or(horizon);
+            if self.has_default_end(workload) {
+                let busy = self.end_of_faults(nodes, moment.max).max(workload.start);
+                until = self.extend_load(until, busy, horizon, quiet);
+                timing.wait = wait;
             }
-            return Some(Timing { timeout, ..least });
+            self.event_limit(workload, nodes, (until, horizon), 0);
+            return Some(timing);
         }
 
+        self.end_repetitions();
         let faults_end = self.end_of_faults(nodes, moment.max);
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
@@ -146,26 +170,13 @@ impl Derivation<'_> {
         let until = fixed.unwrap_or(faults_end.max(ready) + after).max(faults_end).max(least.until);
         let until = rounded_up(until, SECOND);
         // Membership is measured over the whole run, so figures per request need requests throughout.
-        if fixed.is_none() && self.entry.problem != Membership::NAME {
+        if fixed.is_none() && self.entry.problem != Membership::NAME
+            || self.has_default_end(workload)
+        {
             self.assume("workload.until", json!(until), "", "from the end of the faults");
         }
-        // A client may have to ask every node once.
-        let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
-        // Its agents take over as facilitator in turn, each one period after the one before.
-        let is_current = crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4);
-        let round = if self.entry.name == "consensus-builder" && is_current {
-            round.max(times(period, 2 * nodes))
-        } else {
-            round
-        };
-        let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
-        // A request may have to wait for the work of others.
-        let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
-        let wait = wait.max(times(work, 4));
-        let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         self.assume("patience", json!(wait), "", "from the longest timeout");
-        let due = until + work + wait;
-        let horizon = rounded_up(due + Duration::from_nanos(wait.as_nanos() / 10), SECOND);
+        let horizon = rounded_up(until + work + quiet, SECOND);
         self.assume(
             "horizon",
             json!(horizon),
@@ -177,6 +188,40 @@ impl Derivation<'_> {
         let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
         self.event_limit(workload, nodes, (until, horizon), released);
         Some(Timing { timeout, until, wait })
+    }
+
+    /// How long the rounds of a protocol may take, or the spreading of news.
+    fn longest_task(&self, rounds: &Rounds) -> Duration {
+        let [trip, sync] = self.exchange();
+        let all_rounds = rounds.all_rounds(trip.saturating_add(sync));
+        // Its nodes pass nothing on: each hears from all others.
+        if self.entry.name == "heartbeat" {
+            return all_rounds;
+        }
+        all_rounds.max(rounds.spreading())
+    }
+
+    /// Whether the problem ends the load at a time of its own, so that replicas can converge.
+    fn has_default_end(&self, workload: &Workload) -> bool {
+        workload.until.is_some() && !self.has("workload.until") && !self.has("workload.operations")
+    }
+
+    /// Lets such a load last until `quiet` before the horizon, and for half of the time after `busy` at least.
+    fn extend_load(
+        &mut self,
+        default: Duration,
+        busy: Duration,
+        horizon: Duration,
+        quiet: Duration,
+    ) -> Duration {
+        let half = Duration::from_nanos(horizon.saturating_sub(busy).as_nanos() / 2);
+        let until = rounded_up(horizon.saturating_sub(quiet.min(half)), Duration::from_millis(100));
+        if until <= default {
+            return default;
+        }
+        let words = format!("requests until {}", spoken(until.as_millis_f64()));
+        self.assume("workload.until", json!(until), &words, "from the duration");
+        until
     }
 
     /// Sets a limit on events that stops a runaway protocol, but no long run. `released` is that of the third edition.
@@ -201,15 +246,28 @@ impl Derivation<'_> {
             let of_timers = usual.saturating_mul(horizon.as_nanos() / USUAL_LENGTH.as_nanos());
             events = events.max(of_requests.saturating_add(of_timers).min(i64::MAX as u64));
         }
+        if workload.rate.is_none() && workload.requests.is_none() {
+            // A closed loop is as fast as its answers, which seldom take less than a quarter of the slowest.
+            let [trip, sync] = self.exchange();
+            let cycle = workload.think.as_nanos() + trip.saturating_add(sync).as_nanos() / 4;
+            let each = until.min(horizon).as_nanos() / cycle.max(SHORTEST_CYCLE.as_nanos());
+            let per_round = u64::from(workload.clients) * EVENTS * nodes.min(MOST_SCALED_NODES);
+            events = events.max(each.saturating_mul(per_round).min(i64::MAX as u64));
+        }
         if events > usual {
             self.assume("limits.events", json!(events), "", "from the load and the duration");
         }
     }
 
-    /// The duration of the work that a request causes after its answer, if the protocol has a setting for it.
+    /// The duration of the work that a request causes after its answer, if the protocol has a setting for it. A lock
+    /// is held without an end.
     fn work(&self, nodes: u32) -> Option<Latency> {
         let key = pace::work_key(self.entry)?;
-        let mut config = serde_json::to_value(self.trial(nodes)?.config()).ok()?;
+        let trial = self.trial(nodes)?;
+        if Rounds::of(trial.as_ref()).lock_cycle().is_some() {
+            return None;
+        }
+        let mut config = serde_json::to_value(trial.config()).ok()?;
         serde_json::from_value(config[key].take()).ok()
     }
 
@@ -244,6 +302,8 @@ impl Derivation<'_> {
             .filter(|key| *key != "work_limit")
             .filter_map(time)
             .filter(|time| *time <= longest);
+        // A node waits for the end of its `timeout`, however long.
+        let periods = periods.chain(time(&"timeout".to_owned()));
         (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
     }
 
@@ -259,30 +319,41 @@ impl Derivation<'_> {
         self.read("workload.timeout").unwrap_or(needed)
     }
 
-    /// When a fault strikes: within some heartbeats after the service has settled, or, where everybody asks once,
-    /// while the first messages are on their way.
+    /// When a fault strikes: in any phase of a period after the service has settled and before the load ends, or,
+    /// where everybody asks once, while the first messages are on their way.
     fn moment(
         &self,
         workload: &Workload,
+        rounds: &Rounds,
         timeout: Duration,
         horizon: Option<Duration>,
     ) -> DurationRange {
         if workload.rate.is_none() && workload.requests.is_some() {
             let span = rounded_up(self.exchange()[0], Duration::from_millis(2));
-            return DurationRange {
-                min: workload.start,
-                max: workload.start + Duration::from_nanos(span.as_nanos() / 2),
-            };
+            let min = workload.start + workload.ready_after.map_or(Duration::ZERO, |it| it.min);
+            return DurationRange { min, max: min + Duration::from_nanos(span.as_nanos() / 2) };
         }
-        let settled = rounded_up(workload.start + times(timeout.max(SECOND), 2), SECOND);
-        let end = horizon.into_iter().chain(self.read("workload.until")).min();
+        let period = rounds.period();
+        let settled =
+            rounded_up(workload.start + times(timeout.max(period).max(SECOND), 2), SECOND);
+        let counted = workload.rate.zip(workload.requests).map(|(rate, count)| {
+            workload.start + times(rate.interval(1), count.saturating_sub(1).into())
+        });
+        let given = workload.operations.iter().map(|it| it.at).max();
+        let end =
+            [horizon, self.read("workload.until"), counted, given].into_iter().flatten().min();
         let early = end.map(|end| {
             workload.start
                 + Duration::from_millis(end.saturating_sub(workload.start).as_nanos() / 3_000_000)
         });
         let min = early.map_or(settled, |early| early.min(settled));
-        let span = timeout.max(Duration::from_millis(500)).min(min);
-        DurationRange { min, max: min + Duration::from_nanos(span.as_nanos() / 2) }
+        let half = |time: Duration| Duration::from_nanos(time.as_nanos() / 2);
+        // The clients of a closed loop begin together, and stay nearly in step.
+        let think = if workload.rate.is_none() { workload.think } else { Duration::ZERO };
+        let usual = half(timeout.max(Duration::from_millis(500)).min(min)).max(period).max(think);
+        let span = rounds.lock_cycle().unwrap_or(usual);
+        let span = end.map_or(span, |end| span.min(half(end.saturating_sub(min))));
+        DurationRange { min, max: min + span }
     }
 
     pub(super) fn faults(&self) -> Vec<Settings> {
@@ -314,9 +385,8 @@ impl Derivation<'_> {
         }
     }
 
-    /// When the last fault has struck and, if it has an end, ended. An event is expected by the time `usual`.
-    fn end_of_faults(&mut self, nodes: u64, usual: Duration) -> Duration {
-        let mut specs: Vec<FaultSpec> = Vec::new();
+    /// Gives an end to the faults that come again.
+    fn end_repetitions(&mut self) {
         for (place, fault) in self.faults().iter().enumerate() {
             let path = format!("fault[{place}]");
             if ["profile", "every", "rate"].iter().any(|key| fault.get(key).is_some()) {
@@ -330,6 +400,14 @@ impl Derivation<'_> {
                     super::USUAL,
                 );
             }
+        }
+    }
+
+    /// When the last fault has struck and, if it has an end, ended. An event is expected by the time `usual`.
+    fn end_of_faults(&self, nodes: u64, usual: Duration) -> Duration {
+        let mut specs: Vec<FaultSpec> = Vec::new();
+        for place in 0..self.faults().len() {
+            let path = format!("fault[{place}]");
             specs.extend(self.read::<FaultSpec>(&path));
             specs.extend(
                 self.read::<ProfileSpec>(&path).into_iter().flat_map(|it| it.faults(REPEATS)),

@@ -41,12 +41,28 @@ fn the_load_follows_the_duration() {
 }
 
 #[test]
+fn the_load_lasts_for_a_number_of_requests() {
+    check(1, |case| {
+        if !case.has_steady_load() {
+            return Ok(());
+        }
+        let text = case.text(&format!("{}workload.requests = 30", rate(case.gap().max(500))));
+        let made = value(load(&text).simulation.run(case.seed).metrics.ops_count);
+        if made >= 30.0 { Ok(()) } else { Err(format!("{made} requests\n{text}")) }
+    });
+}
+
+#[test]
 fn a_default_time_meets_a_steady_load() {
     check(2, |case| {
         if !case.has_steady_load() {
             return Ok(());
         }
-        let limit = if case.seed % 2 == 0 { "workload.requests = 12\n" } else { "" };
+        let limit = if case.seed % 2 == 0 {
+            "workload = { requests = 12, arrivals = \"even\" }\n"
+        } else {
+            ""
+        };
         let fault = "fault = [{ kind = \"pause\", target = \"last\", for = \"1ms\" }]";
         let text = case.text(&format!("{}{limit}{fault}", case.light_load()));
         let outcome = load(&text).simulation.run(case.seed);
@@ -74,7 +90,9 @@ fn a_default_time_meets_a_single_request() {
         let fault = "fault = [{ kind = \"pause\", target = \"last\", for = \"1ms\" }]";
         let text = case.text(&format!("{ready}{fault}"));
         let at = load(&text).simulation.run(case.seed).strikes[0].at;
-        if first <= at + Duration::from_millis(1) && at <= plain.ended {
+        // A bargain may reach its deadline while the first messages are still on their way.
+        let end = plain.ended.max(first + Duration::from_millis(case.delay + 1));
+        if first <= at + Duration::from_millis(1) && at <= end {
             return Ok(());
         }
         Err(format!("a fault at {at:?}, work from {first:?} to {:?}\n{text}", plain.ended))

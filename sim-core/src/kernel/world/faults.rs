@@ -395,7 +395,13 @@ impl World<'_> {
             let label = record.label.clone();
             self.step(StepKind::Fault, None, || format!("end of {label}"));
         }
-        downed.iter().for_each(|node| self.restart(instance_of(node)));
+        for node in downed.iter() {
+            // The end of a deployment may come before its last node is due back, or at that instant.
+            if matches!(self.nemesis.spec(strike).fault, Fault::Deploy { .. }) {
+                self.protocol.deploy(instance_of(node), strike.fault);
+            }
+            self.restart(instance_of(node));
+        }
     }
 
     #[inline(never)]
