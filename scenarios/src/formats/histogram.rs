@@ -11,8 +11,45 @@ use crate::sheet::Wrong;
 pub(crate) struct Histogram {
     /// Its name without `_bucket`; empty for the result of a query.
     pub(crate) name: String,
-    /// The upper bound of each bucket and the count that lies in it alone, in order. The last bound may be infinite.
-    pub(crate) buckets: Vec<(f64, f64)>,
+    /// The buckets with observations, by their upper bounds. Those of series with different bounds overlap.
+    pub(crate) buckets: Vec<Range>,
+}
+
+/// Observations that are taken as uniform between two bounds, as `histogram_quantile` takes them.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Range {
+    pub(crate) lower: f64,
+    pub(crate) upper: f64,
+    pub(crate) count: f64,
+}
+
+impl Histogram {
+    pub(crate) fn total(&self) -> f64 {
+        self.buckets.iter().map(|bucket| bucket.count).sum()
+    }
+
+    /// The median, by bisection, since buckets may overlap.
+    pub(crate) fn median(&self) -> f64 {
+        let (mut low, mut high) = (0.0, self.buckets.last().map_or(0.0, |bucket| bucket.upper));
+        let half = self.total() / 2.0;
+        for _ in 0..64 {
+            let middle = f64::midpoint(low, high);
+            let mut below = 0.0;
+            for &Range { lower, upper, count } in &self.buckets {
+                if upper <= middle {
+                    below += count;
+                } else if lower < middle {
+                    below += count * (middle - lower) / (upper - lower);
+                }
+            }
+            if below < half {
+                low = middle;
+            } else {
+                high = middle;
+            }
+        }
+        high
+    }
 }
 
 /// The upper bound of a bucket, the count up to it, and its line.
@@ -98,7 +135,7 @@ pub(crate) fn read(
         all.entry(sample.series).or_default().push((bound, count, sample.line));
     }
     // Numbers from zero up are ordered like their bits.
-    let mut sums: BTreeMap<u64, f64> = BTreeMap::new();
+    let mut sums: BTreeMap<[u64; 2], f64> = BTreeMap::new();
     for series in all.values_mut() {
         series.sort_by(|one, other| one.0.total_cmp(&other.0));
         let mut below = (-1.0, 0.0);
@@ -116,11 +153,14 @@ pub(crate) fn read(
                     format!("the count {count} is below that of the bucket before, {}", below.1),
                 ));
             }
-            *sums.entry(bound.abs().to_bits()).or_default() += (count - below.1).max(0.0);
+            if count > below.1 {
+                let ends = [bound.abs(), below.0.max(0.0).abs()];
+                *sums.entry(ends.map(f64::to_bits)).or_default() += count - below.1;
+            }
             below = (bound, count);
         }
     }
-    if sums.values().all(|count| *count == 0.0) {
+    if sums.is_empty() {
         return Err((0, format!("the histogram `{}` has no observations", clean(name))));
     }
     if all.len() > 1 {
@@ -129,7 +169,22 @@ pub(crate) fn read(
     if names.len() > 1 && wanted.is_none() {
         input.note(0, &format!("of {} histograms, `{name}` is used", names.len()));
     }
-    let buckets = sums.into_iter().map(|(bits, count)| (f64::from_bits(bits), count)).collect();
+    if all.values().any(|series| series.last().is_some_and(|bucket| bucket.0.is_finite())) {
+        input.note(0, "a series has no bucket `+Inf`, so its slowest observations may be missing");
+    }
+    let mut buckets = Vec::new();
+    let mut has_overflow = false;
+    for (ends, count) in sums {
+        let [mut upper, lower] = ends.map(f64::from_bits);
+        if upper.is_infinite() {
+            (upper, has_overflow) = (lower, true);
+        }
+        buckets.push(Range { lower, upper, count });
+    }
+    if has_overflow {
+        input.note(0, "observations above the last finite bucket count as its bound, so the tail is too short");
+    }
+    buckets.sort_by(|one, other| one.upper.total_cmp(&other.upper));
     Ok(Histogram { name: name.to_owned(), buckets })
 }
 
@@ -169,7 +224,7 @@ mod tests {
                 text += &format!("fsync_bucket{{role=\"n{copy}\",le=\"{}e-3\"}} {sum}{tail}\n", last + 1);
             }
             let found = read(&Input::new(&text), None, "fsync").expect("a histogram");
-            let found: Vec<f64> = found.buckets.iter().map(|(_, count)| *count).collect();
+            let found: Vec<f64> = found.buckets.iter().map(|bucket| bucket.count).collect();
             prop_assert_eq!(found, counts.iter().map(|it| f64::from(it * copies)).collect::<Vec<_>>());
         }
 

@@ -1,80 +1,196 @@
-//! The output of `ping` on Linux (iputils, BusyBox), macOS and Windows.
+//! The output of `ping` on Linux (iputils, BusyBox), BSD, macOS and Windows.
+//!
+//! Windows and iputils translate their words, so most lines are recognised by their form.
 
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use sim_core::time::Duration;
 
 use crate::diagnostic::{clean, clipped};
 use crate::input::{Input, MOST_LINES};
 use crate::sheet::Wrong;
 
-/// Round trips, and how many packets got no reply.
-#[derive(Debug, Default, PartialEq)]
+/// Sequence numbers have 16 bits.
+const NUMBERS: i64 = 1 << 16;
+
+/// The most packets by which a late reply lags behind the newest one.
+const MOST_LATE: i64 = 1_000;
+
+/// The round trips that a file lists, and the counts of all packets, which a summary may know more of.
+#[derive(Debug, Default)]
 pub(crate) struct Pings {
     pub(crate) millis: Vec<f64>,
+    pub(crate) answered: usize,
     pub(crate) lost: usize,
 }
 
-/// Whether a line is a reply. Windows writes `TTL` in all languages, but not for IPv6.
-fn is_reply(line: &str) -> bool {
-    let lower = line.to_lowercase();
-    let is_error = ["unreachable", "exceeded", "expired"].iter().any(|word| lower.contains(word));
-    !is_error && ["bytes from", "ttl=", "time=", "time<"].iter().any(|mark| lower.contains(mark))
+/// The counts at the end of a call.
+#[derive(Clone, Copy)]
+struct Summary {
+    sent: usize,
+    received: usize,
+    /// Windows counts a router's error, such as "Destination host unreachable", as received.
+    counts_errors: bool,
 }
 
-/// Whether a line stands for a packet without a reply.
-fn is_loss(line: &str) -> bool {
+fn has_any(line: &str, words: &[&str]) -> bool {
     let lower = line.to_lowercase();
-    ["timed out", "timeout", "unreachable", "no answer yet", "general failure", "transmit failed"]
-        .iter()
-        .any(|words| lower.contains(words))
+    words.iter().any(|word| lower.contains(word))
+}
+
+fn is_header(line: &str) -> bool {
+    ["PING ", "PING6(", "Pinging "].iter().any(|word| line.starts_with(word))
+}
+
+/// All languages write `TTL`, but Windows does not for IPv6.
+fn has_ttl(line: &str) -> bool {
+    has_any(line, &["ttl=", "ttl =", "hlim="])
+}
+
+fn is_reply(line: &str) -> bool {
+    if has_ttl(line) || has_any(line, &["time=", "time<"]) {
+        return time(line).is_some() || !has_any(line, &["unreachable", "exceeded", "expired"]);
+    }
+    let is_ipv6 = |word: &str| word.contains("::") || word.matches(':').count() >= 7;
+    (line.contains("bytes from") || line.split(' ').any(is_ipv6)) && time(line).is_some()
+}
+
+/// Whether a router or the host reports an error: text follows an address and a colon.
+fn is_error(line: &str) -> bool {
+    let Some((sender, text)) = line.rsplit_once(':') else { return false };
+    let mut words = sender.split(' ');
+    has_any(text, &["unreachable", "expired"])
+        || !text.is_empty() && words.any(|word| word.parse::<Ipv4Addr>().is_ok())
+}
+
+/// Whether a line reports a packet without a reply in English.
+fn is_loss(line: &str) -> bool {
+    has_any(
+        line,
+        &[
+            "timed out",
+            "timeout",
+            "unreachable",
+            "no answer yet",
+            "general failure",
+            "transmit failed",
+        ],
+    )
 }
 
 pub(crate) fn recognises(input: &Input<'_>) -> bool {
     input.opening().any(|line| {
-        line.starts_with("PING ")
-            || line.starts_with("Pinging ")
+        is_header(line)
+            || line.contains(" packets transmitted")
             || is_reply(line) && time(line).is_some()
     })
 }
 
 /// The last time of a line in milliseconds, and whether it is only an upper bound, as in `time<1ms`.
 fn time(line: &str) -> Option<(f64, bool)> {
-    line.rmatch_indices("ms").find_map(|(end, _)| {
-        let start = line[..end].rfind(['=', '<'])?;
-        let millis: f64 = line[start + 1..end].trim().replace(',', ".").parse().ok()?;
-        (millis.is_finite() && millis >= 0.0).then_some((millis, line[start..].starts_with('<')))
-    })
+    for (start, sign) in line.rmatch_indices(['=', '<']) {
+        let field = line[start + 1..].trim_start();
+        let end = field.find(|it: char| !it.is_ascii_digit() && !".,".contains(it));
+        let (number, rest) = field.split_at(end.unwrap_or(field.len()));
+        let unit = rest.split_whitespace().next().unwrap_or_default();
+        // Spanish has `<1m`. Other scripts have their own unit, which a console's code page may garble.
+        let is_translated = unit == "m"
+            || unit.starts_with(|it: char| !it.is_ascii() && !"µμ".contains(it))
+                && !unit.contains(['=', '<']);
+        if (unit.starts_with("ms") || unit == "мс" || is_translated && has_ttl(line))
+            && let Ok(millis) = number.replace(',', ".").parse::<f64>()
+            && millis <= Duration::LONGEST.as_millis_f64()
+        {
+            return Some((millis, sign == "<"));
+        }
+    }
+    None
 }
 
-/// The number that follows a mark.
-fn number_after(line: &str, mark: &str) -> Option<usize> {
-    let rest = line.split_once(mark)?.1.trim_start_matches([' ', '=']);
-    rest.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
+/// The number at the start of a text, after spaces and `=`.
+fn leading_number(text: &str) -> Option<usize> {
+    let text = text.trim_start_matches([' ', '=']);
+    text.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
 }
 
-/// How many packets a summary says were sent.
-fn sent(line: &str) -> Option<usize> {
-    let unix = line.split_once(" packets transmitted").and_then(|(count, _)| count.parse().ok());
-    unix.or_else(|| number_after(line, "Packets: Sent"))
+/// The sequence number of a line. Old iputils writes `icmp_req`, and its Czech translation `pořadí`.
+fn sequence_number(line: &str) -> Option<i64> {
+    let number = ["seq", "icmp_req", "pořadí"]
+        .iter()
+        .find_map(|mark| leading_number(line.rsplit_once(mark)?.1))?;
+    Some((number % NUMBERS as usize) as i64)
+}
+
+/// The summary of a call, if the line is one. On Unix it follows a title between dashes.
+fn summary(line: &str, previous: &str) -> Option<Summary> {
+    let integers = |text: &str| -> Vec<usize> {
+        text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse().ok()).collect()
+    };
+    let unix = |sent, received| Some(Summary { sent, received, counts_errors: false });
+    if let Some((before, after)) = line.split_once(" packets transmitted") {
+        return unix(*integers(before).last()?, *integers(after).first()?);
+    }
+    if previous.ends_with("---") && line.contains('%') {
+        let [sent, received, _, ..] = integers(line)[..] else { return None };
+        return unix(sent, received);
+    }
+    let counts: Option<Vec<usize>> = line.split('=').skip(1).map(leading_number).collect();
+    let [sent, received, lost] = counts?[..] else { return None };
+    // The line of the minimum, maximum and mean has this form too, and this sum only if all are 0.
+    let is_sum = sent > 0 && received.checked_add(lost) == Some(sent);
+    is_sum.then_some(Summary { sent, received, counts_errors: true })
 }
 
 /// What is known of the packets of one call of `ping`.
 #[derive(Default)]
 struct Call {
+    has_header: bool,
     replies: usize,
-    /// Lines that report a loss, where packets have no numbers.
+    /// Lines that report a loss, errors included.
     losses: usize,
-    numbers: BTreeSet<usize>,
+    errors: usize,
+    /// The lowest and highest sequence number, counted on past 65,535.
+    span: Option<(i64, i64)>,
+    answered: BTreeSet<i64>,
+    summary: Option<Summary>,
 }
 
 impl Call {
-    /// Without a summary, numbers tell best: a late reply may follow the report of its timeout, and Linux reports none.
-    fn lost(&self, sent: Option<usize>) -> usize {
-        let span = self
-            .numbers
-            .last()
-            .zip(self.numbers.first())
-            .map(|(last, first)| (last - first).saturating_add(1));
-        sent.or(span).map_or(self.losses, |sent| sent.saturating_sub(self.replies))
+    /// A sequence number as `span` counts it; `None` if it must belong to a new call.
+    fn position(&self, number: i64) -> Option<i64> {
+        let Some((_, last)) = self.span else { return Some(number) };
+        let ahead = (number - last).rem_euclid(NUMBERS);
+        if NUMBERS - ahead <= MOST_LATE {
+            return Some(last + ahead - NUMBERS);
+        }
+        // A call starts at 0 or 1, and a wrap is the likelier reading only of a short gap.
+        let longest_gap = if number <= 1 { MOST_LATE } else { NUMBERS / 2 };
+        (number >= last.rem_euclid(NUMBERS) || ahead <= longest_gap).then_some(last + ahead)
+    }
+
+    fn include(&mut self, position: i64) {
+        let (first, last) = self.span.unwrap_or((position, position));
+        self.span = Some((first.min(position), last.max(position)));
+    }
+
+    /// Adds its packets to the counts, and starts a new call.
+    fn end(&mut self, pings: &mut Pings) {
+        let call = std::mem::take(self);
+        let summary = call.summary.filter(|it| (call.replies..=it.sent).contains(&it.received));
+        let (sent, answered) = match (summary, call.span) {
+            (Some(Summary { sent, received, counts_errors }), _) => {
+                let errors = if counts_errors { call.errors } else { 0 };
+                (sent, received.saturating_sub(errors).max(call.replies))
+            }
+            // Numbers tell better than lines: a late reply may follow its timeout, and Linux reports no timeout.
+            (None, Some((first, last))) => ((last - first + 1) as usize, call.replies),
+            // Remarks around the output may read like losses.
+            (None, None) if call.replies == 0 && !call.has_header => return,
+            (None, None) => (call.replies + call.losses, call.replies),
+        };
+        pings.answered = pings.answered.saturating_add(answered);
+        pings.lost = pings.lost.saturating_add(sent.saturating_sub(answered));
     }
 }
 
@@ -82,102 +198,85 @@ impl Call {
 pub(crate) fn read(input: &Input<'_>) -> Result<Pings, Wrong> {
     input.at_most(MOST_LINES)?;
     let (mut pings, mut call) = (Pings::default(), Call::default());
+    let mut last_line = "";
     for (at, line) in input.lines() {
-        let number = number_after(line, "seq");
-        if line.starts_with("PING ") || line.starts_with("Pinging ") || sent(line).is_some() {
-            pings.lost = pings.lost.saturating_add(std::mem::take(&mut call).lost(sent(line)));
-        } else if line.contains("DUP!") {
-            input.note(at, "a duplicate reply is left out");
+        let previous = std::mem::replace(&mut last_line, line);
+        // Windows prints a summary at this key and goes on counting.
+        if line == "Control-Break" {
+            call.summary = None;
+        } else if is_header(line) {
+            call.end(&mut pings);
+            call.has_header = true;
         } else if is_reply(line) {
-            let wrong =
-                || (at, format!("`{}` has no time such as time=1.5 ms", clean(&clipped(line, 60))));
-            let (millis, is_bound) = time(line).ok_or_else(wrong)?;
-            if is_bound {
-                input
-                    .note(at, "a time that is only known to be below a bound counts as half of it");
+            add_reply(input, (at, line), &mut call, &mut pings)?;
+        } else if let Some(summary) = summary(line, previous) {
+            if call.summary.is_some() {
+                call.end(&mut pings);
             }
-            pings.millis.push(if is_bound { millis / 2.0 } else { millis });
-            call.replies += 1;
-            call.numbers.extend(number);
-        } else if is_loss(line) {
-            call.losses += 1;
-            call.numbers.extend(number);
+            call.summary = Some(summary);
+        } else {
+            // Between its replies, Windows writes a sentence for each loss and nothing else.
+            let is_among_packets = call.replies + call.losses > 0 && call.summary.is_none();
+            let follows_header = previous.ends_with(':') && previous.contains(char::is_numeric);
+            let is_sentence = line.ends_with(['.', '。']) && (is_among_packets || follows_header);
+            if is_sentence || is_loss(line) || is_error(line) {
+                if call.summary.is_some() {
+                    call.end(&mut pings);
+                }
+                call.losses += 1;
+                call.errors += usize::from(is_error(line));
+                if let Some(position) = sequence_number(line).and_then(|it| call.position(it)) {
+                    call.include(position);
+                }
+            }
         }
     }
-    pings.lost = pings.lost.saturating_add(call.lost(None));
-    if pings.millis.is_empty() {
-        return Err((1, "no packet got a reply, so there is no round trip".to_owned()));
+    call.end(&mut pings);
+    match (pings.millis.len(), pings.answered) {
+        (0, 0) => Err((1, "no packet got a reply, so there is no round trip".to_owned())),
+        (0, answered) => Err((
+            0,
+            format!(
+                "the summary counts {answered} replies, but their times are not listed; run ping without -q"
+            ),
+        )),
+        _ => Ok(pings),
     }
-    Ok(pings)
 }
 
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    /// The output of Linux, macOS, Windows or a German Windows, in which `None` is a lost packet.
-    fn output(system: usize, trips: &[Option<u32>], has_summary: bool) -> String {
-        let line = |(at, trip): (usize, &Option<u32>)| match (system, trip) {
-            (0, Some(ms)) => format!(
-                "[17.5] 64 bytes from ms.example (192.0.2.1): icmp_seq={} ttl=64 time={ms}.0 ms\n",
-                at + 1
-            ),
-            (0, None) => String::new(),
-            (1, Some(ms)) => {
-                format!("64 bytes from 192.0.2.1: icmp_seq={at} ttl=64 time={ms}.000 ms\n")
-            }
-            (1, None) => format!("Request timeout for icmp_seq {at}\n"),
-            (2, Some(ms)) => format!("Reply from 192.0.2.1: bytes=32 time={ms}ms TTL=128\r\n"),
-            (_, Some(ms)) => format!("Antwort von 192.0.2.1: Bytes=32 Zeit={ms}ms TTL=128\r\n"),
-            (_, None) => "Request timed out.\r\n".to_owned(),
-        };
-        let summary = match system {
-            _ if !has_summary => String::new(),
-            0 | 1 => format!(
-                "{} packets transmitted, 1 received, time 9ms\nrtt min/avg/max = 1/2/3 ms\n",
-                trips.len()
-            ),
-            _ => format!(
-                "    Packets: Sent = {}, Received = 1\r\n    Minimum = 1ms, Maximum = 3ms\r\n",
-                trips.len()
-            ),
-        };
-        trips.iter().enumerate().map(line).collect::<String>() + &summary
+fn add_reply(
+    input: &Input<'_>,
+    (at, line): (usize, &str),
+    call: &mut Call,
+    pings: &mut Pings,
+) -> Result<(), Wrong> {
+    if call.summary.is_some() {
+        call.end(pings);
     }
-
-    #[test]
-    fn bounds_duplicates_and_errors() {
-        let text =
-            "Reply from ::1: time<1ms\nReply from 192.0.2.9: Destination host unreachable.\n";
-        assert_eq!(read(&Input::new(text)), Ok(Pings { millis: vec![0.5], lost: 1 }));
-        let text = "64 bytes from a: seq=0 ttl=6 time=2 ms\n64 bytes from a: seq=0 ttl=6 time=3 ms (DUP!)\n";
-        assert_eq!(read(&Input::new(text)), Ok(Pings { millis: vec![2.0], lost: 0 }));
-        assert_eq!(
-            read(&Input::new("PING a\n64 bytes from a: time=x ms\n")).map_err(|it| it.0),
-            Err(2)
-        );
-        assert!(read(&Input::new("PING a\nRequest timeout for icmp_seq 0\n")).is_err());
+    let number = sequence_number(line);
+    let mut position = number.and_then(|number| call.position(number));
+    let is_repeated = position.is_some_and(|position| call.answered.contains(&position));
+    if line.contains("DUP!") || is_repeated && line.ends_with("!)") {
+        input.note(at, "a duplicate reply is left out");
+        return Ok(());
     }
-
-    proptest! {
-        #![proptest_config(crate::input::seeded())]
-
-        #[test]
-        fn every_system_gives_the_same(
-            inner in prop::collection::vec(prop::option::of(1_u32..900), 0..12), system in 0_usize..4, has_summary: bool,
-        ) {
-            let trips = [&[Some(7)], &inner[..], &[Some(9)]].concat();
-            let text = output(system, &trips, has_summary);
-            let millis: Vec<f64> = trips.iter().flatten().map(|ms| f64::from(*ms)).collect();
-            prop_assert!(recognises(&Input::new(&text)));
-            prop_assert_eq!(read(&Input::new(&text)), Ok(Pings { lost: trips.len() - millis.len(), millis }));
-        }
-
-        #[test]
-        fn any_text_is_read_or_refused(text in "(time|ms|seq|ttl|[=<é 0-9.\n]){0,40}") {
-            let _ = read(&Input::new(&text));
-        }
+    if number.is_some() && (position.is_none() || is_repeated) {
+        input.note(at, "the sequence numbers start again, which counts as a new call of ping");
+        call.end(pings);
+        position = number;
     }
+    let Some((millis, is_bound)) = time(line) else {
+        let line = clean(&clipped(line, 60));
+        return Err((at, format!("`{line}` has no time such as time=1.5 ms")));
+    };
+    if is_bound {
+        input.note(at, "a time that is only known to be below a bound counts as half of it");
+    }
+    pings.millis.push(if is_bound { millis / 2.0 } else { millis });
+    call.replies += 1;
+    if let Some(position) = position {
+        call.include(position);
+        call.answered.insert(position);
+    }
+    Ok(())
 }

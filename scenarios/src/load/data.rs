@@ -14,7 +14,7 @@ use sim_core::time::Duration;
 
 use crate::catalog::Find;
 use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, items_mut, splice, take};
+use crate::document::{entry_mut, items, items_mut, splice, take};
 use crate::rows::{self, List};
 use crate::sources::Sources;
 pub(crate) use crate::values::settings_at;
@@ -191,7 +191,11 @@ fn read_values(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnos
 /// The same below the key `key`.
 fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
     let key = key.rsplit('.').next().unwrap_or(key);
-    let used = if key == "sync" { Use::Sync } else { Use::Link { takes_loss: false } };
+    let used = match key {
+        "sync" => Use::Sync,
+        "latency" | "add" | "detour" => Use::Link { takes_loss: false },
+        _ => Use::Other,
+    };
     if names_file(key, settings) {
         if key == "matrix" && settings.get("column").is_none() || key == "round_trip" {
             *settings = settings_at(
@@ -284,7 +288,11 @@ fn keep_regions(network: &mut BTreeMap<String, Field>) -> Result<(), Diagnostic>
         }
         are_regions
     });
-    if trips.is_empty() && regions.len() > 1 {
+    let is_within = |trip: &Settings| match items(trip) {
+        [one, other, ..] => one.value == other.value,
+        _ => false,
+    };
+    if trips.iter().all(is_within) && regions.len() > 1 {
         let places = places.into_iter().collect::<Vec<_>>().join(", ");
         let title =
             format!("the matrix has no two of the regions; its places are {}", clean(&places));

@@ -239,8 +239,8 @@ impl Derivation<'_> {
 
     /// Delays that differ, and processors and disks that take time.
     fn machines(&mut self) {
-        let among = if self.has("network.regions") { "within a region" } else { "between nodes" };
-        self.assume("network.latency", json!("500us..5ms"), &format!("0.5–5 ms {among}"), USUAL);
+        let (latency, words) = regions::usual_latency(self.root);
+        self.assume("network.latency", json!(latency), &words, USUAL);
         // Logs and stores talk over TCP. A fault that reorders would have no effect there.
         let reorders = |fault: &Settings| {
             fault.get("profile").is_some() || fault.get("kind").and_then(text_of) == Some("reorder")

@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::id::NodeId;
-use sim_core::settings::{Field, Settings, Value};
+use sim_core::settings::{Field, Origin, Settings, Value};
 use sim_core::setup::{LinkSpec, NetworkSpec, Setup};
+use sim_core::time::{Duration, DurationRange};
 
 use crate::diagnostic::Diagnostic;
-use crate::document::{entry_mut, text_of};
+use crate::document::{entry_mut, items, text_of};
+use crate::numbers::spoken_range;
 
 /// Writes `regions = ["eu", "us"]` out as a table: the nodes go to the regions in turn. Anything else
 /// stays as it is.
@@ -50,6 +52,9 @@ pub(crate) fn deal_out(document: &mut Settings) {
 /// The most regions for which one `round_trip` is written out.
 const MOST_ALIKE: usize = 200;
 
+/// The longest delay of a local network that the scenario says nothing of; the shortest is a tenth of it.
+const USUAL_MOST: Duration = Duration::from_millis(5);
+
 /// Each two of these names.
 pub(crate) fn pairs(names: &[String]) -> impl Iterator<Item = (&String, &String)> {
     names.iter().enumerate().flat_map(|(at, one)| names[at + 1..].iter().map(move |it| (one, it)))
@@ -65,6 +70,48 @@ pub(crate) fn all_alike(document: &mut Settings) {
         let all = pairs(&names).map(|(one, other)| serde_json::json!([one, other, time]));
         *trip = crate::data::settings_at(&all.collect(), trip.origin);
     }
+}
+
+/// Leaves out the diagonal of a measured table where `latency` gives the delays within regions, or where its
+/// place is no region. Entries that the scenario itself lists stay.
+pub(crate) fn choose_diagonal(document: &mut Settings) {
+    let names = crate::form::regions(document);
+    let has_latency = document.at("network.latency").is_some();
+    let trips = entry_mut(document, "network").and_then(|it| entry_mut(it, "round_trip"));
+    let Some(Settings { value: Value::List(trips), origin }) = trips else { return };
+    trips.retain(|trip| {
+        let [one, other, _] = items(trip) else { return true };
+        // All that a file gives has the origin of the setting that names the file.
+        let is_measured = *origin != Origin(0) && one.origin == *origin;
+        let is_region = names.iter().any(|name| text_of(one) == Some(name));
+        !is_measured || one.value != other.value || is_region && !has_latency
+    });
+}
+
+/// The delay of a link for which the scenario gives none, and how the answer names it. Within a region it is at
+/// most the shortest delay between regions.
+pub(crate) fn usual_latency(document: &Settings) -> (DurationRange, String) {
+    let network: NetworkSpec =
+        document.get("network").and_then(|it| it.read().ok()).unwrap_or_default();
+    let (mut max, mut measured) = (USUAL_MOST, BTreeSet::new());
+    for (one, other, trip) in network.round_trips() {
+        if !network.regions.contains_key(&one) || !network.regions.contains_key(&other) {
+            continue;
+        }
+        if one == other {
+            measured.insert(one);
+        } else {
+            max = max.min(Duration::from_nanos(trip.as_nanos() / 2));
+        }
+    }
+    let range = DurationRange { min: Duration::from_nanos(max.as_nanos() / 10), max };
+    let place = match measured.len() {
+        _ if document.at("network.regions").is_none() => "between nodes",
+        0 => "within a region",
+        count if count < network.regions.len() => "within the other regions",
+        _ => return (range, String::new()),
+    };
+    (range, format!("{} {place}", spoken_range(range)))
 }
 
 /// What a network with regions does not say: where a node is, and how far two regions are apart.

@@ -4,11 +4,12 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use super::measured::{Way, numbers_of, time};
+use super::measured::{Way, counted, median, numbers_of, time, unit_in};
 use crate::diagnostic::clean;
-use crate::formats::histogram::{self, Histogram};
+use crate::formats::histogram::{self, Range};
 use crate::formats::ping;
 use crate::input::{Input, nanos_of, words};
+use crate::numbers::{short, spoken};
 use crate::sheet::Wrong;
 
 /// Delays within this factor of each other are drawn as their mean, so that a long table makes a short scenario.
@@ -20,6 +21,10 @@ const STORED_POINTS: usize = 200;
 /// The sum of the weights of a histogram's buckets.
 const WEIGHTS: f64 = 1e8;
 
+/// The other readings of a file that does not say what was measured.
+const OTHERWISE_ROUND_TRIPS: &str = "; if these are round trips, add is = \"round-trip\"";
+const OTHERWISE_ONE_WAY: &str = "; if these are one-way delays, add is = \"one-way\"";
+
 /// Measured delays: a column of a table, the output of `ping`, or a histogram in the text format of Prometheus.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -30,7 +35,7 @@ pub(crate) struct Delays {
     metric: Option<String>,
     /// Unit: ns, us, ms or s; default: the end of the name of the column or histogram.
     unit: Option<String>,
-    /// What was measured; default: round trips for `ping` and for a histogram that is named so, else one way.
+    /// What was measured; default: round trips for `ping` and for a histogram that is named so or has no name, else one way.
     is: Option<Way>,
 }
 
@@ -41,6 +46,8 @@ pub(super) enum Use {
     Link { takes_loss: bool },
     /// The time of a sync.
     Sync,
+    /// Another time, such as that of a job.
+    Other,
 }
 
 /// The distribution of the delays, and the share of the messages that were lost, where that is used.
@@ -49,22 +56,28 @@ pub(super) fn latency(
     options: &Delays,
     used: Use,
 ) -> Result<(Json, Option<Json>), Wrong> {
-    let (mut delays, lost, way) = match &options.column {
+    let (mut delays, [answered, lost], way) = match &options.column {
         Some(column) => {
             let is_round_trip = options.is == Some(Way::RoundTrip);
-            let nanos = unit(options, words(column).pop(), &format!("column `{}`", clean(column)))?;
+            let nanos = unit(options, unit_in(column), &format!("column `{}`", clean(column)))?;
             let (delays, empty) = numbers_of(input, column, is_round_trip)?;
             if let Some((line, _)) = delays.iter().find(|(_, delay)| *delay < 0.0) {
                 return Err((*line, "a delay is negative".into()));
             }
-            (delays.iter().map(|(_, delay)| delay * nanos).collect::<Vec<_>>(), empty, Way::OneWay)
+            input.unused("options", options.metric.as_ref().map(|_| "metric"));
+            let delays: Vec<f64> = delays.iter().map(|(_, delay)| delay * nanos).collect();
+            let counts = [delays.len(), empty];
+            (delays, counts, Way::OneWay)
         }
         None if histogram::recognises(input) => {
             return Ok((of_histogram(input, options, used)?, None));
         }
         None if ping::recognises(input) => {
             let pings = ping::read(input)?;
-            (pings.millis.iter().map(|millis| millis * 1e6).collect(), pings.lost, Way::RoundTrip)
+            let given = [("metric", &options.metric), ("unit", &options.unit)];
+            input.unused("options", given.iter().filter(|it| it.1.is_some()).map(|it| it.0));
+            let delays = pings.millis.iter().map(|millis| millis * 1e6).collect();
+            (delays, [pings.answered, pings.lost], Way::RoundTrip)
         }
         None => {
             let known = "this is no output of ping and no Prometheus histogram; of a table, name the delays with \
@@ -79,43 +92,57 @@ pub(super) fn latency(
     } else {
         as_stored(&delays, is_round_trip)
     };
-    Ok((distribution, loss(input, [delays.len(), lost], used)))
+
+    let mut line = understood(delays.len() as f64, median(&delays), is_round_trip, used);
+    let mut loss = None;
+    let all = answered.saturating_add(lost);
+    if lost > 0 {
+        // The loss in each direction with which so many round trips succeed and fail.
+        let share = format!("{:.3}%", 100.0 * (1.0 - libm::sqrt(answered as f64 / all as f64)));
+        line += &format!("; {lost} of {all} packets got no reply, ");
+        if used == (Use::Link { takes_loss: true }) {
+            line += &format!("so loss is {share} each way; loss=0% leaves it out");
+            loss = Some(json!(share));
+        } else {
+            line += "which is not used";
+        }
+    } else if is_round_trip {
+        line += &format!("; 0 of {all} packets lost");
+    } else if options.is.is_none() && matches!(used, Use::Link { .. }) {
+        line += OTHERWISE_ROUND_TRIPS;
+    }
+    input.note(0, &line);
+    Ok((distribution, loss))
 }
 
-fn unit(options: &Delays, named: Option<String>, what: &str) -> Result<f64, Wrong> {
-    let nanos = options.unit.clone().or(named).and_then(|unit| nanos_of(&unit));
+/// The start of the line that says what a file was read as. The median is in nanoseconds.
+fn understood(count: f64, median: f64, is_round_trip: bool, used: Use) -> String {
+    let noun = match used {
+        _ if is_round_trip => "round trip",
+        Use::Link { .. } => "one-way delay",
+        Use::Sync => "sync",
+        Use::Other => "time",
+    };
+    let median = spoken(median / 1e6);
+    // The results of `rate` and `increase` are no counts of samples.
+    if count.fract() > 0.0 {
+        return format!("{noun}s with a total weight of {}, median {median}", short(count));
+    }
+    format!("{}, median {median}", counted(count as usize, noun))
+}
+
+fn unit(options: &Delays, named: Option<f64>, what: &str) -> Result<f64, Wrong> {
+    let nanos = options.unit.as_deref().map_or(named, nanos_of);
     nanos.ok_or_else(|| {
         (0, format!("the unit of {what} is not known; add unit = \"ms\", or us, ns or s"))
     })
 }
 
-/// The loss in each direction with which so many round trips succeed and fail.
-fn loss(input: &Input<'_>, [answered, lost]: [usize; 2], used: Use) -> Option<Json> {
-    if lost == 0 {
-        return None;
-    }
-    let all = answered.saturating_add(lost);
-    let share = format!("{:.3}%", 100.0 * (1.0 - libm::sqrt(answered as f64 / all as f64)));
-    let is_used = used == Use::Link { takes_loss: true };
-    let effect = if is_used {
-        format!("so loss is {share} each way; loss=0% leaves it out")
-    } else {
-        "which is not used".to_owned()
-    };
-    input.note(0, &format!("{lost} of {all} packets got no reply, {effect}"));
-    is_used.then(|| json!(share))
-}
-
-/// Delays that are uniform within each bucket, as `histogram_quantile` takes them.
+/// Delays that are uniform within each bucket.
 fn of_histogram(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, Wrong> {
     let usual = if used == Use::Sync { "wal_fsync" } else { "round_trip" };
-    let Histogram { name, buckets } = histogram::read(input, options.metric.as_deref(), usual)?;
-    let named = words(&name).pop().map(|last| match last.as_str() {
-        "seconds" => "s".to_owned(),
-        "milliseconds" => "ms".to_owned(),
-        "microseconds" => "us".to_owned(),
-        _ => last,
-    });
+    let histogram = histogram::read(input, options.metric.as_deref(), usual)?;
+    let name = &histogram.name;
     if name.is_empty() && options.unit.is_none() {
         input.note(0, "the histogram has no name, and its bounds are taken as seconds");
     }
@@ -125,29 +152,36 @@ fn of_histogram(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, 
             "etcd smooths these round trips, so their tail is too short; ping measures each",
         );
     }
-    let nanos = unit(options, named.or(Some("s".to_owned())), &format!("`{}`", clean(&name)))?;
-    let is_named_so = name.contains("round_trip") || words(&name).iter().any(|word| word == "rtt");
-    let is_round_trip =
-        options.is.map_or(is_named_so && used != Use::Sync, |way| way == Way::RoundTrip);
-    let total: f64 = buckets.iter().map(|(_, count)| count).sum();
-    let (mut ranges, mut lower) = (Vec::new(), 0.0);
-    for (bound, count) in buckets {
-        let upper = if bound.is_finite() { bound * nanos } else { lower };
-        if count > 0.0 {
-            ranges.push(((count / total * WEIGHTS).ceil() as u64, lower, upper));
-            if bound.is_infinite() {
-                input.note(0, "observations above the last finite bucket count as its bound, so the tail is too short");
-            }
-        }
-        lower = upper;
+    let named = if words(name).is_empty() { nanos_of("s") } else { unit_in(name) };
+    let nanos = unit(options, named, &format!("`{}`", clean(name)))?;
+    let is_link = matches!(used, Use::Link { .. });
+    let is_named_so = name.contains("round_trip") || words(name).iter().any(|word| word == "rtt");
+    // A query drops the name. What systems record of their links is round trips, which need only one clock.
+    let is_usually_so = is_named_so && used != Use::Sync || name.is_empty() && is_link;
+    let is_round_trip = options.is.map_or(is_usually_so, |way| way == Way::RoundTrip);
+
+    let total = histogram.total();
+    let mut line = understood(total, histogram.median() * nanos, is_round_trip, used);
+    if is_link {
+        line += "; a histogram has no losses";
     }
+    if is_link && options.is.is_none() && !is_named_so {
+        line += if is_round_trip { OTHERWISE_ONE_WAY } else { OTHERWISE_ROUND_TRIPS };
+    }
+    input.note(0, &line);
+
     // As in `mixture`, one direction takes half of the shortest round trip.
-    let back = if is_round_trip { ranges[0].1 / 2.0 } else { 0.0 };
-    let weights: u64 = ranges.iter().map(|(weight, ..)| weight).sum();
-    let mut parts =
-        Vec::from_iter(is_round_trip.then(|| json!({ "weight": weights, "latency": time(back) })));
-    for (weight, lower, upper) in ranges {
-        parts.push(json!({ "weight": weight, "latency": format!("{}..{}", time(lower - back), time(upper - back)) }));
+    let shortest = histogram.buckets.iter().map(|it| it.lower).fold(f64::INFINITY, f64::min);
+    let back = if is_round_trip { shortest * nanos / 2.0 } else { 0.0 };
+    let (mut parts, mut weights) = (Vec::new(), 0);
+    for &Range { lower, upper, count } in &histogram.buckets {
+        let weight = (count / total * WEIGHTS).ceil() as u64;
+        let latency = format!("{}..{}", time(lower * nanos - back), time(upper * nanos - back));
+        parts.push(json!({ "weight": weight, "latency": latency }));
+        weights += weight;
+    }
+    if is_round_trip {
+        parts.insert(0, json!({ "weight": weights, "latency": time(back) }));
     }
     Ok(json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip }))
 }

@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use crate::diagnostic::clean;
 use crate::input::{Input, listed, nanos_of, words};
+use crate::numbers::spoken;
 use crate::sheet::{Sheet, Wrong};
 use crate::topology::Field;
 
@@ -25,7 +26,7 @@ pub(super) enum Way {
 pub(crate) struct Trips {
     /// Column of the round trips of pairs; default: the one named `avg` or `rtt`.
     column: Option<String>,
-    /// Unit: ns, us, ms or s; default: the end of the column's name, or ms.
+    /// Unit: ns, us, ms or s; default: the end of the name of the column or of the matrix's corner, or ms.
     unit: Option<String>,
     /// What was measured; default: round trips.
     is: Option<Way>,
@@ -35,21 +36,68 @@ pub(super) fn time(nanos: f64) -> String {
     format!("{}ns", nanos.round())
 }
 
-/// The mean round trip of each pair of places. An empty cell gives none, and the scenario is refused if it needs it.
+/// The nanoseconds of the unit with which a name ends, as in `rtt_ms` or `wait_seconds`.
+pub(super) fn unit_in(name: &str) -> Option<f64> {
+    let last = words(name).pop()?;
+    nanos_of(match last.as_str() {
+        "seconds" | "secs" | "sec" => "s",
+        "milliseconds" | "millis" | "msec" => "ms",
+        "microseconds" | "micros" | "usec" => "us",
+        "nanoseconds" | "nanos" | "nsec" => "ns",
+        other => other,
+    })
+}
+
+/// The median of sorted numbers, of which there is at least one.
+pub(super) fn median(sorted: &[f64]) -> f64 {
+    f64::midpoint(sorted[(sorted.len() - 1) / 2], sorted[sorted.len() / 2])
+}
+
+pub(super) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// The mean round trip of each pair of places, and within each place. An empty cell gives none, and the scenario is
+/// refused if it needs it.
 pub(super) fn round_trips(
     input: &Input<'_>,
     Trips { column, unit, is }: Trips,
 ) -> Result<Json, Wrong> {
-    let (pairs, heading) = pairs(input, column.as_deref())?;
-    let named = words(&heading).pop().and_then(|it| nanos_of(&it));
-    let nanos = unit
-        .map_or(named.or(Some(1e6)), |it| nanos_of(&it))
-        .ok_or((0, "`unit` must be ns, us, ms or s".to_owned()))?;
-    let nanos = if is == Some(Way::OneWay) && input.is_whole { 2.0 * nanos } else { nanos };
-    let pair = |((one, other), trips): (_, Vec<f64>)| {
-        json!([one, other, time(trips.iter().sum::<f64>() / trips.len() as f64 * nanos)])
-    };
-    Ok(pairs.into_iter().map(pair).collect())
+    let tables = tables(input, column.as_deref())?;
+    let wrong_unit = || (0, "`unit` must be ns, us, ms or s".to_owned());
+    let given = unit.map(|it| nanos_of(&it).ok_or_else(wrong_unit)).transpose()?;
+    let is_one_way = is == Some(Way::OneWay) && input.is_whole;
+    // A table that names no unit has that of the last one that does.
+    let usual = tables.iter().rev().find_map(|(_, heading)| unit_in(heading)).unwrap_or(1e6);
+    let mut pairs = Pairs::new();
+    for (table, heading) in tables {
+        let nanos = given.or_else(|| unit_in(&heading)).unwrap_or(usual);
+        for (places, values) in table {
+            pairs.entry(places).or_default().extend(values.iter().map(|value| value * nanos));
+        }
+    }
+    let (mut trips, mut between, mut within) = (Vec::new(), Vec::new(), Vec::new());
+    for ((one, other), values) in pairs {
+        let mean = values.iter().sum::<f64>() / values.len() as f64;
+        trips.push(json!([one, other, time(if is_one_way { 2.0 * mean } else { mean })]));
+        if one == other { &mut within } else { &mut between }.extend(values);
+    }
+    let noun = if is_one_way { "one-way delay" } else { "round trip" };
+    let mut parts = Vec::new();
+    for (mut values, place, condition) in [
+        (between, "between places", ""),
+        (within, "within a place", ", used unless `latency` is set"),
+    ] {
+        if !values.is_empty() {
+            values.sort_by(f64::total_cmp);
+            let (count, median) = (counted(values.len(), noun), spoken(median(&values) / 1e6));
+            parts.push(format!("{count} {place}, median {median}{condition}"));
+        }
+    }
+    if !parts.is_empty() {
+        input.note(0, &parts.join("; "));
+    }
+    Ok(Json::Array(trips))
 }
 
 /// What was measured between two places, in both directions.
@@ -79,8 +127,8 @@ fn column_of_trips(sheet: &Sheet, wanted: Option<&str>) -> Result<usize, Wrong> 
     })
 }
 
-/// Reads a list of pairs, with the heading of their round trips, or a matrix. Within a place nothing is taken.
-fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wrong> {
+/// Reads each list of pairs or matrix, with the heading of its round trips.
+fn tables(input: &Input<'_>, column: Option<&str>) -> Result<Vec<(Pairs, String)>, Wrong> {
     let is_head = |names: &StringRecord, next: Option<&StringRecord>| {
         let first = next.and_then(|row| row.get(0)).filter(|name| !name.is_empty());
         let is_matrix = first.is_some_and(|it| names.iter().skip(1).any(|name| is_same(name, it)));
@@ -100,11 +148,7 @@ fn pairs(input: &Input<'_>, column: Option<&str>) -> Result<(Pairs, String), Wro
     if sheets.is_empty() {
         return Err((1, none.to_owned()));
     }
-    let (mut pairs, mut heading) = (Pairs::new(), String::new());
-    for sheet in &sheets {
-        heading = add_pairs(input, sheet, column, &mut pairs)?;
-    }
-    Ok((pairs, heading))
+    sheets.iter().map(|sheet| table(input, sheet, column)).collect()
 }
 
 /// Whether a cell says that nothing was measured.
@@ -112,13 +156,9 @@ fn is_gap(cell: &str) -> bool {
     ["", "-", "–", "—", "n/a"].contains(&cell.to_lowercase().as_str())
 }
 
-/// Adds the round trips of one table, and returns their heading.
-fn add_pairs(
-    input: &Input<'_>,
-    sheet: &Sheet,
-    column: Option<&str>,
-    pairs: &mut Pairs,
-) -> Result<String, Wrong> {
+/// The round trips of one table, and their heading: that of a matrix is its corner.
+fn table(input: &Input<'_>, sheet: &Sheet, column: Option<&str>) -> Result<(Pairs, String), Wrong> {
+    let mut pairs = Pairs::new();
     let listed = ends(&sheet.names)
         .map(|[from, to]| column_of_trips(sheet, column).map(|at| [from, to, at]))
         .transpose()?;
@@ -136,7 +176,12 @@ fn add_pairs(
                 [from, to].map(|name| *spellings.entry(name.to_lowercase()).or_insert(name));
             if listed.is_some() && [from, to, cell].contains(&"") {
                 input.note(*line, "a row with an empty cell is left out");
-            } else if from != to && !is_gap(cell) {
+            } else if from == to {
+                // Many tables fill their diagonal with 0 or a sign, which is no measurement.
+                if let Some(trip) = sheet.number(cell).filter(|trip| *trip > 0.0) {
+                    pairs.entry((from.to_owned(), to.to_owned())).or_default().push(trip);
+                }
+            } else if !is_gap(cell) {
                 let trip = sheet.number(cell).filter(|trip| *trip >= 0.0);
                 let trip =
                     trip.ok_or_else(|| (*line, format!("`{}` is no round trip", clean(cell))))?;
@@ -147,12 +192,15 @@ fn add_pairs(
             }
         }
     }
-    let Some(used) = listed else { return Ok(String::new()) };
+    let Some(used) = listed else {
+        input.unused("options", column.map(|_| "column"));
+        return Ok((pairs, sheet.names.get(0).unwrap_or_default().to_owned()));
+    };
     input.unused(
         "columns",
         sheet.names.iter().enumerate().filter(|it| !used.contains(&it.0)).map(|it| it.1),
     );
-    Ok(sheet.names[used[2]].to_owned())
+    Ok((pairs, sheet.names[used[2]].to_owned()))
 }
 
 /// Whether two names differ at most in their case.
@@ -214,7 +262,7 @@ mod tests {
     use super::*;
 
     fn matrix(text: &str) -> Result<Pairs, Wrong> {
-        pairs(&Input::new(text), None).map(|(pairs, _)| pairs)
+        tables(&Input::new(text), None).map(|mut tables| tables.remove(0).0)
     }
 
     fn values(text: &str, column: &str) -> Result<Vec<f64>, (usize, String)> {
@@ -247,7 +295,7 @@ mod tests {
         let pairs = pairs.expect("a matrix");
         let of = |one: &str, other: &str| pairs.get(&(one.to_owned(), other.to_owned())).cloned();
         assert_eq!((of("eu", "us"), of("asia", "us")), (Some(vec![70.0, 71.0]), Some(vec![200.0])));
-        assert_eq!((of("asia", "eu"), pairs.len()), (None, 2));
+        assert_eq!((of("asia", "eu"), of("us", "us"), pairs.len()), (None, Some(vec![5.0]), 5));
         assert_eq!(matrix("from,eu,us\neu,2,far\n"), Err((2, "`far` is no round trip".into())));
         assert!(matrix("a,b\n1,2\n").is_err());
     }

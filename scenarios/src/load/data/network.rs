@@ -4,9 +4,12 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Settings, Value};
 
 use super::files::{Files, wrong};
+use super::measured::median;
 use super::{forget_nodes, protocols, set_nodes, settings_at};
 use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{entry_mut, items_mut, splice, take};
+use crate::input::at;
+use crate::numbers::{short, spoken};
 use crate::topology::{self, Options, Path, Topology};
 
 /// The most nodes of a cluster on a topology: there is a link for every two of them.
@@ -35,7 +38,7 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
         ));
     }
     let nodes = sizes.and_then(|it| it.into_iter().max());
-    let (topology, _) = files.read("the topology", &field.settings, |input, options| {
+    let (topology, found) = files.read("the topology", &field.settings, |input, options| {
         topology::read(input, &Options { nodes, ..options })
     })?;
     set_nodes(root, topology.len(), origin);
@@ -46,7 +49,10 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
         let title = format!("the cluster has {nodes} nodes, but the topology room for {most}");
         return Err(wrong(title, origin).label(format!("write nodes = {most} or fewer")));
     }
-    let links = links(&topology, nodes).map_err(|title| wrong(clean(&title), origin))?;
+    let (links, paths) = links(&topology, nodes).map_err(|title| wrong(clean(&title), origin))?;
+    if !paths.is_empty() {
+        files.sources.notes.push(at(&found.shown, (0, understood(&topology, nodes, &paths))));
+    }
     let value =
         Value::List(links.iter().map(|link| settings_at(link, origin)).chain(own).collect());
     // A `link` that is no list stays, to be refused where it is read.
@@ -57,7 +63,26 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
     Ok(())
 }
 
-fn links(topology: &Topology, nodes: usize) -> Result<Vec<Json>, String> {
+/// The line that says what a topology was read as, from the paths between its nodes.
+fn understood(topology: &Topology, nodes: usize, paths: &[Path]) -> String {
+    let mut millis: Vec<f64> = paths.iter().map(|path| path.delay as f64 / 1e6).collect();
+    millis.sort_by(f64::total_cmp);
+    let worst = paths.iter().map(|path| path.loss).fold(0.0, f64::max);
+    let loss = if worst > 0.0 {
+        format!("loss up to {} %", short(worst * 100.0))
+    } else {
+        "no loss".into()
+    };
+    format!(
+        "{nodes} of {} places are nodes; one-way delays between them: median {}, at most {}; {loss}",
+        topology.len(),
+        spoken(median(&millis)),
+        spoken(millis[millis.len() - 1]),
+    )
+}
+
+/// The links between the nodes, and the path of each direction.
+fn links(topology: &Topology, nodes: usize) -> Result<(Vec<Json>, Vec<Path>), String> {
     let paths: Vec<_> = (0..nodes).map(|from| topology.paths(from)).collect();
     let path = |from: usize, to: usize| {
         paths[from][to].ok_or_else(|| match (topology.name(from), topology.name(to)) {
@@ -67,14 +92,15 @@ fn links(topology: &Topology, nodes: usize) -> Result<Vec<Json>, String> {
             (from, to) => format!("there is no path between {from} and {to}"),
         })
     };
-    let mut links = Vec::new();
+    let (mut links, mut used) = (Vec::new(), Vec::new());
     for (from, to) in (0..nodes).flat_map(|from| (from + 1..nodes).map(move |to| (from, to))) {
         let (there, back) = (path(from, to)?, path(to, from)?);
         let both = !topology.is_directed || there == back;
         links.push(link([from, to], both, there));
         links.extend((!both).then(|| link([to, from], both, back)));
+        used.extend([there, back]);
     }
-    Ok(links)
+    Ok((links, used))
 }
 
 fn link([from, to]: [usize; 2], both: bool, path: Path) -> Json {
