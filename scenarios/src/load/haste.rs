@@ -1,9 +1,13 @@
-//! Timeouts that end before an answer can come, which decide a result without any fault.
+//! Settings that are accepted with a note: timeouts that end before an answer can come, which decide a result
+//! without any fault, and values that the system behind a preset refuses.
+
+use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
+use crate::load::preset_rules::{breaches, has_bounds};
 use crate::pace::{OUTLASTS, usual_round_trip};
 use crate::point::Point;
 use crate::schema;
@@ -20,6 +24,20 @@ pub(crate) fn notes(points: &[Point]) -> Vec<String> {
         }
     }
     slowest.into_iter().flat_map(|(entry, trip, point)| of_point(entry, trip, point)).collect()
+}
+
+/// A line for each key with a value that the real system does not take, at the first point that has one.
+pub(crate) fn beyond_systems(points: &[Point]) -> Vec<String> {
+    let (mut notes, mut named) = (Vec::new(), BTreeSet::new());
+    for point in points {
+        let Some(system) = point.derived.system.filter(|it| has_bounds(it.name)) else { continue };
+        for (key, breach) in breaches(system.name, &point.resolved()["protocol"]) {
+            if named.insert((system.name, key)) {
+                notes.push(format!("like={}: {breach}", system.name));
+            }
+        }
+    }
+    notes
 }
 
 fn of_point(entry: &Entry, trip: Duration, point: &Point) -> Vec<String> {

@@ -12,6 +12,7 @@ pub mod grid;
 pub(crate) mod regions;
 pub(crate) mod systems;
 pub(crate) mod flags;
+pub(crate) mod preset_rules;
 pub(crate) mod presets;
 pub(crate) mod pace;
 pub mod tolerance;

@@ -346,7 +346,7 @@ pub fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<u32>, S
     let Ok(entry) = protocol_of(root) else { return Ok(None) };
     let root = &mut root.clone();
     // What is wrong with it, [`build`] tells.
-    let _ = presets::apply(root, entry, Defaults(DEFAULTS));
+    let _ = presets::apply(root, entry, Defaults(DEFAULTS), &mut |_, _, _| {});
     let wanted = wanted as u32;
     let empty = Settings::empty();
     let (_, protocol) = root.get("protocol").unwrap_or(&empty).split(&["kind", "nodes", "mutant"]);

@@ -7,7 +7,10 @@ use sim_core::simulation::Entry;
 use crate::data::settings_at;
 use crate::defaults::Defaults;
 use crate::diagnostic::{Diagnostic, clean};
+use crate::document::splice;
+use crate::load::preset_rules::{self, Follower};
 use crate::load::systems::{self, System};
+use crate::values::{plain, text};
 
 /// Names that presets had before, with those of today.
 const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
@@ -35,7 +38,8 @@ fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
 }
 
 /// Writes the settings out for which `protocol.like` stood in this version of the defaults; what the scenario
-/// itself sets stays. Returns the system that they stand for.
+/// itself sets stays, and what the system derives from that follows it. `on_derived` gets the path, the words and the reason
+/// of each such value. Returns the system that the settings stand for.
 ///
 /// # Errors
 /// That there is no such preset.
@@ -43,6 +47,7 @@ pub(crate) fn apply(
     document: &mut Settings,
     entry: &Entry,
     defaults: Defaults,
+    on_derived: &mut dyn FnMut(String, String, &'static str),
 ) -> Result<Option<&'static System>, Diagnostic> {
     let is_old = crate::defaults::edition(document).is_some_and(|edition| edition < Edition::V4);
     // Without presets the key is unknown, like any other.
@@ -64,6 +69,9 @@ pub(crate) fn apply(
         let title = format!("unknown preset `{}` of {}", clean(name), entry.name);
         return Err(Diagnostic::unknown("E0110", title, origin, name, &names));
     };
+    let written =
+        protocol.iter().map(|(key, field)| (key.clone(), plain(&field.settings))).collect();
+    let written = serde_json::Value::Object(written);
     let mut settings = table(preset.settings);
     // The values of a user's own presets are the user's.
     let system = systems::find(preset.name);
@@ -73,10 +81,19 @@ pub(crate) fn apply(
             OLD_VALUES.iter().filter(|(name, _)| *name == today).flat_map(|(_, old)| table(old)),
         );
     }
+    let followers = preset_rules::followers(today, &written, &settings.clone().into());
+    let has_key = |key: &str| key.starts_with("workers.") || settings.contains_key(key);
+    let followers: Vec<_> = followers.into_iter().filter(|it| has_key(&it.key)).collect();
     let is_known = |(key, _): &(String, _)| defaults.presets(key);
     for (key, value) in settings.into_iter().filter(is_known) {
         let settings = settings_at(&value, origin);
         protocol.entry(key).or_insert(Field { key: origin, settings });
+    }
+    for Follower { key, value, reason } in followers {
+        let path = format!("protocol.{key}");
+        // A section that is no table is reported where it is read.
+        let _ = splice(document, &path, origin, settings_at(&value, origin));
+        on_derived(path, format!("{} {}", key.replace('_', " "), text(&value)), reason);
     }
     Ok(system.filter(|_| !is_old))
 }

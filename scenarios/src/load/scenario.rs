@@ -429,6 +429,7 @@ fn read(
         notes.push(exclude::summary(&exclusions, &counts, out, sources));
     }
     notes.extend(crate::haste::notes(&points));
+    notes.extend(crate::haste::beyond_systems(&points));
     let mut expectations = Vec::new();
     // A profile may sweep over fewer values than are spoken of.
     let written: &[Axis] = if profile.is_some() { &[] } else { &axes };

@@ -96,6 +96,7 @@ pub(super) fn apply_first_defaults(draft: &mut Draft<Context>) -> Step {
 
 pub(super) fn assign_regions(draft: &mut Draft<Context>) -> Step {
     regions::all_alike(&mut draft.root);
+    regions::choose_diagonal(&mut draft.root);
     regions::deal_out(&mut draft.root);
     Ok(())
 }
@@ -116,7 +117,9 @@ pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
     flags::apply(&mut draft.root, entry, &mut draft.errors);
-    match presets::apply(&mut draft.root, entry, draft.context.defaults) {
+    let assumed = &mut draft.context.derived.assumed;
+    let mut name = |path, words, reason| assumed.push(Assumed { path, words, reason });
+    match presets::apply(&mut draft.root, entry, draft.context.defaults, &mut name) {
         Ok(system) => draft.context.derived.system = system,
         Err(error) => draft.errors.push(error),
     }
