@@ -4,6 +4,7 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use protocols::problem::kv::LINEARIZABILITY;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
@@ -77,6 +78,14 @@ impl Shown<'_> {
         match (args.export, whole.as_ref().zip(view.as_ref())) {
             (Some(export), Some((trace, view))) if !is_streamed => {
                 write(&exported(view, export, trace, &stamp)?, out, terminal)?;
+                let mut properties = self.run.outcome.properties.iter();
+                if matches!(export, Export::Edn | Export::Elle | Export::History)
+                    && !properties.any(|it| it.promised && it.property == LINEARIZABILITY)
+                {
+                    terminal.note(
+                        "these settings do not guarantee linearizability, so `synod check` can reject a run that passed",
+                    );
+                }
             }
             (Some(Export::Ndjson), _) => {
                 write_lines(out, (terminal, Terminal::json_line), |line| {

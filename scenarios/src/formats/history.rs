@@ -84,7 +84,8 @@ pub(crate) fn operations(
             (CallOutcome::Failed, Verb::Swap)
                 if matches!(found, Value::List(_)) && *response.field("error") == Value::Nil =>
             {
-                if dialect == Dialect::Porcupine {
+                if dialect == Dialect::Porcupine || *response.field("mismatch") == Value::Bool(true)
+                {
                     answered(Value::Bool(false))
                 } else {
                     input.note(end, "a failed compare-and-set says nothing; --as porcupine reads it as no match");
@@ -128,13 +129,16 @@ fn mistyped(history: &[Recorded]) -> Option<Wrong> {
     })
 }
 
-/// Whether an event asks for the value of `[key nil]`. A read of a single object names nothing.
+/// Whether an event reads `[key nil]` or swaps `[key [expected new]]`. A read of a single object names nothing.
 fn asks_for_key(event: &Value) -> bool {
     let is = |name: &str, word: &str| event.get(name).and_then(Value::name) == Some(word);
-    let value = event.get("value");
+    let Some(Value::List(pair)) = event.get("value") else { return false };
     is("type", "invoke")
-        && is("f", "read")
-        && matches!(value, Some(Value::List(pair)) if matches!(pair[..], [_, Value::Nil]))
+        && match &pair[..] {
+            [_, Value::Nil] => is("f", "read"),
+            [Value::Number(_), Value::List(values)] => is("f", "cas") && values.len() == 2,
+            _ => false,
+        }
 }
 
 /// The key and the value of an event: Jepsen writes `[key value]` where there are several objects.

@@ -3,11 +3,15 @@
 //! A process has one operation at a time. So a client that asks again before it is answered does so under
 //! another number, and one that is never answered keeps its number busy until the end, where the operation
 //! is `:info`. What was written is a number of its own for each operation.
+//!
+//! The history says what the run's own checker of linearizability knows: an expiry is a write of nothing, operations
+//! that share an instant overlap, and the answers of Byzantine nodes do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use serde_json::{Value as Json, json};
+use sim_core::id::NodeId;
 use sim_core::trace::{Step, StepKind};
 
 /// How a history is written.
@@ -27,7 +31,11 @@ pub enum Form {
 enum Action {
     Read,
     Write,
-    Swap { expected: Option<u64> },
+    Swap {
+        expected: Option<u64>,
+    },
+    /// The store deletes a key whose time to live has passed.
+    Expire,
 }
 
 /// What became of an operation.
@@ -37,18 +45,26 @@ enum End {
     Ok {
         found: Vec<u64>,
     },
+    /// A compare-and-set found another value.
     Failed,
     Unknown,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 struct Operation {
-    client: u64,
-    process: u64,
+    /// `None` for what the store does by itself.
+    client: Option<u64>,
     key: u64,
     value: u64,
     action: Action,
+    /// The times of its invocation and its end, in nanoseconds.
+    invoked: u64,
+    ended: u64,
+    end: End,
 }
+
+/// The first number that stands for an expiry, above those of all operations of clients.
+const FIRST_EXPIRY: u64 = 1 << 48;
 
 /// The number of an operation such as `c1.7`, which is also what it writes.
 fn number(op: &str) -> Option<(u64, u64)> {
@@ -98,95 +114,172 @@ fn answered(all: &str) -> Option<End> {
     }
 }
 
-/// Writes the history of a run; `None` if its clients neither read nor write keys.
-pub fn history(steps: &[Step], form: Form) -> Option<String> {
-    let mut known: BTreeMap<&str, Operation> = BTreeMap::new();
-    let mut open: BTreeSet<&str> = BTreeSet::new();
-    let (mut busy, mut text, mut index) = (BTreeSet::new(), String::new(), 0);
-    let mut write = |at: u64, operation: &Operation, end: Option<End>| {
-        let _ = writeln!(text, "{}", event((index, at), operation, end, form));
-        index += 1;
-    };
-    let clients = steps.iter().filter(|step| step.kind == StepKind::Request);
-    let clients = clients.filter_map(|step| Some(number(step.what.split(' ').next()?)?.0)).max()?;
+/// The key and the value of an announcement such as `Expired { key: 1, value: c4.0, ttl: 3s }`.
+fn expired(words: &str) -> Option<(u64, &str)> {
+    let (key, rest) = words.strip_prefix("Expired { key: ")?.split_once(", value: ")?;
+    Some((key.parse().ok()?, rest.split_once(',')?.0))
+}
+
+/// The operations of a run in the order of their invocations; `None` if one is no access to a key.
+fn operations(steps: &[Step]) -> Option<Vec<Operation>> {
+    let last = steps.last()?.at.as_nanos();
+    let mut all: Vec<Operation> = Vec::new();
+    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
+    let (mut expiries, mut byzantine) = (BTreeSet::new(), BTreeSet::new());
     for step in steps {
         let Some((op, words)) = step.what.split_once(' ') else { continue };
         let at = step.at.as_nanos();
         match step.kind {
-            StepKind::Request if !known.contains_key(op) => {
+            StepKind::Request if !places.contains_key(op) => {
                 let ((client, value), (key, action)) = (number(op)?, asked(words)?);
-                let spare = (clients + 1..).find(|process| !busy.contains(process));
-                let process = if busy.contains(&client) { spare? } else { client };
-                busy.insert(process);
-                let operation = Operation { client, process, key, value, action };
-                write(at, &operation, None);
-                known.insert(op, operation);
-                open.insert(op);
+                places.insert(op, all.len());
+                let (client, end) = (Some(client), End::Unknown);
+                all.push(Operation { client, key, value, action, invoked: at, ended: last, end });
             }
-            StepKind::Indicate if open.contains(op) => {
-                if let (Some(operation), Some(end)) = (known.get(op), answered(words)) {
-                    open.remove(op);
-                    busy.remove(&operation.process);
-                    write(at, operation, Some(end));
+            StepKind::Fault if op == "corrupt" => {
+                let names = words.split(|letter: char| !letter.is_alphanumeric());
+                byzantine.extend(names.filter_map(|name| name.parse::<NodeId>().ok()));
+            }
+            StepKind::Indicate if step.node.is_some_and(|node| byzantine.contains(&node)) => {}
+            StepKind::Indicate => {
+                if let Some(place) = places.get(op)
+                    && all[*place].end == End::Unknown
+                    && let Some(end) = answered(words)
+                {
+                    (all[*place].ended, all[*place].end) = (at, end);
+                }
+                // Every node announces an expiry, and the first one counts.
+                if let Some((key, value)) = expired(&step.what)
+                    && expiries.insert((key, value))
+                {
+                    all.push(Operation {
+                        client: None,
+                        key,
+                        value: FIRST_EXPIRY + expiries.len() as u64,
+                        action: Action::Expire,
+                        invoked: at,
+                        ended: at,
+                        end: End::Ok { found: Vec::new() },
+                    });
                 }
             }
             _ => {}
         }
     }
-    let end = steps.last()?.at.as_nanos();
-    open.iter().filter_map(|op| known.get(op)).for_each(|it| write(end, it, Some(End::Unknown)));
+    Some(all)
+}
+
+/// Lets each operation that found nothing find the last expiry of its key, since Elle needs unique values. An
+/// operation that overlaps an expiry may have found either of two, and keeps only what it wrote.
+fn name_expiries(all: &mut [Operation]) {
+    let mut expiries = BTreeMap::new();
+    for operation in all.iter().filter(|it| it.action == Action::Expire) {
+        expiries.insert((operation.key, operation.invoked), operation.value);
+    }
+    for operation in all {
+        let until_its_end = (operation.key, 0)..=(operation.key, operation.ended);
+        let Some((&(_, at), &value)) = expiries.range(until_its_end).next_back() else { continue };
+        let overlaps = at >= operation.invoked;
+        match (operation.action, &mut operation.end) {
+            (Action::Read, End::Ok { found }) if found.is_empty() && !overlaps => found.push(value),
+            (Action::Read, End::Ok { found }) if found.is_empty() => operation.end = End::Unknown,
+            (Action::Swap { expected: None }, _) if overlaps => operation.action = Action::Write,
+            (Action::Swap { expected: None }, _) => {
+                operation.action = Action::Swap { expected: Some(value) };
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Writes the history of a run; `None` if its clients neither read nor write keys.
+pub fn history(steps: &[Step], form: Form) -> Option<String> {
+    let mut all = operations(steps)?;
+    let clients = all.iter().filter_map(|operation| operation.client).max()?;
+    if form == Form::Elle {
+        name_expiries(&mut all);
+    }
+    // At one instant all invocations precede all ends, and the ends of unanswered operations come last.
+    let mut events = Vec::new();
+    for (place, operation) in all.iter().enumerate() {
+        let is_open = operation.end == End::Unknown;
+        events.push((operation.invoked, false, false, place));
+        events.push((operation.ended, true, is_open, place));
+    }
+    events.sort_unstable();
+    let (mut busy, mut processes) = (BTreeSet::new(), vec![0; all.len()]);
+    let mut text = String::new();
+    for (index, (_, is_end, _, place)) in events.into_iter().enumerate() {
+        let operation = &all[place];
+        if !is_end {
+            let mut candidates = operation.client.into_iter().chain(clients + 1..);
+            processes[place] = candidates.find(|process| !busy.contains(process))?;
+            busy.insert(processes[place]);
+        } else if operation.end != End::Unknown {
+            busy.remove(&processes[place]);
+        }
+        let _ = writeln!(text, "{}", event(index, processes[place], operation, is_end, form));
+    }
     Some(text)
 }
 
-fn event((index, at): (u64, u64), operation: &Operation, end: Option<End>, form: Form) -> String {
-    let Operation { client, process, key, value, action } = *operation;
-    let kind = match &end {
-        None => "invoke",
-        Some(End::Ok { .. }) => "ok",
-        Some(End::Failed) => "fail",
-        Some(End::Unknown) => "info",
+fn event(index: usize, process: u64, operation: &Operation, is_end: bool, form: Form) -> String {
+    let Operation { client, key, value, action, .. } = *operation;
+    let at = if is_end { operation.ended } else { operation.invoked };
+    let (kind, found) = match &operation.end {
+        _ if !is_end => ("invoke", &[][..]),
+        End::Ok { found } => ("ok", &found[..]),
+        End::Failed => ("fail", &[][..]),
+        End::Unknown => ("info", &[][..]),
     };
-    let found = match end {
-        Some(End::Ok { found }) => found,
-        _ => Vec::new(),
-    };
+    // A register has one value, and the run's checker takes the first sibling for it.
+    let read = found.first().copied();
     let name = match action {
         Action::Read => "read",
-        Action::Write => "write",
+        Action::Write | Action::Expire => "write",
         Action::Swap { .. } => "cas",
     };
-    let edn =
-        |value: Option<u64>| value.map_or_else(|| "nil".to_owned(), |value| value.to_string());
     if form == Form::Json {
         let value: Json = match action {
-            Action::Read if found.len() > 1 => json!(found),
-            Action::Read => json!(found.first()),
+            Action::Read => json!(read),
             Action::Write => json!(value),
             Action::Swap { expected } => json!([expected, value]),
+            Action::Expire => Json::Null,
         };
-        return json!({
+        let mut event = json!({
             "index": index, "time": at, "process": process, "client": client, "type": kind,
             "f": name, "key": key, "value": value,
-        })
-        .to_string();
+        });
+        if found.len() > 1 {
+            event["siblings"] = json!(found);
+        }
+        if kind == "fail" {
+            event["mismatch"] = json!(true);
+        }
+        return event.to_string();
     }
-    let read = match &found[..] {
-        [] => edn(None),
-        [value] => edn(Some(*value)),
-        all => format!("[{}]", all.iter().map(u64::to_string).collect::<Vec<_>>().join(" ")),
-    };
+    let edn =
+        |value: Option<u64>| value.map_or_else(|| "nil".to_owned(), |value| value.to_string());
     let (name, value) = match (form, action) {
-        (Form::Elle, Action::Read) => ("txn", format!("[[:r {key} {read}]]")),
-        (Form::Elle, Action::Write) => ("txn", format!("[[:w {key} {value}]]")),
+        (Form::Elle, Action::Read) => ("txn", format!("[[:r {key} {}]]", edn(read))),
+        (Form::Elle, Action::Write | Action::Expire) => ("txn", format!("[[:w {key} {value}]]")),
         (Form::Elle, Action::Swap { expected }) => {
             ("txn", format!("[[:r {key} {}] [:w {key} {value}]]", edn(expected)))
         }
-        (_, Action::Read) => (name, format!("[{key} {read}]")),
+        (_, Action::Read) => (name, format!("[{key} {}]", edn(read))),
         (_, Action::Write) => (name, format!("[{key} {value}]")),
         (_, Action::Swap { expected }) => (name, format!("[{key} [{} {value}]]", edn(expected))),
+        (_, Action::Expire) => (name, format!("[{key} nil]")),
     };
+    let mut more = String::new();
+    if found.len() > 1 {
+        let siblings: Vec<String> = found.iter().map(u64::to_string).collect();
+        more = format!(", :siblings [{}]", siblings.join(" "));
+    } else if kind == "fail" && form == Form::Knossos {
+        more = ", :mismatch true".to_owned();
+    }
     format!(
-        "{{:index {index}, :time {at}, :process {process}, :type :{kind}, :f :{name}, :value {value}}}"
+        "{{:index {index}, :time {at}, :process {process}, :type :{kind}, :f :{name}, :value {value}{more}}}"
     )
 }
 
@@ -227,7 +320,7 @@ mod tests {
         let edn = history(&steps, Form::Knossos).expect("a history");
         let expected = "{:index 0, :time 1, :process 0, :type :invoke, :f :write, :value [3 1]}\n\
                         {:index 1, :time 4, :process 1, :type :invoke, :f :cas, :value [3 [1 2]]}\n\
-                        {:index 2, :time 5, :process 1, :type :fail, :f :cas, :value [3 [1 2]]}\n\
+                        {:index 2, :time 5, :process 1, :type :fail, :f :cas, :value [3 [1 2]], :mismatch true}\n\
                         {:index 3, :time 6, :process 1, :type :invoke, :f :read, :value [3 nil]}\n\
                         {:index 4, :time 7, :process 1, :type :ok, :f :read, :value [3 1]}\n\
                         {:index 5, :time 7, :process 0, :type :info, :f :write, :value [3 1]}\n";
