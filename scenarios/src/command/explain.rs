@@ -1,5 +1,6 @@
 //! `synod explain`: every setting of a scenario and where it was set, or what a word means.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -13,6 +14,8 @@ use crate::cli::{ExplainArgs, Format};
 use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::grid::Axis;
+use crate::load::need::Need;
+use crate::load::unmet::keys_with_needs;
 use crate::plan::Plan;
 use crate::point::{Point, inline, plain, text};
 use crate::quorums;
@@ -102,14 +105,18 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
             crate::label::label(first)
         ))?;
     }
+    let needs = needs_by_path(first);
     let rows: Vec<(String, String)> = settings
         .iter()
         .map(|(path, value)| {
             let derived = first.derived.assumed.iter().find(|it| it.path == *path);
-            let from = derived.map_or_else(
+            let mut from = derived.map_or_else(
                 || sources.describe(origin(&written, path)),
                 |it| it.reason.to_owned(),
             );
+            if let Some(need) = needs.get(path) {
+                from += &format!("; {need}");
+            }
             let mut names =
                 crate::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
             let path = names
@@ -128,6 +135,15 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         about(&plan, scenario, first, &sources).lines().try_for_each(|line| terminal.line(line))?;
     }
     Ok(0)
+}
+
+/// What the settings of a point need to have an effect, in words.
+fn needs_by_path(point: &Point) -> BTreeMap<String, String> {
+    let mut all = BTreeMap::new();
+    for (section, key, schema) in keys_with_needs(point.entry) {
+        all.extend(Need::of(&schema).map(|need| (format!("{section}.{key}"), need.to_string())));
+    }
+    all
 }
 
 /// The axes, the expectations and the contract.

@@ -20,6 +20,7 @@ pub(crate) mod derived;
 pub(crate) mod draft;
 pub mod layers;
 pub(crate) mod template;
+pub(crate) mod need;
 pub mod point;
 #[cfg(feature = "command-line")]
 pub(crate) mod label;
@@ -32,5 +33,6 @@ pub mod chart;
 pub mod schema;
 pub mod draw;
 pub(crate) mod haste;
+pub(crate) mod unmet;
 pub mod scenario;
 pub mod quorums;

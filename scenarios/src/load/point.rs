@@ -31,6 +31,7 @@ use crate::draft::Draft;
 use crate::draft::point::{Context, prepare};
 use crate::grid::{Axis, combination};
 use crate::guard::shielded;
+use crate::load::need;
 use crate::load::template::{self, Template};
 use crate::program::PROGRAM;
 pub use crate::program::protocol_of;
@@ -208,7 +209,7 @@ pub fn build(
     params: Vec<(String, Settings)>,
 ) -> Result<Point, Vec<Diagnostic>> {
     let Draft { root: document, mut errors, context } = prepare(document)?;
-    let Context { defaults, edition, entry, derived, answers } = context;
+    let Context { defaults, edition, entry, mut derived, answers } = context;
     let root = &document;
     let (setup, places) = setup(root, defaults, &mut errors).unzip();
     let places = places.unwrap_or_default();
@@ -264,6 +265,9 @@ pub fn build(
         return Err(errors);
     }
     let resolved = resolve(entry, simulation.as_ref(), allow_unsafe);
+    if defaults.has(Change::Derives) {
+        derived.assumed.extend(need::assumed(entry, root, simulation.setup(), &resolved));
+    }
     let document = Document::Whole(Arc::new(document));
     let understood = params.iter().map(|(path, _)| at(&resolved, path).cloned()).collect();
     Ok(Point {

@@ -430,6 +430,7 @@ fn read(
     }
     notes.extend(crate::haste::notes(&points));
     notes.extend(crate::haste::beyond_systems(&points));
+    notes.extend(crate::load::unmet::notes(&root, &axes, &points));
     let mut expectations = Vec::new();
     // A profile may sweep over fewer values than are spoken of.
     let written: &[Axis] = if profile.is_some() { &[] } else { &axes };

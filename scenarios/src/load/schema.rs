@@ -19,6 +19,7 @@ use sim_core::workload::Workload;
 use crate::defaults::NEWEST;
 use crate::expect;
 use crate::load::flags::{Consul, Etcd};
+use crate::load::need::{NEEDS, PACE_NEEDS};
 use crate::setting_names::{NAMES, SHORT};
 
 /// The schema, in draft 7, which editors understand.
@@ -176,8 +177,15 @@ pub fn own_keys(entry: &Entry) -> ([Map<String, Json>; 2], Map<String, Json>) {
 /// The keys that every `[workload]` may have, and the definitions to which they refer.
 pub fn pace() -> (Map<String, Json>, Map<String, Json>) {
     let mut generator = SchemaSettings::draft07().into_generator();
-    let (_, own) = keys(Workload::json_schema(&mut generator));
-    (own, generator.take_definitions(true))
+    (pace_keys(&mut generator), generator.take_definitions(true))
+}
+
+fn pace_keys(generator: &mut SchemaGenerator) -> Map<String, Json> {
+    let (_, mut own) = keys(Workload::json_schema(generator));
+    for (key, need) in PACE_NEEDS {
+        own[key][NEEDS] = need.into();
+    }
+    own
 }
 
 fn protocol(entry: &Entry) -> String {
@@ -240,7 +248,7 @@ fn with_common_keys(config: Schema, entry: &Entry) -> Json {
 /// `[workload]`: the problem's own keys, and the pace.
 fn with_pace(load: Schema, generator: &mut SchemaGenerator) -> Json {
     let (mut schema, own) = keys(load);
-    let (_, mut properties) = keys(Workload::json_schema(generator));
+    let mut properties = pace_keys(generator);
     properties.extend(own);
     if let Some(rate) = properties.get_mut("rate") {
         *rate =

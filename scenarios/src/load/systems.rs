@@ -139,9 +139,7 @@ const SYSTEMS: &[System] = &[
     System {
         name: "cometbft",
         forwards: false,
-        left_out: &[
-            "the shorter timeouts of votes: a dead proposer costs 7 s here, and 5 s by its configuration",
-        ],
+        left_out: &["empty blocks, which it makes while no request waits"],
         trials: None,
     },
     System {

@@ -23,11 +23,13 @@ mod histories;
 mod hostile;
 mod judged;
 mod laws;
+mod keys;
 mod loading;
 #[cfg(target_os = "linux")]
 mod long_runs;
 mod maelstrom;
 mod metrics;
+mod mechanisms;
 mod newcomer;
 mod numbers;
 mod oracle;

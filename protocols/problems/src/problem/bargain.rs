@@ -64,6 +64,7 @@ pub struct Load {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pie: Option<u32>,
     /// Number of outcomes that are drawn if none are listed, 1 to 1000.
+    #[schemars(extend("x-needs" = "no pie and no outcomes"))]
     pub drawn: u32,
     /// Worth of no agreement to each party, 0 to 1000; 0 by default.
     pub disagreement: Vec<u32>,

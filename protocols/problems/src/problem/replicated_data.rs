@@ -262,10 +262,13 @@ pub struct Load {
     /// Share of requests that only read, `0%` to `100%`.
     pub reads: Ratio,
     /// Share of updates that remove, subtract or delete, if the type supports it, `0%` to `100%`.
+    #[schemars(extend("x-needs" = "type=pn-counter,or-set,or-map,rga"))]
     pub removes: Ratio,
     /// Number of keys of a map, at least 1.
+    #[schemars(extend("x-needs" = "type=or-map"))]
     pub keys: u32,
     /// Number of different elements that sets and maps draw from, at least 1.
+    #[schemars(extend("x-needs" = "type=g-set,or-set,or-map,rga"))]
     pub elements: u32,
 }
 

@@ -43,6 +43,7 @@ pub struct Config {
     /// Coin that a node tosses when a round gives no preference.
     pub coin: Coin,
     /// Seed of the common coin.
+    #[schemars(extend("x-needs" = "coin=common"))]
     pub salt: u64,
     /// Time between retransmissions of an undecided node; `0s` sends everything once, which is
     /// enough only where no message is lost and no node restarts.

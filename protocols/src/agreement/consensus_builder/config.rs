@@ -63,6 +63,7 @@ pub struct Config {
     pub method: Method,
     /// Pairwise comparisons of the criteria, for `ahp`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-needs" = "method=ahp"))]
     pub comparisons: Option<Comparisons>,
     /// Share of an agent's own opinion in its evaluation; the rest comes from the criteria.
     pub own: Ratio,

@@ -87,6 +87,7 @@ pub struct Config {
     /// How ballots reach the agents that count them.
     pub form: Form,
     /// Number of the node that counts in the form `collector`.
+    #[schemars(extend("x-needs" = "form=collector or deadline"))]
     pub collector: u32,
     /// Quorum of ballots for one choice that a decision needs: a number, or a quorum system; a
     /// majority of the electorate by default.
@@ -100,12 +101,14 @@ pub struct Config {
     pub unranked: Unranked,
     /// What options that share a rank get, under a rule that reads rankings. Agents give one rank to
     /// options that are worth the same to them.
+    #[schemars(extend("x-needs" = "rule"))]
     pub equal: Equal,
     /// Strength of a pairwise defeat, under the rules `minimax`, `schulze`, `ranked-pairs` and
     /// `split-cycle`.
     pub strength: Strength,
     /// How agents fill in ballots of approval and of points.
     #[schemars(extend("x-drawn-since" = 8, "x-default-8" = "relative"))]
+    #[schemars(extend("x-needs" = "rule"))]
     pub filling: Filling,
     /// Weights and vetoes of the voters, under a rule.
     pub voters: election::Electorate,
@@ -127,9 +130,11 @@ pub struct Config {
     pub resend: Option<Duration>,
     /// Number of agents to which an agent pushes ballots at a time, in the form `gossip`.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-needs" = "form=gossip"))]
     pub fanout: u32,
     /// Time between two pushes of an agent, above zero.
     #[schemars(extend("x-above-zero" = "100ms"))]
+    #[schemars(extend("x-needs" = "form=gossip"))]
     pub period: Duration,
     /// Outcome of a tie.
     pub tie: Tie,

@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::id::{Cluster, NodeId};
+use sim_core::id::Cluster;
 use sim_core::rng::Ratio;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
@@ -69,11 +69,11 @@ pub enum Rounds {
 pub struct Config {
     /// Direction in which rumours travel in a contact.
     pub contact: Contact,
-    /// Number of contacts that a node makes in a round, at least 1.
+    /// Number of different nodes that a node contacts in a round, at least 1; all its peers if it has fewer.
     #[schemars(range(min = 1))]
     pub fanout: u32,
     /// Time between two rounds of a node, greater than 0.
-    #[schemars(extend("x-above-zero" = "100ms"))]
+    #[schemars(extend("x-above-zero" = "100ms", "x-assumed" = "a round every {}"))]
     pub period: Duration,
     /// Timing of the rounds.
     pub rounds: Rounds,
@@ -81,8 +81,10 @@ pub struct Config {
     pub interest: Interest,
     /// The `k` of a counter or a coin, at least 1.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-needs" = "interest=counter,coin"))]
     pub k: u32,
     /// Whether the receiver of a copy reports if it was useful; gossip without feedback is blind.
+    #[schemars(extend("x-needs" = "interest=counter,coin"))]
     pub feedback: bool,
     /// Maximum number of hops of a copy from the node where the rumour began; no limit by default.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -95,11 +97,14 @@ pub struct Config {
     /// Nodes that a node may contact.
     pub topology: Topology,
     /// Number of neighbours of a node, in a topology with neighbours: even, at least 2.
+    #[schemars(extend("x-needs" = "topology!=complete"))]
     pub degree: u32,
     /// Share of the links of a small world that lead to any node instead of a neighbour, `0%` to
     /// `100%`.
+    #[schemars(extend("x-needs" = "topology=small-world"))]
     pub rewired: Ratio,
     /// Salt of the links, in topologies that draw them; any other number gives other links.
+    #[schemars(extend("x-needs" = "topology=random-regular,small-world"))]
     pub salt: u64,
 }
 
@@ -136,26 +141,6 @@ impl Links {
 }
 
 impl Config {
-    /// Number of nodes that a node may contact; a neighbour counts once for each link.
-    pub(super) fn count_peers(&self, cluster: Cluster, me: NodeId) -> u64 {
-        match self.topology {
-            Topology::Complete => u64::from(cluster.n) - 1,
-            _ => Links::of(self, cluster).neighbours(me).count() as u64,
-        }
-    }
-
-    /// One of them, by its place among them.
-    pub(super) fn peer_at(&self, cluster: Cluster, me: NodeId, place: u64) -> Option<NodeId> {
-        match self.topology {
-            Topology::Complete => {
-                let other = place as u32;
-                let other = NodeId(other + u32::from(other >= me.0));
-                cluster.contains(other).then_some(other)
-            }
-            _ => Links::of(self, cluster).neighbours(me).nth(place as usize),
-        }
-    }
-
     /// Whether receivers say if a copy was useful.
     pub(super) const fn has_feedback(&self) -> bool {
         self.feedback && matches!(self.interest, Interest::Counter | Interest::Coin)

@@ -16,6 +16,7 @@ mod message;
 mod monitor;
 mod topology;
 mod config;
+mod contacts;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +29,7 @@ pub use topology::{Links, Topology};
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
@@ -37,6 +39,7 @@ use sim_core::time::Duration;
 
 use crate::problem::rumour::{COVERAGE, INTEGRITY, Rumour, RumourState, Tell, VALIDITY};
 pub use crate::renamed::gossip::*;
+use contacts::{Contacts, Forwarding};
 use known::{Item, Known};
 use marks::{INTEREST_KEPT, RUMOUR_FORGOTTEN, TOLD_AGAIN};
 
@@ -70,6 +73,7 @@ impl Protocol for Gossip {
             breaks: &[COVERAGE],
         },
     ];
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(Forwarding::KEYS);
     type Problem = Rumour;
     type Config = Config;
     type Message = Message;
@@ -100,6 +104,10 @@ impl Protocol for Gossip {
         config.config_errors(cluster)
     }
 
+    fn extra_errors(config: &Config, extras: &Extras) -> Vec<ConfigError> {
+        extras.settings::<Forwarding>().config_errors(config)
+    }
+
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {
         let mut node = Self::default();
         for stored in disk {
@@ -122,7 +130,9 @@ impl Protocol for Gossip {
                 if !ctx.mutant("GO2") {
                     ctx.persist(Record(op));
                 }
-                self.learn(op, 0, ctx)
+                let round = self.learn(op, 0, ctx);
+                self.forward(op, None, ctx);
+                round
             }
         };
         ctx.answer(op, RumourState::Learned { rumour: op, round });
@@ -150,8 +160,10 @@ impl Protocol for Gossip {
         }
         // A timer that does not repeat has to be set anew.
         self.known.is_awake = pulls;
+        let mut contacts = Contacts::new(ctx.config(), ctx.cluster(), ctx.me(), None);
         for _ in 0..ctx.config().fanout {
-            self.make_contact(ctx);
+            let Some(peer) = contacts.draw(ctx.random()) else { break };
+            self.make_contact(peer, ctx);
         }
         if ctx.config().interest == Interest::Once {
             self.remove_all(ctx);
@@ -238,12 +250,29 @@ impl Gossip {
         self.known.items().all(|item| !item.is_hot || item.copies == 0)
     }
 
-    /// Calls somebody, tells and asks.
-    fn make_contact(&mut self, ctx: &mut Context<'_, Self>) {
-        let (me, cluster, contact) = (ctx.me(), ctx.cluster(), ctx.config().contact);
-        let place = ctx.config().count_peers(cluster, me);
-        let place = ctx.random().below(place);
-        let Some(peer) = ctx.config().peer_at(cluster, me, place) else { return };
+    /// Pushes a new rumour at once, if the protocol is set to.
+    fn forward(&mut self, rumour: OpId, sender: Option<NodeId>, ctx: &mut Context<'_, Self>) {
+        if !ctx.extras().settings::<Forwarding>().is_on_receipt() {
+            return;
+        }
+        let mut contacts = Contacts::new(ctx.config(), ctx.cluster(), ctx.me(), sender);
+        for _ in 0..ctx.config().fanout {
+            if self.known.get(rumour).is_some_and(|item| item.is_hot)
+                && let Some(peer) = contacts.draw(ctx.random())
+            {
+                self.give(peer, rumour, None, ctx);
+            }
+        }
+        if ctx.config().interest == Interest::Once
+            && let Some(item) = self.known.get_mut(rumour).filter(|item| item.is_hot)
+        {
+            remove(item, ctx);
+        }
+    }
+
+    /// Calls a peer, tells and asks.
+    fn make_contact(&mut self, peer: NodeId, ctx: &mut Context<'_, Self>) {
+        let contact = ctx.config().contact;
         let known = self.known.fold();
         let mut asks = contact.pulls().then_some(known);
         for place in 0..self.known.len() * usize::from(contact.pushes()) {
@@ -280,6 +309,7 @@ impl Gossip {
         if known.is_none() {
             let round = self.learn(rumour, hops, ctx);
             ctx.indicate(RumourState::Learned { rumour, round });
+            self.forward(rumour, Some(from), ctx);
         }
         if ctx.config().has_feedback() {
             ctx.send(from, Message::Feedback { rumour, useful });

@@ -242,3 +242,23 @@ fn to_learn_without_looking_is_caught() {
 fn a_node_that_knows_one_rumour_takes_five_words() {
     assert_eq!(size_of::<Option<Gossip>>(), 5 * size_of::<u64>());
 }
+
+#[test]
+fn contacts_are_all_other_peers_once() {
+    use sim_core::rng::{Stream, Streams};
+
+    for (topology, peers) in [(Topology::Complete, 5), (Topology::Ring, 4)] {
+        let (config, cluster) = (Config { topology, ..Config::default() }, Cluster { n: 6 });
+        for me in cluster.nodes() {
+            let mut random = Streams::new(me.0.into()).chacha(Stream::Load, 0);
+            for sender in [None, Some(NodeId((me.0 + 1) % 6))] {
+                let mut contacts = Contacts::new(&config, cluster, me, sender);
+                let met: Vec<_> = std::iter::from_fn(|| contacts.draw(&mut random)).collect();
+                let different: std::collections::BTreeSet<_> = met.iter().collect();
+                let expected = peers - usize::from(sender.is_some());
+                assert_eq!([met.len(), different.len()], [expected; 2], "{topology:?} {me}");
+                assert!(met.iter().all(|peer| *peer != me && Some(*peer) != sender));
+            }
+        }
+    }
+}

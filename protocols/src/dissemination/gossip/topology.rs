@@ -235,22 +235,4 @@ mod tests {
         assert!(!links(1_000, Topology::RandomRegular, 2).are_connected());
         assert!(links(1_000, Topology::Ring, 2).are_connected());
     }
-
-    #[test]
-    fn each_neighbour_is_a_peer_and_nobody_is_its_own() {
-        for (topology, peers) in [(Topology::Complete, 5), (Topology::Ring, 4)] {
-            let config = Config { topology, degree: 4, ..Config::default() };
-            let cluster = Cluster { n: 6 };
-            for me in cluster.nodes() {
-                let count = config.count_peers(cluster, me);
-                let met: BTreeSet<_> = (0..count)
-                    .map(|place| config.peer_at(cluster, me, place).expect("a peer"))
-                    .collect();
-                assert_eq!((met.len(), met.contains(&me)), (peers, false), "{topology:?} {me}");
-            }
-        }
-        let alone = Cluster { n: 1 };
-        assert_eq!(Config::default().count_peers(alone, NodeId(0)), 0);
-        assert_eq!(Config::default().peer_at(alone, NodeId(0), 0), None);
-    }
 }

@@ -31,10 +31,12 @@ pub struct Config {
     /// Duration of a synchronous round, above zero: longer than the maximum message delay plus the
     /// clock drift of all rounds together.
     #[schemars(extend("x-round-trip" = "fits"))]
+    #[schemars(extend("x-needs" = "timing=synchronous"))]
     pub round: Duration,
     /// Time between retransmissions in an asynchronous round; `0s` sends everything once, which is
     /// enough only where no message is lost and no node restarts.
     #[schemars(extend("x-round-trip" = "fits"))]
+    #[schemars(extend("x-needs" = "timing=asynchronous"))]
     pub retransmit: Duration,
 }
 

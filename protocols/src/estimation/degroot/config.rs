@@ -32,9 +32,11 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<Trust>,
     /// Trust graph: the agents that an agent trusts besides itself, each with weight 1.
+    #[schemars(extend("x-needs" = "no trust"))]
     pub topology: Topology,
     /// Weight of its own opinion for an agent, where the others have weight 1; 0 ignores its own
     /// opinion.
+    #[schemars(extend("x-needs" = "no trust"))]
     pub own: u32,
     /// Number of rounds, up to 4096.
     pub rounds: u32,

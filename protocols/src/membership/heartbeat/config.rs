@@ -39,17 +39,22 @@ pub struct Config {
     /// Kind of failure detector.
     pub detector: Detector,
     /// Silence after which the detector `timeout` declares a node dead; more than the period.
+    #[schemars(extend("x-needs" = "detector=timeout"))]
     pub timeout: Duration,
     /// Threshold φ of the detector `accrual`, in thousandths, 100 to 16000: 8000 declares a node
     /// dead with a chance of 10⁻⁸ to be wrong.
+    #[schemars(extend("x-needs" = "detector=accrual"))]
     pub phi_millis: u32,
     /// Distribution that `accrual` assumes for the times between heartbeats.
+    #[schemars(extend("x-needs" = "detector=accrual"))]
     pub model: Model,
     /// Number of the latest heartbeats from which `accrual` estimates the distribution; at least 1.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-needs" = "detector=accrual"))]
     pub window: u32,
     /// Minimum standard deviation that `accrual` assumes, so that the first late heartbeat after
     /// very regular ones is not taken for a crash.
+    #[schemars(extend("x-needs" = "detector=accrual and model=normal"))]
     pub deviation: Duration,
     /// Maximum message delay, if the network is synchronous: no message is lost, no node is slow,
     /// and clocks do not drift. The protocol then promises that no live node is declared dead.

@@ -41,6 +41,7 @@ pub(super) struct Tuning {
     /// as in the Lifeguard paper.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "suspicion_factor!=0,1"))]
     confirmations: Option<u32>,
     /// How often an update is passed on: ⌈λ ln(n + 1)⌉ times (`ln`, the default), or λ ⌈log10(n + 1)⌉ times as in
     /// memberlist (`log10`).

@@ -27,19 +27,22 @@ impl Epaxos {
         self.write(Record::PreAccepted { instance, initial, attributes }, ctx);
         self.begin(instance, ctx);
         let Quorums { fast, .. } = Quorums::of(ctx.cluster());
-        Self::ask(fast, Message::PreAccept { instance, proposal }, ctx);
+        self.ask(fast, Message::PreAccept { instance, proposal }, ctx);
         self.count_pre_accepted(instance, false, ctx);
     }
 
-    /// Asks all other replicas, or only the next ones after this one that make a quorum of this size. If one
-    /// of them does not answer, the repeated message goes to all that did not.
-    fn ask(quorum: u32, message: Message, ctx: &mut Context<'_>) {
+    /// Asks all other replicas, or only the nearest ones that make a quorum of this size. If one of them does not
+    /// answer, the repeated message goes to all that did not.
+    fn ask(&mut self, quorum: u32, message: Message, ctx: &mut Context<'_>) {
         if !ctx.config().thrifty {
             return ctx.broadcast(message);
         }
-        let (me, n) = (ctx.me().0, ctx.cluster().n);
-        for step in 1..quorum {
-            ctx.send(NodeId((me + step) % n), message.clone());
+        let others = quorum.saturating_sub(1) as usize;
+        for peer in self.distances.nearest(others, ctx.me(), ctx.cluster()) {
+            if let Message::PreAccept { instance, .. } = message {
+                self.distances.asked(peer, instance, ctx.elapsed());
+            }
+            ctx.send(peer, message.clone());
         }
     }
 
@@ -134,6 +137,7 @@ impl Epaxos {
         attributes: &Attributes,
         ctx: &mut Context<'_>,
     ) {
+        self.distances.answered(from, instance, ctx.elapsed());
         if let Some(Task::PreAccept { replies, merged }) = &mut self.instances.entry(instance).task
         {
             replies.insert(from);
@@ -179,7 +183,7 @@ impl Epaxos {
         self.write(Record::Accepted { instance, ballot, proposal: proposal.clone() }, ctx);
         self.begin(instance, ctx);
         let Quorums { majority, .. } = Quorums::of(ctx.cluster());
-        Self::ask(majority, Message::Accept { instance, ballot, proposal }, ctx);
+        self.ask(majority, Message::Accept { instance, ballot, proposal }, ctx);
         self.count_accepted(instance, ctx);
     }
 

@@ -29,9 +29,10 @@ pub struct Config {
     /// Time for which a replica collects commands for a batch, if `batch` is more than 1. With `0ms` a batch
     /// takes what came while the replica was busy.
     #[schemars(extend("x-default-8" = "0ms"))]
+    #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
-    /// Whether a coordinator asks only as many replicas as it needs, and the others if one of them does not
-    /// answer in time. This saves messages, and costs time when a replica is down.
+    /// Whether a coordinator asks only the nearest replicas that it needs, by measured round trips, and the others if
+    /// one of them does not answer in time. This saves messages, and costs time when a replica is down.
     pub thrifty: bool,
 }
 

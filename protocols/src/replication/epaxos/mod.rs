@@ -20,8 +20,8 @@
 //! - dependencies are one number for each row, which stands for all interfering commands up to there;
 //! - an operation that is asked for at several replicas may take several instances, and is done once.
 //!
-//! A replica may collect commands and propose them together (`batch`), and may ask no more replicas than it
-//! needs (`thrifty`).
+//! A replica may collect commands and propose them together (`batch`), and may ask only the nearest replicas
+//! that it needs (`thrifty`).
 
 use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
@@ -45,6 +45,7 @@ pub mod marks;
 mod config;
 mod quorums;
 mod conflicts;
+mod distances;
 mod recovery;
 pub mod instances;
 mod execution;
@@ -63,6 +64,7 @@ pub use recovery::Recovery;
 
 use commands::Operation;
 use conflicts::Conflicts;
+use distances::Distances;
 use instances::{Instances, Task};
 use message::{Instance, Message, Record};
 use monitor::{EXECUTION_ORDER, INSTANCE_AGREEMENT, INTERFERENCE, Invariants, Milestone};
@@ -83,6 +85,7 @@ pub enum Timer {
 pub struct Epaxos {
     instances: Instances,
     conflicts: Conflicts,
+    distances: Distances,
     /// Recoveries that wait for others, with the number of replicas that agreed to what the coordinator of
     /// the instance had proposed.
     waiting: SortedMap<Instance, u32>,
@@ -251,6 +254,7 @@ impl Epaxos {
                         ctx.send(to, Message::PreAccept { instance, proposal });
                     }
                 }
+                self.distances.repeated(instance);
                 self.count_pre_accepted(instance, true, ctx);
             }
             (Some(Task::Accept { acceptors }), Some(proposal)) => {
@@ -331,6 +335,7 @@ impl Protocol for Epaxos {
         let mut replica = Self {
             instances: Instances::new(replicas),
             conflicts: Conflicts::new(replicas),
+            distances: Distances::default(),
             waiting: SortedMap::new(),
             sessions: Sessions::default(),
             batch: Batching::default(),

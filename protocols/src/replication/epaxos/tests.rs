@@ -193,14 +193,18 @@ fn a_voided_batch_is_proposed_again() {
 fn a_thrifty_coordinator_asks_others_if_those_that_it_needs_are_silent() {
     let config = Config { thrifty: true, ..Config::default() };
     let mut test = Test::with_mutant(5, config, None);
-    test.crash(1);
-    ask(&mut test, 0, 0, PUT);
     let asked = |test: &Test| test.in_flight().iter().map(|it| it.to.0).collect::<Vec<_>>();
+    // The first command measures all round trips, which are equal here.
+    ask(&mut test, 0, 0, PUT);
+    assert_eq!(asked(&test), [1, 2, 3, 4]);
+    test.deliver_all(&[0, 1, 2, 3, 4]);
+    test.crash(1);
+    ask(&mut test, 0, 1, PUT);
     assert_eq!(asked(&test), [1, 2]);
     test.lose_all();
     (0..2).for_each(|_| test.fire(0, Timer::Tick));
     assert_eq!(asked(&test), [1, 2, 3, 4]);
     test.deliver_all(&[0, 2, 3, 4]);
-    assert_eq!(applied(&test, [0, 2, 3, 4]), [1, 1, 1, 1]);
+    assert_eq!(applied(&test, [0, 2, 3, 4]), [2, 2, 2, 2]);
     expect(&mut test, &[], &[]);
 }

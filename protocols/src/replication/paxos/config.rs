@@ -36,6 +36,7 @@ pub struct Config {
     /// Time for which the leader collects requests for a batch. With `0ms` a batch takes what came while the
     /// leader was busy.
     #[schemars(extend("x-drawn-since" = 8))]
+    #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
 }
 

@@ -53,6 +53,7 @@ pub struct Config {
     /// Time for which the leader collects requests for a batch. With `0ms` a batch takes what came while the
     /// leader was busy.
     #[schemars(extend("x-drawn-since" = 8))]
+    #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
     /// Whether a server collects pre-votes before it stands for election (dissertation, 9.6).
     pub pre_vote: bool,
@@ -72,6 +73,7 @@ pub struct Config {
     /// shows, `0%` to `100%`. Leases need it: they last the shortest election timeout, shortened by
     /// this drift.
     #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "reads=lease or max_staleness or ttl"))]
     pub clock_drift_bound: Option<Ratio>,
     /// Time to live of a key after the last request of the client that wrote it, such as `5s`, at least
     /// one heartbeat; default: for ever. Only `raft-kv` has keys. Needs `clock_drift_bound`, by which the
@@ -80,16 +82,20 @@ pub struct Config {
     pub ttl: Option<Duration>,
     /// Server that has expired keys deleted.
     #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "ttl"))]
     pub expiry: Expiry,
     /// Number of members at the start, the first nodes; default: all. The others are learners, which
     /// get the log and have no vote; they join by a fault `add`.
     pub members: Option<u32>,
     /// How members are changed by the faults `add` and `remove`.
+    #[schemars(extend("x-needs" = "fault=add,remove"))]
     pub member_changes: MemberChanges,
     /// When new members count at a server: when their entry is in its log (`append`), or when it applies the
     /// entry (`apply`). With `apply` a server that has failed cannot be removed from a cluster of two.
+    #[schemars(extend("x-needs" = "fault=add,remove"))]
     pub member_changes_at: ChangesAt,
     /// Whether a learner joins only when it has the log, so that it holds up no commit.
+    #[schemars(extend("x-needs" = "fault=add"))]
     pub catch_up: bool,
     /// Whether a leader that leaves the cluster has a server with its whole log stand for election at once
     /// (dissertation, 3.10). Otherwise the others wait for their election timeout. With it, `deploy` stops
@@ -100,6 +106,7 @@ pub struct Config {
     #[schemars(range(min = 1))]
     pub snapshot_after: Option<u32>,
     /// Number of entries before a snapshot that are kept for followers which are a little behind.
+    #[schemars(extend("x-needs" = "snapshot_after"))]
     pub trailing_entries: u32,
 }
 

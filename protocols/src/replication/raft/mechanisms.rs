@@ -47,6 +47,7 @@ pub(super) struct Mechanisms {
     /// shortest election timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "check_quorum"))]
     pub(super) leader_lease: Option<Duration>,
     /// What waits while the leader's disk syncs: nothing (`parallel`, the default), all later messages as in etcd
     /// (`blocking`), or entries and answers but no heartbeat as in hashicorp/raft (`first`).

@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::extras::ExtraKeys;
 use sim_core::id::Cluster;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
@@ -17,11 +18,12 @@ pub struct Config {
     #[schemars(extend("x-above-zero" = "300ms"))]
     #[schemars(extend("x-round-trip" = true))]
     pub view_change_timeout: Duration,
-    /// Time that each further round adds to that.
+    /// Time that each further round adds to the timeout of each step.
     #[schemars(extend("x-above-zero" = "100ms"))]
     #[schemars(extend("x-paced" = true))]
     pub timeout_growth: Duration,
-    /// Time after each block before the next one is proposed, so that late votes come in.
+    /// Time after each block before the next one is proposed, so that late votes come in (CometBFT's
+    /// `timeout_commit`).
     #[schemars(extend("x-drawn-since" = 8))]
     pub commit_pause: Duration,
     /// Maximum number of requests in a block, at least 1.
@@ -52,4 +54,27 @@ impl Config {
         }
         errors.0
     }
+}
+
+// Keys without a value are not written out, so that stored scenarios keep their text.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct StepTimeouts {
+    /// Time that a replica waits for the proposal of the first round; default: `view_change_timeout`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "3s", "x-round-trip" = true, "x-drawn" = false))]
+    pub(super) timeout_propose: Option<Duration>,
+    /// Time that it waits for more prevotes after a quorum that does not agree; default: `view_change_timeout`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "1s", "x-round-trip" = true, "x-drawn" = false))]
+    pub(super) timeout_prevote: Option<Duration>,
+    /// Time that it waits for more precommits after a quorum that decides no block; default: `view_change_timeout`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "1s", "x-round-trip" = true, "x-drawn" = false))]
+    pub(super) timeout_precommit: Option<Duration>,
+}
+
+impl StepTimeouts {
+    pub(super) const KEYS: ExtraKeys =
+        ExtraKeys::of::<Self>(&["timeout_propose", "timeout_prevote", "timeout_precommit"]);
 }

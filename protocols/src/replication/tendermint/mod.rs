@@ -9,9 +9,11 @@
 //! - All replicas have one vote each.
 
 use sim_core::audit::{RestartCheck, StepCheck};
+use sim_core::bounds;
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
@@ -34,6 +36,7 @@ mod mutants;
 mod tests;
 
 pub use config::Config;
+use config::StepTimeouts;
 use message::{Message, Record};
 use replica::{Replica, Step};
 
@@ -96,11 +99,12 @@ impl Protocol for Tendermint {
     const CLIENTS_ON_NETWORK: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "cometbft",
-        source: "CometBFT 0.38, config/config.go; votes wait as long as proposals here, 3 s instead of 1 s, and no \
-                 empty blocks are made",
-        settings: "view_change_timeout = \"3s\"\ntimeout_growth = \"500ms\"\ncommit_pause = \"1s\"",
+        source: "CometBFT 0.38, config/config.go; no empty blocks are made",
+        settings: "view_change_timeout = \"3s\"\ntimeout_prevote = \"1s\"\ntimeout_precommit = \"1s\"\n\
+                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"",
     }];
     const MOST_NODES: u32 = 500;
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(StepTimeouts::KEYS);
     type Problem = Log;
     type Config = Config;
     type Message = Message;
@@ -120,6 +124,10 @@ impl Protocol for Tendermint {
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        bounds::violated(&extras.settings::<StepTimeouts>())
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

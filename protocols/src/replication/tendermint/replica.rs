@@ -14,6 +14,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
 use sim_core::time::{Duration, Time};
 
+use super::config::StepTimeouts;
 use super::message::{
     Certificate, Decision, Height, Message, Phase, Proposal, Record, Round, Vote,
 };
@@ -279,7 +280,14 @@ impl Replica {
     /// Limits the time of a step.
     fn wait(&mut self, step: Step, ctx: &mut Context<'_>) {
         let config = ctx.config();
-        let patience = config.view_change_timeout + config.timeout_growth * u64::from(self.round);
+        let timeouts = ctx.extras().settings::<StepTimeouts>();
+        let first = match step {
+            Step::Propose => timeouts.timeout_propose,
+            Step::Prevote => timeouts.timeout_prevote,
+            Step::Precommit => timeouts.timeout_precommit,
+        };
+        let growth = config.timeout_growth * u64::from(self.round);
+        let patience = first.unwrap_or(config.view_change_timeout) + growth;
         self.deadlines.insert(step, ctx.elapsed() + patience);
         ctx.set_timer(Timer::Step(step), patience);
     }

@@ -88,9 +88,11 @@ pub struct Config {
     /// Attack that corrupt nodes carry out.
     pub attack: Attack,
     /// Maximum number of attempts of each corrupt node; 0 for none.
+    #[schemars(extend("x-needs" = "fault=corrupt"))]
     pub attempts: u32,
     /// Time between two attempts that no other event triggers; above zero.
     #[schemars(extend("x-above-zero" = "300ms"))]
+    #[schemars(extend("x-needs" = "fault=corrupt"))]
     pub attack_every: Duration,
     /// Theft of a key, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -131,12 +133,14 @@ pub struct Config {
     pub threshold: u32,
     /// Number of witnesses whose warnings about a node raise an alarm; at least 1.
     #[schemars(range(min = 1))]
+    #[schemars(extend("x-needs" = "no jury"))]
     pub witnesses: u32,
     /// Number of known identities that an agent draws as a jury about a suspect: if more than half
     /// of them warn, that raises an alarm. 0 counts the warnings of all, against `witnesses`.
     #[serde(skip_serializing_if = "is_zero")]
     pub jury: u32,
     /// Number of extra keys that an agent obtains under the attack `sybil`.
+    #[schemars(extend("x-needs" = "attack=sybil"))]
     pub identities: u32,
     /// Duration for which messages of a sender are ignored after an alarm; it doubles each time, up
     /// to 16 times.

@@ -47,17 +47,20 @@ pub struct Config {
     /// Whether states and deltas leave as soon as an update is made, to all others, as operations always do.
     /// Otherwise they wait for `interval`.
     #[schemars(extend("x-drawn-since" = 8, "x-default-8" = true))]
+    #[schemars(extend("x-needs" = "sync=state,delta"))]
     pub eager: bool,
     /// Number of peers that a replica contacts each time; 1 to n−1.
     pub fanout: u32,
     /// Order in which a replica contacts its peers.
     pub peers: Peers,
-    /// Deltas only: whether changes received from a replica are sent back to it (Enes et al.,
+    /// Whether changes received from a replica are sent back to it (Enes et al.,
     /// "Efficient Synchronization of State-based CRDTs", 2019, section 4, avoid it).
+    #[schemars(extend("x-needs" = "sync=delta"))]
     pub back_propagation: bool,
-    /// Registers only: resolution of timestamps, to which writes round their clock down; above
+    /// Resolution of timestamps, to which writes round their clock down; above
     /// zero. The coarser it is, the more writes have equal timestamps.
     #[schemars(extend("x-above-zero" = "100ms"))]
+    #[schemars(extend("x-needs" = "type=lww-register"))]
     pub granularity: Duration,
     /// Number of records on disk after which they are compacted to a snapshot; at least 1.
     #[schemars(range(min = 1))]

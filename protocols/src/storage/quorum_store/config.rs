@@ -111,15 +111,19 @@ pub struct Config {
     pub hints: Hints,
     /// Time between two attempts to hand over hints; by default `retransmit`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-needs" = "sloppy or hints=each-miss"))]
     pub hint_replay: Option<Duration>,
     /// Maximum number of hints that a node hands over to another at a time; unlimited by default.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-needs" = "sloppy or hints=each-miss"))]
     pub hint_batch: Option<u32>,
     /// Time for which a node keeps a hint for another node; unlimited by default. After it only repair
     /// brings the other node up to date.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-needs" = "sloppy or hints=each-miss"))]
     pub hint_ttl: Option<Duration>,
     /// Maximum number of keys for which a node keeps hints.
+    #[schemars(extend("x-needs" = "sloppy or hints=each-miss"))]
     pub hint_capacity: u32,
     /// How versions of a value are ordered.
     pub versions: Versions,

@@ -5,6 +5,7 @@ use sim_core::bounds::Bounds;
 use sim_core::simulation::Entry;
 
 use crate::defaults::{Defaults, NEWEST};
+use crate::load::need::Need;
 use crate::registry;
 use crate::schema;
 
@@ -144,7 +145,10 @@ fn bounds(property: &Json) -> String {
 fn meaning(property: &Json, definitions: &Map<String, Json>) -> String {
     let own = property["description"].as_str();
     let said = own.or_else(|| target(property, definitions)?["description"].as_str());
-    let said = said.unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut said = said.unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some(need) = Need::of(property) {
+        said += &format!(" Applies {need}.");
+    }
     match Defaults(NEWEST).value(property) {
         Some(value) => {
             format!("{said} With `defaults = {NEWEST}`: {}.", crate::point::inline(value))

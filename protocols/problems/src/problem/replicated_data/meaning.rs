@@ -26,6 +26,9 @@ pub(super) struct Meaning {
     made: SortedMap<u32, Vec<Updated>>,
     /// Of each node, the sums of its first so many updates.
     sums: SortedMap<u32, Vec<i64>>,
+    /// Of each node, the greatest timestamp and value among its first so many updates. That need not be its last
+    /// write, as a wall clock may step back.
+    latest: SortedMap<u32, Vec<Option<(u64, u64)>>>,
     additions: BTreeMap<Item, Vec<Addition>>,
 }
 
@@ -53,6 +56,12 @@ impl Meaning {
         let sums = self.sums.entry(node.0).or_default();
         let by = if let Action::Count(by) = updated.action { by } else { 0 };
         sums.push(sums.last().unwrap_or(&0) + by);
+        if let Action::Write { value, time } = updated.action {
+            let latest = self.latest.entry(node.0).or_default();
+            let before = latest.last().copied().flatten();
+            latest.resize(sequence as usize - 1, before);
+            latest.push(before.max(Some((time, value))));
+        }
         self.file(updated);
         Ok(true)
     }
@@ -129,11 +138,10 @@ impl Meaning {
         sums.sum()
     }
 
-    /// A node's writes get ever later, so that its last one is the latest of them.
     fn latest(&self, seen: &VersionVector) -> Option<u64> {
-        let writes = self.last(seen).filter_map(|updated| match updated.action {
-            Action::Write { value, time } => Some((time, updated.dot.node, value)),
-            _ => None,
+        let writes = seen.last_dots().filter_map(|dot| {
+            let (time, value) = (*self.latest.get(&dot.node.0)?.get(dot.sequence as usize - 1)?)?;
+            Some((time, dot.node, value))
         });
         writes.max().map(|(.., value)| value)
     }
