@@ -143,7 +143,7 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
         Format::Markdown if has_result => Stdout::Markdown,
         Format::Human | Format::Markdown => Stdout::Text,
     };
-    let mut terminal = Terminal::new(volume).with(stdout, plain);
+    let mut terminal = Terminal::new(volume).with(stdout, plain).with_extra_runs(flags.extra_runs);
     if cli.format == Format::Markdown && !has_result && !matches!(cli.command, Command::List(_)) {
         let message =
             "--format markdown works only with sweep, merge, test, compare and list".to_owned();

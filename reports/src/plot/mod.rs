@@ -48,6 +48,7 @@ mod waits;
 mod welfare;
 
 pub mod deployment;
+pub mod sensitivity;
 pub mod summary;
 #[cfg(test)]
 mod tests;

@@ -36,6 +36,15 @@ pub struct Terminal {
     closed: bool,
     stdout: Stdout,
     words: Option<String>,
+    extra_runs: Option<ExtraRuns>,
+}
+
+/// How many runs may be made beside those that were asked for, to check a first screen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ExtraRuns {
+    None,
+    Bounded,
+    All,
 }
 
 /// What stdout is for.
@@ -56,12 +65,24 @@ impl Terminal {
             closed: false,
             stdout: Stdout::Text,
             words: None,
+            extra_runs: None,
         }
     }
 
     /// The same with stdout reserved for this, for a command line that had these plain words.
     pub(crate) fn with(self, stdout: Stdout, words: Option<String>) -> Self {
         Self { stdout, words, ..self }
+    }
+
+    /// The same with the extra runs that a flag asks for.
+    pub(crate) fn with_extra_runs(self, extra_runs: Option<ExtraRuns>) -> Self {
+        Self { extra_runs, ..self }
+    }
+
+    /// The extra runs that are wanted. JSON is no first screen, and has them only on request.
+    pub(crate) fn extra_runs(&self) -> ExtraRuns {
+        let usual = if self.stdout == Stdout::Json { ExtraRuns::None } else { ExtraRuns::Bounded };
+        self.extra_runs.unwrap_or(usual)
     }
 
     /// The scenarios, settings and faults as they were typed, if all of them were plain words.

@@ -6,6 +6,7 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _, Subcommand as _}
 
 use super::maelstrom::Foreign;
 use crate::history::choice::Object;
+use crate::terminal::ExtraRuns;
 
 /// The newer flags of all commands; the defaults where a program calls [`run`](crate::run).
 #[derive(Default)]
@@ -14,12 +15,26 @@ pub(crate) struct Flags {
     /// `None` where a program names the model in its arguments.
     pub(crate) check: Option<CheckFlags>,
     pub(crate) program_folder: Option<std::path::PathBuf>,
+    pub(crate) extra_runs: Option<ExtraRuns>,
 }
 
 /// The commands that open stored runs.
 const OPENERS: [&str; 7] = ["sweep", "merge", "compare", "trace", "replay", "shrink", "report"];
 
 const PROGRAM_FOLDER: &str = "program-folder";
+
+/// The commands that check their first screen with extra runs.
+const CHECKERS: [&str; 4] = ["run", "sweep", "merge", "compare"];
+
+#[derive(Args)]
+struct ExtraRunFlags {
+    /// Make no extra runs: none without the faults, without a setting, or with other defaults.
+    #[arg(long)]
+    no_extra_runs: bool,
+    /// Lift the bound on extra runs: try every default, on all seeds, also for JSON.
+    #[arg(long, conflicts_with = "no_extra_runs")]
+    all_extra_runs: bool,
+}
 
 // A doc comment here would replace the description of the command.
 #[derive(Args, Default)]
@@ -59,6 +74,9 @@ impl Flags {
                 true => it.arg(folder.clone()),
                 false => it,
             })
+            .mut_subcommands(|it| {
+                if CHECKERS.contains(&it.get_name()) { ExtraRunFlags::augment_args(it) } else { it }
+            })
             .mut_subcommand("fuzz", |fuzz| {
                 FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
             })
@@ -75,7 +93,15 @@ impl Flags {
         let check = matches.subcommand_matches("check").map(CheckFlags::from_arg_matches);
         let opener = matches.subcommand().filter(|(name, _)| OPENERS.contains(name));
         let program_folder = opener.and_then(|(_, it)| it.get_one(PROGRAM_FOLDER)).cloned();
+        let checker = matches.subcommand().filter(|(name, _)| CHECKERS.contains(name));
+        let extra_runs =
+            match checker.map(|(_, it)| ExtraRunFlags::from_arg_matches(it)).transpose()? {
+                Some(ExtraRunFlags { no_extra_runs: true, .. }) => Some(ExtraRuns::None),
+                Some(ExtraRunFlags { all_extra_runs: true, .. }) => Some(ExtraRuns::All),
+                _ => None,
+            };
         Ok(Self {
+            extra_runs,
             fuzz: fuzz.transpose()?.unwrap_or_default(),
             check: check.transpose()?,
             program_folder,

@@ -11,18 +11,22 @@ use crate::diagnostic::{clean, did_you_mean};
 use crate::error::Error;
 use crate::evaluate::worst;
 use crate::expect::Stat;
-use crate::findings::caveat;
+use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
+use crate::findings::sensitivity::Sensitivity;
+use crate::findings::{caveat, ignored};
 use crate::output::compare::{answer, brief, print};
+use crate::output::extra_runs::Checked;
 use crate::results::ENGINE;
 use crate::scenario::Overrides;
-use crate::terminal::Terminal;
+use crate::terminal::{Terminal, Volume};
 
 mod sides;
 #[cfg(feature = "charts")]
 mod pictures;
 mod running;
 
+use self::running::Ran;
 use self::sides::Prepared;
 use super::screen;
 
@@ -34,7 +38,7 @@ use super::screen;
 pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
-    let prepared = sides::prepare(args, terminal)?;
+    let (prepared, overrides) = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
     let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
     let laid = Overrides { set, over: args.over.clone(), profile };
@@ -46,12 +50,13 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     }
     let labels = prepared[0].labels();
     let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
-    let (sides, plan) = running::run(prepared, args, terminal)?;
+    let Ran { sides, plan, events, conclusions, overloaded } =
+        running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
-    let mut compared = Compared::of(&sides, &rows, labels, &named);
+    let mut compared = Compared::of(&sides, &rows, labels, (&named, &overloaded));
     compared.caveats.extend(caveat::of_models(points));
     for caveat in sides::of_versions(args) {
         if !compared.caveats.contains(&caveat) {
@@ -60,7 +65,18 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     }
     let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
     let code = worst(limits.chain(is_unsafe.then_some(10)));
-    let mut screen = brief::screen(&compared, plan.as_ref());
+    let mut extra = None;
+    if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())
+        && let Some(mut budget) = Budget::of(terminal.extra_runs(), plan, events)
+    {
+        let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
+        extra = Some(crate::pool::pool(jobs)?.install(|| Checked {
+            ignored: ignored::find(plan, &overrides, &mut budget),
+            sensitivity: Sensitivity::of_ranking(&compared, plan, &mut budget),
+        }));
+    }
+    let (has_extra, extra) = (extra.is_some(), extra.unwrap_or_default());
+    let mut screen = brief::screen((&compared, &conclusions, &extra), plan.as_ref());
     screen.notes(print::held(&compared, &thresholds));
     if terminal.is_verbose() {
         screen.block(print::human(&compared, terminal.width()));
@@ -80,7 +96,7 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
     });
     #[cfg(feature = "charts")]
     let (page, pictures) =
-        pictures::write(args, (&compared, plan.as_ref()), (screen, &command), terminal);
+        pictures::write(args, (&compared, plan.as_ref()), (screen, &extra, &command), terminal);
     #[cfg(not(feature = "charts"))]
     let (page, pictures) = (None::<std::path::PathBuf>, Ok(()));
     if format == Format::Json {
@@ -92,7 +108,10 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
             "exit_code": code,
             "page": page,
         });
-        answer::add_to(&compared, &mut document);
+        answer::add_to(&compared, &conclusions, &mut document);
+        if has_extra {
+            extra.add_to(&mut document);
+        }
         terminal.document(&document)?;
     } else {
         page.iter().try_for_each(|page| terminal.wrote("report", page))?;

@@ -5,19 +5,22 @@ use sim_core::settings::{Settings, Value};
 
 use crate::cli::{EndingArgs, Format, OverArgs};
 use crate::error::Error;
-use crate::findings::caveat;
+use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
+use crate::findings::sensitivity::Sensitivity;
 use crate::findings::sweep::Findings;
+use crate::findings::{caveat, ignored};
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::output::answer::Summary;
+use crate::output::extra_runs::Checked;
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
 use crate::pool::pool;
 use crate::question::short;
 use crate::results::{self, Folder};
 use crate::scenario::Overrides;
-use crate::terminal::{SHOWN, Terminal, plural, wrapped};
+use crate::terminal::{ExtraRuns, SHOWN, Terminal, plural, wrapped};
 
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
@@ -81,9 +84,21 @@ pub fn conclude(
     let cause = findings.cause(&result.failures.first);
     let held_out = pool(jobs)?.install(|| panels::held_out(&findings));
     let command = screen::command(plan_file, &plan.seeds, terminal.plain_words());
+    // An interrupted sweep should end at once.
+    let wanted = if result.made == plan.runs() { terminal.extra_runs() } else { ExtraRuns::None };
+    let budget = Budget::of(wanted, plan, result.failures.events);
+    let mut extra = Checked::default();
+    if let Some(mut budget) = budget {
+        let overrides = vec![plan_file.overrides.clone(); plan.scenarios.len()];
+        pool(jobs)?.install(|| {
+            extra.ignored = ignored::find(plan, &overrides, &mut budget);
+            extra.sensitivity = Sensitivity::of_sweep(&findings, &mut budget);
+        });
+    }
+    let details = (cause, held_out.as_ref());
     let (written, screen) = pool(jobs)?.join(
         || manifest.write(folder),
-        || first_screen(&findings, &summary, (cause, held_out.as_ref()), (folder, &command)),
+        || first_screen(&findings, &summary, details, (budget, &extra), (folder, &command)),
     );
     let screen = written.and(screen)?;
     // An interrupted sweep should end at once, and an expected failure needs no fix.
@@ -100,6 +115,9 @@ pub fn conclude(
         let mut document = json!(manifest);
         document["failures"] = failures::json(&kept);
         document["verified"] = json!(result.verified);
+        if budget.is_some() {
+            extra.add_to(&mut document);
+        }
         if let Some(held_out) = held_out {
             document["held_out"] = json!(held_out);
         }
@@ -136,12 +154,14 @@ pub(super) fn first_screen(
     findings: &Findings<'_>,
     summary: &Summary,
     details: (Option<&Failure>, Option<&HeldOut>),
+    extra: (Option<Budget>, &Checked),
     (folder, command): (&Folder, &str),
 ) -> Result<Screen, Error> {
-    let (screen, table) = screen::sweep::screen(findings, summary, details);
+    let (screen, table) = screen::sweep::screen(findings, summary, details, extra);
     let brief = crate::output::brief::Brief {
         screen,
         chart: crate::output::table_chart::of_sweep(findings, &table),
+        sensitivity: extra.1.chart(),
         command: command.to_owned(),
     };
     brief.write(folder.dir()).map(|()| brief.screen)
@@ -152,9 +172,10 @@ pub(super) fn first_screen(
     findings: &Findings<'_>,
     summary: &Summary,
     details: (Option<&Failure>, Option<&HeldOut>),
+    extra: (Option<Budget>, &Checked),
     _: (&Folder, &str),
 ) -> Result<Screen, Error> {
-    Ok(screen::sweep::screen(findings, summary, details).0)
+    Ok(screen::sweep::screen(findings, summary, details, extra).0)
 }
 
 impl Judged {

@@ -6,21 +6,21 @@ mod shown;
 mod changed;
 pub mod trace;
 pub mod failures;
+pub mod list;
+mod glossary;
+pub mod explain;
+pub mod gather;
 pub mod run;
 pub mod shrink;
 pub mod replay;
 #[cfg(feature = "charts")]
 pub mod report;
 pub mod compare;
-pub mod list;
-mod glossary;
-pub mod explain;
 pub mod explore;
 pub mod fuzz;
 pub mod check;
 #[cfg(feature = "charts")]
 pub mod frontier;
-pub mod gather;
 pub mod conclude;
 mod opening;
 pub mod sweep;

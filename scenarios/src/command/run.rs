@@ -7,12 +7,20 @@ use sim_core::report::Block;
 use crate::aggregate::Aggregate;
 use crate::cli::{Format, RunArgs};
 use crate::error::Error;
-use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
+use crate::evaluate::{self, Answer, Evaluation, Found};
 use crate::expect::{Claim, Expectation, Share, Stat};
+use crate::findings::budget::Budget;
+use crate::findings::ignored;
+use crate::findings::sweep::{Findings, evaluate_run};
 use crate::guard::shielded;
+use crate::output::answer::Summary;
 use crate::output::check;
+use crate::output::extra_runs::Checked;
+use crate::plan::Plan;
 use crate::point::Point;
+use crate::pool::pool;
 use crate::scenario::Scenario;
+use crate::seeds::Seeds;
 use crate::table::{assumptions, class_word};
 use crate::terminal::{Terminal, aligned, painted, wrapped};
 use sim_core::edition::Edition;
@@ -27,21 +35,47 @@ use super::screen;
 /// When the scenario is wrong or stdout takes nothing.
 pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let laid = &args.scenario.over;
-    let (scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
+    let (mut scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
     let outcome = crate::progress::run_one(&point, seed, terminal);
     let (checks, code) = alone(&scenario, &point, &outcome);
+    let limits =
+        scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
+    let open =
+        limits.filter(|it| matches!(it, Claim::Metric { .. }) && !is_of_each_run(it, &point));
+    let open: Vec<String> = open.map(|claim| check::claim(claim, &point)).collect();
+
+    // The run is a sweep of one point and one seed, with the expectations that it can decide.
+    scenario.expectations = checks.iter().map(|(it, _)| it.expectation.clone()).collect();
+    scenario.points = vec![point];
+    let plan = Plan::new(vec![scenario], Some(Seeds::Range(0, 1)))?;
+    let plan = Plan { seeds: Seeds::List(vec![seed]), ..plan };
+    let (scenario, point) = (&plan.scenarios[0], &plan.points[0]);
+    let mut aggregates = super::gather::folds(&plan, None);
+    aggregates[0].add(&outcome, point.simulation.setup());
+    super::gather::learn_horizons(&plan, &mut aggregates);
+    let findings = Findings::of_run(&plan, &aggregates);
+    let summary = Summary::of(&findings);
+    let (mut budget, mut extra) =
+        (Budget::of(terminal.extra_runs(), &plan, outcome.events), Checked::default());
+    if let Some(budget) = &mut budget {
+        extra.ignored = pool(1)?.install(|| ignored::find(&plan, &[laid.overrides()], budget));
+    }
+    let decided = decided(point, seed);
     if format == Format::Json {
         let judgements: Vec<Evaluation> =
             checks.into_iter().map(|(evaluation, _)| evaluation).collect();
-        let mut document = document(&scenario.name, &point, &outcome, &judgements, code);
-        if let Some((title, text)) = decided(&point, seed) {
+        let mut document = document(&scenario.name, point, &outcome, &judgements, code);
+        if let Some((title, text)) = decided {
             document[title] = json!(text);
+        }
+        summary.add_to(&mut document);
+        if budget.is_some() {
+            extra.add_to(&mut document);
         }
         terminal.document(&document)?;
         return Ok(code);
     }
-    let decided = decided(&point, seed);
     if let Some((evaluation, found)) =
         checks.iter().find(|(it, _)| code == 12 && it.answer == Answer::Broken(12))
     {
@@ -50,15 +84,16 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
             "✗",
             &format!(
                 "No: expected {}.",
-                check::sentence(&evaluation.expectation.claim, &point, found)
+                check::sentence(&evaluation.expectation.claim, point, found)
             ),
         );
         first.print(terminal)?;
     }
-    screen::run::screen(&point, &outcome, decided.clone()).print(terminal)?;
+    screen::run::screen((&findings, &summary, &extra), &outcome, decided.clone())
+        .print(terminal)?;
     if terminal.is_verbose() {
         terminal.line("")?;
-        human(&scenario.name, &point, &outcome, decided)
+        human(&scenario.name, point, &outcome, decided)
             .iter()
             .try_for_each(|line| terminal.line(line))?;
     }
@@ -66,18 +101,13 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     for (Evaluation { answer, expectation: Expectation { claim, .. }, .. }, found) in &checks {
         let has_detail = *answer == Answer::Open || found.value.is_some();
         let text =
-            if has_detail { check::sentence(claim, &point, found) } else { claim.to_string() };
+            if has_detail { check::sentence(claim, point, found) } else { claim.to_string() };
         if terminal.is_verbose() {
             lines.push(format!("expected  {} {text}", painted(answer.mark())));
         } else if has_detail || !matches!(claim, Claim::Sound { .. }) {
             lines.push(format!("expected {} {text}", painted(answer.mark())));
         }
     }
-    let limits =
-        scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
-    let open =
-        limits.filter(|it| matches!(it, Claim::Metric { .. }) && !is_of_each_run(it, &point));
-    let open: Vec<String> = open.map(|claim| check::claim(claim, &point)).collect();
     if !open.is_empty() {
         lines.push(format!(
             "expected ? not checked, as one run cannot decide it: {}",
@@ -89,7 +119,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     }
     terminal.exact(&format!(
         "next     {}",
-        crate::reproduce::trace_command(&scenario, &point, &laid.overrides(), seed)
+        crate::reproduce::trace_command(scenario, point, &laid.overrides(), seed)
     ))?;
     Ok(code)
 }
@@ -108,11 +138,7 @@ pub(super) fn alone(scenario: &Scenario, point: &Point, outcome: &Outcome) -> (V
     let mut checks = Vec::new();
     for expectation in own().filter(|it| is_of_each_run(&it.claim, point)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
-        let (mut evaluation, mut found) = evaluate_in_detail(&of_the_run, &[&aggregate]);
-        // That this run violates nothing says little if some run is to.
-        if expectation.claim.is_control() && evaluation.answer != Answer::Holds {
-            evaluation.answer = Answer::Open;
-        }
+        let (evaluation, mut found) = evaluate_run(&of_the_run, &[&aggregate]);
         // A metric that this run lacks is within any limit.
         let is_limit = matches!(expectation.claim, Claim::Metric { .. });
         checks.extend(

@@ -289,6 +289,7 @@ fn one(
             &findings,
             &wording.summary,
             (None, None),
+            (None, &crate::output::extra_runs::Checked::default()),
             (folder, &command),
         )?;
     }

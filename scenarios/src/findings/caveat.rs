@@ -4,10 +4,12 @@
 
 use std::collections::BTreeMap;
 
+use reports::stats::is_share;
 use serde::Serialize;
 use sim_core::fault::{Exit, Fault, FaultSpec};
 use sim_core::time::{Duration, DurationRange};
 
+use super::columns;
 use super::estimate::Estimate;
 use super::judged::properties;
 use crate::aggregate::{Aggregate, Requests};
@@ -16,6 +18,7 @@ use crate::label::Labels;
 use crate::plan::Plan;
 use crate::point::Point;
 use crate::results::ENGINE;
+use crate::terminal::SHOWN;
 
 /// One caveat. JSON has its name as `kind`, and its fields.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -105,6 +108,24 @@ pub(crate) enum Caveat {
     /// The intervals of the lowest and the highest row overlap.
     MayBeChance {
         metric: &'static str,
+    },
+    /// The shares of neighbouring rows are closer than their intervals, which reach so many points to each side.
+    ImpreciseShares {
+        metric: &'static str,
+        points: u64,
+        runs: usize,
+    },
+    /// Only `count` runs have a value in a column.
+    FewValues {
+        column: &'static str,
+        count: u64,
+        runs: u64,
+        #[serde(skip)]
+        place: String,
+    },
+    /// All failures are stalls under a load that is too high.
+    StalledByOverload {
+        rate: Option<String>,
     },
     /// An answer of one side of a comparison means something else than one of another side.
     UnlikeAnswers {
@@ -317,6 +338,49 @@ pub(super) fn of_differences(estimates: &[Estimate], aggregates: &[Aggregate]) -
     // Nobody reads a ranking into rows that are nearly equal.
     let seems_different = highest.middle.value > 1.1 * lowest.middle.value;
     let overlap = highest.interval(aggregates)?[0] <= lowest.interval(aggregates)?[1];
-    (lowest.point != highest.point && seems_different && overlap)
-        .then_some(Caveat::MayBeChance { metric: lowest.metric })
+    if lowest.point != highest.point && seems_different && overlap {
+        return Some(Caveat::MayBeChance { metric: lowest.metric });
+    }
+    imprecise_shares(estimates, aggregates)
+}
+
+/// That the order of two neighbouring rows of a share may be chance, where their intervals are wide.
+fn imprecise_shares(estimates: &[Estimate], aggregates: &[Aggregate]) -> Option<Caveat> {
+    const WIDE: f64 = 0.05;
+    for pair in estimates.windows(2).filter(|pair| is_share(pair[0].metric)) {
+        let [one, other] = [pair[0].interval(aggregates)?, pair[1].interval(aggregates)?];
+        let reach = (one[1] - one[0]).max(other[1] - other[0]) / 2.0;
+        let overlap = one[0] <= other[1] && other[0] <= one[1];
+        // Rows that are equal, or at a bound, suggest no order.
+        let is_between = |it: &Estimate| it.middle.value > 0.0 && it.middle.value < 1.0;
+        let differ = pair[0].middle.value != pair[1].middle.value && pair.iter().all(is_between);
+        if pair[0].point != pair[1].point && differ && overlap && reach > WIDE {
+            let (metric, points) = (pair[0].metric, (reach * 100.0).round() as u64);
+            return Some(Caveat::ImpreciseShares { metric, points, runs: pair[0].count });
+        }
+    }
+    None
+}
+
+/// The columns whose figure stands for fewer than nine runs of ten, each at the first point where it does.
+pub(super) fn of_samples(
+    points: &[Point],
+    aggregates: &[Aggregate],
+    labels: &Labels<'_>,
+) -> Vec<Caveat> {
+    let (mut all, mut named) = (Vec::new(), Vec::new());
+    for (at, (point, aggregate)) in points.iter().zip(aggregates).enumerate().take(SHOWN) {
+        for column in columns::declared(point) {
+            let Some(sample) = aggregate.samples.get(column.metric) else { continue };
+            let (count, runs) = (sample.len() as u64, aggregate.runs);
+            // The table gives the share of the runs without a decision.
+            let is_time = column.metric.ends_with("_ms") && point.entry.problem != "decision";
+            if is_time && count > 0 && count * 10 < runs * 9 && !named.contains(&column.label) {
+                named.push(column.label);
+                let (column, place) = (column.label, labels.at(at));
+                all.push(Caveat::FewValues { column, count, runs, place });
+            }
+        }
+    }
+    all
 }

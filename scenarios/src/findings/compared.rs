@@ -77,7 +77,7 @@ fn headline(rows: &[Row]) -> Option<&Row> {
         .or_else(|| rows.iter().find(is_usable))
 }
 
-/// Whether requests pile up without any fault.
+/// Whether requests pile up without any fault, at a side of which only the table of runs was read.
 fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
     let Some(About { settings, .. }) = &side.about else { return false };
     // Lost messages also make a leader back off.
@@ -98,11 +98,12 @@ fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
 }
 
 impl<'a> Compared<'a> {
+    /// `overloaded` has, for each side with findings of its own, whether each of its points is.
     pub(crate) fn of(
         sides: &'a [Side],
         rows: &'a [Row],
         labels: Vec<String>,
-        named: &[&Wanted],
+        (named, overloaded): (&[&Wanted], &[Option<Vec<bool>>]),
     ) -> Self {
         let mut failed = Vec::new();
         for verdict in [Verdict::Unsafe, Verdict::Stalled, Verdict::Inconclusive] {
@@ -117,6 +118,11 @@ impl<'a> Compared<'a> {
             .zip(&firsts)
             .map(|(side, first)| Standing::of(side, first.as_ref()))
             .collect();
+        let is_overloaded = |side: &Side, point: usize| {
+            let place = sides.iter().position(|known| std::ptr::eq(known, side));
+            let known = place.and_then(|place| overloaded[place].as_ref());
+            known.map_or_else(|| is_overloaded(side, point), |known| known[point])
+        };
         let ranking = Ranking::of(sides, &firsts, named, &is_overloaded);
         let mut wins = Vec::new();
         for side in

@@ -7,8 +7,8 @@ use sim_core::outcome::Metrics;
 use sim_core::places::of_place;
 
 use super::columns::{badness, is_all_zero, is_without_outage};
+use super::overload::is_overloaded;
 use crate::aggregate::Aggregate;
-use crate::capacity::is_overloaded;
 use crate::expect::{Claim, Stat};
 use crate::plan::Plan;
 use crate::point::Point;

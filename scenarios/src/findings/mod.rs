@@ -20,6 +20,10 @@ pub(crate) mod classes;
 #[cfg(feature = "command-line")]
 pub(crate) mod columns;
 #[cfg(feature = "command-line")]
+pub(crate) mod overload;
+#[cfg(feature = "command-line")]
+pub(crate) mod budget;
+#[cfg(feature = "command-line")]
 pub(crate) mod estimate;
 #[cfg(feature = "command-line")]
 pub(crate) mod caveat;
@@ -36,3 +40,9 @@ pub(crate) mod sentences;
 pub(crate) mod ranking;
 #[cfg(feature = "command-line")]
 pub(crate) mod compared;
+#[cfg(feature = "command-line")]
+pub(crate) mod ignored;
+#[cfg(feature = "command-line")]
+pub(crate) mod defaults;
+#[cfg(feature = "command-line")]
+pub(crate) mod sensitivity;

@@ -9,11 +9,11 @@ use super::columns::{has_default, has_truth};
 use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::judged::properties;
+use super::overload::{is_overloaded, keeps_up};
 use crate::aggregate::{Aggregate, Requests};
-use crate::capacity::{is_overloaded, keeps_up};
 use crate::diagnostic::clean;
 use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
-use crate::expect::{Claim, Share};
+use crate::expect::{Claim, Expectation, Share};
 use crate::label::Labels;
 use crate::plan::Plan;
 
@@ -135,14 +135,40 @@ pub(crate) const fn forgiven(code: u8, no_fail: bool) -> u8 {
     if no_fail && matches!(code, 10 | 11 | 12 | 20) { 0 } else { code }
 }
 
+/// Evaluates an expectation on a single run. That it violates nothing says little if some run is to.
+pub(crate) fn evaluate_run(
+    expectation: &Expectation,
+    aggregates: &[&Aggregate],
+) -> (Evaluation, Vec<Found>) {
+    let (mut evaluation, found) = evaluate_in_detail(expectation, aggregates);
+    if expectation.claim.is_control() && evaluation.answer != Answer::Holds {
+        evaluation.answer = Answer::Open;
+    }
+    (evaluation, found)
+}
+
 impl<'a> Findings<'a> {
     /// Evaluates the runs of a plan, given one aggregate for each point.
     pub(crate) fn of(plan: &'a Plan, aggregates: &'a [Aggregate], no_fail: bool) -> Self {
+        Self::with(plan, aggregates, no_fail, evaluate_in_detail)
+    }
+
+    /// The same for a single run.
+    pub(crate) fn of_run(plan: &'a Plan, aggregates: &'a [Aggregate]) -> Self {
+        Self::with(plan, aggregates, false, evaluate_run)
+    }
+
+    fn with(
+        plan: &'a Plan,
+        aggregates: &'a [Aggregate],
+        no_fail: bool,
+        evaluate: fn(&Expectation, &[&Aggregate]) -> (Evaluation, Vec<Found>),
+    ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
         for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
             let own: Vec<&Aggregate> = aggregates[range.clone()].iter().collect();
             let (evaluated, found): (Vec<_>, Vec<_>) =
-                scenario.expectations.iter().map(|it| evaluate_in_detail(it, &own)).unzip();
+                scenario.expectations.iter().map(|it| evaluate(it, &own)).unzip();
             evaluations.push(evaluated);
             details.push(found);
         }
@@ -205,6 +231,17 @@ impl<'a> Findings<'a> {
 
     pub(crate) fn is_overloaded(&self, point: usize) -> bool {
         is_overloaded(&self.plan.points[point], &self.aggregates[point])
+    }
+
+    /// The first point at which runs stalled, if overload explains all failures.
+    pub(crate) fn stalled_by_overload(&self) -> Option<usize> {
+        if self.failed.iter().any(|failed| failed.verdict != Verdict::Stalled) {
+            return None;
+        }
+        let mut stalled: Vec<usize> = (0..self.aggregates.len()).collect();
+        stalled.retain(|at| self.aggregates[*at].count(Verdict::Stalled) > 0);
+        let first = *stalled.first()?;
+        stalled.iter().all(|at| self.is_overloaded(*at)).then_some(first)
     }
 
     pub(crate) fn is_cut_off(&self, point: usize) -> bool {
@@ -311,6 +348,10 @@ impl<'a> Findings<'a> {
         if plan.points.iter().zip(aggregates).any(|(point, it)| keeps_up(point, it) == Some(None)) {
             all.push(Caveat::LoadTooShort);
         }
+        if let Some(point) = self.stalled_by_overload() {
+            let rate = plan.points[point].simulation.workload().rate.map(|rate| rate.to_string());
+            all.push(Caveat::StalledByOverload { rate });
+        }
         // These only qualify a pass.
         if self.failed.is_empty() {
             all.extend(caveat::unanswered(aggregates));
@@ -320,6 +361,7 @@ impl<'a> Findings<'a> {
             all.extend(caveat::of_guarantees(aggregates));
             if plan.points.iter().all(|point| point.answers.is_none()) {
                 all.extend(caveat::of_differences(leading, aggregates));
+                all.extend(caveat::of_samples(&plan.points, aggregates, &self.labels));
             }
         }
         if let Conclusion::LivenessUndecided { property: named } = self.conclusion {

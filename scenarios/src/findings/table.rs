@@ -1,33 +1,42 @@
 //! The table of a sweep: its cells, and the same configuration without its faults.
 
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
-use rayon::prelude::*;
 use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use serde_json::json;
 use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::places::{of_place, place_metrics};
 
+use super::budget::{Budget, MOST, variant};
 use super::columns::{self, CUT_SHORT, Cell, NO_OUTAGE};
 use super::estimate::{approximate, meaningless};
 use super::sweep::Findings;
 use crate::aggregate::Aggregate;
 use crate::expect::Claim;
-use crate::guard::guarded;
 use crate::load::template::{self, Template};
-use crate::point::{Point, build, settings};
+use crate::point::Point;
 
-/// The most seeds of the row without faults, and the largest share of the runs that it may add.
-const BASELINE_SEEDS: u64 = 10;
-const BASELINE_SHARE: u64 = 5;
+/// The fewest seeds of the row without faults, and those from which it tells small factors.
+const FEW_SEEDS: u64 = 5;
+const ENOUGH_SEEDS: u64 = 10;
+
+/// The seeds of a batch of its runs.
+const BATCH: u64 = 32;
+
+/// The only configuration without its faults and its loss, on the seeds of the sweep.
+pub(crate) struct Baseline {
+    pub(crate) seeds: u64,
+    pub(crate) cells: Vec<Cell>,
+    /// The cells with the faults on these seeds, if the bound on extra runs allowed only the first ones.
+    pub(crate) paired: Option<Vec<Cell>>,
+}
 
 /// The cells of some configurations.
 pub(crate) struct Table {
     pub(crate) columns: Vec<Column>,
     /// The cells of each configuration that is shown, by its number.
     pub(crate) rows: Vec<(usize, Vec<Cell>)>,
-    /// Those of the only configuration without its faults, with their number of seeds.
-    pub(crate) baseline: Option<(u64, Vec<Cell>)>,
+    pub(crate) baseline: Option<Baseline>,
 }
 
 /// The metrics whose values the table of a point needs.
@@ -43,8 +52,9 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
     let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
+    let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote);
-    all.chain(super::tail::needed(point))
+    all.chain(of_load).chain(super::tail::needed(point))
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
@@ -94,40 +104,59 @@ pub(super) fn cell(
     }
 }
 
-/// Runs a few seeds of the only configuration without its faults and its loss. They are neither stored nor
-/// part of the verdict.
-fn baseline(findings: &Findings<'_>, columns: &[Column]) -> Option<(Point, Aggregate)> {
+/// `cells` makes the cells of some runs of a point.
+fn baseline(
+    findings: &Findings<'_>,
+    (columns, budget): (&[Column], Budget),
+    cells: impl Fn((&Point, &Aggregate)) -> Vec<Cell>,
+) -> Option<Baseline> {
     let [point] = &findings.plan.points[..] else { return None };
-    let (simulation, setup) = (&point.simulation, point.simulation.setup());
+    let setup = point.simulation.setup();
     let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never();
-    // A share of right decisions in ten runs says nothing.
-    if !has_faults
-        || columns::has_truth(point)
-        || setup.order.is_some()
-        || !simulation.is_repeatable()
-        || simulation.slowness() > 1
-    {
+    // The table of a vote with a truth has the best agent alone as its baseline.
+    if !has_faults || columns::has_truth(point) || setup.order.is_some() {
         return None;
     }
-    let mut document = point.resolved();
-    (document["fault"], document["network"]["loss"]) = (json!([]), json!("0%"));
-    let plain = build(&point.scenario, settings(&document), Vec::new()).ok()?;
-    let seeds = (findings.runs() / BASELINE_SHARE).min(BASELINE_SEEDS);
-    let run = |at: u64| guarded(plain.simulation.as_ref(), findings.plan.seeds.get(at));
-    let outcomes: Vec<_> = (0..seeds).into_par_iter().map(run).collect();
-    let setup = plain.simulation.setup();
-    let wanted = needed(&plain).chain(columns.iter().map(|column| column.metric));
-    let mut aggregate = Aggregate::new(setup, plain.entry.metrics, wanted);
-    outcomes.iter().for_each(|outcome| aggregate.add(outcome, setup));
-    (seeds > 0).then_some((plain, aggregate))
+    let (all, room) = (findings.runs(), budget.with_bound(MOST).room(budget.usual));
+    let wanted = if all <= room { all } else { room / 2 };
+    if wanted < FEW_SEEDS {
+        return None;
+    }
+    let plain = variant(point, u64::MAX, |document| {
+        (document["fault"], document["network"]["loss"]) = (json!([]), json!("0%"));
+    })?;
+    // Without the faults, a run may have many more events.
+    let run = |point: &Point, seeds: u64, mut budget: Budget| {
+        let setup = point.simulation.setup();
+        let metrics = needed(point).chain(columns.iter().map(|column| column.metric));
+        let mut aggregate = Aggregate::new(setup, point.entry.metrics, metrics);
+        while aggregate.runs < seeds && budget.room(1) > 0 {
+            let size = if aggregate.runs == 0 { FEW_SEEDS } else { BATCH };
+            let batch = aggregate.runs..seeds.min(aggregate.runs + size);
+            let runs: Vec<_> = batch.map(|at| (point, findings.plan.seeds.get(at))).collect();
+            for outcome in budget.run(&runs, |_, outcome, _| outcome) {
+                aggregate.add(&outcome, setup);
+            }
+        }
+        aggregate
+    };
+    let without = run(&plain, wanted, budget.with_bound(2 * MOST));
+    let seeds = without.runs;
+    let with = (seeds < all).then(|| run(point, seeds, budget.with_bound(u64::MAX)));
+    Some(Baseline {
+        seeds,
+        cells: cells((&plain, &without)),
+        paired: with.map(|with| cells((point, &with))),
+    })
 }
 
 impl Table {
     /// The table of these points, with the metrics that limits name, and those of single regions if wanted.
+    /// It has a baseline only with a budget.
     pub(crate) fn of(
         findings: &Findings<'_>,
         points: &[usize],
-        [with_regions, with_baseline]: [bool; 2],
+        (with_regions, budget): (bool, Option<Budget>),
     ) -> Self {
         let expectations =
             findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
@@ -166,19 +195,20 @@ impl Table {
             columns::is_shown(column, all.iter())
                 && !(is_said && findings.plan.points[0].answers.is_none())
         });
-        let baseline = with_baseline.then(|| baseline(findings, &columns)).flatten();
+        let baseline = budget
+            .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));
         Self {
             rows: points.iter().map(|at| (*at, cells(of_point(*at), &columns))).collect(),
-            baseline: baseline
-                .map(|(point, aggregate)| (aggregate.runs, cells((&point, &aggregate), &columns))),
+            baseline,
             columns,
         }
     }
 
     /// The first column that the faults made worse by more than so few seeds explain, with the factor.
     pub(crate) fn slowdown(&self) -> Option<(&Column, f64)> {
-        let ((seeds, plain), (_, faulty)) = (self.baseline.as_ref()?, self.rows.first()?);
-        let least = if *seeds < BASELINE_SEEDS { 4.0 } else { 2.0 };
+        let Baseline { seeds, cells: plain, paired } = self.baseline.as_ref()?;
+        let faulty = paired.as_ref().unwrap_or(&self.rows.first()?.1);
+        let least = if *seeds < ENOUGH_SEEDS { 4.0 } else { 2.0 };
         self.columns.iter().zip(plain.iter().zip(faulty)).find_map(|(column, (plain, faulty))| {
             let factor = faulty.value()? / plain.value().filter(|value| *value > 0.0)?;
             (factor >= least && !columns::is_mean(column)).then_some((column, factor))

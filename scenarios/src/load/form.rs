@@ -37,6 +37,11 @@ pub(crate) fn main_key(info: &KindInfo) -> Option<&'static str> {
     info.knobs.iter().find(|key| **key == "target").or(info.knobs.first()).copied()
 }
 
+/// Whether a fault that [`faults`] has written out affects 0 nodes.
+pub(crate) fn has_no_target(fault: &Settings) -> bool {
+    fault.get("target").and_then(text_of) == Some("0 random")
+}
+
 /// Whether a file is in the form that has the newest defaults.
 pub(crate) fn is_new(root: &Settings) -> bool {
     root.get("nodes").is_some() || root.get("protocol").is_some_and(is_names)

@@ -38,7 +38,7 @@ pub use crate::program::protocol_of;
 use crate::tolerance::Tolerance;
 use crate::values::section;
 pub use crate::values::{argument, at, inline, plain, read, settings, text};
-use crate::{presets, regions, registry};
+use crate::{form, presets, regions, registry};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -268,8 +268,13 @@ pub fn build(
     if defaults.has(Change::Derives) {
         derived.assumed.extend(need::assumed(entry, root, simulation.setup(), &resolved));
     }
+    // The resolved faults have other places if one of no node was left out.
+    let has_gap = list(root, "fault", &mut errors).iter().any(form::has_no_target);
     let document = Document::Whole(Arc::new(document));
-    let understood = params.iter().map(|(path, _)| at(&resolved, path).cloned()).collect();
+    let understand = |(path, _): &(String, Settings)| {
+        if has_gap && path.starts_with("fault[") { None } else { at(&resolved, path).cloned() }
+    };
+    let understood = params.iter().map(understand).collect();
     Ok(Point {
         scenario: scenario.to_owned(),
         entry,
@@ -414,6 +419,11 @@ fn setup(
     for (index, fault) in list(root, "fault", errors).iter().enumerate() {
         let path = format!("fault[{index}]");
         let faults = match fault.get("profile") {
+            // A fault of no node is the baseline of an axis such as `crash=0,1`, and no fault without an effect.
+            None if form::has_no_target(fault) => {
+                read::<FaultSpec>(fault, &path, root, errors);
+                Vec::new()
+            }
             None => read::<FaultSpec>(fault, &path, root, errors).into_iter().collect(),
             Some(_) => match read::<ProfileSpec>(fault, &path, root, errors) {
                 Some(profile) => of_profile(profile, defaults, root, &mut setup),

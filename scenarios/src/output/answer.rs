@@ -206,7 +206,9 @@ fn unserved(findings: &Findings<'_>, who: Unserved) -> String {
             format!("{refused} of {answered} answers are refusals{}", at(point))
         }
         Unserved::Overloaded { point } => {
-            format!("requests pile up, as the load is too high{}", at(point))
+            let rate = findings.plan.points[point].simulation.workload().rate;
+            let rate = rate.map(|rate| format!(" at {rate}")).unwrap_or_default();
+            format!("overloaded, requests pile up{rate}{}", at(point))
         }
     }
 }

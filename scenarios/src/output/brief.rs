@@ -5,6 +5,7 @@ use std::path::Path;
 
 use reports::Figure;
 use reports::page::{View, Writer};
+use reports::plot::sensitivity::Sensitivity;
 use reports::plot::summary::Summary;
 use serde::{Deserialize, Serialize};
 
@@ -21,14 +22,19 @@ const FILE: &str = "brief.json";
 pub(crate) struct Brief {
     pub(crate) screen: Screen,
     pub(crate) chart: Summary,
+    /// The chart of the defaults that were varied. Earlier releases stored none.
+    #[serde(default)]
+    pub(crate) sensitivity: Sensitivity,
     /// The command that repeats it.
     pub(crate) command: String,
 }
 
 /// The pictures of the first part of a page.
+#[derive(Clone)]
 pub(crate) struct Pictures {
     pub(crate) answer: Option<Figure>,
     pub(crate) setup: Option<Figure>,
+    pub(crate) sensitivity: Option<Figure>,
 }
 
 /// What a page tells beside a brief.
@@ -82,7 +88,9 @@ impl Brief {
                 })
             },
         );
-        Ok(Pictures { answer: answer?, setup: setup? })
+        let sensitivity =
+            reports::save_for_page(dir, "sensitivity", |frame| self.sensitivity.picture(frame))?;
+        Ok(Pictures { answer: answer?, setup: setup?, sensitivity })
     }
 
     /// Begins a page: question, verdict, table, chart, set-up, assumptions, failure and command.
@@ -142,6 +150,10 @@ impl Brief {
                 );
             } else {
                 page.list(&assumed);
+            }
+            if let Some(figure) = &story.pictures.sensitivity {
+                page.heading("Which defaults decide the answer?");
+                page.figure(figure)?;
             }
             page.heading("What does the model leave out?");
             page.list(&deployment::omissions(story.points));

@@ -6,6 +6,7 @@ use records::numbers::spoken;
 use serde_json::{Value as Json, json};
 
 use crate::findings::caveat::{self, Caveat};
+use crate::findings::columns;
 use crate::point::Point;
 use crate::question::plain_words;
 use crate::results::ENGINE;
@@ -129,6 +130,24 @@ impl fmt::Display for Caveat {
                 f,
                 "The rows may differ in {} by chance alone: their 95 % intervals overlap.",
                 plain_words(metric)
+            ),
+            Self::ImpreciseShares { metric, points, runs } => write!(
+                f,
+                "{runs} runs give {} to ±{points} points with 95 % confidence, so the order of close rows \
+                 may be chance. Four times the seeds halve that.",
+                columns::of_metric(metric).label
+            ),
+            Self::FewValues { column, count, runs, place } => {
+                write!(
+                    f,
+                    "The {column} is that of only {count} of {runs} runs{place}; the others have none."
+                )
+            }
+            Self::StalledByOverload { rate } => write!(
+                f,
+                "Overloaded: requests{} come faster than they are answered. This alone can violate liveness, \
+                 without a bug in the protocol.",
+                rate.as_ref().map(|rate| format!(" at {rate}")).unwrap_or_default()
             ),
             Self::UnlikeAnswers { sides: [one, other], answers: [first, second] } => {
                 write!(

@@ -7,6 +7,7 @@ pub(crate) mod check;
 pub(crate) mod verdict;
 pub(crate) mod panels;
 pub mod answer;
+pub(crate) mod extra_runs;
 pub(crate) mod markdown;
 pub mod suite;
 pub mod manifest;

@@ -117,7 +117,8 @@ pub(crate) fn write_with(
     let (views, (rendered, opening)) = viewer.views(&chosen, others)?;
     let (mut rendered, opening) = (rendered?, opening?);
     let page = Report { dir, plan, runs: charts.runs() }.write(&opening, &rendered, &views)?;
-    rendered.figures.extend(opening.pictures.answer.into_iter().chain(opening.pictures.setup));
+    let Pictures { answer, setup, sensitivity } = opening.pictures;
+    rendered.figures.extend([answer, setup, sensitivity].into_iter().flatten());
     Ok((rendered, page))
 }
 
@@ -199,10 +200,9 @@ impl Report<'_> {
         })?;
         // The chart that a scenario asks for is its answer. So is the first one of a folder that has no other.
         let mut others = rendered.figures.clone();
-        others.retain(|figure| !["summary", "setup"].contains(&figure.chart));
+        others.retain(|figure| !["summary", "setup", "sensitivity"].contains(&figure.chart));
         let is_asked = plan.scenarios.iter().any(|scenario| !scenario.charts.is_empty());
-        let mut pictures =
-            Pictures { answer: pictures.answer.clone(), setup: pictures.setup.clone() };
+        let mut pictures = pictures.clone();
         let first =
             others.iter().position(|figure| figure.chart != "verdicts" || runs.points.len() > 1);
         if let Some(first) = first.filter(|_| is_asked || brief.chart.rows.is_empty()) {

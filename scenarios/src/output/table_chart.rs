@@ -15,7 +15,7 @@ use crate::findings::compared::Compared;
 use crate::findings::estimate::interval;
 use crate::findings::ranking::{self, Win};
 use crate::findings::sweep::{Conclusion, Findings};
-use crate::findings::table::Table;
+use crate::findings::table::{Baseline, Table};
 use crate::numbers::{amount, observed};
 use crate::plan::Plan;
 use crate::registry::meaning;
@@ -250,7 +250,7 @@ fn without_absent(mut measures: Vec<Measure>) -> Vec<Measure> {
 pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     let Findings { plan, aggregates, .. } = *findings;
     let whole = (aggregates.len() > table::ROWS)
-        .then(|| Table::of(findings, &table::shown(findings, ROWS), [false; 2]));
+        .then(|| Table::of(findings, &table::shown(findings, ROWS), (false, None)));
     let table = whole.as_ref().unwrap_or(shown);
     let points = || table.rows.iter().map(|(point, _)| *point);
     let rows =
@@ -270,7 +270,9 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
             statistic(column),
             &table.rows.iter().map(sampled).collect::<Vec<_>>(),
         );
-        if let ([measure], Some((_, cells))) = (&mut own[..], &table.baseline) {
+        if let ([measure], Some(Baseline { cells, paired: None, .. })) =
+            (&mut own[..], &table.baseline)
+        {
             measure.baseline =
                 Some(value(column, statistic(column), &(cells[at].clone(), Vec::new())).text);
         }

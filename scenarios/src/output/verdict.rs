@@ -28,6 +28,7 @@ pub(super) fn classes(Classes { safety, liveness, runs, .. }: &Classes) -> Strin
 /// The classes, and whether the runs stayed within the fault model.
 pub(super) fn with_model(findings: &Findings<'_>) -> String {
     let model = match findings.classes.outside {
+        (0, _) if findings.stalled_by_overload().is_some() => "overloaded".to_owned(),
         (0, _) => "within the fault model".to_owned(),
         (outside, all) if outside == all => "outside the fault model".to_owned(),
         (outside, all) => format!("{outside} of {all} outside the fault model"),

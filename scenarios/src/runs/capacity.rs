@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rayon::prelude::*;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::json;
-use sim_core::outcome::Verdict;
 use sim_core::outcome::{Measure, Metrics};
 
 use crate::aggregate::{Aggregate, Capacity};
@@ -55,27 +54,9 @@ fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
 }
 
 /// The mean number of requests of a run.
-fn requests(aggregate: &Aggregate) -> f64 {
+pub(crate) fn requests(aggregate: &Aggregate) -> f64 {
     (aggregate.requests.answered + aggregate.requests.unanswered) as f64
         / aggregate.runs.max(1) as f64
-}
-
-/// Whether a point without faults keeps up with its load, whatever was varied: `Some(None)` if the load is too
-/// short to tell. Lost messages also make a leader back off, so there only an axis over the rate asks this.
-pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bool>> {
-    let setup = point.simulation.setup();
-    let is_fault_free =
-        setup.faults.is_empty() && (setup.network.loss.is_never() || is_loaded(point));
-    let has_failed = aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled) > 0;
-    let sample = aggregate.samples.get(Metrics::CARRIED)?;
-    let is_asked =
-        point.entry.about.is_service && is_fault_free && !has_failed && !sample.is_empty();
-    is_asked.then(|| is_carried(point, sample.iter().copied(), requests(aggregate)))
-}
-
-/// Whether requests pile up at a point without faults.
-pub(crate) fn is_overloaded(point: &Point, aggregate: &Aggregate) -> bool {
-    keeps_up(point, aggregate) == Some(Some(false))
 }
 
 /// Whether the median run keeps up with a load of so many requests; `None` if it is too short to tell.

@@ -182,11 +182,7 @@ fn a_fault_is_shown_beside_no_fault_and_with_its_cause() {
         0,
         "3 of 5 nodes are no quorum of 4",
     );
-    assert!(
-        said.out.contains("no fault (n=1)") && said.out.contains("0 of 5 failed"),
-        "{}",
-        said.out
-    );
+    assert!(said.out.contains("no fault") && said.out.contains("0 of 5 failed"), "{}", said.out);
     assert_eq!(
         desk.text("results/latest/runs.csv").lines().count(),
         6,

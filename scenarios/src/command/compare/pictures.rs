@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::findings::compared::Compared;
 use crate::output::brief::Brief;
 use crate::output::compare::page;
+use crate::output::extra_runs::Checked;
 use crate::output::screen::Screen;
 use crate::output::{figure, table_chart};
 use crate::plan::Plan;
@@ -24,7 +25,7 @@ pub(super) fn folder(args: &CompareArgs, id: &str) -> Result<Folder, Error> {
 pub(super) fn write(
     args: &CompareArgs,
     (compared, plan): (&Compared<'_>, Option<&Plan>),
-    (screen, command): (Screen, &str),
+    (screen, extra, command): (Screen, &Checked, &str),
     terminal: &mut Terminal,
 ) -> (Option<PathBuf>, Result<(), Error>) {
     let name = |text: &String| {
@@ -59,7 +60,12 @@ pub(super) fn write(
         )?;
         terminal.wrote("chart", file)
     });
-    let brief = Brief { screen, chart: chart_of(&named), command: command.to_owned() };
+    let brief = Brief {
+        screen,
+        chart: chart_of(&named),
+        sensitivity: extra.chart(),
+        command: command.to_owned(),
+    };
     let written = folder(args, &id)
         .and_then(|folder| pool()?.install(|| page::write(folder.dir(), brief, (compared, plan))));
     let chart = chart.unwrap_or(Ok(()));

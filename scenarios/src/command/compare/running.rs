@@ -7,14 +7,30 @@ use sim_core::outcome::Measure;
 
 use super::sides::{EXAMPLE, Prepared, metrics};
 use crate::cli::CompareArgs;
+use crate::command::gather;
 use crate::comparison::{About, Run, Runs, Side};
 use crate::error::Error;
+use crate::findings::sweep::Findings;
+use crate::output::answer::Summary;
 use crate::plan::Plan;
 use crate::progress;
+use crate::scenario::Scenario;
 use crate::sweep::RunResult;
 use crate::terminal::Terminal;
 
-/// All sides with their runs, and the plan of those that were run.
+/// The sides of a comparison with their runs.
+pub(super) struct Ran {
+    pub(super) sides: Vec<Side>,
+    /// The plan of the sides that were run, and the events of their runs.
+    pub(super) plan: Option<Plan>,
+    pub(super) events: u64,
+    /// The conclusion of each side, as a sweep of it would have it; `None` for one that was read.
+    pub(super) conclusions: Vec<Option<Summary>>,
+    /// Whether each point of such a side is overloaded.
+    pub(super) overloaded: Vec<Option<Vec<bool>>>,
+}
+
+/// Makes the runs of the sides that were not read.
 ///
 /// # Errors
 /// When the system gives no threads, or sides have no seed in common.
@@ -22,9 +38,10 @@ pub(super) fn run(
     prepared: Vec<Prepared>,
     args: &CompareArgs,
     terminal: &Terminal,
-) -> Result<(Vec<Side>, Option<Plan>), Error> {
+) -> Result<Ran, Error> {
     let (mut sides, mut scenarios, mut places, mut seeds) =
         (Vec::new(), Vec::new(), Vec::new(), None);
+    let (mut aggregates, mut events) = (Vec::new(), 0);
     for (place, side) in prepared.into_iter().enumerate() {
         sides.push(match side {
             Prepared::Read(side, ..) => side,
@@ -32,6 +49,7 @@ pub(super) fn run(
                 let points = plan.points.iter().map(|point| (point.label(), Runs::new())).collect();
                 let about = About::of(&plan);
                 places.extend((0..plan.points.len()).map(|point| (place, point)));
+                aggregates.extend(gather::folds(&plan, None));
                 // A chart names a side once.
                 for point in &mut plan.points {
                     point.scenario =
@@ -45,15 +63,32 @@ pub(super) fn run(
             }
         });
     }
-    let plan = seeds.is_some().then(|| Plan::new(scenarios, seeds)).transpose()?;
-    if let Some(plan) = &plan {
+    let (mut conclusions, mut overloaded) = (vec![None; sides.len()], vec![None; sides.len()]);
+    let mut plan = None;
+    if seeds.is_some() {
+        let all = Plan::new(scenarios, seeds.clone())?;
         for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
-            sides[*side].metrics = metrics(plan).map(str::to_owned).collect();
+            sides[*side].metrics = metrics(&all).map(str::to_owned).collect();
         }
-        make(plan, args, terminal, &mut |made| {
+        make(&all, args, terminal, &mut |made| {
             let (side, point) = places[made.point];
-            sides[side].points[point].1.insert(made.outcome.seed, run_of(plan, made));
+            sides[side].points[point].1.insert(made.outcome.seed, run_of(&all, made));
+            aggregates[made.point].add(&made.outcome, all.points[made.point].simulation.setup());
+            events += made.outcome.events;
         })?;
+        // Findings are those of a plan, so each side has its own for a moment.
+        let (mut points, mut scenarios) = (all.points.into_iter(), Vec::new());
+        for (mut scenario, range) in all.scenarios.into_iter().zip(all.ranges) {
+            scenario.points = points.by_ref().take(range.len()).collect();
+            let mut own = Plan::new(vec![scenario], seeds.clone())?;
+            let (side, count) = (places[range.start].0, range.len());
+            gather::learn_horizons(&own, &mut aggregates[range.clone()]);
+            let findings = Findings::of(&own, &aggregates[range], false);
+            conclusions[side] = Some(Summary::of(&findings));
+            overloaded[side] = Some((0..count).map(|at| findings.is_overloaded(at)).collect());
+            scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });
+        }
+        plan = Some(Plan::new(scenarios, seeds)?);
     }
     let base = &sides[0];
     for other in &sides {
@@ -64,7 +99,7 @@ pub(super) fn run(
             }
         }
     }
-    Ok((sides, plan))
+    Ok(Ran { sides, plan, events, conclusions, overloaded })
 }
 
 /// Makes the runs; for a chart, their tables are kept.

@@ -127,11 +127,14 @@ pub(super) fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
 }
 
 /// The sides, in the order in which they were named; a scenario with several protocols is a side
-/// for each.
+/// for each. Also returns the overrides of each side that is to be run.
 ///
 /// # Errors
 /// When one is wrong, or they are not the same points.
-pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Prepared>, Error> {
+pub(super) fn prepare(
+    args: &CompareArgs,
+    terminal: &Terminal,
+) -> Result<(Vec<Prepared>, Vec<Overrides>), Error> {
     let mut sides: Vec<Prepared> = Vec::new();
     let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
     for reference in &meant(args) {
@@ -156,6 +159,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
         scenario::restore(&[scenario.recorded()], &laid, Terminal::colours_errors())
             .map(|mut read| read.remove(0))
     })?;
+    let overrides = planned.iter().map(|(.., overrides)| overrides.clone()).collect();
     for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
         let seeds = args.seeds.as_ref().unwrap_or(&scenario.seeds);
         let seeds = if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds.clone() };
@@ -185,7 +189,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Vec<Pre
         });
     }
     matched(&sides)?;
-    Ok(sides)
+    Ok((sides, overrides))
 }
 
 /// Which versions and rules made the sides that are folders, unless all runs are of this version.

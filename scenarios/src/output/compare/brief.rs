@@ -1,10 +1,12 @@
 //! The first screen of a comparison: the set-up, the verdict, a table and the trade-off.
 
-use super::answer::{sentences, unequal, verdict};
+use super::answer::{caveats, sentences, unequal, verdicts};
 use crate::diagnostic::clipped;
 use crate::expect::Stat;
 use crate::findings::compared::Compared;
 use crate::findings::ranking::Measured;
+use crate::output::answer::Summary;
+use crate::output::extra_runs::Checked;
 use crate::output::screen::{Block, Screen, setup, table};
 use crate::plan::Plan;
 
@@ -45,22 +47,30 @@ fn add_table(compared: &Compared<'_>, screen: &mut Screen) {
 }
 
 /// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder.
-pub(crate) fn screen(compared: &Compared<'_>, plan: Option<&Plan>) -> Screen {
+pub(crate) fn screen(
+    (compared, conclusions, extra): (&Compared<'_>, &[Option<Summary>], &Checked),
+    plan: Option<&Plan>,
+) -> Screen {
     let mut screen = Screen::default();
     let labels: Vec<&str> = compared.sides.iter().map(|side| side.label.as_str()).collect();
     screen.add(Block::Setup(plan.map_or_else(
         || labels.join(" vs "),
         |plan| setup(&plan.points, " vs ", plan.seeds.len()),
     )));
-    let (mark, text) = verdict(compared);
-    screen.say(mark, &text);
+    for (mark, text) in verdicts(compared, conclusions) {
+        screen.say(mark, &text);
+    }
     add_table(compared, &mut screen);
     screen.gap();
     for (mark, sentence) in sentences(compared) {
         screen.say(mark, &sentence);
     }
-    for caveat in &compared.caveats {
-        screen.say("!", &caveat.to_string());
+    let own = compared.caveats.iter().map(ToString::to_string);
+    for warning in extra.deciding().into_iter().chain(extra.warnings()).chain(own) {
+        screen.say("!", &warning);
+    }
+    for caveat in caveats(compared, conclusions) {
+        screen.say("!", &caveat);
     }
     screen.notes(unequal(compared.sides, false));
     screen

@@ -1,28 +1,85 @@
 //! The line under an answer that names what the scenario left open.
 
+use serde_json::json;
+use sim_core::time::DurationRange;
+
 use super::WIDTH;
 use crate::derived::Assumed;
+use crate::findings::defaults::spoken;
 use crate::point::Point;
-use crate::terminal::wrapped;
+use crate::terminal::{SHOWN, plural, wrapped};
 
 const INDENT: &str = "         ";
 
 /// The most values that are named of a setting that differs between points.
 const VALUES: usize = 2;
 
-/// What these points assume.
+/// What these points assume, with their load.
 pub(super) fn words<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> {
-    let mut named: Vec<&Assumed> = Vec::new();
-    for point in points {
-        for it in point.derived.assumed.iter().filter(|it| !it.words.is_empty()) {
-            if named.iter().all(|known| known.words != it.words)
-                && named.iter().filter(|known| known.path == it.path).count() < VALUES
-            {
-                named.push(it);
+    let mut named: Vec<(String, String)> = Vec::new();
+    let mut add = |path: &str, words: String| {
+        if !words.is_empty()
+            && named.iter().all(|(_, known)| *known != words)
+            && named.iter().filter(|(known, _)| known == path).count() < VALUES
+        {
+            named.push((path.to_owned(), words));
+        }
+    };
+    let mut loads = Vec::new();
+    for (index, point) in points.enumerate() {
+        for Assumed { path, words, .. } in &point.derived.assumed {
+            add(path, words.clone());
+        }
+        if index < SHOWN {
+            for (path, words) in periods(point) {
+                add(&path, words);
             }
         }
+        if let Some(load) = load(point)
+            && loads.len() <= VALUES
+            && !loads.contains(&load)
+        {
+            loads.push(load);
+        }
     }
-    named.iter().map(|it| it.words.clone()).collect()
+    if loads.len() > VALUES {
+        loads = vec![format!("{}, and other loads", loads[0])];
+    }
+    named.into_iter().map(|(_, words)| words).chain(loads).collect()
+}
+
+/// The load of a point, unless it is one request of each client or is named already.
+fn load(point: &Point) -> Option<String> {
+    let workload = point.simulation.workload();
+    let is_named = |it: &Assumed| {
+        ["workload.rate", "workload.think"].contains(&it.path.as_str()) && !it.words.is_empty()
+    };
+    let clients = format!("{} client{}", workload.clients, plural(workload.clients.into()));
+    match (workload.operations.len() as u64, workload.rate) {
+        (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
+        _ if point.derived.assumed.iter().any(is_named) => None,
+        _ if workload.requests.is_some_and(|count| count <= workload.clients) => None,
+        (_, Some(rate)) => Some(format!("load {rate} from {clients}")),
+        _ if workload.think.is_zero() => Some(format!("closed loop of {clients}")),
+        _ => Some(format!("closed loop of {clients}, think {}", spoken(&json!(workload.think)))),
+    }
+}
+
+/// The open times of a protocol that set its pace and have no words yet: its period, and those that were derived.
+fn periods(point: &Point) -> Vec<(String, String)> {
+    let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
+    let mut periods = Vec::new();
+    for (key, value) in config.as_object().into_iter().flatten() {
+        let path = format!("protocol.{key}");
+        let is_named = match point.derived.assumed.iter().find(|it| it.path == path) {
+            Some(it) => it.words.is_empty() && (it.reason != "default" || key == "period"),
+            None => key == "period" && point.document().at(&path).is_none(),
+        };
+        if is_named && value.as_str().is_some_and(|it| it.parse::<DurationRange>().is_ok()) {
+            periods.push((path, format!("{} {}", key.replace('_', " "), spoken(value))));
+        }
+    }
+    periods
 }
 
 /// The same in the terminal.

@@ -6,11 +6,14 @@ use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use super::Screen;
 use crate::diagnostic::{clean, clipped};
+use crate::findings::caveat::Caveat;
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options};
+use crate::findings::sweep::{Conclusion, Findings};
 use crate::label::protocol_name;
 use crate::numbers::{amount, spoken};
-use crate::output::answer::capitalised;
+use crate::output::answer::{Summary, capitalised};
+use crate::output::extra_runs::Checked;
 use crate::point::Point;
 use crate::question::{about, plain_words};
 use crate::terminal::aligned;
@@ -21,9 +24,17 @@ const FAULTS: usize = 6;
 /// The most characters of a witness; `-v` has all.
 pub(super) const WITNESS: usize = 300;
 
-/// Whether the run kept its promises, and why not.
+/// Whether the run kept its promises, and why not, with what every result of its point must say.
 pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     let mut screen = Screen::default();
+    add_verdict(point, outcome, &mut screen);
+    for stamp in crate::output::caveat::stamps(point) {
+        screen.say(" ", &stamp);
+    }
+    screen
+}
+
+fn add_verdict(point: &Point, outcome: &Outcome, screen: &mut Screen) {
     let (name, reason) = (protocol_name(point), clean(&outcome.reason));
     let breach = outcome
         .first_violation()
@@ -52,10 +63,6 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     if breach.is_some_and(|it| !it.assumptions_held) {
         screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }
-    for stamp in crate::output::caveat::stamps(point) {
-        screen.say(" ", &stamp);
-    }
-    screen
 }
 
 /// That a failure is no bug of the protocol, and why where that is known.
@@ -110,15 +117,46 @@ pub(super) fn served(outcome: &Outcome) -> Option<String> {
 }
 
 /// The screen of `run`; `decided` is what the nodes came to, where that has a name.
-pub(crate) fn screen(point: &Point, outcome: &Outcome, decided: Option<(&str, String)>) -> Screen {
-    let mut screen = verdict(point, outcome);
+pub(crate) fn screen(
+    (findings, summary, extra): (&Findings<'_>, &Summary, &Checked),
+    outcome: &Outcome,
+    decided: Option<(&str, String)>,
+) -> Screen {
+    let (mut screen, point) = (Screen::default(), &findings.plan.points[0]);
+    let has_passed = outcome.verdict == Verdict::Pass;
+    // The verdict of the run stands for the conclusion only where it says the same.
+    let is_implied = match findings.conclusion {
+        Conclusion::Pass | Conclusion::Fail => true,
+        Conclusion::Unmet => findings.code == 12,
+        Conclusion::Undecided => outcome.verdict == Verdict::Inconclusive,
+        _ => false,
+    };
+    if !is_implied {
+        screen.say(summary.mark, &summary.text);
+    }
+    if is_implied || !has_passed {
+        add_verdict(point, outcome, &mut screen);
+    }
+    for caveat in &summary.caveats {
+        // The lines below say these of the run itself.
+        let is_below = matches!(
+            caveat,
+            Caveat::RarelyChecked { .. } | Caveat::Unanswered { .. } | Caveat::IdleFault { .. }
+        );
+        if !is_below {
+            screen.say("!", &caveat.to_string());
+        }
+    }
+    for warning in extra.warnings() {
+        screen.say("!", &warning);
+    }
     let decided = decided.map(|(title, text)| format!("{}: {}", capitalised(title), clean(&text)));
     decided.into_iter().chain(served(outcome)).for_each(|it| screen.say(" ", &it));
     let open = unjudged(outcome);
     if !open.is_empty() && outcome.breaches.is_empty() {
         screen.say("?", &format!("Not checked: {}.", open.join("; ")));
     }
-    if outcome.strikes.is_empty() {
+    if outcome.strikes.is_empty() && point.simulation.setup().network.loss.is_never() {
         screen.say(" ", "No fault was injected in this run, so it says nothing about faults.");
     }
     let faults = outcome.strikes.iter().take(FAULTS).map(|strike| {

@@ -9,6 +9,7 @@ use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
 use crate::expect::Claim;
+use crate::findings::budget::Budget;
 use crate::findings::caveat::Caveat;
 use crate::findings::columns::Cell;
 use crate::findings::failure::Failure;
@@ -20,6 +21,7 @@ use crate::findings::table::Table;
 use crate::findings::yearly;
 use crate::numbers::{capitalised, short};
 use crate::output::answer::{Summary, checked};
+use crate::output::extra_runs::Checked;
 use crate::output::panels;
 use crate::scenario::Overrides;
 
@@ -31,14 +33,22 @@ pub(crate) fn screen(
     findings: &Findings<'_>,
     summary: &Summary,
     (cause, held_out): (Option<&Failure>, Option<&HeldOut>),
+    (budget, extra): (Option<Budget>, &Checked),
 ) -> (Screen, Table) {
-    let (mut screen, table) = opening(findings, summary, true);
+    let (mut screen, table) = opening(findings, summary, budget);
+    let deciding = extra.deciding();
     if let Some(failure) = cause {
         explain(findings, failure, &mut screen);
-    } else if let Some(sentence) =
-        remark(findings, summary, &table).filter(|_| summary.outcome.is_empty())
+    } else if let Some(sentence) = remark(findings, summary, &table, deciding.is_empty())
+        && summary.outcome.is_empty()
     {
         screen.say(" ", &sentence);
+    }
+    for sentence in &deciding {
+        screen.say(" ", sentence);
+    }
+    for warning in extra.warnings() {
+        screen.say("!", &warning);
     }
     screen.caveats(other_caveats(summary).collect());
     screen.gap();
@@ -55,13 +65,13 @@ pub(crate) fn screen(
 
 /// What `test` shows of a single scenario before its own lines.
 pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> Screen {
-    let (mut screen, _) = opening(findings, summary, false);
+    let (mut screen, _) = opening(findings, summary, None);
     screen.caveats(other_caveats(summary).collect());
     screen
 }
 
 /// The set-up, the verdict and the table.
-fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (Screen, Table) {
+fn opening(findings: &Findings<'_>, summary: &Summary, budget: Option<Budget>) -> (Screen, Table) {
     let (mut screen, plan) = (Screen::default(), findings.plan);
     if let [scenario] = &plan.scenarios[..] {
         scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
@@ -80,7 +90,7 @@ fn opening(findings: &Findings<'_>, summary: &Summary, with_baseline: bool) -> (
         screen.add(Block::Table { rows, kept: 1 });
     }
     screen.gap();
-    let table = table::add(findings, with_baseline, &mut screen);
+    let table = table::add(findings, budget, &mut screen);
     screen.gap();
     for sentence in &summary.outcome {
         screen.say(" ", sentence);
@@ -98,8 +108,13 @@ fn other_caveats(summary: &Summary) -> impl Iterator<Item = String> {
     summary.caveats.iter().filter(move |caveat| !is_named(caveat)).map(ToString::to_string)
 }
 
-/// The one sentence under the table of a sweep without a failure.
-fn remark(findings: &Findings<'_>, summary: &Summary, table: &Table) -> Option<String> {
+/// The one sentence under the table of a sweep without a failure. A factor that measures a default is left out.
+fn remark(
+    findings: &Findings<'_>,
+    summary: &Summary,
+    table: &Table,
+    with_factor: bool,
+) -> Option<String> {
     let has_capacity = findings.aggregates.iter().any(|aggregate| aggregate.capacity.is_some());
     if has_capacity || findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty())
     {
@@ -128,7 +143,7 @@ fn remark(findings: &Findings<'_>, summary: &Summary, table: &Table) -> Option<S
             "While the fault lasts, {left} of {nodes} nodes are no quorum of {quorum}{at}."
         ));
     }
-    if let Some((column, factor)) = table.slowdown() {
+    if with_factor && let Some((column, factor)) = table.slowdown() {
         return Some(format!(
             "{}: {}× the value without the fault.",
             capitalised(column.label),
@@ -154,12 +169,6 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
     };
     let is_stall = failure.verdict == Verdict::Stalled;
     let setup = point.simulation.setup();
-    let work = setup.cost.receive.as_nanos().saturating_mul(setup.nodes.into());
-    let gap = point.simulation.workload().rate.map(|rate| rate.interval(1).as_nanos());
-    if is_stall && gap.is_some_and(|gap| gap <= work) {
-        let text = "Probably overloaded: requests come faster than a node can handle one message from each node.";
-        say("!", text);
-    }
     let lacks_nodes = is_stall && blamed.is_some();
     if !lacks_nodes {
         let text = match &failure.shown {

@@ -7,9 +7,10 @@ use sim_core::places::of_place;
 use super::{Block, Screen, WIDTH};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::Answer;
+use crate::findings::budget::Budget;
 use crate::findings::columns::{Cell, is_mean};
 use crate::findings::sweep::Findings;
-use crate::findings::table::Table;
+use crate::findings::table::{Baseline, Table};
 use crate::numbers::{amount, observed, short};
 use crate::output::check::name;
 use crate::terminal::{SHOWN, aligned, columns};
@@ -163,8 +164,13 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
     let corner = if is_recorded { "questions".to_owned() } else { corner(table.columns.iter()) };
     let head = std::iter::once(corner).chain((!is_single).then(String::new));
     let mut rows = vec![head.chain(table.columns.iter().map(heading)).collect()];
-    if let Some((seeds, cells)) = &table.baseline {
-        rows.push(row(vec![format!("no fault (n={seeds})")], cells));
+    match &table.baseline {
+        Some(Baseline { seeds, cells, paired: Some(paired) }) => {
+            rows.push(row(vec![format!("no fault, {seeds} seeds")], cells));
+            rows.push(row(vec![format!("with fault, {seeds} seeds")], paired));
+        }
+        Some(Baseline { cells, .. }) => rows.push(row(vec!["no fault".to_owned()], cells)),
+        None => {}
     }
     for ((point, cells), label) in table.rows.iter().zip(labels(findings, table).0) {
         let head = match is_single {
@@ -178,10 +184,9 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
 }
 
 /// Adds a row for each point; returns the table behind them.
-pub(super) fn add(findings: &Findings<'_>, with_baseline: bool, screen: &mut Screen) -> Table {
+pub(super) fn add(findings: &Findings<'_>, budget: Option<Budget>, screen: &mut Screen) -> Table {
     let count = findings.aggregates.len();
-    let table =
-        Table::of(findings, &shown(findings, ROWS), [count <= REGIONAL_ROWS, with_baseline]);
+    let table = Table::of(findings, &shown(findings, ROWS), (count <= REGIONAL_ROWS, budget));
     screen.add(Block::Table { rows: rows(findings, &table), kept: if count == 1 { 1 } else { 2 } });
     let (_, keys) = labels(findings, &table);
     if !keys.is_empty() {
@@ -198,7 +203,7 @@ pub(super) fn add(findings: &Findings<'_>, with_baseline: bool, screen: &mut Scr
 
 /// The table with a column for each region, however wide; empty where there are none.
 pub(crate) fn regions(findings: &Findings<'_>) -> Vec<String> {
-    let table = Table::of(findings, &shown(findings, SHOWN), [true, false]);
+    let table = Table::of(findings, &shown(findings, SHOWN), (true, None));
     let Some(first) = table.columns.iter().position(|column| of_place(column.metric).is_some())
     else {
         return Vec::new();

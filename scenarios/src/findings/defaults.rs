@@ -1,0 +1,91 @@
+//! The numeric settings that a scenario leaves open, each halved and doubled.
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::Origin;
+use sim_core::time::{Duration, DurationRange};
+
+use crate::numbers::{short, spoken_range};
+use crate::point::{Point, at, text};
+
+/// Settings of every protocol, with their names in a sentence. They are tried first.
+const GENERAL: [(&str, &str); 9] = [
+    ("workload.timeout", "the client timeout"),
+    ("workload.rate", "the load"),
+    ("network.latency", "the network latency"),
+    ("disk.sync", "the fsync time"),
+    ("cost.receive", "the CPU time per message"),
+    ("workload.think", "the think time"),
+    ("workload.clients", "the number of clients"),
+    ("workload.keys", "the number of keys"),
+    ("workload.reads", "the share of reads"),
+];
+
+/// Numbers that say what is asked, or name a node: with another value it would be another question.
+const FIXED: [&str; 6] = ["nodes", "f", "first_leader", "start", "until", "requests"];
+
+/// The paths of the open numeric settings of a point.
+pub(super) fn open(point: &Point) -> Vec<String> {
+    let (resolved, document) = (point.resolved(), point.document());
+    let mut paths: Vec<String> = GENERAL.iter().map(|(path, _)| (*path).to_owned()).collect();
+    for section in ["protocol", "workload"] {
+        for key in resolved[section].as_object().into_iter().flat_map(serde_json::Map::keys) {
+            let path = format!("{section}.{key}");
+            if !FIXED.contains(&key.as_str()) && !paths.contains(&path) {
+                paths.push(path);
+            }
+        }
+    }
+    // Where each client asks once, the clients are the agents.
+    let asks_once = point.simulation.workload().requests.is_some();
+    paths.retain(|path| {
+        let is_written = document.at(path).is_some_and(|it| it.origin != Origin(0));
+        let is_numeric = at(&resolved, path).is_some_and(|value| scaled(value, true).is_some());
+        is_numeric && !is_written && !(asks_once && path == "workload.clients")
+    });
+    paths
+}
+
+/// The name of a setting in a sentence.
+pub(super) fn name(path: &str) -> &str {
+    let general = GENERAL.iter().find(|(known, _)| *known == path);
+    general.map_or_else(|| path.rsplit('.').next().unwrap_or(path), |(_, name)| name)
+}
+
+/// Twice or half a value; `None` if it is no positive quantity. A count of 1 may be an index or a switch.
+pub(super) fn scaled(value: &Json, doubles: bool) -> Option<Json> {
+    let whole = |number: u64| if doubles { number.checked_mul(2) } else { Some(number / 2) };
+    let real = |number: f64| (number > 0.0).then_some(number * if doubles { 2.0 } else { 0.5 });
+    let text = match value {
+        Json::Number(number) if number.is_f64() => return Some(json!(real(number.as_f64()?)?)),
+        Json::Number(number) => return Some(json!(whole(number.as_u64().filter(|it| *it > 1)?)?)),
+        value => value.as_str()?,
+    };
+    for unit in ["/s", "%"] {
+        if let Some(number) = text.strip_suffix(unit) {
+            return Some(json!(format!("{}{unit}", real(number.parse().ok()?)?)));
+        }
+    }
+    let range = text.parse::<DurationRange>().ok().filter(|range| !range.max.is_zero())?;
+    let end = |end: Duration| Some(Duration::from_nanos(whole(end.as_nanos())?));
+    Some(json!(DurationRange { min: end(range.min)?, max: end(range.max)? }))
+}
+
+/// Sets a value in resolved settings.
+pub(super) fn set(resolved: &mut Json, path: &str, value: &Json) {
+    // A request that costs what a message costs goes on doing so.
+    if path == "cost.receive" && resolved["cost"]["request"] == resolved["cost"]["receive"] {
+        resolved["cost"]["request"] = value.clone();
+    }
+    if let Some((section, key)) = path.split_once('.') {
+        resolved[section][key] = value.clone();
+    }
+}
+
+/// A value for people: `500 ms`, `100/s`, `50 %`.
+pub(crate) fn spoken(value: &Json) -> String {
+    match value {
+        Json::Number(number) if number.is_f64() => short(number.as_f64().unwrap_or_default()),
+        Json::String(text) => text.parse().map_or_else(|_| text.replace('%', " %"), spoken_range),
+        value => text(value),
+    }
+}

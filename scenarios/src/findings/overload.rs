@@ -1,0 +1,108 @@
+//! Overload: a backlog of requests that keeps growing while the service answers.
+
+use sim_core::fault::FaultKind;
+use sim_core::outcome::{Metrics, Verdict};
+
+use crate::aggregate::Aggregate;
+use crate::capacity::{is_carried, is_loaded, requests};
+use crate::point::Point;
+
+/// The parts of the second half of the load. An outage that touches all three leaves the middle one without answers.
+const PARTS: usize = 3;
+
+/// The share of its requests by which the answers of each part must fall short.
+const SHORTFALL: f64 = 0.025;
+
+/// What happened in one part of the load, in all runs together.
+#[derive(Clone, Copy, Default)]
+struct Part {
+    requests: u64,
+    /// Answers that came in it, also to earlier requests.
+    answers: u64,
+    /// Its requests that were answered at any time, and the sum of their latencies in milliseconds.
+    served: u64,
+    waited: f64,
+}
+
+/// Whether a point keeps up with its load. `Some(None)` if the load is too short to tell, and `None` if missing
+/// answers may have another cause.
+pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bool>> {
+    let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
+    let setup = point.simulation.setup();
+    let loses = |kind| matches!(kind, FaultKind::Loss | FaultKind::BurstLoss);
+    // Lost messages also make a leader back off, so there only an axis over the rate asks this.
+    let is_lossy = !setup.network.loss.is_never() && !is_loaded(point)
+        || setup.faults.iter().any(|spec| loses(spec.fault.kind()));
+    let has_stalled = aggregate.count(Verdict::Stalled) > 0;
+    if aggregate.count(Verdict::Unsafe) > 0 {
+        return None;
+    }
+    let carried = is_carried(point, sample.iter().copied(), requests(aggregate));
+    if point.entry.about.is_service && setup.faults.is_empty() && !is_lossy && !has_stalled {
+        return Some(carried);
+    }
+    let has_other_cause = aggregate.exceeded > 0
+        || aggregate.unjudged.contains_key("cut_off")
+        || aggregate.requests.refused * 40 > aggregate.requests.answered;
+    if carried != Some(false) || has_other_cause {
+        return None;
+    }
+    // Retries can turn an overload into a stall. A fault that ends in one is not excused by a backlog alone.
+    let is_overloaded = has_stalled && exceeds_processors(point)
+        || !is_lossy
+            && (!has_stalled || setup.faults.is_empty())
+            && keeps_growing(point, aggregate);
+    is_overloaded.then_some(Some(false))
+}
+
+/// Whether requests pile up at a point.
+pub(crate) fn is_overloaded(point: &Point, aggregate: &Aggregate) -> bool {
+    keeps_up(point, aggregate) == Some(Some(false))
+}
+
+/// Whether requests come faster than a node can handle one message from each node.
+fn exceeds_processors(point: &Point) -> bool {
+    let setup = point.simulation.setup();
+    let work = setup.cost.receive.as_nanos().saturating_mul(setup.nodes.into());
+    point.simulation.workload().rate.is_some_and(|rate| rate.interval(1).as_nanos() <= work)
+}
+
+/// Whether each part has answers, but too few, and later requests wait longer. Behind an outage they wait less.
+fn keeps_growing(point: &Point, aggregate: &Aggregate) -> bool {
+    let parts = parts(point, aggregate);
+    let falls_behind = |part: &Part| {
+        part.answers > 0 && (part.answers as f64) < (1.0 - SHORTFALL) * part.requests as f64
+    };
+    let wait = |part: &Part| {
+        if part.served == 0 { f64::INFINITY } else { part.waited / part.served as f64 }
+    };
+    parts.iter().all(falls_behind) && wait(&parts[PARTS - 1]) >= wait(&parts[0])
+}
+
+fn parts(point: &Point, aggregate: &Aggregate) -> [Part; PARTS] {
+    let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
+    let end = workload.until.unwrap_or(setup.horizon).min(setup.horizon).as_millis_f64();
+    let begin = f64::midpoint(workload.start.as_millis_f64(), end);
+    let place = |millis: f64| {
+        let place = ((millis - begin) / (end - begin) * PARTS as f64) as usize;
+        (begin..end).contains(&millis).then_some(place.min(PARTS - 1))
+    };
+    let mut parts = [Part::default(); PARTS];
+    for (index, slice) in aggregate.timeline().enumerate() {
+        let start = (index as f64 + 0.5) * aggregate.slice_ns as f64 / 1e6;
+        let own = place(start);
+        if let Some(own) = own {
+            parts[own].requests += slice.due.max(slice.latencies.len());
+        }
+        for bucket in slice.latencies.buckets() {
+            if let Some(own) = own {
+                parts[own].served += bucket.count;
+                parts[own].waited += bucket.from * bucket.count as f64;
+            }
+            if let Some(answered) = place(start + bucket.from) {
+                parts[answered].answers += bucket.count;
+            }
+        }
+    }
+    parts
+}

@@ -1,0 +1,178 @@
+//! Laws of answers, over all protocols: one conclusion for every command, and a baseline on the same seeds.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+use scenarios::registry;
+use serde_json::Value as Json;
+use sim_core::digest::Digest;
+
+use crate::driver::{Desk, Said};
+
+fn ask(desk: &Desk, line: &str) -> Said {
+    desk.synod(&line.split_whitespace().collect::<Vec<_>>())
+}
+
+fn json(desk: &Desk, line: &str) -> Json {
+    let said = ask(desk, &format!("{line} --format json"));
+    serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{line}: {said:?}"))
+}
+
+/// Checks each built-in protocol in a folder of its own, and reports all that fail.
+fn for_all_protocols(test: &str, check: impl Fn(&Desk, &str) -> Vec<String> + Sync) {
+    let mut names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
+    names.retain(|name| *name != "program");
+    assert!(names.len() >= 34, "{names:?}");
+    let of_protocol = |name: &&str| check(&Desk::new(&format!("{test}-{name}")), name);
+    let errors: Vec<String> = names.par_iter().flat_map(of_protocol).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+/// The conclusion of a document, and the kinds of its caveats.
+fn conclusion(document: &Json) -> (Json, Json, Vec<Json>) {
+    let caveats = document["caveats"].as_array().into_iter().flatten();
+    let kinds = caveats.map(|caveat| caveat["kind"].clone()).collect();
+    (document["conclusion"]["kind"].clone(), document["conclusion"]["text"].clone(), kinds)
+}
+
+/// The commands whose conclusion from one seed differs from that of the sweep.
+fn dissenters(desk: &Desk, protocol: &str, words: &str, seed: u64) -> Vec<String> {
+    let (name, seeds) = (format!("protocol:{protocol}"), format!("--seeds {seed}..{}", seed + 1));
+    let expected = conclusion(&json(desk, &format!("{name} {words} {seeds} --no-figures")));
+    assert!(expected.0.is_string(), "{name} {words}");
+    let run = json(desk, &format!("run {name} {words} --seed {seed}"));
+    let test = json(desk, &format!("test {name} {words} {seeds}"));
+    let compare = json(desk, &format!("compare {name} {name} {words} {seeds}"));
+    let mut errors = Vec::new();
+    for (command, document) in [
+        ("run", &run),
+        ("test", &test["scenarios"][0]),
+        ("first side", &compare["conclusions"][0]),
+        ("second side", &compare["conclusions"][1]),
+    ] {
+        let found = conclusion(document);
+        if found != expected {
+            errors.push(format!("{name} {words} {seeds}, {command}: {found:?}, not {expected:?}"));
+        }
+    }
+    errors
+}
+
+#[test]
+fn commands_reach_one_conclusion() {
+    const WORDS: [&str; 5] =
+        ["duration=2s", "crash=1", "crash=majority", "loss=20%", "partition=minority"];
+    for_all_protocols("conclusion", |desk, protocol| {
+        let drawn = Digest::of(protocol);
+        dissenters(desk, protocol, WORDS[drawn as usize % WORDS.len()], drawn >> 56)
+    });
+}
+
+#[test]
+fn screens_show_the_conclusion_of_the_sweep() {
+    let desk = Desk::new("conclusion-screens");
+    let stale = "quorum-store nodes=3 read_quorum=1 write_quorum=1 loss=20%";
+    let mut errors = Vec::new();
+    for (line, part) in [
+        ("compare raft multi-paxos duration=2s seeds=0..6", "UNDECIDED liveness"),
+        ("compare raft multi-paxos regions=eu,us,asia partition=eu seeds=0..2", "cut off get no"),
+        (&format!("run {stale} --seed 1"), "regularity is not guaranteed, violated in 1 of 1"),
+        ("run raft duration=2s --seed 1", "UNDECIDED liveness"),
+        ("run raft regions=eu,us,asia partition=eu", "cut off get no"),
+        ("run server rate=2000/s", "overloaded"),
+    ] {
+        let said = ask(&desk, line).exits(0);
+        let text = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
+        let is_false = ["PASS on every side", "No fault was injected in this run, so it says"]
+            .map(|claim| text.contains(claim));
+        if !text.contains(part) || is_false[0] || is_false[1] && line.contains("loss") {
+            errors.push(format!("{line}:\n{}", said.out));
+        }
+    }
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+/// The cells of the row of a Markdown table whose label begins so, by their headings.
+fn row(markdown: &str, label: &str) -> BTreeMap<String, String> {
+    let cells = |line: &str| -> Vec<String> {
+        line.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
+    };
+    let rows: Vec<Vec<String>> =
+        markdown.lines().filter(|line| line.starts_with('|')).map(cells).collect();
+    let Some(row) = rows.iter().find(|row| row[0].starts_with(label)) else {
+        return BTreeMap::new();
+    };
+    rows[0].iter().cloned().zip(row.iter().cloned()).skip(1).collect()
+}
+
+#[test]
+fn baseline_has_the_same_seeds() {
+    for_all_protocols("baseline", |desk, protocol| {
+        let first = Digest::of(protocol) >> 56;
+        let ask = |words: &str| {
+            let seeds = format!("--seeds {first}..{}", first + 5);
+            ask(
+                desk,
+                &format!("protocol:{protocol} {words} {seeds} --no-figures --format markdown"),
+            )
+        };
+        // Both have the same duration, which follows from the time of the fault.
+        let (faulty, none) = (ask("crash=1"), ask("crash=0"));
+        let (shown, expected) = (row(&faulty.out, "no fault"), row(&none.out, protocol));
+        let common: Vec<&String> = shown.keys().filter(|key| expected.contains_key(*key)).collect();
+        let mut errors = Vec::new();
+        if none.code != 0 || none.out.contains("no effect") {
+            errors.push(format!("{protocol}: crash=0 is no baseline"));
+        }
+        if common.len() < 2 || common.iter().any(|key| shown[*key] != expected[*key]) {
+            errors.push(format!("{protocol}: {shown:?}, not {expected:?}"));
+        }
+        errors
+    });
+}
+
+#[test]
+fn no_nodes_are_no_fault() {
+    let desk = Desk::new("zero-targets");
+    for words in
+        ["crash=0,1", "pause=0,1 for=1s", "partition=0,1 for=1s", "crash=0,1 pause=1 for=1s"]
+    {
+        let kind = words.split('=').next().unwrap_or_default();
+        let line = format!("raft {words} seeds=0..1 --no-figures");
+        let said = desk.says(&line, 0, &format!("{kind}=0 ✓"));
+        assert!(!said.out.contains("no effect"), "{}", said.out);
+    }
+}
+
+#[test]
+fn small_samples_are_marked() {
+    let desk = Desk::new("small-samples");
+    let flags = "--no-figures --no-extra-runs";
+    desk.says(&format!("raft crash=1 seeds=0..10 {flags}"), 0, "failover is that of only");
+    let votes = "voting agents=1,3,5,7 truth.competence=[70%]";
+    desk.says(&format!("{votes} {flags}"), 0, "points with 95 % confidence");
+}
+
+#[test]
+fn growing_backlog_is_overload() {
+    let desk = Desk::new("backlog");
+    for (line, code, is_overloaded) in [
+        ("server rate=2000/s", 0, true),
+        ("server rate=800/s", 0, false),
+        ("tendermint like=cometbft nodes=4 crash=n1", 0, true),
+        ("tendermint like=cometbft nodes=4 crash=n1 rate=5/s", 0, false),
+        ("raft message_cost=2ms rate=2000/s", 11, true),
+        ("raft batch=1 sync=20ms crash=1", 0, true),
+        // Outages and clients that are cut off also leave requests open.
+        ("raft pause=all at=7s for=3s workload.until=9s", 0, false),
+        ("raft pause=all at=6s for=2s workload.until=9s", 0, false),
+        ("raft regions=eu,us,asia partition=eu", 0, false),
+        ("raft crash=3", 11, false),
+    ] {
+        let said =
+            ask(&desk, &format!("{line} seeds=1..2 --no-figures --no-extra-runs")).exits(code);
+        let verdict = said.out.lines().nth(1).unwrap_or_default();
+        assert_eq!(verdict.contains("overloaded"), is_overloaded, "{line}:\n{}", said.out);
+        assert!(!(is_overloaded && verdict.contains("within the fault model")), "{}", said.out);
+    }
+}
