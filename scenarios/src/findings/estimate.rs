@@ -47,7 +47,10 @@ pub(super) fn meaningless(
     if is_global && is_cut_off(point, aggregate) {
         return Some("cut off");
     }
-    (is_latency(metric) && is_overloaded(point, aggregate)).then_some("overloaded")
+    // The outage that a fault causes does not grow with the backlog.
+    let is_of_fault = (metric == OUTAGE || records::outage::is_part(metric))
+        && !point.simulation.setup().faults.is_empty();
+    (is_latency(metric) && !is_of_fault && is_overloaded(point, aggregate)).then_some("overloaded")
 }
 
 /// The 95 % confidence interval of a statistic, if the runs give both its ends.

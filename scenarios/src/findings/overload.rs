@@ -7,11 +7,11 @@ use crate::aggregate::Aggregate;
 use crate::capacity::{is_carried, is_loaded, requests};
 use crate::point::Point;
 
-/// The parts of the second half of the load. An outage that touches all three leaves the middle one without answers.
-const PARTS: usize = 3;
+/// The parts into which the last two thirds of the load are divided.
+const PARTS: usize = 4;
 
-/// The share of its requests by which the answers of each part must fall short.
-const SHORTFALL: f64 = 0.025;
+/// The least growth of the latency, as a share of the time that passes.
+const GROWTH: f64 = 0.025;
 
 /// What happened in one part of the load, in all runs together.
 #[derive(Clone, Copy, Default)]
@@ -22,6 +22,13 @@ struct Part {
     /// Its requests that were answered at any time, and the sum of their latencies in milliseconds.
     served: u64,
     waited: f64,
+}
+
+impl Part {
+    /// The mean latency of its requests; infinite if none was answered.
+    fn latency(&self) -> f64 {
+        if self.served == 0 { f64::INFINITY } else { self.waited / self.served as f64 }
+    }
 }
 
 /// Whether a point keeps up with its load. `Some(None)` if the load is too short to tell, and `None` if missing
@@ -67,22 +74,22 @@ fn exceeds_processors(point: &Point) -> bool {
     point.simulation.workload().rate.is_some_and(|rate| rate.interval(1).as_nanos() <= work)
 }
 
-/// Whether each part has answers, but too few, and later requests wait longer. Behind an outage they wait less.
+/// Whether the requests of each part wait longer than those before, while answers still come. An outage raises the
+/// latency at most twice, in the part where it begins and in the next: behind it, later requests wait less.
 fn keeps_growing(point: &Point, aggregate: &Aggregate) -> bool {
-    let parts = parts(point, aggregate);
-    let falls_behind = |part: &Part| {
-        part.answers > 0 && (part.answers as f64) < (1.0 - SHORTFALL) * part.requests as f64
-    };
-    let wait = |part: &Part| {
-        if part.served == 0 { f64::INFINITY } else { part.waited / part.served as f64 }
-    };
-    parts.iter().all(falls_behind) && wait(&parts[PARTS - 1]) >= wait(&parts[0])
-}
-
-fn parts(point: &Point, aggregate: &Aggregate) -> [Part; PARTS] {
     let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
     let end = workload.until.unwrap_or(setup.horizon).min(setup.horizon).as_millis_f64();
-    let begin = f64::midpoint(workload.start.as_millis_f64(), end);
+    let start = workload.start.as_millis_f64();
+    let begin = start + (end - start) / 3.0;
+    let parts = parts(aggregate, [begin, end]);
+    let step = GROWTH * (end - begin) / PARTS as f64;
+    parts.iter().all(|part| part.requests > 0)
+        && parts.windows(2).all(|pair| pair[1].latency() >= pair[0].latency() + step)
+        && parts[PARTS / 2..].iter().any(|part| part.answers > 0)
+}
+
+/// The parts of the time between two moments, in milliseconds.
+fn parts(aggregate: &Aggregate, [begin, end]: [f64; 2]) -> [Part; PARTS] {
     let place = |millis: f64| {
         let place = ((millis - begin) / (end - begin) * PARTS as f64) as usize;
         (begin..end).contains(&millis).then_some(place.min(PARTS - 1))

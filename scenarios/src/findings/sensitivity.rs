@@ -10,8 +10,8 @@ use sim_core::outcome::{Outcome, Verdict};
 
 use super::budget::{Budget, cost, variant};
 use super::compared::Compared;
-use super::defaults;
 use super::sweep::Findings;
+use super::{columns, defaults};
 use crate::aggregate::Aggregate;
 use crate::expect::Stat;
 use crate::plan::Plan;
@@ -41,6 +41,8 @@ pub(crate) type Figures = Result<Vec<f64>, &'static str>;
 /// What was measured of one figure, or of the ranking of two sides in it.
 pub(crate) struct Sensitivity {
     pub(crate) metric: &'static str,
+    /// Its heading in the table.
+    pub(crate) label: &'static str,
     pub(crate) is_mean: bool,
     /// Which point of several it is about, in brackets after a space.
     pub(crate) place: String,
@@ -211,8 +213,10 @@ fn measure(
             deciding.push(experiment.varied(&tried[*first..=*last], confirmed));
         }
     }
+    let declared = columns::declared(experiment.points[0]);
     Some(Sensitivity {
         metric,
+        label: columns::merged(std::iter::once(metric), &declared)[0].label,
         is_mean,
         place: String::new(),
         sides: Vec::new(),

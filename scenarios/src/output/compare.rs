@@ -1,5 +1,6 @@
 //! Formats the findings of a comparison.
 
+pub(crate) mod sides;
 pub(crate) mod answer;
 pub(crate) mod print;
 pub(crate) mod brief;

@@ -4,7 +4,6 @@
 use reports::plot::sensitivity::{self as chart, Bar};
 use serde_json::{Value as Json, json};
 
-use crate::findings::columns::of_metric;
 use crate::findings::ignored::Ignored;
 use crate::findings::sensitivity::{Change, Sensitivity, Varied};
 use crate::numbers::{amount, capitalised};
@@ -22,7 +21,7 @@ fn figure(found: &Sensitivity) -> String {
     let name = if sim_core::places::of_place(found.metric).is_some() {
         super::check::name(found.metric)
     } else {
-        of_metric(found.metric).label.to_owned()
+        found.label.to_owned()
     };
     name + &found.place
 }

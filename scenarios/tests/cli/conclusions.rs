@@ -18,14 +18,11 @@ fn json(desk: &Desk, line: &str) -> Json {
     serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{line}: {said:?}"))
 }
 
-/// Checks each built-in protocol in a folder of its own, and reports all that fail.
-fn for_all_protocols(test: &str, check: impl Fn(&Desk, &str) -> Vec<String> + Sync) {
+fn protocols() -> Vec<&'static str> {
     let mut names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     names.retain(|name| *name != "program");
     assert!(names.len() >= 34, "{names:?}");
-    let of_protocol = |name: &&str| check(&Desk::new(&format!("{test}-{name}")), name);
-    let errors: Vec<String> = names.par_iter().flat_map(of_protocol).collect();
-    assert!(errors.is_empty(), "{}", errors.join("\n"));
+    names
 }
 
 /// The conclusion of a document, and the kinds of its caveats.
@@ -36,23 +33,25 @@ fn conclusion(document: &Json) -> (Json, Json, Vec<Json>) {
 }
 
 /// The commands whose conclusion from one seed differs from that of the sweep.
-fn dissenters(desk: &Desk, protocol: &str, words: &str, seed: u64) -> Vec<String> {
-    let (name, seeds) = (format!("protocol:{protocol}"), format!("--seeds {seed}..{}", seed + 1));
-    let expected = conclusion(&json(desk, &format!("{name} {words} {seeds} --no-figures")));
-    assert!(expected.0.is_string(), "{name} {words}");
-    let run = json(desk, &format!("run {name} {words} --seed {seed}"));
-    let test = json(desk, &format!("test {name} {words} {seeds}"));
-    let compare = json(desk, &format!("compare {name} {name} {words} {seeds}"));
+fn dissenters(desk: &Desk, names: &[String], words: &str, seed: u64) -> Vec<String> {
+    let seeds = format!("--seeds {seed}..{}", seed + 1);
+    let compare = json(desk, &format!("compare {} {words} {seeds}", names.join(" ")));
     let mut errors = Vec::new();
-    for (command, document) in [
-        ("run", &run),
-        ("test", &test["scenarios"][0]),
-        ("first side", &compare["conclusions"][0]),
-        ("second side", &compare["conclusions"][1]),
-    ] {
-        let found = conclusion(document);
-        if found != expected {
-            errors.push(format!("{name} {words} {seeds}, {command}: {found:?}, not {expected:?}"));
+    for (side, name) in names.iter().enumerate() {
+        let expected = conclusion(&json(desk, &format!("{name} {words} {seeds} --no-figures")));
+        assert!(expected.0.is_string(), "{name} {words}");
+        let run = json(desk, &format!("run {name} {words} --seed {seed}"));
+        let test = json(desk, &format!("test {name} {words} {seeds}"));
+        for (command, document) in [
+            ("run", &run),
+            ("test", &test["scenarios"][0]),
+            ("compare", &compare["conclusions"][side]),
+        ] {
+            let found = conclusion(document);
+            if found != expected {
+                errors
+                    .push(format!("{command} {name} {words} {seeds}: {found:?}, not {expected:?}"));
+            }
         }
     }
     errors
@@ -60,12 +59,36 @@ fn dissenters(desk: &Desk, protocol: &str, words: &str, seed: u64) -> Vec<String
 
 #[test]
 fn commands_reach_one_conclusion() {
-    const WORDS: [&str; 5] =
-        ["duration=2s", "crash=1", "crash=majority", "loss=20%", "partition=minority"];
-    for_all_protocols("conclusion", |desk, protocol| {
-        let drawn = Digest::of(protocol);
-        dissenters(desk, protocol, WORDS[drawn as usize % WORDS.len()], drawn >> 56)
-    });
+    // The times are written, since the sides of a comparison would share derived ones.
+    const WORDS: [&str; 5] = [
+        "duration=2s",
+        "crash=1 at=1s workload.until=2s duration=14s",
+        "crash=majority at=0s workload.until=2s duration=14s",
+        "partition=minority at=1s workload.until=2s duration=14s",
+        "loss=20% workload.until=2s duration=6s",
+    ];
+    let of_words = |(place, words): (usize, &&str)| {
+        let drawn = protocols().into_iter().skip(place).step_by(WORDS.len());
+        let names: Vec<String> = drawn.map(|name| format!("protocol:{name}")).collect();
+        dissenters(
+            &Desk::new(&format!("conclusion-{place}")),
+            &names,
+            words,
+            Digest::of(words) >> 56,
+        )
+    };
+    let errors: Vec<String> = WORDS.par_iter().enumerate().flat_map(of_words).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
+}
+
+#[test]
+fn stored_sides_keep_their_conclusion() {
+    let desk = Desk::new("conclusion-stored");
+    for name in ["raft", "pbft"] {
+        ask(&desk, &format!("{name} duration=2s seeds=0..2 --no-figures -o {name}")).exits(0);
+    }
+    let said = desk.says("compare raft/latest pbft/latest", 0, "UNDECIDED liveness");
+    assert!(!said.out.contains("PASS on every side"), "{}", said.out);
 }
 
 #[test]
@@ -92,43 +115,44 @@ fn screens_show_the_conclusion_of_the_sweep() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// The cells of the row of a Markdown table whose label begins so, by their headings.
-fn row(markdown: &str, label: &str) -> BTreeMap<String, String> {
+/// The label of the first row of a Markdown table, and its cells by their headings.
+fn first_row(markdown: &str) -> (String, BTreeMap<String, String>) {
     let cells = |line: &str| -> Vec<String> {
         line.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
     };
     let rows: Vec<Vec<String>> =
         markdown.lines().filter(|line| line.starts_with('|')).map(cells).collect();
-    let Some(row) = rows.iter().find(|row| row[0].starts_with(label)) else {
-        return BTreeMap::new();
-    };
-    rows[0].iter().cloned().zip(row.iter().cloned()).skip(1).collect()
+    let [headings, _, row, ..] = &rows[..] else { panic!("no table in {markdown}") };
+    (row[0].clone(), headings.iter().cloned().zip(row.iter().cloned()).skip(1).collect())
 }
 
 #[test]
 fn baseline_has_the_same_seeds() {
-    for_all_protocols("baseline", |desk, protocol| {
-        let first = Digest::of(protocol) >> 56;
+    let of_protocol = |protocol: &&str| {
+        let (desk, first) =
+            (Desk::new(&format!("baseline-{protocol}")), Digest::of(protocol) >> 56);
+        let is_service = scenarios::point::entry(protocol).is_some_and(|it| it.about.is_service);
+        let load = if is_service { "--set workload.until=1500ms" } else { "" };
         let ask = |words: &str| {
-            let seeds = format!("--seeds {first}..{}", first + 5);
-            ask(
-                desk,
-                &format!("protocol:{protocol} {words} {seeds} --no-figures --format markdown"),
-            )
+            let flags = format!("--seeds {first}..{} --no-figures --format markdown", first + 5);
+            ask(&desk, &format!("protocol:{protocol} {words} {load} {flags}"))
         };
         // Both have the same duration, which follows from the time of the fault.
-        let (faulty, none) = (ask("crash=1"), ask("crash=0"));
-        let (shown, expected) = (row(&faulty.out, "no fault"), row(&none.out, protocol));
+        let (faulty, none) = (ask("crash=1"), ask("crash=0 --no-extra-runs"));
+        let ((label, shown), (_, expected)) = (first_row(&faulty.out), first_row(&none.out));
         let common: Vec<&String> = shown.keys().filter(|key| expected.contains_key(*key)).collect();
         let mut errors = Vec::new();
         if none.code != 0 || none.out.contains("no effect") {
             errors.push(format!("{protocol}: crash=0 is no baseline"));
         }
-        if common.len() < 2 || common.iter().any(|key| shown[*key] != expected[*key]) {
-            errors.push(format!("{protocol}: {shown:?}, not {expected:?}"));
+        let differs = common.iter().any(|key| shown[*key] != expected[*key]);
+        if label != "no fault" || common.len() < 2 || differs {
+            errors.push(format!("{protocol}, {label}: {shown:?}, not {expected:?}"));
         }
         errors
-    });
+    };
+    let errors: Vec<String> = protocols().par_iter().flat_map(of_protocol).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
@@ -162,10 +186,12 @@ fn growing_backlog_is_overload() {
         ("tendermint like=cometbft nodes=4 crash=n1", 0, true),
         ("tendermint like=cometbft nodes=4 crash=n1 rate=5/s", 0, false),
         ("raft message_cost=2ms rate=2000/s", 11, true),
-        ("raft batch=1 sync=20ms crash=1", 0, true),
+        ("server rate=2000/s pause=all for=100ms", 0, true),
         // Outages and clients that are cut off also leave requests open.
         ("raft pause=all at=7s for=3s workload.until=9s", 0, false),
         ("raft pause=all at=6s for=2s workload.until=9s", 0, false),
+        ("raft pause=all at=5s for=9s workload.until=9s", 0, false),
+        ("server pause=all at=5500ms for=9s workload.until=9s", 0, false),
         ("raft regions=eu,us,asia partition=eu", 0, false),
         ("raft crash=3", 11, false),
     ] {

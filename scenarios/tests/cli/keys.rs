@@ -253,13 +253,8 @@ fn every_key_has_an_effect() {
         errors
     };
     let errors: Vec<String> = registry::entries().par_iter().flat_map_iter(check).collect();
-    let (known, errors): (Vec<_>, Vec<_>) = errors.into_iter().partition(|it| it.ends_with(KNOWN));
     assert!(errors.is_empty(), "{}", errors.join("\n"));
-    assert!(!known.is_empty(), "`think` is fixed: remove `KNOWN`");
 }
-
-/// Where a problem has a default rate, `think` is ignored although no `rate` is written.
-const KNOWN: &str = "workload.think: its need is never met";
 
 fn notes(text: &str) -> Vec<String> {
     of_text("notes.toml", text).unwrap_or_else(|error| panic!("{error}")).notes

@@ -58,6 +58,7 @@ fn pages() -> Vec<String> {
         "benches/README.md",
         "docs/reference/code-map.md",
         "docs/reference/exit-codes.md",
+        "docs/reference/extra-runs.md",
         "docs/reference/published-results.md",
     ];
     guides().into_iter().chain(others.map(str::to_owned)).collect()

@@ -5,13 +5,14 @@ use std::sync::atomic::AtomicBool;
 use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
-use super::sides::{EXAMPLE, Prepared, metrics};
+use super::sides::{EXAMPLE, Prepared, folder, meant, metrics};
 use crate::cli::CompareArgs;
 use crate::command::gather;
 use crate::comparison::{About, Run, Runs, Side};
 use crate::error::Error;
 use crate::findings::sweep::Findings;
 use crate::output::answer::Summary;
+use crate::output::compare::sides::Concluded;
 use crate::plan::Plan;
 use crate::progress;
 use crate::scenario::Scenario;
@@ -24,9 +25,9 @@ pub(super) struct Ran {
     /// The plan of the sides that were run, and the events of their runs.
     pub(super) plan: Option<Plan>,
     pub(super) events: u64,
-    /// The conclusion of each side, as a sweep of it would have it; `None` for one that was read.
-    pub(super) conclusions: Vec<Option<Summary>>,
-    /// Whether each point of such a side is overloaded.
+    /// The conclusion of each side, as a sweep of it would have it, then those of the folders that were read.
+    pub(super) conclusions: Vec<Concluded>,
+    /// Whether each point of a side is overloaded, if it was run.
     pub(super) overloaded: Vec<Option<Vec<bool>>>,
 }
 
@@ -63,7 +64,7 @@ pub(super) fn run(
             }
         });
     }
-    let (mut conclusions, mut overloaded) = (vec![None; sides.len()], vec![None; sides.len()]);
+    let (mut conclusions, mut overloaded) = (Vec::new(), vec![None; sides.len()]);
     let mut plan = None;
     if seeds.is_some() {
         let all = Plan::new(scenarios, seeds.clone())?;
@@ -84,11 +85,14 @@ pub(super) fn run(
             let (side, count) = (places[range.start].0, range.len());
             gather::learn_horizons(&own, &mut aggregates[range.clone()]);
             let findings = Findings::of(&own, &aggregates[range], false);
-            conclusions[side] = Some(Summary::of(&findings));
+            conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
             overloaded[side] = Some((0..count).map(|at| findings.is_overloaded(at)).collect());
             scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });
         }
         plan = Some(Plan::new(scenarios, seeds)?);
+    }
+    for reference in meant(args) {
+        conclusions.extend(folder(args, &reference).as_deref().map(Concluded::read));
     }
     let base = &sides[0];
     for other in &sides {

@@ -1,6 +1,6 @@
 //! The sides of a comparison: folders with tables are read, scenarios and protocols are run.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
@@ -138,8 +138,7 @@ pub(super) fn prepare(
     let mut sides: Vec<Prepared> = Vec::new();
     let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
     for reference in &meant(args) {
-        let folder = results::meant(Path::new(reference));
-        if folder.is_dir() && args.faults.is_none() {
+        if let Some(folder) = folder(args, reference) {
             // A folder alone has its sides within.
             let is_alone = args.sides.len() == 1;
             sides.extend(read(&folder, args.by.as_deref(), is_alone)?);
@@ -197,8 +196,7 @@ pub(super) fn of_versions(args: &CompareArgs) -> Vec<Caveat> {
     let (mut sides, mut engines) = (Vec::new(), Vec::new());
     let mut has_earlier_rules = false;
     for reference in &meant(args) {
-        let folder = results::meant(Path::new(reference));
-        let own = if folder.is_dir() && args.faults.is_none() {
+        let own = if let Some(folder) = folder(args, reference) {
             // Tables of other programs have no recipe.
             let Ok(recipe) = PlanFile::read(&folder) else { continue };
             let plan = recipe.plan(None);
@@ -216,6 +214,12 @@ pub(super) fn of_versions(args: &CompareArgs) -> Vec<Caveat> {
         false => Some(Caveat::UnlikeVersions { sides }),
     };
     versions.into_iter().chain(has_earlier_rules.then_some(Caveat::EarlierRules)).collect()
+}
+
+/// The folder of results that a reference names, if it does.
+pub(super) fn folder(args: &CompareArgs, reference: &str) -> Option<PathBuf> {
+    let folder = results::meant(Path::new(reference));
+    (folder.is_dir() && args.faults.is_none()).then_some(folder)
 }
 
 /// The references of the sides. With `--faults` they are plain names of protocols.

@@ -7,14 +7,14 @@ use serde_json::{Value as Json, json};
 use sim_core::meaning::Better;
 use sim_core::outcome::Verdict;
 
+use super::sides::{self, Concluded};
 use crate::comparison::{About, Meaning, Row, Runs, Side};
 use crate::diagnostic::clipped;
-use crate::findings::caveat::Caveat;
 use crate::findings::columns::Cell;
-use crate::findings::compared::{Compared, Standing, rate};
+use crate::findings::compared::{Compared, Standing};
 use crate::findings::ranking::{Measured, Win};
 use crate::numbers::{capitalised, observed, short, unit};
-use crate::output::answer::{Summary, statistic, what_failed};
+use crate::output::answer::{statistic, what_failed};
 use crate::output::caveat;
 use crate::output::screen::table;
 use crate::output::verdict::bound;
@@ -29,11 +29,11 @@ const NAMED: usize = 3;
 /// The verdict of all runs, then the conclusions of single sides that it does not imply, each with its mark.
 pub(crate) fn verdicts(
     compared: &Compared<'_>,
-    conclusions: &[Option<Summary>],
+    conclusions: &[Concluded],
 ) -> Vec<(&'static str, String)> {
-    let mut all = reservations_of_sides(compared, conclusions);
+    let mut all = sides::conclusions(compared, conclusions);
     // Whether runs that checked nothing leave a side undecided is in its conclusion.
-    let is_concluded = conclusions.iter().all(Option::is_some);
+    let is_concluded = conclusions.iter().all(Concluded::is_known);
     all.splice(0..0, failures(compared).filter(|(mark, _)| *mark == "✗" || !is_concluded));
     if all.is_empty() {
         let passed =
@@ -43,56 +43,6 @@ pub(crate) fn verdicts(
         all.push(("✓", format!("PASS on every side: {}.", bound(least, " for each"))));
     }
     all
-}
-
-/// The conclusions that are neither a plain pass nor a count of failed runs, the worst first. Where there are any,
-/// the sides that pass follow.
-fn reservations_of_sides(
-    compared: &Compared<'_>,
-    conclusions: &[Option<Summary>],
-) -> Vec<(&'static str, String)> {
-    let mut texts = Vec::new();
-    for (side, summary) in compared.sides.iter().zip(conclusions) {
-        let Some(summary) = summary else { continue };
-        let failed = rate(side, Verdict::Unsafe).hits + rate(side, Verdict::Stalled).hits;
-        if summary.kind != "fail" || failed == 0 {
-            texts.push((side.label.as_str(), (summary.mark, summary.kind, &summary.text)));
-        }
-    }
-    if texts.iter().all(|(_, (_, kind, _))| *kind == "pass") {
-        return Vec::new();
-    }
-    texts.sort_by_key(|(_, (mark, ..))| ["✗", "?", "!", "✓"].iter().position(|it| it == mark));
-    let sentence = |(sides, (mark, _, text))| (mark, format!("{sides}: {text}"));
-    grouped(texts).into_iter().map(sentence).collect()
-}
-
-/// The caveats of single sides that the comparison does not have itself.
-pub(crate) fn caveats(compared: &Compared<'_>, conclusions: &[Option<Summary>]) -> Vec<String> {
-    let mut texts = Vec::new();
-    for (side, summary) in compared.sides.iter().zip(conclusions) {
-        for caveat in summary.iter().flat_map(|summary| &summary.caveats) {
-            let is_known = matches!(caveat, Caveat::Measured { .. } | Caveat::MayBeChance { .. });
-            if !is_known && !compared.caveats.contains(caveat) {
-                let text = caveat.to_string();
-                let text = text.strip_prefix(&format!("{}: ", side.label)).unwrap_or(&text);
-                texts.push((side.label.as_str(), text.to_owned()));
-            }
-        }
-    }
-    grouped(texts).into_iter().map(|(sides, text)| format!("{sides}: {text}")).collect()
-}
-
-/// Each statement once, with the labels of all sides of which it is made.
-fn grouped<T: PartialEq>(statements: Vec<(&str, T)>) -> Vec<(String, T)> {
-    let mut groups: Vec<(String, T)> = Vec::new();
-    for (side, statement) in statements {
-        match groups.iter_mut().find(|(_, known)| *known == statement) {
-            Some((sides, _)) => *sides += &format!(", {side}"),
-            None => groups.push((side.to_owned(), statement)),
-        }
-    }
-    groups
 }
 
 /// Which side is better in what, sentence by sentence with their marks.
@@ -144,19 +94,8 @@ pub(crate) fn sentences(compared: &Compared<'_>) -> Vec<(&'static str, String)> 
 }
 
 /// Adds `answer`, `conclusion`, `caveats` and the `conclusions` of the sides to a document.
-pub(crate) fn add_to(
-    compared: &Compared<'_>,
-    conclusions: &[Option<Summary>],
-    document: &mut Json,
-) {
-    let of_side = |(side, summary): (&Side, &Option<Summary>)| {
-        let mut own = json!({ "side": side.label, "conclusion": null, "caveats": [] });
-        if let Some(summary) = summary {
-            summary.add_to(&mut own);
-        }
-        own
-    };
-    document["conclusions"] = compared.sides.iter().zip(conclusions).map(of_side).collect();
+pub(crate) fn add_to(compared: &Compared<'_>, conclusions: &[Concluded], document: &mut Json) {
+    document["conclusions"] = json!(conclusions);
     let text = verdicts(compared, conclusions)
         .into_iter()
         .filter(|(mark, _)| *mark != "✓")

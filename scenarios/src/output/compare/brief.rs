@@ -1,11 +1,11 @@
 //! The first screen of a comparison: the set-up, the verdict, a table and the trade-off.
 
-use super::answer::{caveats, sentences, unequal, verdicts};
+use super::answer::{sentences, unequal, verdicts};
+use super::sides::{Concluded, caveats};
 use crate::diagnostic::clipped;
 use crate::expect::Stat;
 use crate::findings::compared::Compared;
 use crate::findings::ranking::Measured;
-use crate::output::answer::Summary;
 use crate::output::extra_runs::Checked;
 use crate::output::screen::{Block, Screen, setup, table};
 use crate::plan::Plan;
@@ -48,7 +48,7 @@ fn add_table(compared: &Compared<'_>, screen: &mut Screen) {
 
 /// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder.
 pub(crate) fn screen(
-    (compared, conclusions, extra): (&Compared<'_>, &[Option<Summary>], &Checked),
+    (compared, conclusions, extra): (&Compared<'_>, &[Concluded], &Checked),
     plan: Option<&Plan>,
 ) -> Screen {
     let mut screen = Screen::default();

@@ -68,12 +68,15 @@ fn load(point: &Point) -> Option<String> {
 /// The open times of a protocol that set its pace and have no words yet: its period, and those that were derived.
 fn periods(point: &Point) -> Vec<(String, String)> {
     let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
+    // A vote only repeats lost messages with its period.
+    let is_periodic = point.entry.problem != "decision";
     let mut periods = Vec::new();
     for (key, value) in config.as_object().into_iter().flatten() {
         let path = format!("protocol.{key}");
+        let is_period = is_periodic && key == "period";
         let is_named = match point.derived.assumed.iter().find(|it| it.path == path) {
-            Some(it) => it.words.is_empty() && (it.reason != "default" || key == "period"),
-            None => key == "period" && point.document().at(&path).is_none(),
+            Some(it) => it.words.is_empty() && (it.reason != "default" || is_period),
+            None => is_period && point.document().at(&path).is_none(),
         };
         if is_named && value.as_str().is_some_and(|it| it.parse::<DurationRange>().is_ok()) {
             periods.push((path, format!("{} {}", key.replace('_', " "), spoken(value))));

@@ -1,0 +1,116 @@
+//! The conclusion of each side of a comparison, as a sweep of that side has it.
+
+use std::fs;
+use std::path::Path;
+
+use serde::Serialize;
+use serde_json::{Value as Json, json};
+use sim_core::outcome::Verdict;
+
+use crate::diagnostic::clean;
+use crate::findings::compared::{Compared, rate};
+use crate::output::answer::Summary;
+use crate::output::caveat;
+use crate::results::MANIFEST;
+
+/// What was concluded of a side, in the form of a manifest.
+#[derive(Serialize)]
+pub(crate) struct Concluded {
+    /// The label of the side, or the folder that holds several.
+    side: String,
+    /// Null for a folder that has none.
+    conclusion: Json,
+    caveats: Vec<Json>,
+}
+
+impl Concluded {
+    pub(crate) fn of(side: &str, summary: &Summary) -> Self {
+        let mut document = json!({});
+        summary.add_to(&mut document);
+        Self::from_document(side.to_owned(), &document)
+    }
+
+    /// That of a stored sweep. Tables of other programs and of early releases have none.
+    pub(crate) fn read(folder: &Path) -> Self {
+        let bytes = fs::read(folder.join(MANIFEST)).unwrap_or_default();
+        let document = serde_json::from_slice(&bytes).unwrap_or_default();
+        Self::from_document(clean(&folder.to_string_lossy()), &document)
+    }
+
+    fn from_document(side: String, document: &Json) -> Self {
+        let caveats = document["caveats"].as_array().cloned().unwrap_or_default();
+        Self { side, conclusion: document["conclusion"].clone(), caveats }
+    }
+
+    pub(super) fn is_known(&self) -> bool {
+        self.conclusion["kind"].is_string()
+    }
+}
+
+/// The conclusions that are neither a plain pass nor a count of failed runs, the worst first, each with its mark.
+/// Where there are any, the sides that pass follow.
+pub(super) fn conclusions(
+    compared: &Compared<'_>,
+    all: &[Concluded],
+) -> Vec<(&'static str, String)> {
+    const MARKS: [&str; 4] = ["✗", "?", "!", "✓"];
+    let (mut texts, mut are_passes) = (Vec::new(), true);
+    for Concluded { side, conclusion, .. } in all {
+        let (Some(kind), Some(text)) = (conclusion["kind"].as_str(), conclusion["text"].as_str())
+        else {
+            continue;
+        };
+        let own = compared.sides.iter().find(|known| known.label == *side);
+        let has_failed_runs = own
+            .map_or(compared.sides, std::slice::from_ref)
+            .iter()
+            .any(|side| rate(side, Verdict::Unsafe).hits + rate(side, Verdict::Stalled).hits > 0);
+        let rank = match kind {
+            "fail" if has_failed_runs => continue,
+            "undecided" => 1,
+            "partial" | "known_failure" => 2,
+            "pass" | "expected_failure" => 3,
+            _ => 0,
+        };
+        are_passes &= kind == "pass";
+        texts.push((side.as_str(), (rank, clean(text))));
+    }
+    if are_passes {
+        return Vec::new();
+    }
+    texts.sort_by_key(|(_, (rank, _))| *rank);
+    let groups = grouped(texts).into_iter();
+    groups.map(|(sides, (rank, text))| (MARKS[rank], format!("{sides}: {text}"))).collect()
+}
+
+/// The caveats of single sides that the comparison does not have itself.
+pub(super) fn caveats(compared: &Compared<'_>, all: &[Concluded]) -> Vec<String> {
+    let common = caveat::json(&compared.caveats);
+    let common = common.as_array().map_or(&[][..], Vec::as_slice);
+    let mut texts = Vec::new();
+    for Concluded { side, caveats, .. } in all {
+        for caveat in caveats {
+            // The comparison counts the cases of presets over all sides, and tests differences itself.
+            let is_replaced = caveat["kind"] == "may_be_chance"
+                || caveat["kind"] == "measured" && common.iter().any(|it| it["kind"] == "measured");
+            if !is_replaced && !common.contains(caveat) {
+                let text = clean(caveat["text"].as_str().unwrap_or_default());
+                let text = text.strip_prefix(&format!("{side}: ")).unwrap_or(&text);
+                texts.push((side.as_str(), text.to_owned()));
+            }
+        }
+    }
+    grouped(texts).into_iter().map(|(sides, text)| format!("{sides}: {text}")).collect()
+}
+
+/// Each statement once, with the labels of all sides of which it is made.
+fn grouped<T: PartialEq>(statements: Vec<(&str, T)>) -> Vec<(String, T)> {
+    let mut groups: Vec<(String, T)> = Vec::new();
+    for (side, statement) in statements {
+        match groups.iter_mut().find(|(_, known)| *known == statement) {
+            Some((sides, _)) => *sides += &format!(", {side}"),
+            None => groups.push((side.to_owned(), statement)),
+        }
+    }
+    groups
+}
