@@ -103,7 +103,8 @@ fn of_versions(error: Error, engines: &[String]) -> Error {
                 "{message}; the folders are of different versions of Synod ({})",
                 crate::diagnostic::clean(&engines.join(", "))
             ),
-            next: "synod merge, with the folders of one version".into(),
+            next: "synod merge, with the folders of one version; DIR/latest is the newest in DIR"
+                .into(),
         },
         error => error,
     }

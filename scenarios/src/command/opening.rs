@@ -74,6 +74,16 @@ impl Opening<'_> {
     ) -> Result<Opened, Error> {
         // `dir` may be relative to a working directory that is about to be moved.
         let dir = Folder::existing(dir)?.dir().to_owned();
+        if results::is_set_aside(&dir) {
+            let shown = dir.display();
+            return Err(Error::Usage {
+                message: format!(
+                    "{shown} keeps the runs of an earlier version, and cannot be resumed; the new runs are in \
+                     the folder beside it"
+                ),
+                next: format!("synod report {shown}"),
+            });
+        }
         let mut replaced = 0;
         loop {
             let folder = Folder::existing(&dir)?;

@@ -1,6 +1,6 @@
 //! Two sides of a comparison in every column: where each is better, and what is still open.
 
-use records::outage::UNAVAILABLE;
+use records::outage::{UNAVAILABLE, is_of_region};
 use reports::stats::{CensoredSample, Interval, Observation};
 use sim_core::meaning::{Better, Column};
 use sim_core::outcome::Verdict;
@@ -64,6 +64,15 @@ pub(crate) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation
     side.points[point].1.values().filter_map(|run| run.values[column?]).collect()
 }
 
+/// Whether the worst value of a metric, at some point, is well above the worst outage of all clients together.
+fn exceeds_outage(side: &Side, metric: &str) -> bool {
+    const FACTOR: f64 = 1.25;
+    let worst = |point: usize, metric: &str| {
+        sample(side, point, metric).iter().map(|seen| seen.value).fold(0.0, f64::max)
+    };
+    (0..side.points.len()).any(|point| worst(point, metric) > FACTOR * worst(point, UNAVAILABLE))
+}
+
 /// The columns of a comparison, with their paired differences.
 pub(crate) struct Ranking {
     pub(crate) columns: Vec<Measured>,
@@ -103,6 +112,14 @@ impl Ranking {
             declared.retain(|column| {
                 column.metric == "tokens_count" || own.iter().any(|it| it.metric == column.metric)
             });
+        }
+        // The outage of a sweep includes those of its regions, so a comparison must not hide a longer one.
+        if let Some(outage) = declared.iter().position(|column| column.metric == UNAVAILABLE) {
+            let longer = sides[0].metrics.iter().filter(|name| {
+                is_of_region(name) && sides.iter().any(|side| exceeds_outage(side, name))
+            });
+            let longer = longer.filter_map(|name| known(name)).map(columns::of_metric);
+            declared.splice(outage + 1..outage + 1, longer);
         }
         declared.retain(|column| {
             sides.iter().all(|side| is_comparable(column.metric, &sides[0], side))

@@ -202,3 +202,10 @@ fn growing_backlog_is_overload() {
         assert!(!(is_overloaded && verdict.contains("within the fault model")), "{}", said.out);
     }
 }
+
+#[test]
+fn comparison_shows_a_longer_regional_outage() {
+    let line =
+        "compare raft multi-paxos regions=eu,us,asia partition=asia for=8s rate=20/s seeds=0..3";
+    Desk::new("regional-outage").says(line, 0, "outage in asia");
+}

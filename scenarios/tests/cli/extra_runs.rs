@@ -56,7 +56,7 @@ fn deciding_default_is_named_and_drawn() {
     let with_extra_runs = tables();
     assert_eq!(ask(&desk, &format!("{CRASH} -j3")).out, said.out);
     std::fs::remove_dir_all(desk.path("results")).expect("the results");
-    let without = ask(&desk, &format!("{CRASH} --no-extra-runs --no-figures")).out;
+    let without = ask(&desk, &format!("{CRASH} --no-extra-runs")).out;
     assert!(!without.contains("follows") && !without.contains("no fault"), "{without}");
     assert_eq!(tables(), with_extra_runs);
 }

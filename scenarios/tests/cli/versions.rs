@@ -157,6 +157,7 @@ fn resume_of_changed_runs_keeps_the_old_folder() {
     assert_eq!(again["engines"], serde_json::json!([ENGINE]));
     assert_eq!(fs::read_dir(desk.path("whole/hotstuff")).expect("results").count(), 2);
     desk.says(&format!("report {aside}"), 0, "made by Synod 0.1.0");
+    desk.says(&format!("sweep --resume {aside}"), 2, "cannot be resumed");
 }
 
 #[test]
