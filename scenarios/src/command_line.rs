@@ -161,7 +161,9 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
         Command::Sweep(args) => command::sweep::sweep(&args, cli.format, &mut terminal),
         Command::Merge(args) => command::merge::merge(&args, cli.format, &mut terminal),
         Command::Test(args) => command::test::test(&args, cli.format, &mut terminal),
-        Command::Compare(args) => command::compare::compare(&args, cli.format, &mut terminal),
+        Command::Compare(args) => {
+            command::compare::compare_with(&args, &flags.compare, cli.format, &mut terminal)
+        }
         Command::Shrink(args) => command::shrink::shrink(&args, cli.format, &mut terminal),
         Command::Trace(args) => command::trace::trace(&args, cli.format, &mut terminal),
         Command::Replay(args) => command::replay::replay(&args, cli.format, &mut terminal),

@@ -379,6 +379,7 @@ mod tests {
             closed: false,
             stdout: Stdout::Text,
             words: None,
+            extra_runs: None,
         };
         assert_eq!(terminal.fit("✓ 0 of 200 (≤ 1.9 %) é"), "+ 0 of 200 (<= 1.9 %) é");
         let command = terminal.fit("✗ Holm's ≥ 2  synod trace 'a → b.toml' --seed 3  ✓");

@@ -12,6 +12,7 @@ use crate::terminal::ExtraRuns;
 #[derive(Default)]
 pub(crate) struct Flags {
     pub(crate) fuzz: FuzzFlags,
+    pub(crate) compare: CompareFlags,
     /// `None` where a program names the model in its arguments.
     pub(crate) check: Option<CheckFlags>,
     pub(crate) program_folder: Option<std::path::PathBuf>,
@@ -53,6 +54,13 @@ pub(crate) struct FuzzFlags {
     pub(crate) has_default_budget: bool,
 }
 
+#[derive(Args, Default)]
+pub(crate) struct CompareFlags {
+    /// Write no report.
+    #[arg(long, conflicts_with = "chart")]
+    pub(crate) no_figures: bool,
+}
+
 #[derive(Args)]
 pub(crate) struct CheckFlags {
     /// Object that was to give the answers; by default it follows from the operations.
@@ -80,6 +88,7 @@ impl Flags {
             .mut_subcommand("fuzz", |fuzz| {
                 FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
             })
+            .mut_subcommand("compare", CompareFlags::augment_args)
             .mut_subcommand("check", |check| CheckFlags::augment_args(check.mut_arg("model", hide)))
     }
 
@@ -91,6 +100,7 @@ impl Flags {
                 .map(|flags| FuzzFlags { has_default_budget, ..flags })
         });
         let check = matches.subcommand_matches("check").map(CheckFlags::from_arg_matches);
+        let compare = matches.subcommand_matches("compare").map(CompareFlags::from_arg_matches);
         let opener = matches.subcommand().filter(|(name, _)| OPENERS.contains(name));
         let program_folder = opener.and_then(|(_, it)| it.get_one(PROGRAM_FOLDER)).cloned();
         let checker = matches.subcommand().filter(|(name, _)| CHECKERS.contains(name));
@@ -103,6 +113,7 @@ impl Flags {
         Ok(Self {
             extra_runs,
             fuzz: fuzz.transpose()?.unwrap_or_default(),
+            compare: compare.transpose()?.unwrap_or_default(),
             check: check.transpose()?,
             program_folder,
         })

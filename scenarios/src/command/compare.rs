@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::json;
 use sim_core::outcome::Metrics;
 
+use crate::cli::flags::CompareFlags;
 use crate::cli::{CompareArgs, Format};
 use crate::comparison::{Threshold, Wanted, rows, stat_of};
 use crate::diagnostic::{clean, did_you_mean};
@@ -36,6 +37,15 @@ use super::screen;
 /// When a side is wrong, the sides do not match, or a file cannot be read or written. What can be
 /// found wrong before anything is run is.
 pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    compare_with(args, &CompareFlags::default(), format, terminal)
+}
+
+pub(crate) fn compare_with(
+    args: &CompareArgs,
+    flags: &CompareFlags,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
     let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
     let (prepared, overrides) = sides::prepare(args, terminal)?;
@@ -94,11 +104,13 @@ pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> R
         crate::text_file::write(&file, print::table(&rows))?;
         terminal.wrote("table", &file)
     });
-    #[cfg(feature = "charts")]
-    let (page, pictures) =
-        pictures::write(args, (&compared, plan.as_ref()), (screen, &extra, &command), terminal);
-    #[cfg(not(feature = "charts"))]
-    let (page, pictures) = (None::<std::path::PathBuf>, Ok(()));
+    let (page, pictures): (Option<std::path::PathBuf>, _) = match flags.no_figures {
+        #[cfg(feature = "charts")]
+        false => {
+            pictures::write(args, (&compared, plan.as_ref()), (screen, &extra, &command), terminal)
+        }
+        _ => (None, Ok(())),
+    };
     if format == Format::Json {
         let mut document = json!({
             "schema": "synod.compare/1",

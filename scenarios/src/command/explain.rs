@@ -105,7 +105,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
             crate::label::label(first)
         ))?;
     }
-    let needs = needs_by_path(first);
+    let needs = unmet_needs(first);
     let rows: Vec<(String, String)> = settings
         .iter()
         .map(|(path, value)| {
@@ -114,8 +114,10 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
                 || sources.describe(origin(&written, path)),
                 |it| it.reason.to_owned(),
             );
-            if let Some(need) = needs.get(path) {
-                from += &format!("; {need}");
+            match needs.get(path) {
+                Some(_) if from == "default" => from += "; not used here",
+                Some(need) => from += &format!("; {need}"),
+                None => {}
             }
             let mut names =
                 crate::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
@@ -137,11 +139,15 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
     Ok(0)
 }
 
-/// What the settings of a point need to have an effect, in words.
-fn needs_by_path(point: &Point) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
+/// What those settings of a point need that have no effect in it, in words and by path.
+fn unmet_needs(point: &Point) -> BTreeMap<String, String> {
+    let (mut all, resolved) = (BTreeMap::new(), point.resolved());
     for (section, key, schema) in keys_with_needs(point.entry) {
-        all.extend(Need::of(&schema).map(|need| (format!("{section}.{key}"), need.to_string())));
+        if let Some(need) = Need::of(&schema)
+            && !need.is_met(point.simulation.setup(), &resolved, section)
+        {
+            all.insert(format!("{section}.{key}"), need.to_string());
+        }
     }
     all
 }

@@ -85,6 +85,9 @@ pub(crate) enum Caveat {
         unanswered: u64,
         silent_runs: u64,
         runs: u64,
+        /// The answered and unanswered requests of the point with the lowest share, and its place.
+        #[serde(skip)]
+        worst: (u64, u64, String),
     },
     /// An entry of `[[fault]]` changed nothing at some points: `idle` of the `faults` that it stands for.
     IdleFault {
@@ -251,16 +254,24 @@ pub(super) fn not_guaranteed(aggregates: &[Aggregate]) -> Vec<Caveat> {
 }
 
 /// That many requests got no answer, where this is not simply a vote without a decision.
-pub(super) fn unanswered(aggregates: &[Aggregate]) -> Option<Caveat> {
-    let lacks_answers = |it: &Aggregate| {
-        it.requests.undecided_runs == 0 && it.requests.unanswered * 100 > it.requests.answered
-    };
+pub(super) fn unanswered(aggregates: &[Aggregate], labels: &Labels<'_>) -> Option<Caveat> {
+    let share = |it: &Requests| it.unanswered as f64 / (it.answered + it.unanswered) as f64;
+    let mut worst: Option<(usize, &Requests)> = None;
+    for (at, Aggregate { requests, .. }) in aggregates.iter().enumerate() {
+        let lacks_answers =
+            requests.undecided_runs == 0 && requests.unanswered * 100 > requests.answered;
+        if lacks_answers && worst.is_none_or(|(_, worst)| share(requests) > share(worst)) {
+            worst = Some((at, requests));
+        }
+    }
+    let (at, requests) = worst?;
     let sum = |of: fn(&Requests) -> u64| aggregates.iter().map(|it| of(&it.requests)).sum();
-    aggregates.iter().any(lacks_answers).then(|| Caveat::Unanswered {
+    Some(Caveat::Unanswered {
         answered: sum(|it| it.answered),
         unanswered: sum(|it| it.unanswered),
         silent_runs: sum(|it| it.silent_runs),
         runs: aggregates.iter().map(|it| it.runs).sum(),
+        worst: (requests.answered, requests.unanswered, labels.at(at)),
     })
 }
 

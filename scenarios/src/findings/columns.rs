@@ -47,6 +47,13 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
     } else if columns.is_empty() {
         columns.extend(defaults(point.entry).iter().map(|metric| of_metric(metric.name)));
     }
+    // The throughput of a closed loop is a result; that of an open loop is a setting.
+    let workload = point.simulation.workload();
+    let is_closed =
+        workload.rate.is_none() && workload.requests.is_none() && workload.operations.is_empty();
+    if point.entry.about.is_service && is_closed {
+        columns.push(Column::occasional("throughput", "throughput_per_s"));
+    }
     // Stale reads can occur wherever the settings do not exclude them.
     let promise = point.simulation.contract().promise;
     if !promise.includes(REGULARITY) && !promise.includes(LINEARIZABILITY) {

@@ -60,10 +60,13 @@ pub(super) fn scaled(value: &Json, doubles: bool) -> Option<Json> {
         Json::Number(number) => return Some(json!(whole(number.as_u64().filter(|it| *it > 1)?)?)),
         value => value.as_str()?,
     };
-    for unit in ["/s", "%"] {
-        if let Some(number) = text.strip_suffix(unit) {
-            return Some(json!(format!("{}{unit}", real(number.parse().ok()?)?)));
-        }
+    if let Some(rate) = text.strip_suffix("/s") {
+        return Some(json!(format!("{}/s", real(rate.parse().ok()?)?)));
+    }
+    if let Some(share) = text.strip_suffix('%') {
+        // At 100 % the rest is missing altogether, as writes are under reads only: that is another question.
+        let share: f64 = share.parse().ok()?;
+        return Some(json!(format!("{}%", real(share)?.min(f64::midpoint(share, 100.0)))));
     }
     let range = text.parse::<DurationRange>().ok().filter(|range| !range.max.is_zero())?;
     let end = |end: Duration| Some(Duration::from_nanos(whole(end.as_nanos())?));

@@ -27,6 +27,7 @@ pub(crate) mod budget;
 pub(crate) mod estimate;
 #[cfg(feature = "command-line")]
 pub(crate) mod caveat;
+#[cfg(feature = "command-line")]
 mod tail;
 #[cfg(feature = "command-line")]
 pub(crate) mod sweep;

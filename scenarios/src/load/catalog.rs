@@ -182,7 +182,7 @@ pub(crate) fn resolve(name: &str, prefer: Prefer) -> (String, Option<String>) {
         return (name.to_owned(), None);
     }
     if prefer == Prefer::Protocol {
-        let note = format!("{name} is the protocol; the scenario is {scenario}");
+        let note = format!("{name} is the protocol; for the built-in scenario, write {scenario}");
         return (protocol, Some(note));
     }
     let note = format!("{name} is the scenario {scenario}; the protocol is {protocol}");

@@ -100,7 +100,9 @@ impl<'a> Condition<'a> {
             }
             "protocol" => is_listed(protocol),
             key => {
-                let mut sections = [section].into_iter().chain(SECTIONS);
+                // A closed loop has no rate, and a key of the protocol by that name is something else.
+                let others = if key == "rate" { &[][..] } else { &SECTIONS };
+                let mut sections = [section].into_iter().chain(others.iter().copied());
                 match sections.find_map(|section| resolved[section].get(key)) {
                     Some(value) if self.values.is_empty() => is_on(value),
                     Some(value) => is_listed(&text(value)),
@@ -143,7 +145,7 @@ pub(crate) fn assumed(
         let Some(words) = schema[ASSUMED].as_str() else { continue };
         let path = format!("protocol.{key}");
         let applies = Need::of(schema).is_none_or(|need| need.is_met(setup, resolved, "protocol"));
-        if applies && root.at(&path).is_none() {
+        if applies && root.at(&path).is_none() && resolved["protocol"][key] != false {
             let time = text(&resolved["protocol"][key]).parse::<Duration>().unwrap_or_default();
             let words = words.replace("{}", &spoken(time.as_millis_f64()));
             named.push(Assumed { path, words, reason: "default" });

@@ -33,7 +33,7 @@ const OLD_VALUES: [(&str, &str); 3] = [
     ("cassandra", "hint_ttl = \"10800s\""),
 ];
 
-fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
+pub(super) fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
     toml::from_str(text).expect("a test reads all presets")
 }
 

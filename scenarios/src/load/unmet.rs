@@ -8,6 +8,7 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
 use crate::defaults::{Defaults, NEWEST};
+use crate::document::items;
 use crate::grid::Axis;
 use crate::guard::shielded;
 use crate::load::need::{NEEDS, Need, PACE_NEEDS, SECTIONS};
@@ -49,7 +50,9 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], points: &[Point]) -> Vec<Str
             let mut written =
                 own.filter(|it| is_shared || is_in_table(it, section, &key)).peekable();
             let Some(first) = written.peek() else { continue };
-            let defaults = [default(first, section, &key), json!(Defaults(NEWEST).value(&schema))];
+            let mut defaults =
+                vec![default(first, section, &key), json!(Defaults(NEWEST).value(&schema))];
+            defaults.extend(value_of_preset(first, section, &key));
             let mut is_changed = false;
             let is_met = written.any(|point| {
                 let resolved = point.resolved();
@@ -71,7 +74,31 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], points: &[Point]) -> Vec<Str
             notes.push(note);
         }
     }
+    notes.extend(ends_without_repetition(root));
     notes
+}
+
+/// A warning for each fault with an `until` that has nothing to end.
+fn ends_without_repetition(root: &Settings) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (place, fault) in root.get("fault").map(items).unwrap_or_default().iter().enumerate() {
+        let repeats = ["profile", "every", "rate", "on"].iter().any(|key| fault.get(key).is_some());
+        if fault.get("until").is_some() && !repeats {
+            notes.push(format!(
+                "`until` ends repetitions, and fault {} has none: `for` ends the fault, and \
+                 `workload.until` ends the load",
+                place + 1
+            ));
+        }
+    }
+    notes
+}
+
+/// The value that the preset of a point gives to a key.
+fn value_of_preset(point: &Point, section: &str, key: &str) -> Option<Json> {
+    let system = point.derived.system.filter(|_| section == "protocol")?;
+    let preset = point.entry.presets.iter().find(|preset| preset.name == system.name)?;
+    super::presets::table(preset.settings).remove(key)
 }
 
 /// Whether a key is in the table that an axis gives to a whole section, as several `[[protocol]]` do.

@@ -94,10 +94,10 @@ impl fmt::Display for Caveat {
             Self::LivenessUnchecked => {
                 write!(f, "Liveness was not checked, as `gst` is \"never\".")
             }
-            Self::Unanswered { answered, unanswered, silent_runs: 0, .. } => {
+            Self::Unanswered { worst: (answered, unanswered, place), silent_runs: 0, .. } => {
                 // Rounded down, since not all were.
                 let share = (answered * 10_000 / (answered + unanswered)) as f64 / 100.0;
-                write!(f, "{share} % of the requests were answered.")
+                write!(f, "{share} % of the requests were answered{place}.")
             }
             Self::Unanswered { silent_runs, runs, .. } => {
                 write!(f, "No request was answered in {silent_runs} of {runs} runs.")

@@ -100,6 +100,8 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
     }
     expect_test::expect![[r#"
         consensus-builder method: "ahp"
+        crdt timestamps: "hybrid", "wall-clock"
+        gossip forward: "next-round", "on-receipt"
         quorum-store claim: "no-lost-update"
         quorum-store versions: "coordinator-clock"
         raft expiry: "forwarded"

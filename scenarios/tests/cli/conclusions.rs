@@ -163,7 +163,8 @@ fn no_nodes_are_no_fault() {
     {
         let kind = words.split('=').next().unwrap_or_default();
         let line = format!("raft {words} seeds=0..1 --no-figures");
-        let said = desk.says(&line, 0, &format!("{kind}=0 ✓"));
+        let said = desk.says(&line, 0, &format!("{kind}=0 "));
+        assert!(!said.out.contains(['✗', '?']), "{}", said.out);
         assert!(!said.out.contains("no effect"), "{}", said.out);
     }
 }

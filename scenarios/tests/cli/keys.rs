@@ -273,6 +273,14 @@ fn unmet_need_is_reported() {
 }
 
 #[test]
+fn end_of_a_single_fault_is_reported() {
+    let fault =
+        "protocol = \"crdt\"\n[[fault]]\nkind = \"crash\"\ntarget = \"n0\"\nuntil = \"4s\"\n";
+    assert!(notes(fault)[0].contains("`workload.until` ends the load"));
+    assert_eq!(notes(&format!("{fault}every = \"1s\"\nrestart_after = \"100ms\"")), [""; 0]);
+}
+
+#[test]
 fn no_warning_where_a_key_may_apply() {
     let gossip = "protocol = { kind = \"gossip\", k = 3 }\n";
     assert_eq!(notes(gossip).len(), 1);

@@ -36,7 +36,9 @@ fn ambiguous_names_follow_one_rule() {
                 assert!(!first.contains(" is the "), "{line}: {first}");
             } else if is_protocol {
                 assert!(
-                    first.starts_with(&format!("{name} is the protocol; the scenario is catalog:")),
+                    first.starts_with(&format!(
+                        "{name} is the protocol; for the built-in scenario, write catalog:"
+                    )),
                     "{line}: {first}"
                 );
             } else {

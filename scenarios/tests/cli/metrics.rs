@@ -89,7 +89,12 @@ fn repeated_answer_ends_no_outage() {
             let run = run(&text, seed);
             // Answers that are in flight at the crash still arrive.
             let least = value(&run, "failover_ms") - 20.0;
-            assert!(value(&run, "unavailable_ms") > least, "{protocol}, seed {seed}");
+            let outage = run.measures().find(|(metric, _)| metric.name == "unavailable_ms");
+            // A wait that the end of the run cuts short was at least this long.
+            let Some((_, Measure::Value(outage) | Measure::Censored(outage))) = outage else {
+                panic!("{protocol}, seed {seed}: no outage");
+            };
+            assert!(outage > least, "{protocol}, seed {seed}");
         }
     }
 }
@@ -222,4 +227,23 @@ fn added_metrics_shift_no_stored_ones() {
         let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
         assert_eq!(back.gauges, outcome.gauges, "{kind}");
     }
+}
+
+#[test]
+fn closed_loop_shows_its_throughput() {
+    let desk = Desk::new("closed_throughput");
+    let closed = screen(&desk, "raft clients=2 think=86ms seeds=0..2");
+    let shown = cell(&closed, "throughput").unwrap_or_else(|| panic!("{closed}"));
+    let rate: f64 = shown.split([' ', '/']).next().and_then(|it| it.parse().ok()).expect("a rate");
+    // Each client takes 86 ms to think and about 14 ms for an answer.
+    assert!((19.0..21.0).contains(&rate), "{closed}");
+    assert_eq!(cell(&screen(&desk, "raft seeds=0..2"), "throughput"), None);
+}
+
+#[test]
+fn lag_leads_where_replicas_are_cut_off() {
+    let line = "crdt partition=2 for=1s,3s seeds=0..2";
+    let screen = screen(&Desk::new("lag_leads"), line);
+    assert!(screen.contains("Longest lag: median 3"), "{screen}");
+    assert!(screen.contains("requests until") && screen.contains("sent at once"), "{screen}");
 }

@@ -23,6 +23,9 @@ const WITHOUT_WAY_BACK: &[&str] = &[
     "c5f4bfb 18-precise",
 ];
 
+/// The metric that the page lists as corrected under all rules.
+const CORRECTED: &str = "unavailable_";
+
 fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
     let mut reader = csv::Reader::from_reader(text.as_bytes());
     reader.deserialize().map(|row| row.expect("a row")).collect()
@@ -59,8 +62,9 @@ fn each_way_back_restores_the_stored_rows() {
             desk.synod(&["sweep", &file, "--seeds", &seeds, "-o", &sample, "--no-figures", "-q"]);
             let again = rows(&desk.text(&format!("{sample}/latest/runs.csv")));
             assert_eq!(again.len(), stored.len(), "{sample}");
-            let is_same = |(old, new): (&BTreeMap<_, _>, &BTreeMap<_, _>)| {
-                old.iter().all(|(column, cell)| new.get(column) == Some(cell))
+            let is_same = |(old, new): (&BTreeMap<String, _>, &BTreeMap<_, _>)| {
+                let mut kept = old.iter().filter(|(column, _)| !column.starts_with(CORRECTED));
+                kept.all(|(column, cell)| new.get(column) == Some(cell))
             };
             if !stored.iter().zip(&again).all(is_same) {
                 changed.push(format!("{release} {sample}"));

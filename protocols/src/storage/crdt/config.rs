@@ -47,7 +47,7 @@ pub struct Config {
     /// Whether states and deltas leave as soon as an update is made, to all others, as operations always do.
     /// Otherwise they wait for `interval`.
     #[schemars(extend("x-drawn-since" = 8, "x-default-8" = true))]
-    #[schemars(extend("x-needs" = "sync=state,delta"))]
+    #[schemars(extend("x-needs" = "sync=state,delta", "x-assumed" = "updates are sent at once"))]
     pub eager: bool,
     /// Number of peers that a replica contacts each time; 1 to n−1.
     pub fanout: u32,

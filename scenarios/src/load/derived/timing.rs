@@ -173,7 +173,12 @@ impl Derivation<'_> {
         if fixed.is_none() && self.entry.problem != Membership::NAME
             || self.has_default_end(workload)
         {
-            self.assume("workload.until", json!(until), "", "from the end of the faults");
+            // The time to converge counts from there.
+            let words = match self.has_default_end(workload) {
+                true => format!("requests until {}", spoken(until.as_millis_f64())),
+                false => String::new(),
+            };
+            self.assume("workload.until", json!(until), &words, "from the end of the faults");
         }
         self.assume("patience", json!(wait), "", "from the longest timeout");
         let horizon = rounded_up(until + work + quiet, SECOND);
