@@ -97,6 +97,7 @@ impl Diagnostic {
                 Self::unknown("E0108", title, error.origin, word, expected)
             }
             SettingsErrorKind::MissingKey(key) => {
+                let key = if *key == "horizon" { "duration" } else { key };
                 Self::new("E0109", format!("the key `{key}` is missing {section}"), error.origin)
                     .label(format!("add `{key}` here"))
             }

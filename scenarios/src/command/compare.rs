@@ -191,8 +191,15 @@ fn metrics(
         let is_default =
             args.metric.is_empty() && (is_usual || Metrics::HEADLINES.contains(&metric.as_str()));
         if !(is_default || known.contains(&metric.as_str())) {
-            let message =
-                format!("unknown metric `{}`{}", clean(metric), did_you_mean(metric, known));
+            let exists = crate::registry::metrics().iter().any(|(it, _)| it.name == metric);
+            let message = if exists {
+                format!(
+                    "the first side has no metric `{metric}`: its problem lacks it, or an earlier \
+                     version stored its runs"
+                )
+            } else {
+                format!("unknown metric `{}`{}", clean(metric), did_you_mean(metric, known))
+            };
             return Err(Error::Usage { message, next: "synod list metrics".into() });
         }
     }

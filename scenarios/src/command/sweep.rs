@@ -225,7 +225,9 @@ fn dry_run(plan: &Plan, jobs: usize, terminal: &mut Terminal) -> Result<(), Erro
         pilots += 1;
     }
     let each = millis / pilots as f64;
-    let all = each * plan.runs() as f64 / 1e3 / jobs as f64;
+    // A run takes one thread.
+    let jobs = (jobs as u64).min(plan.runs()).max(1);
+    let all = each * plan.runs().div_ceil(jobs) as f64 / 1e3;
     let megabytes = bytes as f64 / pilots as f64 * plan.runs() as f64 / 1e6;
     terminal.line(&title(plan))?;
     terminal.line(&format!(

@@ -6,6 +6,7 @@ use records::outage::{self, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use reports::stats::{CensoredSample, Observation, is_share};
 use sim_core::meaning::{Better, Column, Described};
 use sim_core::outcome::Metrics;
+use sim_core::places::{Place, of_place};
 
 use crate::aggregate::Aggregate;
 use crate::phrase::short_name;
@@ -169,26 +170,32 @@ pub(crate) fn is_all_zero(sample: &[Observation]) -> bool {
     !sample.is_empty() && sample.iter().all(|seen| seen.value == 0.0 && !seen.censored)
 }
 
-/// Whether the longest waits of some runs are all ordinary latency. `sample` returns the values of a metric in these
-/// runs, or `None` if their problem lacks it.
-pub(crate) fn has_no_outage(
+/// Whether the longest waits of some runs are all ordinary latency. `sample` returns the values in these runs of a
+/// metric of `metrics`.
+pub(crate) fn has_no_outage<'a>(
     waits: &[Observation],
-    sample: impl Fn(&str) -> Option<Vec<Observation>>,
+    metrics: impl Iterator<Item = &'a str>,
+    sample: impl Fn(&str) -> Vec<Observation>,
 ) -> bool {
-    match sample(USUAL_LATENCY) {
-        Some(usual) => outage::is_ordinary(waits, &usual),
-        // The median latency of a whole run is the usual one only if no request was late.
-        None => {
-            is_all_zero(&sample(Metrics::OUTAGE).unwrap_or_default())
-                && outage::is_ordinary(waits, &sample(Metrics::LATENCY).unwrap_or_default())
-        }
+    let usual = sample(USUAL_LATENCY);
+    if outage::is_ordinary(waits, &usual) {
+        return true;
     }
+    // The median latency of a whole run is the usual one only if no request was late. That of a far region is
+    // as ordinary as that of all clients, which stands in where a problem or a stored row has no usual latency.
+    let is_latency = |metric: &&str| {
+        of_place(metric).is_some_and(|it| it.what == Place::Latency)
+            || usual.is_empty() && *metric == Metrics::LATENCY
+    };
+    is_all_zero(&sample(Metrics::OUTAGE))
+        && metrics.filter(is_latency).any(|metric| outage::is_ordinary(waits, &sample(metric)))
 }
 
 /// The same for the runs of a point.
 pub(crate) fn is_without_outage(aggregate: &Aggregate) -> bool {
-    let sample = |metric: &str| aggregate.samples.get(metric).cloned();
-    aggregate.samples.get(OUTAGE).is_some_and(|waits| has_no_outage(waits, sample))
+    let samples = &aggregate.samples;
+    let sample = |metric: &str| samples.get(metric).cloned().unwrap_or_default();
+    samples.get(OUTAGE).is_some_and(|waits| has_no_outage(waits, samples.keys().copied(), sample))
 }
 
 /// A key that grows as a value gets worse. A time that did not end is worse than any that did.

@@ -140,12 +140,7 @@ pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str
     });
     let usual: Vec<&str> = usual(&plan.points).iter().map(|it| it.metric.name).collect();
     let is_special = |name: &&str| of_place(name).is_none() && !name.starts_with("decide_");
-    wanted.extend(limited.filter(is_special));
-    // Replicas converge after the load, which outlasts the faults: only their lag shows what a fault costs.
-    if plan.points.iter().any(|point| !point.simulation.setup().faults.is_empty()) {
-        wanted.push("replica_lag_ms");
-    }
-    wanted.extend(usual.iter().copied().filter(is_special));
+    wanted.extend(limited.chain(usual.iter().copied()).filter(is_special));
     let is_faulty_service =
         |point: &Point| point.entry.about.is_service && !point.simulation.setup().faults.is_empty();
     if plan.points.iter().any(is_faulty_service) {

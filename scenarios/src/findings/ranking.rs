@@ -64,6 +64,16 @@ pub(crate) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation
     side.points[point].1.values().filter_map(|run| run.values[column?]).collect()
 }
 
+/// The same on the seeds that all sides have, if there are any: further seeds of one side would look like an effect.
+fn on_shared_seeds(sides: &[Side], side: usize, point: usize, metric: &str) -> Vec<Observation> {
+    let is_shared = |seed: &u64| sides.iter().all(|it| it.points[point].1.contains_key(seed));
+    let (side, runs) = (&sides[side], &sides[side].points[point].1);
+    let has_shared = runs.keys().any(is_shared);
+    let column = side.metrics.iter().position(|name| name == metric);
+    let shared = runs.iter().filter(|(seed, _)| !has_shared || is_shared(seed));
+    shared.filter_map(|(_, run)| run.values[column?]).collect()
+}
+
 /// Whether the worst value of a metric, at some point, is well above the worst outage of all clients together.
 fn exceeds_outage(side: &Side, metric: &str) -> bool {
     const FACTOR: f64 = 1.25;
@@ -130,21 +140,21 @@ impl Ranking {
             let usual = if columns::is_mean(&column) { Stat::Mean } else { Stat::P50 };
             let stat = asked.filter(|stat| matches!(stat, Stat::P90 | Stat::P99)).unwrap_or(usual);
             let cell = |point: usize, side: usize| {
-                let (runs, values) =
-                    (&sides[side].points[point].1, sample(&sides[side], point, column.metric));
+                let (runs, values) = (
+                    &sides[side].points[point].1,
+                    on_shared_seeds(sides, side, point, column.metric),
+                );
                 if runs.values().any(|run| run.verdict == Verdict::Unsafe.word()) {
                     return Cell::Absent("unsafe");
                 }
                 if is_latency(column.metric) && is_overloaded(&sides[side], point) {
                     return OVERLOADED;
                 }
-                let of_side = |metric: &str| {
-                    let is_measured = sides[side].metrics.iter().any(|name| name == metric);
-                    is_measured.then(|| sample(&sides[side], point, metric))
-                };
+                let metrics = sides[side].metrics.iter().map(String::as_str);
+                let of_side = |metric: &str| sample(&sides[side], point, metric);
                 if column.metric == UNAVAILABLE
                     && asked.is_none()
-                    && columns::has_no_outage(&values, of_side)
+                    && columns::has_no_outage(&values, metrics, of_side)
                 {
                     return NO_OUTAGE;
                 }

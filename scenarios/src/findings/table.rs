@@ -3,9 +3,9 @@
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
 use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use serde_json::json;
-use sim_core::meaning::Column;
+use sim_core::meaning::{Column, Described};
 use sim_core::outcome::Metrics;
-use sim_core::places::{of_place, place_metrics};
+use sim_core::places::{Place, of_place, place_metrics};
 
 use super::budget::{Budget, MOST, variant};
 use super::columns::{self, CUT_SHORT, Cell, NO_OUTAGE};
@@ -19,6 +19,8 @@ use crate::point::Point;
 /// The fewest seeds of the row without faults, and those from which it tells small factors.
 const FEW_SEEDS: u64 = 5;
 const ENOUGH_SEEDS: u64 = 10;
+
+const FIRST_FAILOVER: &str = "failover_ms";
 
 /// The seeds of a batch of its runs.
 const BATCH: u64 = 32;
@@ -43,9 +45,14 @@ pub(crate) struct Table {
 pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
     let mut of_service = Vec::new();
     if point.entry.about.is_service {
-        let has_usual = point.entry.metrics.iter().any(|metric| metric.name == USUAL_LATENCY);
-        let usual = if has_usual { USUAL_LATENCY } else { Metrics::LATENCY };
-        of_service.extend([Metrics::OUTAGE, OUTAGE, usual]);
+        of_service.extend([Metrics::OUTAGE, OUTAGE, Metrics::LATENCY]);
+        let own = point.entry.metrics.iter().map(|metric| metric.name);
+        of_service.extend(own.filter(|name| *name == USUAL_LATENCY));
+        let regional = place_metrics(point.simulation.setup()).into_iter().map(|it| it.name);
+        of_service.extend(
+            regional.filter(|name| of_place(name).is_some_and(|it| it.what == Place::Latency)),
+        );
+        of_service.push(FIRST_FAILOVER);
     }
     let of_protocol = template::of_protocol(point.entry, || point.resolved());
     let named: Vec<&str> =
@@ -102,6 +109,13 @@ pub(super) fn cell(
         (None, Some(middle)) => Cell::Value { middle, worst: None },
         (None, None) => Cell::Absent("in points.csv"),
     }
+}
+
+/// Whether some rows were stored by a release that measured only the first failover, and no leader changes.
+fn lacks_worst_failover(aggregate: &Aggregate) -> bool {
+    let count = |metric: &str| aggregate.samples.get(metric).map(Vec::len);
+    count(Described::WORST_FAILOVER.metric.name)
+        .is_some_and(|all| Some(all) < count(FIRST_FAILOVER))
 }
 
 /// `cells` makes the cells of some runs of a point.
@@ -173,6 +187,13 @@ impl Table {
             .collect();
         let mut declared: Vec<Column> =
             points.iter().flat_map(|at| columns::declared(&findings.plan.points[*at])).collect();
+        if findings.aggregates.iter().any(lacks_worst_failover) {
+            declared.retain(|column| column.metric != Described::LEADER_CHANGES.metric.name);
+            let worst = Described::WORST_FAILOVER.metric.name;
+            for column in declared.iter_mut().filter(|column| column.metric == worst) {
+                *column = columns::of_metric(FIRST_FAILOVER);
+            }
+        }
         let regional =
             findings.metrics.iter().filter(|metric| with_regions && of_place(metric).is_some());
         declared.extend(regional.map(|metric| columns::of_metric(metric)));

@@ -292,7 +292,8 @@ fn capacities(findings: &Findings<'_>) -> Option<String> {
             all.push(clause);
         }
     }
-    (!all.is_empty()).then(|| format!("Highest sustained load: {}.", listed(&all)))
+    let limit = "in runs of this length; longer ones may sustain less";
+    (!all.is_empty()).then(|| format!("Highest sustained load: {}, {limit}.", listed(&all)))
 }
 
 /// A statistic over runs, behind the name of its metric.

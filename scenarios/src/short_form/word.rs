@@ -158,6 +158,10 @@ impl Word {
         let Some(info) = keys.get("kind").and_then(Json::as_str).and_then(kind) else { return };
         let mut open = defaults(info.kind).as_object().cloned().unwrap_or_default();
         open.retain(|key, _| !keys.contains_key(key));
+        // These say in other ways who is cut off.
+        if ["groups", "shape"].iter().any(|key| keys.contains_key(*key)) {
+            open.remove("target");
+        }
         if open.values().any(names_leader) && !has_leader() {
             without_leader(info.kind, &mut open);
         }

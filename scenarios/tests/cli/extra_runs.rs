@@ -83,7 +83,7 @@ fn reversal_of_a_ranking_is_reported() {
     desk.put("fixed.toml", "protocol = { kind = \"gossip\", period = \"150ms\" }\nnodes = 20\n");
     desk.put("open.toml", "protocol = \"gossip\"\nnodes = 20\n");
     let line = "compare open.toml fixed.toml seeds=0..30";
-    desk.says(line, 0, "The ranking in dissemination time reverses with period (100 ms): fixed");
+    desk.says(line, 0, "The ranking in time to reach 99 % reverses with period (100 ms): fixed");
     desk.put("fixed.toml", "protocol = { kind = \"gossip\", period = \"1s\" }\nnodes = 20\n");
     assert!(!desk.says(line, 0, "open").out.contains("reverses"));
 }

@@ -240,10 +240,46 @@ fn closed_loop_shows_its_throughput() {
     assert_eq!(cell(&screen(&desk, "raft seeds=0..2"), "throughput"), None);
 }
 
+/// Two replicas that exchange their states every 2 s meet within 2 s after the partition, and not at once.
 #[test]
-fn lag_leads_where_replicas_are_cut_off() {
-    let line = "crdt partition=2 for=1s,3s seeds=0..2";
-    let screen = screen(&Desk::new("lag_leads"), line);
-    assert!(screen.contains("Longest lag: median 3"), "{screen}");
+fn convergence_is_the_recovery_from_a_fault() {
+    let line = "crdt nodes=2 interval=2s partition=n0 for=7s seeds=0..9";
+    let screen = screen(&Desk::new("recovery_of_replicas"), line);
+    let text = "nodes = 2\nprotocol = { kind = \"crdt\", interval = \"2s\" }\n\
+                fault = [{ kind = \"partition\", target = \"n0\", for = \"7s\" }]";
+    let mean = (0..9).map(|seed| value(&run(text, seed), "convergence_ms")).sum::<f64>() / 9.0;
+    assert!((500.0..2_100.0).contains(&mean), "{mean}");
     assert!(screen.contains("requests until") && screen.contains("sent at once"), "{screen}");
+}
+
+/// M/M/1 at 80 % utilisation: 40 ms in the system, and 4 requests.
+#[test]
+fn queue_reaches_its_steady_state_by_default() {
+    let text = "rate = \"100/s\"\n[protocol]\nkind = \"server\"\n\
+                service = { dist = \"exponential\", mean = \"8ms\" }";
+    let mean = |metric| (0..4).map(|seed| value(&run(text, seed), metric)).sum::<f64>() / 4.0;
+    assert!((36.0..44.0).contains(&mean("decide_mean_ms")));
+    assert!((3.6..4.4).contains(&mean("waiting_mean_count")));
+}
+
+#[test]
+fn latency_of_a_far_region_is_no_outage() {
+    let desk = Desk::new("far_region");
+    let line = "raft nodes=3 regions=frankfurt,london,sydney rate=10/s seeds=0..3";
+    let screen = screen(&desk, line);
+    assert_eq!(cell(&screen, "outage").as_deref(), Some("none"), "{screen}");
+}
+
+#[test]
+fn loss_names_the_client_timeout() {
+    Desk::new("loss_timeout").says(
+        "raft loss=2% seeds=0..2 --no-figures",
+        0,
+        "clients retry after",
+    );
+}
+
+#[test]
+fn groups_replace_the_default_target_of_a_partition() {
+    Desk::new("groups_word").says("run crdt nodes=3 partition groups=each for=1s", 0, "n0 | n1");
 }

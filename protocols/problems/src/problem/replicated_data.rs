@@ -288,7 +288,7 @@ impl Problem for ReplicatedData {
         "replicated data types: replicas accept updates locally and converge";
     const SPAN: Span = Span::Outcome;
     const COLUMNS: &'static [Column] = &[
-        Column::fixed("final convergence", "convergence_ms", "no update"),
+        Column::fixed("convergence time", "convergence_ms", "no update"),
         Column::fixed("longest lag", "replica_lag_ms", "no update"),
         Column::fixed("bytes per update", "bytes_per_update", "no update"),
         Column::occasional("updates discarded", "updates_discarded_count"),

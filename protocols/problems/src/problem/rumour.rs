@@ -84,7 +84,7 @@ impl Problem for Rumour {
     const PROPERTIES: &'static [&'static str] = &[VALIDITY, INTEGRITY, COVERAGE];
     const SPAN: Span = Span::Outcome;
     const COLUMNS: &'static [Column] = &[
-        Column::fixed("dissemination time", "informed_99_ms", "rumour lost"),
+        Column::fixed("time to reach 99 %", "informed_99_ms", "rumour lost"),
         Column::fixed("nodes missed", "residue_ratio", "rumour lost"),
         Column::MESSAGES_PER_NODE,
     ];

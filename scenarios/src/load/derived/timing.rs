@@ -1,6 +1,7 @@
 //! When faults strike, how long clients ask and how long a run may take, where the scenario does not say.
 
 use protocols::problem::membership::Membership;
+use protocols::problem::service::Service;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -52,6 +53,9 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// Round trips that a client waits: the nine message delays of HotStuff, and a redirect.
 const CLIENT_TRIPS: u64 = 6;
+
+/// The requests of a run of a queue. It begins empty, and at 95 % utilisation needs some thousands to settle.
+const QUEUED_REQUESTS: u64 = 20_000;
 
 /// For how long faults come again that have no `until`.
 const REPEATS: Duration = Duration::from_secs(10);
@@ -109,7 +113,7 @@ impl Derivation<'_> {
         let (workload, nodes) = (trial.workload(), u64::from(trial.setup().nodes));
         let least: Timing = self.read(Timing::KEY).unwrap_or_default();
         let (own, period) = self.longest_times(trial.as_ref());
-        let client = self.client_timeout(workload);
+        let client = self.client_timeout(workload, !trial.setup().network.loss.is_never());
         let is_service = self.entry.about.is_service;
         let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
 
@@ -154,6 +158,8 @@ impl Derivation<'_> {
         let faults_end = self.end_of_faults(nodes, moment.max);
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
+        let is_queue = self.entry.problem == Service::NAME;
+        let after = if is_queue { after.max(times(gap, QUEUED_REQUESTS)) } else { after };
         let ready = workload.start + workload.ready_after.map_or(Duration::ZERO, |it| it.max);
         let given = workload.operations.iter().map(|it| it.at).max();
         let counted = workload.requests.map(|count| match workload.rate {
@@ -169,16 +175,15 @@ impl Derivation<'_> {
         let fixed = self.read("workload.until").or(given).or(counted);
         let until = fixed.unwrap_or(faults_end.max(ready) + after).max(faults_end).max(least.until);
         let until = rounded_up(until, SECOND);
-        // Membership is measured over the whole run, so figures per request need requests throughout.
-        if fixed.is_none() && self.entry.problem != Membership::NAME
-            || self.has_default_end(workload)
-        {
-            // The time to converge counts from there.
-            let words = match self.has_default_end(workload) {
-                true => format!("requests until {}", spoken(until.as_millis_f64())),
-                false => String::new(),
-            };
-            self.assume("workload.until", json!(until), &words, "from the end of the faults");
+        // These are measured over the whole run, so they need requests throughout.
+        let is_throughout = [Membership::NAME, Service::NAME].contains(&self.entry.problem);
+        if self.has_default_end(workload) {
+            // Replicas converge from there: with updates after the faults, that would not be their recovery.
+            let end = self.earliest_end_of_faults().unwrap_or(until);
+            let words = format!("requests until {}", spoken(end.as_millis_f64()));
+            self.assume("workload.until", json!(end), &words, "from the end of the faults");
+        } else if fixed.is_none() && !is_throughout {
+            self.assume("workload.until", json!(until), "", "from the end of the faults");
         }
         self.assume("patience", json!(wait), "", "from the longest timeout");
         let horizon = rounded_up(until + work + quiet, SECOND);
@@ -312,11 +317,11 @@ impl Derivation<'_> {
         (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
     }
 
-    fn client_timeout(&mut self, workload: &Workload) -> Duration {
+    fn client_timeout(&mut self, workload: &Workload, is_lossy: bool) -> Duration {
         let [trip, sync] = self.exchange();
         let needed = times(trip.saturating_add(sync), CLIENT_TRIPS);
         let needed = rounded_up(needed, Duration::from_millis(100)).max(workload.timeout);
-        let words = match self.entry.about.is_service && self.has("fault") {
+        let words = match self.entry.about.is_service && (is_lossy || self.has("fault")) {
             true => format!("clients retry after {}", spoken(needed.as_millis_f64())),
             false => String::new(),
         };
@@ -406,6 +411,25 @@ impl Derivation<'_> {
                 );
             }
         }
+    }
+
+    /// The earliest time by which all faults may have ended, if each strikes once and has a duration.
+    fn earliest_end_of_faults(&self) -> Option<Duration> {
+        let mut latest = None;
+        for place in 0..self.faults().len() {
+            let spec: FaultSpec = self.read(&format!("fault[{place}]"))?;
+            let (When::At(at), Some(lasts), None, None) =
+                (spec.when, spec.lasts, spec.every, spec.rate)
+            else {
+                return None;
+            };
+            // The load must go on well into the fault, however late that begins.
+            if lasts.min < times(at.max.saturating_sub(at.min), 2) {
+                return None;
+            }
+            latest = latest.max(Some(at.min + lasts.min));
+        }
+        latest
     }
 
     /// When the last fault has struck and, if it has an end, ended. An event is expected by the time `usual`.

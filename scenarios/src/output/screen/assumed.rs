@@ -55,11 +55,22 @@ fn load(point: &Point) -> Option<String> {
         ["workload.rate", "workload.think"].contains(&it.path.as_str()) && !it.words.is_empty()
     };
     let clients = format!("{} client{}", workload.clients, plural(workload.clients.into()));
+    // A backlog, and so the latency under a high load, depends on how long the load lasts.
+    let is_open = point.derived.assumed.iter().any(|it| it.path == "horizon")
+        && point
+            .derived
+            .assumed
+            .iter()
+            .all(|it| it.path != "workload.until" || it.words.is_empty())
+        && workload.requests.is_none();
+    let end = workload.until.unwrap_or(point.simulation.setup().horizon);
+    let length = spoken(&json!(end.saturating_sub(workload.start)));
+    let span = if is_open { format!(" for {length}") } else { String::new() };
     match (workload.operations.len() as u64, workload.rate) {
         (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
         _ if point.derived.assumed.iter().any(is_named) => None,
         _ if workload.requests.is_some_and(|count| count <= workload.clients) => None,
-        (_, Some(rate)) => Some(format!("load {rate} from {clients}")),
+        (_, Some(rate)) => Some(format!("load {rate} from {clients}{span}")),
         _ if workload.think.is_zero() => Some(format!("closed loop of {clients}")),
         _ => Some(format!("closed loop of {clients}, think {}", spoken(&json!(workload.think)))),
     }
