@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::ops::ControlFlow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value as Json};
 use sim_core::outcome::Outcome;
@@ -16,7 +16,7 @@ use crate::plan_file::PlanFile;
 use crate::point::Point;
 use crate::reproduce::TracedRun;
 use crate::rerun::StoredRow;
-use crate::results::ENGINE;
+use crate::results::{ENGINE, Folder};
 use crate::run_file::{Finding, RunFile};
 use crate::scenario::Scenario;
 use crate::setting_names::short_setting;
@@ -114,7 +114,9 @@ pub(super) fn of_row(folder: &Path, number: u64, shown: &Shown<'_>) -> Result<Ch
     let [verdict, reason, events] = ["verdict", "reason", "events_count"].map(|it| row.cell(it));
     let stored = line("stored", [&verdict, &reason], &events, &row.engines.join(" or "));
     let mut change = Change { lines: vec![stored, today(outcome)], parting: None };
-    change.lines.extend(settings(folder, &recipe, &plan));
+    for [name, was, now] in settings(folder, &recipe, &plan) {
+        change.lines.push(format!("  setting   {name} was {was}, and is {now} by default"));
+    }
     let is_shown =
         |column: &str| ["verdict", "reason", "events_count", "trace_hash"].contains(&column);
     let cells: Vec<_> = row.changed.iter().filter(|cell| !is_shown(&cell.column)).collect();
@@ -141,9 +143,10 @@ pub(super) fn of_row(folder: &Path, number: u64, shown: &Shown<'_>) -> Result<Ch
     Ok(change)
 }
 
-/// The settings that the scenarios of a folder leave open, and whose defaults are other ones today.
-pub(super) fn settings(folder: &Path, recipe: &PlanFile, plan: &Plan) -> Vec<String> {
-    let mut lines = Vec::new();
+/// The settings that the scenarios of a folder leave open, and whose defaults are other ones today: the name of
+/// each, its stored value and today's.
+pub(super) fn settings(folder: &Path, recipe: &PlanFile, plan: &Plan) -> Vec<[String; 3]> {
+    let mut changed = Vec::new();
     for (index, stem) in recipe.stems().iter().enumerate() {
         // Without that file, the difference of the runs is still reported.
         let stored = fs::read_to_string(folder.join(format!("{stem}.resolved.toml")));
@@ -161,14 +164,29 @@ pub(super) fn settings(folder: &Path, recipe: &PlanFile, plan: &Plan) -> Vec<Str
             let now = at(&today, &path);
             if now != Some(was) && !path.ends_with(".folder") {
                 let [was, now] = [Some(was), now].map(|it| it.map_or("none".to_owned(), text));
-                let (name, was, now) = (short_setting(&path), clipped(&was, 32), clipped(&now, 32));
-                lines
-                    .push(clean(&format!("  setting   {name} was {was}, and is {now} by default")));
+                changed.push([short_setting(&path), &was, &now].map(|it| clipped(&clean(it), 32)));
             }
         }
     }
-    lines.truncate(2 * NAMED);
-    lines
+    changed.truncate(2 * NAMED);
+    changed
+}
+
+/// Gives a merged folder the settings that its runs were made with, if today's defaults are other ones.
+pub(super) fn keep_settings(
+    sources: &[PathBuf],
+    folder: &Folder,
+    (recipe, plan): (&PlanFile, &Plan),
+) -> Result<(), Error> {
+    let Some(source) = sources.iter().find(|it| !settings(it, recipe, plan).is_empty()) else {
+        return Ok(());
+    };
+    for stem in recipe.stems() {
+        let name = format!("{stem}.resolved.toml");
+        let text = fs::read(source.join(&name)).map_err(Error::io("read", source.join(&name)))?;
+        folder.write(&name, &text)?;
+    }
+    Ok(())
 }
 
 /// Where today's run parts from the trace in the folder of a failure, if there is one.

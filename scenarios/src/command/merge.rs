@@ -47,6 +47,9 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     let explained = |error: Error| of_versions(error, &recipe.engines);
     let repeated = job.repeat(&stopped, terminal).map_err(explained)?;
     let result = gather(&job, &AtomicBool::new(true), terminal).map_err(explained)?;
+    if matches!(repeated, Repeated::Changed(_)) {
+        super::changed::keep_settings(&folders, &folder, (&recipe, &plan))?;
+    }
     plan.seeds = result.seeds.clone();
     tell_kept(&result, &folder, terminal);
     let finished =

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use records::outage::OUTAGE;
 use reports::stats::is_share;
 use serde::Serialize;
 use sim_core::fault::{Exit, Fault, FaultSpec};
@@ -12,6 +13,8 @@ use sim_core::time::{Duration, DurationRange};
 use super::columns;
 use super::estimate::Estimate;
 use super::judged::properties;
+use super::sweep::Findings;
+use super::table::LONGEST_WAIT;
 use crate::aggregate::{Aggregate, Requests};
 use crate::diagnostic::clean;
 use crate::label::Labels;
@@ -38,6 +41,16 @@ pub(crate) enum Caveat {
     /// Stored runs were made by these versions, of which one at least is not this one.
     OtherVersions {
         versions: Vec<String>,
+    },
+    /// Stored runs had other defaults than today's: the name of each setting, its stored value and today's.
+    EarlierDefaults {
+        settings: Vec<[String; 3]>,
+    },
+    /// Some requests waited far longer than the outage, because others were answered meanwhile.
+    LongWaits {
+        wait: Duration,
+        #[serde(skip)]
+        place: String,
     },
     /// The sides of a comparison were made by different versions: the label and the versions of each.
     UnlikeVersions {
@@ -275,6 +288,28 @@ pub(super) fn unanswered(aggregates: &[Aggregate], labels: &Labels<'_>) -> Optio
     })
 }
 
+/// That a fault stops one kind of request, such as writes, while answers to the others end the outage.
+pub(super) fn long_waits(findings: &Findings<'_>) -> Option<Caveat> {
+    const OUTAGES: f64 = 4.0;
+    const RETRIES: f64 = 3.0;
+    let mut longest: Option<(f64, usize)> = None;
+    for (at, point) in findings.plan.points.iter().enumerate().take(SHOWN) {
+        let median = |metric| findings.estimate(at, metric).map(|it| it.middle.value);
+        let (Some(wait), Some(outage)) = (median(LONGEST_WAIT), median(OUTAGE)) else { continue };
+        let timeout = point.simulation.workload().timeout.as_millis_f64();
+        let is_hidden = wait > OUTAGES * outage && wait > RETRIES * timeout;
+        let has_faults = !point.simulation.setup().faults.is_empty();
+        if is_hidden && has_faults && longest.is_none_or(|(known, _)| wait > known) {
+            longest = Some((wait, at));
+        }
+    }
+    let (wait, at) = longest?;
+    Some(Caveat::LongWaits {
+        wait: Duration::from_millis(wait as u64),
+        place: findings.labels.at(at),
+    })
+}
+
 /// Faults that cannot show what they are meant to. A profile of which some faults had an effect counts only
 /// with `in_part`.
 pub(crate) fn of_faults(plan: &Plan, aggregates: &[Aggregate], in_part: bool) -> Vec<Caveat> {
@@ -386,7 +421,13 @@ pub(super) fn of_samples(
             let (count, runs) = (sample.len() as u64, aggregate.runs);
             // The table gives the share of the runs without a decision.
             let is_time = column.metric.ends_with("_ms") && point.entry.problem != "decision";
-            if is_time && count > 0 && count * 10 < runs * 9 && !named.contains(&column.label) {
+            let is_stored = !super::table::lacks_worst_failover(aggregate);
+            if is_time
+                && is_stored
+                && count > 0
+                && count * 10 < runs * 9
+                && !named.contains(&column.label)
+            {
                 named.push(column.label);
                 let (column, place) = (column.label, labels.at(at));
                 all.push(Caveat::FewValues { column, count, runs, place });

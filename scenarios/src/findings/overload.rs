@@ -78,7 +78,9 @@ fn exceeds_processors(point: &Point) -> bool {
 /// latency at most twice, in the part where it begins and in the next: behind it, later requests wait less.
 fn keeps_growing(point: &Point, aggregate: &Aggregate) -> bool {
     let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
-    let end = workload.until.unwrap_or(setup.horizon).min(setup.horizon).as_millis_f64();
+    // The timeline lacks the requests of the last timeout of a run, unless they were answered.
+    let due = setup.horizon.saturating_sub(workload.timeout);
+    let end = workload.until.unwrap_or(due).min(setup.horizon).as_millis_f64();
     let start = workload.start.as_millis_f64();
     let begin = start + (end - start) / 3.0;
     let parts = parts(aggregate, [begin, end]);

@@ -21,6 +21,7 @@ const FEW_SEEDS: u64 = 5;
 const ENOUGH_SEEDS: u64 = 10;
 
 const FIRST_FAILOVER: &str = "failover_ms";
+pub(super) const LONGEST_WAIT: &str = "decide_max_ms";
 
 /// The seeds of a batch of its runs.
 const BATCH: u64 = 32;
@@ -52,7 +53,7 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         of_service.extend(
             regional.filter(|name| of_place(name).is_some_and(|it| it.what == Place::Latency)),
         );
-        of_service.push(FIRST_FAILOVER);
+        of_service.extend([FIRST_FAILOVER, LONGEST_WAIT]);
     }
     let of_protocol = template::of_protocol(point.entry, || point.resolved());
     let named: Vec<&str> =
@@ -112,7 +113,7 @@ pub(super) fn cell(
 }
 
 /// Whether some rows were stored by a release that measured only the first failover, and no leader changes.
-fn lacks_worst_failover(aggregate: &Aggregate) -> bool {
+pub(super) fn lacks_worst_failover(aggregate: &Aggregate) -> bool {
     let count = |metric: &str| aggregate.samples.get(metric).map(Vec::len);
     count(Described::WORST_FAILOVER.metric.name)
         .is_some_and(|all| Some(all) < count(FIRST_FAILOVER))

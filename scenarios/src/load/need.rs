@@ -14,7 +14,7 @@
 use std::fmt;
 
 use serde_json::{Value as Json, json};
-use sim_core::settings::Settings;
+use sim_core::settings::{Origin, Settings};
 use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
@@ -145,7 +145,8 @@ pub(crate) fn assumed(
         let Some(words) = schema[ASSUMED].as_str() else { continue };
         let path = format!("protocol.{key}");
         let applies = Need::of(schema).is_none_or(|need| need.is_met(setup, resolved, "protocol"));
-        if applies && root.at(&path).is_none() && resolved["protocol"][key] != false {
+        let is_open = root.at(&path).is_none_or(|it| it.origin == Origin(0));
+        if applies && is_open && resolved["protocol"][key] != false {
             let time = text(&resolved["protocol"][key]).parse::<Duration>().unwrap_or_default();
             let words = words.replace("{}", &spoken(time.as_millis_f64()));
             named.push(Assumed { path, words, reason: "default" });

@@ -115,6 +115,16 @@ impl fmt::Display for Caveat {
                     (Some(first), _) => write!(f, " ({first} and {} more)", points - 1),
                 }
             }
+            Self::EarlierDefaults { settings } => {
+                let each = |[name, was, now]: &[String; 3]| format!("{name}={was} (today {now})");
+                let all: Vec<String> = settings.iter().map(each).collect();
+                write!(f, "Stored runs had other defaults than those below: {}.", all.join(", "))
+            }
+            Self::LongWaits { wait, place } => write!(
+                f,
+                "Some requests waited {}{place}. That is no outage, since others were answered.",
+                crate::numbers::spoken(wait.as_millis_f64())
+            ),
             Self::InstantDisks => write!(
                 f,
                 "nodes crash, but fsync takes no time, so answers that come before the write is durable \

@@ -281,5 +281,19 @@ fn loss_names_the_client_timeout() {
 
 #[test]
 fn groups_replace_the_default_target_of_a_partition() {
-    Desk::new("groups_word").says("run crdt nodes=3 partition groups=each for=1s", 0, "n0 | n1");
+    Desk::new("groups_word").says("run crdt nodes=3 partition groups=each for=1s", 0, "} | {");
+}
+
+#[test]
+fn blocked_writes_are_named_beside_the_outage() {
+    let line = "quorum-store nodes=3 read_quorum=2 crash=n1 for=6s rate=50/s seeds=0..3";
+    let desk = Desk::new("blocked_writes");
+    assert!(screen(&desk, &format!("{line} write_quorum=3")).contains("Some requests waited 6"));
+    assert!(!screen(&desk, &format!("{line} write_quorum=2")).contains("Some requests waited"));
+}
+
+#[test]
+fn loss_lengthens_the_deadline_of_a_rumour() {
+    let line = "gossip nodes=300 contact=push period=500ms rounds=synchronous loss=30% seeds=0..10";
+    Desk::new("lossy_rumour").says(&format!("{line} --no-figures --no-extra-runs"), 0, "PASS");
 }

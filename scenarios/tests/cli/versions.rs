@@ -298,3 +298,15 @@ fn large_cluster_is_announced_before_it_runs() {
     let first = first.expect("a warning");
     assert!(first.contains("2000 nodes of mysticeti may need") && first.contains(" GB"), "{first}");
 }
+
+/// The fourth release ignored `think` beside the default rate, and measured neither the worst failover nor the usual
+/// latency.
+#[test]
+fn stored_rows_keep_their_defaults_and_figures() {
+    let desk = Desk::unpacked("stored-think", "released/6405aac1-think.tar.gz");
+    desk.says("sweep think.toml --shard 1/2 -o new-1", 0, "");
+    let mixed = desk.says("merge part-0 new-1 -o mixed --no-figures", 0, "first failover");
+    assert!(!mixed.out.contains("the others have none"), "{}", mixed.out);
+    desk.says("merge part-0 part-1 -o merged --no-figures", 0, "rate=100/s (today none)");
+    desk.says("replay merged/latest --run 0", 0, "rate was 100/s, and is none by default");
+}

@@ -8,6 +8,7 @@ use serde_json::json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
 use sim_core::latency::Latency;
 use sim_core::problem::Problem as _;
+use sim_core::rng::Ratio;
 use sim_core::settings::Settings;
 use sim_core::setup::{Gst, Limits, MAX_NODES};
 use sim_core::simulation::Simulation;
@@ -113,7 +114,8 @@ impl Derivation<'_> {
         let (workload, nodes) = (trial.workload(), u64::from(trial.setup().nodes));
         let least: Timing = self.read(Timing::KEY).unwrap_or_default();
         let (own, period) = self.longest_times(trial.as_ref());
-        let client = self.client_timeout(workload, !trial.setup().network.loss.is_never());
+        let loss = self.read("network.loss").unwrap_or(Ratio::new(0, 1));
+        let client = self.client_timeout(workload, !loss.is_never());
         let is_service = self.entry.about.is_service;
         let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
 
@@ -137,7 +139,7 @@ impl Derivation<'_> {
         let wait = times(SECOND, 10).max(times(timeout, 10)).max(times(period, 3)).max(round);
         // A request may have to wait for the work of others.
         let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
-        let wait = wait.max(times(work, 4)).max(self.longest_task(&rounds));
+        let wait = wait.max(times(work, 4)).max(self.longest_task(&rounds, loss));
         let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         let quiet = wait + Duration::from_nanos(wait.as_nanos() / 10);
 
@@ -201,14 +203,23 @@ impl Derivation<'_> {
     }
 
     /// How long the rounds of a protocol may take, or the spreading of news.
-    fn longest_task(&self, rounds: &Rounds) -> Duration {
+    fn longest_task(&self, rounds: &Rounds, loss: Ratio) -> Duration {
         let [trip, sync] = self.exchange();
         let all_rounds = rounds.all_rounds(trip.saturating_add(sync));
         // Its nodes pass nothing on: each hears from all others.
         if self.entry.name == "heartbeat" {
             return all_rounds;
         }
-        all_rounds.max(rounds.spreading())
+        // A contact takes up to two messages, so loss slows an epidemic twice over.
+        let (lost, all) = loss.lowest_terms();
+        let slowed = |time: u64| {
+            u128::from(time) * u128::from(all) / u128::from((all - lost).max(all.div_ceil(4)))
+        };
+        let mut spreading = rounds.spreading().as_nanos();
+        for _ in 0..2 {
+            spreading = slowed(spreading).min(Duration::LONGEST.as_nanos().into()) as u64;
+        }
+        all_rounds.max(Duration::from_nanos(spreading))
     }
 
     /// Whether the problem ends the load at a time of its own, so that replicas can converge.
