@@ -291,7 +291,7 @@ pub(super) fn unanswered(aggregates: &[Aggregate], labels: &Labels<'_>) -> Optio
 /// That a fault stops one kind of request, such as writes, while answers to the others end the outage.
 pub(super) fn long_waits(findings: &Findings<'_>) -> Option<Caveat> {
     const OUTAGES: f64 = 4.0;
-    const RETRIES: f64 = 3.0;
+    const RETRIES: f64 = 4.5;
     let mut longest: Option<(f64, usize)> = None;
     for (at, point) in findings.plan.points.iter().enumerate().take(SHOWN) {
         let median = |metric| findings.estimate(at, metric).map(|it| it.middle.value);

@@ -122,7 +122,7 @@ impl fmt::Display for Caveat {
             }
             Self::LongWaits { wait, place } => write!(
                 f,
-                "Some requests waited {}{place}. That is no outage, since others were answered.",
+                "Some requests waited {}{place}. The outage omits this, since others were answered.",
                 crate::numbers::spoken(wait.as_millis_f64())
             ),
             Self::InstantDisks => write!(
