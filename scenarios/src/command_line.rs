@@ -45,7 +45,7 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
     let is_full_help =
         words[1..].iter().map(|word| word.to_str()).eq([Some("help"), Some("--all")]);
     let words = if is_full_help { vec![words[0].clone(), "--help".into()] } else { words };
-    let quiet = words.iter().any(|word| word == "-q" || word == "--quiet");
+    let quiet = words_have(&words, ["-q", "--quiet"]);
     let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
     let command = cli::command();
     let (words, is_foreign) = match foreign(&words, &command, &terminal) {
@@ -60,16 +60,19 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
         .and_then(|words| Ok((short_form::write_out(&words, &command)?, words)));
     let (words, plain) = match written {
         Ok((Some(written), _)) => {
-            written
-                .notes
-                .iter()
-                .flat_map(|note| wrapped(note, "  ", 80))
-                .for_each(|line| terminal.note(&line));
-            let heads = ["asked"].into_iter().chain(std::iter::repeat(""));
-            let asked = heads
-                .zip(if is_foreign { &[] } else { &written.asked[..] })
-                .map(|(head, asked)| format!("{head:9}{asked}"));
-            asked.flat_map(|it| wrapped(&it, "         ", 80)).for_each(|it| terminal.note(&it));
+            // An answer begins with what ran, so only other commands say how the words were read.
+            let has_setup =
+                ["sweep", "run", "compare"].iter().any(|it| written.words.contains(&it.into()));
+            let is_verbose = words_have(&written.words, ["-v", "--verbose"]);
+            let is_wanted = is_verbose || !has_setup;
+            let asked = written.asked.iter().filter(|_| is_wanted && !is_foreign);
+            let asked = asked.flat_map(|it| wrapped(&format!("asked    {it}"), "         ", 80));
+            let meanings = written.meanings.iter().filter(|_| is_wanted);
+            let notes = meanings.chain(written.notes.iter().filter(|_| !is_foreign));
+            notes
+                .flat_map(|it| wrapped(it, "  ", 80))
+                .chain(asked)
+                .for_each(|it| terminal.note(&it));
             (written.words, written.plain)
         }
         Ok((None, words)) => (words, None),
@@ -210,4 +213,8 @@ fn quiet_panics() {
             usual(info);
         }
     }));
+}
+
+fn words_have(words: &[OsString], flag: [&str; 2]) -> bool {
+    words.iter().any(|word| flag.iter().any(|name| word == name))
 }

@@ -43,9 +43,11 @@ pub(crate) struct WrittenOut {
     /// All words, the program first.
     pub(crate) words: Vec<OsString>,
     /// Which meaning was taken of each name that has two.
+    pub(crate) meanings: Vec<String>,
+    /// What follows from the words.
     pub(crate) notes: Vec<String>,
-    /// What was understood, if it is more than a name, and what follows from it.
-    pub(crate) asked: Vec<String>,
+    /// What was understood, if it is more than a name.
+    pub(crate) asked: Option<String>,
     /// The plain words for a shell, unless options also change the scenarios.
     pub(crate) plain: Option<String>,
 }
@@ -93,7 +95,8 @@ pub(crate) fn write_out(
         return Ok(Some(WrittenOut {
             words: [words, &[missing.into()]].concat(),
             notes: Vec::new(),
-            asked: Vec::new(),
+            meanings: Vec::new(),
+            asked: None,
             plain: None,
         }));
     }
@@ -179,7 +182,7 @@ pub(crate) fn write_out(
         .iter()
         .flat_map(|it| it.points.first())
         .flat_map(|point| meant.iter().filter_map(|word| word.clash(point)));
-    let asked = asked.into_iter().chain(clashes).chain(inherited.notes).collect();
+    let (meanings, notes) = (notes, clashes.chain(inherited.notes).collect());
     let is_override = |word: &OsString| {
         ["--set", "--over", "--profile", "--resume"]
             .iter()
@@ -188,7 +191,7 @@ pub(crate) fn write_out(
     let plain: Vec<String> =
         places.iter().map(|at| crate::terminal::quoted(&words[*at].to_string_lossy())).collect();
     let plain = (!meant.is_empty() && !words.iter().any(is_override)).then(|| plain.join(" "));
-    Ok(Some(WrittenOut { words: long, notes, asked, plain }))
+    Ok(Some(WrittenOut { words: long, meanings, notes, asked, plain }))
 }
 
 /// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.

@@ -239,6 +239,7 @@ impl Terminal {
             match c {
                 c if is_quoted => fitted.push(c),
                 '✓' => fitted.push('+'),
+                '○' => fitted.push('o'),
                 '✗' | '×' => fitted.push('x'),
                 '≤' => fitted.push_str("<="),
                 '≥' => fitted.push_str(">="),

@@ -131,8 +131,11 @@ pub fn conclude(
     screen.show(&command, terminal)?;
     let dir = super::quoted(&folder.dir().to_string_lossy());
     let is_complete = result.made == plan.runs();
-    let next =
-        is_complete.then(|| screen::sweep::next(&findings, cause, &dir, &plan_file.overrides));
+    // A pass leaves nothing to do.
+    let has_next =
+        terminal.is_verbose() || cause.is_some() || summary.kind == "undecided" || code != 0;
+    let next = (is_complete && has_next)
+        .then(|| screen::sweep::next(&findings, cause, &dir, &plan_file.overrides));
     if terminal.is_verbose() {
         let lines = lines(finished, &findings, &kept, terminal.width());
         lines.iter().try_for_each(|line| terminal.line(line))?;

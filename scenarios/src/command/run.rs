@@ -76,19 +76,6 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
         terminal.document(&document)?;
         return Ok(code);
     }
-    if let Some((evaluation, found)) =
-        checks.iter().find(|(it, _)| code == 12 && it.answer == Answer::Broken(12))
-    {
-        let mut first = screen::Screen::default();
-        first.say(
-            "✗",
-            &format!(
-                "No: expected {}.",
-                check::sentence(&evaluation.expectation.claim, point, found)
-            ),
-        );
-        first.print(terminal)?;
-    }
     screen::run::screen((&findings, &summary, &extra), &outcome, decided.clone())
         .print(terminal)?;
     if terminal.is_verbose() {

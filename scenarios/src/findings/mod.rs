@@ -32,6 +32,10 @@ mod tail;
 #[cfg(feature = "command-line")]
 pub(crate) mod sweep;
 #[cfg(feature = "command-line")]
+mod vocabulary;
+#[cfg(feature = "command-line")]
+pub(crate) mod experience;
+#[cfg(feature = "command-line")]
 pub(crate) mod table;
 #[cfg(feature = "command-line")]
 pub(crate) mod panels;

@@ -70,3 +70,23 @@ pub(crate) fn broken(outcome: &Outcome, point: &Point) -> Vec<String> {
     });
     breaches.collect()
 }
+
+/// A witness with its times, which the kernel writes to the nanosecond, rounded to the millisecond.
+#[cfg(feature = "command-line")]
+pub(crate) fn with_short_times(witness: &str) -> String {
+    let words: Vec<&str> = witness.split(' ').collect();
+    let mut short = Vec::new();
+    for (at, word) in words.iter().enumerate() {
+        let is_time = words
+            .get(at + 1)
+            .is_some_and(|it| it.trim_end_matches([',', ';', ':', '.', ')']) == "s");
+        let is_long = word.split_once('.').is_some_and(|(_, digits)| digits.len() > 3);
+        match word.parse::<f64>() {
+            Ok(seconds) if is_time && is_long && seconds >= 0.001 => {
+                short.push(format!("{seconds:.3}"))
+            }
+            _ => short.push((*word).to_owned()),
+        }
+    }
+    short.join(" ")
+}

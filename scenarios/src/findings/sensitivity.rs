@@ -62,6 +62,8 @@ pub(crate) struct Sensitivity {
     pub(crate) confirmed: (u64, Vec<f64>),
     /// The settings that move the figure most, or reverse the ranking, with only the changes that do so.
     pub(crate) deciding: Vec<Varied>,
+    /// The figure of the sweep on all its seeds.
+    whole: Option<f64>,
 }
 
 /// A default and its changes.
@@ -113,7 +115,13 @@ impl Sensitivity {
         let (headline, plan) = (findings.headline?, findings.plan);
         let points = vec![&plan.points[headline.point]];
         let found = measure((points, &plan.seeds), (headline.metric, headline.is_mean), budget)?;
-        Some(Self { place: findings.labels.at(headline.point), ..found })
+        let whole = Some(headline.middle.value);
+        Some(Self { place: findings.labels.at(headline.point), whole, ..found })
+    }
+
+    /// Whether the seeds of `deciding` have the figure of the sweep, within 5 %.
+    pub(crate) fn is_typical(&self) -> bool {
+        self.whole.is_some_and(|whole| (self.confirmed.1[0] - whole).abs() <= 0.05 * whole)
     }
 
     /// That of the first win of a comparison, all of whose sides are the scenarios of `plan`.
@@ -227,6 +235,7 @@ fn measure(
         untried: trials.iter().step_by(2).map(|trial| trial.path.clone()).collect(),
         confirmed: (confirmed, experiment.figures(&experiment.reference, confirmed).ok()?),
         deciding,
+        whole: None,
     })
 }
 

@@ -24,8 +24,39 @@ const MOST_POINTS: usize = 500;
 /// The most options that a sentence names.
 const OPTIONS: usize = 4;
 
-/// The sentences. A vote among agents with opinions has one even if its scenario has none.
+/// All sentences.
 pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
+    let all = templates(findings)
+        .into_iter()
+        .flat_map(|template| said(findings, &template).into_iter().take(MOST));
+    all.map(|(sentence, _)| sentence).collect()
+}
+
+/// The sentences of a first screen, which has the table too: of each, only its two extremes. Also returns the
+/// metrics and properties that they tell.
+pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>) {
+    let (mut sentences, mut told) = (Vec::new(), Vec::new());
+    for template in templates(findings) {
+        let mut all = said(findings, &template);
+        let by_size = |one: &usize, other: &usize| all[*one].1.total_cmp(&all[*other].1);
+        let Some(lowest) = (0..all.len()).min_by(by_size) else { continue };
+        let highest = (0..all.len()).max_by(by_size).unwrap_or(lowest);
+        let mut extremes = vec![lowest.min(highest), lowest.max(highest)];
+        extremes.dedup();
+        sentences.extend(extremes.into_iter().map(|at| std::mem::take(&mut all[at].0)));
+        for part in &template.0 {
+            match part {
+                Part::Metric(name) | Part::Property(name) => told.push(*name),
+                Part::Outcome => told.extend([AGREEMENT, UNDECIDED, "wrong_ratio"]),
+                _ => {}
+            }
+        }
+    }
+    (sentences, told)
+}
+
+/// A vote among agents with opinions has a sentence even if its scenario has none.
+fn templates(findings: &Findings<'_>) -> Vec<Template> {
     let points = &findings.plan.points;
     if findings.plan.scenarios.len() > 1 || points.len() > MOST_POINTS {
         return Vec::new();
@@ -47,12 +78,12 @@ pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
         }
         _ => Vec::new(),
     };
-    let templates = first.sentences.iter().chain(&usual).chain(&of_protocol);
-    templates.flat_map(|template| said(findings, template)).collect()
+    first.sentences.iter().cloned().chain(usual).chain(of_protocol).collect()
 }
 
-/// A sentence for each combination of the settings that it names, over the points that have all its values.
-fn said(findings: &Findings<'_>, template: &Template) -> Vec<String> {
+/// A sentence for each combination of the settings that it names, over the points that have all its values. Each
+/// has the size of its first figure.
+fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
     let mut groups: Vec<(Vec<Option<String>>, Vec<usize>)> = Vec::new();
     for (at, point) in findings.plan.points.iter().enumerate() {
         if template.metrics().any(|metric| matches!(measured(findings, at, metric), Cell::Absent(why) if Cell::Absent(why) != NO_OUTAGE)) {
@@ -76,9 +107,19 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<String> {
             Part::Outcome => outcome(findings, &points),
             Part::Agents | Part::Byzantine | Part::Setting(_) => setting,
         });
-        words.collect::<Option<String>>()
+        let size = template.0.iter().find_map(|part| match part {
+            Part::Metric(metric) => {
+                let values = points.iter().filter_map(|at| measured(findings, *at, metric).value());
+                // A time that did not end has no value.
+                Some(values.reduce(f64::max).unwrap_or(f64::INFINITY))
+            }
+            Part::Property(name) => violations(findings, &points, name).map(|it| it.0 as f64),
+            Part::Outcome => violations(findings, &points, AGREEMENT).map(|it| it.0 as f64),
+            _ => None,
+        });
+        Some((words.collect::<Option<String>>()?, size.unwrap_or_default()))
     };
-    groups.into_iter().filter_map(sentence).take(MOST).collect()
+    groups.into_iter().filter_map(sentence).collect()
 }
 
 fn setting(point: &Point, part: &Part) -> Option<String> {

@@ -16,9 +16,8 @@ use crate::expect::Claim;
 use crate::load::template::{self, Template};
 use crate::point::Point;
 
-/// The fewest seeds of the row without faults, and those from which it tells small factors.
+/// The fewest seeds of the row without faults.
 const FEW_SEEDS: u64 = 5;
-const ENOUGH_SEEDS: u64 = 10;
 
 const FIRST_FAILOVER: &str = "failover_ms";
 pub(super) const LONGEST_WAIT: &str = "decide_max_ms";
@@ -62,7 +61,7 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
     let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote);
-    all.chain(of_load).chain(super::tail::needed(point))
+    all.chain(of_load).chain(super::tail::needed(point)).chain(super::experience::needed(point))
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
@@ -109,6 +108,26 @@ pub(super) fn cell(
         (Some(sample), _) => Cell::of(column, sample, (Some(point), aggregate.runs)),
         (None, Some(middle)) => Cell::Value { middle, worst: None },
         (None, None) => Cell::Absent("in points.csv"),
+    }
+}
+
+/// The metric of the question: the first that the scenario's own answer names, or else that of the headline.
+fn question(findings: &Findings<'_>) -> Option<&'static str> {
+    let named = findings.plan.points[0].sentences.iter().flat_map(Template::metrics).next();
+    let leading = findings.headline.map(|estimate| estimate.metric);
+    let metric = named.or(leading).or(findings.metrics.first().copied())?;
+    Some(if metric == OUTAGE { UNAVAILABLE } else { metric })
+}
+
+/// A key by which columns are ordered, since a terminal leaves out the last ones that do not fit: first those that
+/// appear only when something happened, and last what the protocol sends.
+fn importance(column: &Column) -> u8 {
+    let is_traffic = ["msgs", "bytes"].iter().any(|word| column.metric.contains(word));
+    match column.absent {
+        _ if is_traffic => 3,
+        _ if column.metric == Described::LEADER_CHANGES.metric.name => 2,
+        None => 0,
+        Some(_) => 1,
     }
 }
 
@@ -217,6 +236,11 @@ impl Table {
             columns::is_shown(column, all.iter())
                 && !(is_said && findings.plan.points[0].answers.is_none())
         });
+        let asked = question(findings);
+        columns.sort_by_key(|column| {
+            let is_limited = limited.contains(&column.metric);
+            (Some(column.metric) != asked, !is_limited, importance(column))
+        });
         let baseline = budget
             .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));
         Self {
@@ -224,16 +248,5 @@ impl Table {
             baseline,
             columns,
         }
-    }
-
-    /// The first column that the faults made worse by more than so few seeds explain, with the factor.
-    pub(crate) fn slowdown(&self) -> Option<(&Column, f64)> {
-        let Baseline { seeds, cells: plain, paired } = self.baseline.as_ref()?;
-        let faulty = paired.as_ref().unwrap_or(&self.rows.first()?.1);
-        let least = if *seeds < ENOUGH_SEEDS { 4.0 } else { 2.0 };
-        self.columns.iter().zip(plain.iter().zip(faulty)).find_map(|(column, (plain, faulty))| {
-            let factor = faulty.value()? / plain.value().filter(|value| *value > 0.0)?;
-            (factor >= least && !columns::is_mean(column)).then_some((column, factor))
-        })
     }
 }

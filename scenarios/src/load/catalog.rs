@@ -162,6 +162,11 @@ pub const PROTOCOL: &str = "protocol:";
 #[cfg(feature = "command-line")]
 const ROLE: &str = "consensus-builder";
 
+/// Whether a source with this name comes with Synod.
+pub(crate) fn is_built_in(name: &str) -> bool {
+    ["catalog:", PROTOCOL, DATA].iter().any(|start| name.starts_with(start))
+}
+
 /// What a command takes a name for that is both a protocol and a built-in scenario.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[cfg(feature = "command-line")]

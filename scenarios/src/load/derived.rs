@@ -45,6 +45,8 @@ pub(crate) struct Derived {
     pub(crate) timing: Option<Timing>,
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
+    /// What the user gave instead. All points of a scenario share it.
+    pub(crate) given: std::sync::Arc<Vec<crate::load::given::Given>>,
 }
 
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
@@ -102,7 +104,7 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
-    Derived { assumed: derivation.assumed, timing, system: None }
+    Derived { assumed: derivation.assumed, timing, ..Derived::default() }
 }
 
 /// Fills in nothing but the moments of faults, which have no earlier default.

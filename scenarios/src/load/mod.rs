@@ -21,6 +21,7 @@ pub(crate) mod draft;
 pub mod layers;
 pub(crate) mod template;
 pub(crate) mod need;
+pub(crate) mod given;
 pub mod point;
 #[cfg(feature = "command-line")]
 pub(crate) mod label;

@@ -411,7 +411,11 @@ fn read(
     }
     let grid = Grid { name: &name, root: &root, axes: &axes, exclusions: &exclusions, draws };
     let known = errors.len();
-    let Points { points, excluded, counts } = grid.points(sources, &mut errors);
+    let Points { mut points, excluded, counts } = grid.points(sources, &mut errors);
+    let given = std::sync::Arc::new(crate::load::given::settings(&root, &axes, sources));
+    for point in &mut points {
+        point.derived.given = given.clone();
+    }
     // What speaks of points that could not be built is not wrong for that.
     let lacks_points = errors.len() > known;
     // The command line may choose among the values that are spoken of.

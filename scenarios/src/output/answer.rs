@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use sim_core::meaning::Better;
 use sim_core::outcome::Verdict;
 
-use super::verdict::{bound, boundary, with_model};
+use super::verdict::{bound, boundary, guarantees};
 use super::{caveat, check};
 use crate::aggregate::{Aggregate, Capacity};
 use crate::document::text_of;
@@ -13,6 +13,7 @@ use crate::evaluate::Evaluation;
 use crate::expect::Stat;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
+use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::{sentences, yearly};
 use crate::label::with_protocol;
@@ -28,6 +29,9 @@ use crate::terminal::plural;
 /// The most items that a sentence names.
 const NAMED: usize = 4;
 
+/// The mark of harm that the guarantees permit, or that the scenario expects.
+pub(crate) const PERMITTED: &str = "○";
+
 /// Findings in words.
 #[derive(Clone, Debug)]
 pub(crate) struct Summary {
@@ -37,7 +41,11 @@ pub(crate) struct Summary {
     pub(crate) mark: &'static str,
     /// The conclusion as a sentence.
     pub(crate) text: String,
-    /// How the runs ended, if `text` does not say it.
+    /// Whether the guarantees held, if `text` does not say it.
+    pub(crate) guarantees: Option<String>,
+    /// What clients or agents experienced.
+    pub(crate) experience: Experience,
+    /// What the runs checked, and what they say of other seeds.
     pub(crate) runs: Option<String>,
     /// The outcome in the words of the scenario, or what its agents decided.
     pub(crate) outcome: Vec<String>,
@@ -51,10 +59,13 @@ pub(crate) struct Summary {
 impl Summary {
     pub(crate) fn of(findings: &Findings<'_>) -> Self {
         let (kind, mark, text) = conclusion(findings);
+        let experience = Experience::of(findings);
         Self {
             kind,
-            mark,
-            runs: runs(findings, &text),
+            mark: if mark == "✓" && !experience.harms.is_empty() { PERMITTED } else { mark },
+            guarantees: unsaid_guarantees(findings),
+            experience,
+            runs: runs(findings),
             text: text + ".",
             outcome: [sentences::of(findings), super::panels::sentences(findings)].concat(),
             headline: headline(findings),
@@ -66,8 +77,12 @@ impl Summary {
     /// The sentences together.
     pub(crate) fn answer(&self) -> String {
         let headline = self.headline.iter().filter(|_| self.outcome.is_empty());
-        let sentences =
-            [&self.text].into_iter().chain(&self.runs).chain(&self.outcome).chain(headline);
+        let sentences = [&self.text]
+            .into_iter()
+            .chain(&self.guarantees)
+            .chain(&self.runs)
+            .chain(&self.outcome)
+            .chain(headline);
         sentences.cloned().collect::<Vec<_>>().join(" ")
     }
 
@@ -86,21 +101,25 @@ pub fn of_sweep(plan: &Plan, aggregates: &[Aggregate], _: &[Vec<Evaluation>]) ->
 /// The name, the mark and the sentence of a conclusion.
 fn conclusion(findings: &Findings<'_>) -> (&'static str, &'static str, String) {
     let unmet = || findings.unmet().map(|it| checked(findings, it)).unwrap_or_default();
-    let place = || boundary(findings).map(|place| format!(" {place}"));
+    // The table counts the runs of each configuration.
+    let violation = |word: &str| match boundary(findings) {
+        Some(place) => format!("{word} {place}: {}", guarantees(findings, false)),
+        None => format!("{word}: {}", guarantees(findings, true)),
+    };
     match &findings.conclusion {
-        Conclusion::Pass => ("pass", "✓", with_model(findings)),
+        Conclusion::Pass => ("pass", "✓", format!("PASS: {}", guarantees(findings, true))),
         Conclusion::Partial(who) => {
-            ("partial", "!", format!("PASS, but partial: {}", unserved(findings, *who)))
+            ("partial", PERMITTED, format!("PASS, but partial: {}", unserved(findings, *who)))
         }
         Conclusion::ExpectedFailure if findings.failed.is_empty() => {
-            ("expected_failure", "✓", "UNDECIDED (expected): no run could be checked".to_owned())
+            ("expected_failure", PERMITTED, "As expected, no run could be checked".to_owned())
         }
-        Conclusion::ExpectedFailure => ("expected_failure", "✓", {
+        Conclusion::ExpectedFailure => {
             let mut all =
                 findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
-            let why = if all.any(|it| it.claim.is_failure()) { "expected" } else { "allowed" };
-            format!("FAIL ({why}){}", place().unwrap_or_default())
-        }),
+            let word = if all.any(|it| it.claim.is_failure()) { "Expected" } else { "Allowed" };
+            ("expected_failure", PERMITTED, violation(word))
+        }
         Conclusion::KnownFailure(known) => ("known_failure", "!", format!("FAIL (known): {known}")),
         Conclusion::KnownFailureGone(known) => {
             let text =
@@ -110,11 +129,7 @@ fn conclusion(findings: &Findings<'_>) -> (&'static str, &'static str, String) {
         Conclusion::Fail if has_broken_down(findings) => {
             ("fail", "✗", format!("FAIL: {}", failed(findings)))
         }
-        Conclusion::Fail => (
-            "fail",
-            "✗",
-            place().map_or_else(|| with_model(findings), |place| format!("FAIL{place}")),
-        ),
+        Conclusion::Fail => ("fail", "✗", violation("FAIL")),
         Conclusion::Unmet => ("fail", "✗", format!("FAIL: expected {}", unmet())),
         Conclusion::Undecided
             if findings.unmet().is_some_and(Check::is_usual)
@@ -135,7 +150,9 @@ fn conclusion(findings: &Findings<'_>) -> (&'static str, &'static str, String) {
             let (made, planned) = (findings.runs(), findings.plan.runs());
             ("undecided", "?", format!("UNDECIDED: {made} of {planned} runs were made"))
         }
-        Conclusion::LivenessUndecided { .. } => ("undecided", "?", with_model(findings)),
+        Conclusion::LivenessUndecided { .. } => {
+            ("undecided", "?", format!("UNDECIDED: {}", guarantees(findings, true)))
+        }
     }
 }
 
@@ -149,16 +166,23 @@ fn has_broken_down(findings: &Findings<'_>) -> bool {
     findings.count(Verdict::Panicked) + findings.count(Verdict::Nondeterministic) > 0
 }
 
-/// How the runs ended and what they checked, as far as the conclusion `text` leaves that open.
-fn runs(findings: &Findings<'_>, text: &str) -> Option<String> {
-    let (classes, mut sentences) = (with_model(findings), Vec::new());
-    if has_broken_down(findings) {
-        sentences.extend(
-            (findings.conclusion != Conclusion::Fail).then(|| capitalised(&failed(findings))),
-        );
-    } else if text != classes && findings.runs() > findings.count(Verdict::Inconclusive) {
-        sentences.push(classes);
-    }
+/// Whether the guarantees held, if the conclusion is about something else.
+fn unsaid_guarantees(findings: &Findings<'_>) -> Option<String> {
+    let words = match findings.conclusion {
+        Conclusion::Pass
+        | Conclusion::Fail
+        | Conclusion::ExpectedFailure
+        | Conclusion::LivenessUndecided { .. } => return None,
+        _ if has_broken_down(findings) => failed(findings),
+        _ if findings.runs() == findings.count(Verdict::Inconclusive) => return None,
+        _ => guarantees(findings, true),
+    };
+    Some(capitalised(&words) + ".")
+}
+
+/// What runs without a failure checked, and what they say of other seeds.
+fn runs(findings: &Findings<'_>) -> Option<String> {
+    let mut sentences = Vec::new();
     if findings.failed.is_empty() && findings.least_passed() > 0 {
         sentences.push(passed(findings));
         let checked = &findings.classes.checked;

@@ -95,17 +95,22 @@ impl Brief {
 
     /// Begins a page: question, verdict, table, chart, set-up, assumptions, failure and command.
     pub(crate) fn page(&self, story: &Story<'_>) -> Result<Writer, Error> {
-        let blocks = self.screen.blocks();
+        let blocks = &self.screen.blocks(true);
         let title = blocks
             .iter()
             .find_map(|block| if let Block::Title(title) = block { Some(title) } else { None });
         let mut page = Writer::new(title.map_or(story.question, String::as_str));
         let (mut assumed, mut causes, mut has_verdict) = (Vec::new(), Vec::new(), false);
+        // Folders of earlier releases have an answer without a mark.
+        let has_mark =
+            blocks.iter().any(|it| matches!(it, Block::Sentence(mark, _) if mark != " "));
         let mut caveats: Vec<&String> = story.caveats.iter().collect();
         for block in blocks {
             match block {
                 Block::Setup(text) | Block::Note(text) => page.note(&spelled(text)),
-                Block::Sentence(mark, text) if !std::mem::replace(&mut has_verdict, true) => {
+                Block::Sentence(mark, text)
+                    if (mark != " " || !has_mark) && !std::mem::replace(&mut has_verdict, true) =>
+                {
                     page.verdict(mark, &spelled(text));
                 }
                 Block::Sentence(mark, text) => {
@@ -132,7 +137,7 @@ impl Brief {
                 }
                 Block::Assumed(all) => assumed.extend_from_slice(all),
                 Block::Cause(mark, text) => causes.push((mark, text)),
-                Block::Title(_) | Block::Lines(_) | Block::Gap => {}
+                Block::Title(_) | Block::Lines(_) | Block::Gap | Block::Detail(_) => {}
             }
         }
         caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));

@@ -52,10 +52,12 @@ impl Checked {
             let changes = changes.iter().filter_map(change).collect::<Vec<_>>().join(", ");
             if found.sides.is_empty() {
                 let (what, unchanged) = (capitalised(&figure(found)), figures(reference));
-                format!(
-                    "{what} follows {name} ({default}): {changes}, against {unchanged} on the same \
-                     {seeds} seeds."
-                )
+                // The first seeds may have another figure than the table.
+                let paired = match found.is_typical() {
+                    true => String::new(),
+                    false => format!(", against {unchanged} on the same {seeds} seeds"),
+                };
+                format!("{what} follows {name} ({default}): {changes}{paired}.")
             } else {
                 let what = figure(found);
                 format!(

@@ -1,6 +1,8 @@
 //! The first screen of a command: its answer, a few facts, what was assumed, and the next command.
 
 mod assumed;
+mod grid;
+mod lead;
 mod setup;
 pub(crate) mod run;
 mod stall;
@@ -37,7 +39,7 @@ pub(crate) enum Block {
     Title(String),
     /// What ran.
     Setup(String),
-    /// A mark or a blank, and a sentence. The first is the verdict.
+    /// A mark or a blank, and a sentence. The first with a mark is the answer.
     Sentence(String, String),
     /// The same about a failed run.
     Cause(String, String),
@@ -53,6 +55,8 @@ pub(crate) enum Block {
     Lines(Vec<String>),
     /// An empty line.
     Gap,
+    /// A block that the terminal shows only with `-v`.
+    Detail(Box<Block>),
 }
 
 /// What is shown, from the top.
@@ -70,9 +74,26 @@ fn with_painted_marks(rows: &[Vec<String>]) -> Vec<Vec<String>> {
 }
 
 impl Screen {
-    #[cfg(feature = "charts")]
-    pub(crate) fn blocks(&self) -> &[Block] {
-        &self.0
+    /// The blocks, with the details in their places or without them.
+    pub(crate) fn blocks(&self, with_details: bool) -> Vec<Block> {
+        let mut blocks: Vec<Block> = Vec::new();
+        for block in &self.0 {
+            let block = match block {
+                Block::Detail(detail) if with_details => detail,
+                Block::Detail(_) => continue,
+                block => block,
+            };
+            match (blocks.last_mut(), block) {
+                (Some(Block::Assumed(all)), Block::Assumed(more)) => all.extend_from_slice(more),
+                _ => blocks.push(block.clone()),
+            }
+        }
+        blocks
+    }
+
+    /// Adds a block that the terminal shows only with `-v`.
+    pub(crate) fn detail(&mut self, block: Block) {
+        self.0.push(Block::Detail(Box::new(block)));
     }
 
     pub(crate) fn add(&mut self, block: Block) {
@@ -116,21 +137,26 @@ impl Screen {
 
     /// Adds what these points assume, after an empty line.
     pub(crate) fn assume<'a>(&mut self, points: impl Iterator<Item = &'a Point>) {
-        let words = assumed::words(points);
-        if !words.is_empty() {
-            self.0.extend([Block::Gap, Block::Assumed(words)]);
+        let [main, minor] = assumed::words(points);
+        self.gap();
+        self.0.extend((!main.is_empty()).then_some(Block::Assumed(main)));
+        if !minor.is_empty() {
+            self.detail(Block::Assumed(minor));
         }
     }
 
-    fn lines(&self) -> Vec<String> {
+    fn lines(&self, is_verbose: bool) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
-        for block in &self.0 {
+        for block in &self.blocks(is_verbose) {
             let more = match block {
                 Block::Title(text) | Block::Setup(text) => wrapped(text, "  ", WIDTH),
                 Block::Sentence(mark, text) | Block::Cause(mark, text) => {
                     wrapped(&format!("{} {text}", painted(mark)), "  ", WIDTH)
                 }
-                Block::Table { rows, kept } => table::laid_out(&with_painted_marks(rows), *kept),
+                Block::Table { rows, kept } => {
+                    let kept = if is_verbose { usize::MAX } else { *kept };
+                    table::laid_out(&with_painted_marks(rows), kept)
+                }
                 Block::List(rows) => aligned(&with_painted_marks(&rows[1..]))
                     .iter()
                     .map(|line| format!("  {line}"))
@@ -143,7 +169,7 @@ impl Screen {
                 Block::Gap if lines.last().is_some_and(|line| !line.is_empty()) => {
                     vec![String::new()]
                 }
-                Block::Gap => Vec::new(),
+                Block::Gap | Block::Detail(_) => Vec::new(),
             };
             lines.extend(more);
         }
@@ -153,10 +179,12 @@ impl Screen {
     /// The screen for a design document or a pull request.
     fn markdown(&self, command: &str) -> String {
         let (mut parts, mut has_verdict) = (Vec::new(), false);
-        for block in &self.0 {
+        for block in &self.blocks(true) {
             parts.push(match block {
                 Block::Title(title) => format!("### {}", markdown::escaped(title)),
-                Block::Sentence(mark, text) if !std::mem::replace(&mut has_verdict, true) => {
+                Block::Sentence(mark, text)
+                    if mark != " " && !std::mem::replace(&mut has_verdict, true) =>
+                {
                     format!("{mark} **{}**", markdown::escaped(text.trim()))
                 }
                 Block::Sentence(mark, text) | Block::Cause(mark, text) => {
@@ -168,7 +196,7 @@ impl Screen {
                     let items = all.iter().map(|words| format!("\n- {}", markdown::line(words)));
                     format!("Assumed:\n{}", items.collect::<String>())
                 }
-                Block::Lines(_) | Block::Gap => continue,
+                Block::Lines(_) | Block::Gap | Block::Detail(_) => continue,
             });
         }
         parts.push(markdown::command(command));
@@ -176,7 +204,7 @@ impl Screen {
     }
 
     pub(crate) fn print(&self, terminal: &mut Terminal) -> Result<(), Error> {
-        self.lines().iter().try_for_each(|line| terminal.line(line))
+        self.lines(terminal.is_verbose()).iter().try_for_each(|line| terminal.line(line))
     }
 
     /// Prints the result of `command` in the form that is wanted.

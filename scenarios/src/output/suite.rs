@@ -159,7 +159,11 @@ pub(crate) fn answer(suites: &[Suite], wordings: &[Wording], planned: usize) -> 
     };
     let failed = named(&|it| matches!(it.suite.answer(), Answer::Broken(_)));
     let open = named(&|it| it.suite.answer() == Answer::Open);
-    let qualified = named(&|it| it.suite.answer() == Answer::Holds && it.mark() != "✓");
+    let is_plain = |it: &Worded<'_>| {
+        it.suite.answer() == Answer::Holds
+            && it.summary().is_none_or(|it| ["pass", "expected_failure"].contains(&it.kind))
+    };
+    let qualified = named(&|it| it.suite.answer() == Answer::Holds && !is_plain(it));
     let count = match suites.len() {
         ran if ran == planned => ran.to_string(),
         ran => format!("{ran} (of {planned}; the others were not run)"),
@@ -193,7 +197,7 @@ pub(crate) fn answer(suites: &[Suite], wordings: &[Wording], planned: usize) -> 
     if !qualified.is_empty() {
         sentences.push(format!("Passed with a reservation: {}.", listed(&qualified)));
     }
-    let expected = all.iter().filter(|it| it.mark() == "✓" && it.suite.failures > 0).map(|it| {
+    let expected = all.iter().filter(|it| is_plain(it) && it.suite.failures > 0).map(|it| {
         format!("{} ({} of {} runs)", clean(&it.suite.name), it.suite.failures, it.suite.runs)
     });
     let expected: Vec<String> = expected.collect();

@@ -3,37 +3,51 @@
 use sim_core::outcome::Verdict;
 
 use crate::findings::classes::{Classes, Standing};
+use crate::findings::experience::in_runs;
 use crate::findings::sweep::{Findings, least_pass_rate};
 use crate::terminal::plural;
 
 /// The most configurations that are named on each side of a boundary, if several settings differ.
 const NAMED: usize = 2;
 
-/// `PASS safety · FAIL liveness, violated in 3 of 10 runs`, a failure first.
-pub(super) fn classes(Classes { safety, liveness, runs, .. }: &Classes) -> String {
-    let of = format!("of {runs} run{}", plural(*runs));
-    let mut both = [("safety", *safety), ("liveness", *liveness)];
-    both.sort_by_key(|(_, standing)| !matches!(standing, Standing::Fail(_)));
-    let words = both.into_iter().filter_map(|(class, standing)| match standing {
-        Standing::NotGuaranteed => None,
-        Standing::Pass => Some(format!("PASS {class}")),
-        Standing::Fail(count) => Some(format!("FAIL {class}, violated in {count} {of}")),
-        Standing::Undecided(property, checked) => {
-            Some(format!("UNDECIDED {class}, {property} checked in {checked} {of}"))
+/// `safety and liveness held`, or `liveness violated in 3 of 10 runs, outside the fault model`. The runs are counted
+/// only `with_counts`.
+pub(super) fn guarantees(findings: &Findings<'_>, with_counts: bool) -> String {
+    let Classes { safety, liveness, runs, outside, .. } = findings.classes;
+    let (mut violated, mut held, mut open) = (Vec::new(), Vec::new(), Vec::new());
+    for (class, standing) in [("safety", safety), ("liveness", liveness)] {
+        match standing {
+            Standing::NotGuaranteed => {}
+            Standing::Pass => held.push(class),
+            Standing::Fail(count) => {
+                let runs = if with_counts { in_runs(count, runs) } else { String::new() };
+                violated.push(format!("{class} violated{runs}"));
+            }
+            Standing::Undecided(property, checked) => open.push(format!(
+                "{class} undecided ({property} was checked in {checked} of {runs} run{})",
+                plural(runs)
+            )),
         }
-    });
-    words.reduce(|one, next| format!("{one} · {next}")).unwrap_or_else(|| "PASS".to_owned())
-}
-
-/// The classes, and whether the runs stayed within the fault model.
-pub(super) fn with_model(findings: &Findings<'_>) -> String {
-    let model = match findings.classes.outside {
-        (0, _) if findings.stalled_by_overload().is_some() => "overloaded".to_owned(),
-        (0, _) => "within the fault model".to_owned(),
-        (outside, all) if outside == all => "outside the fault model".to_owned(),
-        (outside, all) => format!("{outside} of {all} outside the fault model"),
+    }
+    let model = match outside {
+        (0, _) if findings.stalled_by_overload().is_some() => ", under overload".to_owned(),
+        (0, _) if violated.is_empty() => String::new(),
+        (0, _) => ", within the fault model".to_owned(),
+        (outside, all) if outside == all => ", outside the fault model".to_owned(),
+        (outside, _) => format!(", {outside} of them outside the fault model"),
     };
-    format!("{} · {model}", classes(&findings.classes))
+    if !violated.is_empty() {
+        // That the other class held matters only if it is safety.
+        let safe = if safety == Standing::Pass { "; safety held" } else { "" };
+        return format!("{}{model}{safe}", violated.join(", "));
+    }
+    let mut clauses = match &held[..] {
+        [] if open.is_empty() => vec!["nothing is guaranteed".to_owned()],
+        [] => Vec::new(),
+        held => vec![format!("{} held{}{model}", held.join(" and "), in_runs(runs, runs))],
+    };
+    clauses.append(&mut open);
+    clauses.join("; ")
 }
 
 /// What so many runs without a failure say of other seeds.
@@ -49,7 +63,7 @@ pub(super) fn bound(runs: u64, each: &str) -> String {
     )
 }
 
-/// `at 4 to 6 nodes, PASS at 7`, if some configurations have failed runs and all runs of others pass.
+/// `at 4 to 6 nodes, not at 7`, if some configurations have failed runs and all runs of others pass.
 pub(super) fn boundary(findings: &Findings<'_>) -> Option<String> {
     let points = || 0..findings.aggregates.len();
     let count = |at: usize, verdict| findings.aggregates[at].count(verdict);
@@ -61,14 +75,7 @@ pub(super) fn boundary(findings: &Findings<'_>) -> Option<String> {
     if failed.is_empty() || passed.is_empty() {
         return None;
     }
-    let counted = || {
-        format!(
-            "in {} of {} configurations, PASS in {}",
-            failed.len(),
-            points().len(),
-            passed.len()
-        )
-    };
+    let counted = || format!("in {} of {} configurations", failed.len(), points().len());
     if points().len() > super::screen::table::ROWS {
         return Some(counted());
     }
@@ -88,15 +95,15 @@ pub(super) fn boundary(findings: &Findings<'_>) -> Option<String> {
             all.chunk_by(|one, next| one + 1 == *next).map(span).collect::<Vec<_>>().join(", ")
         });
         return Some(match key {
-            "nodes" => format!("at {failed} nodes, PASS at {passed}"),
-            key => format!("at {key}={failed}, PASS at {passed}"),
+            "nodes" => format!("at {failed} nodes, not at {passed}"),
+            key => format!("at {key}={failed}, not at {passed}"),
         });
     }
     let named =
         |all: &[usize]| all.iter().map(|at| labels[*at].as_str()).collect::<Vec<_>>().join(" and ");
     let are_few = failed.len().max(passed.len()) <= NAMED;
     Some(if are_few {
-        format!("for {}, PASS for {}", named(&failed), named(&passed))
+        format!("for {}, not for {}", named(&failed), named(&passed))
     } else {
         counted()
     })

@@ -14,8 +14,11 @@ const INDENT: &str = "         ";
 /// The most values that are named of a setting that differs between points.
 const VALUES: usize = 2;
 
-/// What these points assume, with their load.
-pub(super) fn words<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> {
+/// Assumptions that seldom decide an answer. If one does, a sentence names it.
+const MINOR: [&str; 3] = ["protocol.nodes", "network.fifo", "cost.receive"];
+
+/// What these points assume: the main things with their load, and the minor ones.
+pub(super) fn words<'a>(points: impl Iterator<Item = &'a Point>) -> [Vec<String>; 2] {
     let mut named: Vec<(String, String)> = Vec::new();
     let mut add = |path: &str, words: String| {
         if !words.is_empty()
@@ -45,7 +48,12 @@ pub(super) fn words<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> 
     if loads.len() > VALUES {
         loads = vec![format!("{}, and other loads", loads[0])];
     }
-    named.into_iter().map(|(_, words)| words).chain(loads).collect()
+    let (mut main, mut minor) = (Vec::new(), Vec::new());
+    for (path, words) in named {
+        if MINOR.contains(&path.as_str()) { minor.push(words) } else { main.push(words) }
+    }
+    main.extend(loads);
+    [main, minor]
 }
 
 /// The load of a point, unless it is one request of each client or is named already.

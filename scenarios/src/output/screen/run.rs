@@ -4,11 +4,12 @@ use sim_core::fault::Fault;
 use sim_core::meaning::Described;
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
-use super::Screen;
+use super::setup::of_run;
+use super::{Block, Screen, lead};
 use crate::diagnostic::{clean, clipped};
 use crate::findings::caveat::Caveat;
 use crate::findings::judged::{blame, unjudged};
-use crate::findings::outcome::{verdict_mark, with_options};
+use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
 use crate::findings::sweep::{Conclusion, Findings};
 use crate::label::protocol_name;
 use crate::numbers::{amount, spoken};
@@ -44,7 +45,7 @@ fn add_verdict(point: &Point, outcome: &Outcome, screen: &mut Screen) {
             "FAIL: {} is violated after {} ({verdict}): {}.",
             breach.property,
             spoken(breach.at.as_millis_f64()),
-            clipped(&clean(&with_options(&breach.witness, point)), WITNESS)
+            clipped(&clean(&with_short_times(&with_options(&breach.witness, point))), WITNESS)
         ),
         (Verdict::Pass, _) => {
             format!("PASS: {name} kept its guarantees with seed {}.", outcome.seed)
@@ -123,18 +124,21 @@ pub(crate) fn screen(
     decided: Option<(&str, String)>,
 ) -> Screen {
     let (mut screen, point) = (Screen::default(), &findings.plan.points[0]);
+    screen.add(Block::Setup(of_run(point, outcome.seed)));
     let has_passed = outcome.verdict == Verdict::Pass;
     // The verdict of the run stands for the conclusion only where it says the same.
     let is_implied = match findings.conclusion {
-        Conclusion::Pass | Conclusion::Fail => true,
+        Conclusion::Fail => true,
         Conclusion::Unmet => findings.code == 12,
         Conclusion::Undecided => outcome.verdict == Verdict::Inconclusive,
         _ => false,
     };
-    if !is_implied {
-        screen.say(summary.mark, &summary.text);
+    if is_implied && !has_passed {
+        lead::outcome(findings, summary).iter().for_each(|sentence| screen.say(" ", sentence));
+    } else {
+        lead::add(findings, summary, &mut screen);
     }
-    if is_implied || !has_passed {
+    if !has_passed {
         add_verdict(point, outcome, &mut screen);
     }
     for caveat in &summary.caveats {
@@ -143,7 +147,7 @@ pub(crate) fn screen(
             caveat,
             Caveat::RarelyChecked { .. } | Caveat::Unanswered { .. } | Caveat::IdleFault { .. }
         );
-        if !is_below {
+        if !is_below && !lead::tells(summary, caveat) {
             screen.say("!", &caveat.to_string());
         }
     }

@@ -4,13 +4,15 @@ use sim_core::fault::{Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
 use crate::diagnostic::{clean, clipped};
-use crate::label::protocol_name;
+use crate::label::{key, protocol_name};
 use crate::numbers::spoken_range;
 use crate::point::Point;
 use crate::terminal::plural;
 
 /// The most items of one kind that are named.
 const NAMED: usize = 3;
+
+const NO_FAULTS: &str = "no faults";
 
 /// The different values of something, in their order.
 fn distinct(points: &[Point], of: impl Fn(&Point) -> String) -> Vec<String> {
@@ -55,7 +57,7 @@ fn faults(point: &Point) -> String {
         count => vec![format!("{count} faults")],
     };
     if words.is_empty() && setup.network.loss.is_never() {
-        "no faults".to_owned()
+        NO_FAULTS.to_owned()
     } else {
         words.join(" · ")
     }
@@ -66,8 +68,56 @@ fn loss(point: &Point) -> String {
     if loss.is_never() { String::new() } else { format!("{loss} loss") }
 }
 
+/// What some schedules have in common, with `…` for the words that the table has.
+fn common(mut schedules: Vec<String>) -> Option<String> {
+    if schedules.len() > 1 {
+        schedules.retain(|it| !it.is_empty() && it != NO_FAULTS);
+    }
+    let words: Vec<Vec<&str>> = schedules.iter().map(|it| it.split(' ').collect()).collect();
+    let (first, shortest) = (words.first()?, words.iter().map(Vec::len).min()?);
+    let same_start =
+        (0..shortest).take_while(|at| words.iter().all(|it| it[*at] == first[*at])).count();
+    let is_same_end =
+        |back: &usize| words.iter().all(|it| it[it.len() - back] == first[first.len() - back]);
+    let same_end = (1..=shortest - same_start).take_while(is_same_end).count();
+    if words.len() == 1 {
+        return schedules.pop().filter(|it| !it.is_empty());
+    }
+    let (start, end) = (&first[..same_start], &first[first.len() - same_end..]);
+    (same_start > 0).then(|| [start, &["…"], end].concat().join(" "))
+}
+
+/// The settings that the user gave to all points: all of the command line, and the first of a file.
+fn given(points: &[Point]) -> Option<String> {
+    const OF_FILE: usize = 4;
+    let first = points.first()?;
+    let mut words = Vec::new();
+    for setting in first.derived.given.iter() {
+        if !points.iter().all(|point| point.derived.given.contains(setting)) {
+            continue;
+        }
+        if !setting.is_typed && words.len() >= OF_FILE {
+            words.push("…".to_owned());
+            break;
+        }
+        words.push(format!("{}={}", key(first, &setting.path), setting.value));
+    }
+    (!words.is_empty()).then(|| words.join(" "))
+}
+
 /// The protocols, joined by `link`, and what all points have in common.
 pub(crate) fn setup(points: &[Point], link: &str, seeds: u64) -> String {
+    let is_recorded = points.first().is_some_and(|point| point.answers.is_some());
+    let noun = if is_recorded { "question" } else { "seed" };
+    format!("{} · {seeds} {noun}{}", system(points, link), plural(seeds))
+}
+
+/// The same for one run.
+pub(super) fn of_run(point: &Point, seed: u64) -> String {
+    format!("{} · seed {seed}", system(std::slice::from_ref(point), ""))
+}
+
+fn system(points: &[Point], link: &str) -> String {
     let protocols = distinct(points, protocol_name);
     let mut parts = vec![if protocols.len() > 2 * NAMED {
         "several protocols".to_owned()
@@ -87,14 +137,11 @@ pub(crate) fn setup(points: &[Point], link: &str, seeds: u64) -> String {
         0 | 1 => String::new(),
         count => format!("{count} regions"),
     };
-    for mut values in [distinct(points, regions), distinct(points, faults), distinct(points, loss)]
-    {
-        parts.extend(values.pop().filter(|value| values.is_empty() && !value.is_empty()));
-    }
-    parts.push(format!(
-        "{seeds} {}{}",
-        if recorded.is_some() { "question" } else { "seed" },
-        plural(seeds)
-    ));
+    let shared =
+        |mut values: Vec<String>| values.pop().filter(|it| values.is_empty() && !it.is_empty());
+    parts.extend(shared(distinct(points, regions)));
+    parts.extend(given(points));
+    parts.extend(common(distinct(points, faults)));
+    parts.extend(shared(distinct(points, loss)));
     parts.join(" · ")
 }

@@ -3,6 +3,7 @@
 use super::{Block, Screen};
 use crate::diagnostic::clean;
 use crate::evaluate::Answer;
+use crate::output::answer::PERMITTED;
 use crate::suite::{self, Case, Suite, Worded, Wording, junit};
 use crate::terminal::{painted, plural};
 
@@ -10,7 +11,7 @@ use crate::terminal::{painted, plural};
 const CASES: usize = 5;
 
 /// The marks of conclusions, worst first.
-const MARKS: [&str; 4] = ["✗", "?", "!", "✓"];
+const MARKS: [&str; 5] = ["✗", "?", "!", PERMITTED, "✓"];
 
 /// The answer, the conclusion of each scenario that did not simply pass, and a row for each. A `single` scenario
 /// has the screen of its sweep.
@@ -31,7 +32,7 @@ pub(crate) fn screen(
     let mut caveats = Vec::new();
     for (worded, Wording { summary, .. }) in all.iter().zip(wordings) {
         let name = clean(&worded.suite.name);
-        if summary.mark != "✓" && single.is_none() {
+        if !["pass", "expected_failure"].contains(&summary.kind) && single.is_none() {
             screen.say(summary.mark, &format!("{name}: {}", summary.text));
         }
         let first = worded.failing().find(|(case, _)| case.answer == worded.suite.answer());

@@ -1,25 +1,22 @@
 //! The first screen of a sweep.
 
-use records::outage::{self, OUTAGE, UNAVAILABLE};
+use records::outage::{self, OUTAGE};
 use sim_core::outcome::Verdict;
 
 use super::run::{WITNESS, beyond};
-use super::{Block, Screen, setup, table, typed};
+use super::{Block, Screen, lead, setup, table, typed};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
 use crate::expect::Claim;
 use crate::findings::budget::Budget;
-use crate::findings::caveat::Caveat;
-use crate::findings::columns::Cell;
 use crate::findings::failure::Failure;
 use crate::findings::judged::{blame, lost_quorum};
-use crate::findings::outcome::with_options;
+use crate::findings::outcome::{with_options, with_short_times};
 use crate::findings::panels::HeldOut;
 use crate::findings::sweep::{Check, Conclusion, Findings};
 use crate::findings::table::Table;
 use crate::findings::yearly;
-use crate::numbers::{capitalised, short};
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
@@ -39,9 +36,7 @@ pub(crate) fn screen(
     let deciding = extra.deciding();
     if let Some(failure) = cause {
         explain(findings, failure, &mut screen);
-    } else if let Some(sentence) = remark(findings, summary, &table, deciding.is_empty())
-        && summary.outcome.is_empty()
-    {
+    } else if let Some(sentence) = remark(findings) {
         screen.say(" ", &sentence);
     }
     for sentence in &deciding {
@@ -70,20 +65,14 @@ pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> Screen {
     screen
 }
 
-/// The set-up, the verdict and the table.
+/// The set-up, the outcome, the verdict and the table.
 fn opening(findings: &Findings<'_>, summary: &Summary, budget: Option<Budget>) -> (Screen, Table) {
     let (mut screen, plan) = (Screen::default(), findings.plan);
     if let [scenario] = &plan.scenarios[..] {
         scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
     }
     screen.add(Block::Setup(setup(&plan.points, ", ", plan.seeds.len())));
-    screen.say(summary.mark, summary.text.trim_end_matches('.'));
-    if let Some(runs) = &summary.runs {
-        screen.say(" ", runs);
-    }
-    screen.caveats(
-        summary.caveats.iter().filter(|it| is_given_up(it)).map(ToString::to_string).collect(),
-    );
+    lead::add(findings, summary, &mut screen);
     checks(findings, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();
@@ -92,34 +81,16 @@ fn opening(findings: &Findings<'_>, summary: &Summary, budget: Option<Budget>) -
     screen.gap();
     let table = table::add(findings, budget, &mut screen);
     screen.gap();
-    for sentence in &summary.outcome {
-        screen.say(" ", sentence);
-    }
     (screen, table)
 }
 
-const fn is_given_up(caveat: &Caveat) -> bool {
-    matches!(caveat, Caveat::NotGuaranteed { .. })
-}
-
-/// The caveats that the verdict has not named.
+/// The caveats that the outcome and the verdict have not named.
 fn other_caveats(summary: &Summary) -> impl Iterator<Item = String> {
-    let is_named = |caveat: &&Caveat| is_given_up(caveat) || **caveat == Caveat::OutsideAssumptions;
-    summary.caveats.iter().filter(move |caveat| !is_named(caveat)).map(ToString::to_string)
+    summary.caveats.iter().filter(|it| !lead::tells(summary, it)).map(ToString::to_string)
 }
 
-/// The one sentence under the table of a sweep without a failure. A factor that measures a default is left out.
-fn remark(
-    findings: &Findings<'_>,
-    summary: &Summary,
-    table: &Table,
-    with_factor: bool,
-) -> Option<String> {
-    let has_capacity = findings.aggregates.iter().any(|aggregate| aggregate.capacity.is_some());
-    if has_capacity || findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty())
-    {
-        return summary.headline.clone();
-    }
+/// The reason for an outcome without a failure, where one is known.
+fn remark(findings: &Findings<'_>) -> Option<String> {
     let is_lossy =
         findings.plan.points.iter().any(|point| !point.simulation.setup().network.loss.is_never());
     if let (Conclusion::LivenessUndecided { property }, true) = (&findings.conclusion, is_lossy) {
@@ -127,33 +98,11 @@ fn remark(
             "The loss never ends, so {property} has no deadline that could be checked."
         ));
     }
-    let worst = findings.headline?;
-    let metric = if worst.metric == OUTAGE || outage::is_part(worst.metric) {
-        UNAVAILABLE
-    } else {
-        worst.metric
-    };
-    let column = table.columns.iter().position(|column| column.metric == metric);
-    let (_, cells) = table.rows.iter().find(|(point, _)| *point == worst.point)?;
-    let is_shown = column.is_some_and(|at| matches!(cells[at], Cell::Value { .. }));
+    let worst = findings.headline.filter(|it| it.metric == OUTAGE || outage::is_part(it.metric))?;
     let point = &findings.plan.points[worst.point];
-    if let Some((left, quorum)) = lost_quorum(point).filter(|_| is_shown && metric == UNAVAILABLE) {
-        let (nodes, at) = (point.simulation.setup().nodes, findings.labels.at(worst.point));
-        return Some(format!(
-            "While the fault lasts, {left} of {nodes} nodes are no quorum of {quorum}{at}."
-        ));
-    }
-    if with_factor && let Some((column, factor)) = table.slowdown() {
-        return Some(format!(
-            "{}: {}× the value without the fault.",
-            capitalised(column.label),
-            short(factor)
-        ));
-    }
-    summary
-        .headline
-        .clone()
-        .filter(|_| is_shown && table.rows.len() > 1 && !findings.is_fault_free())
+    let (left, quorum) = lost_quorum(point)?;
+    let (nodes, at) = (point.simulation.setup().nodes, findings.labels.at(worst.point));
+    Some(format!("While the fault lasts, {left} of {nodes} nodes are no quorum of {quorum}{at}."))
 }
 
 /// Says why a run failed.
@@ -173,7 +122,7 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
     if !lacks_nodes {
         let text = match &failure.shown {
             Some(shown) if !failure.witness.is_empty() => {
-                let witness = with_options(&failure.witness, point);
+                let witness = with_short_times(&with_options(&failure.witness, point));
                 clipped(&clean(&format!("{}: {witness}", shown.reason)), WITNESS)
             }
             _ => clipped(&failure.what, 3 * WITNESS),
@@ -205,14 +154,17 @@ fn checks(findings: &Findings<'_>, screen: &mut Screen) {
         Claim::Metric { min, .. } => !has_sentences && (min.is_none() || check.points == 1),
         _ => false,
     };
-    let named: Vec<_> = all.iter().filter(is_named).take(CHECKS).collect();
-    for check in &named {
-        screen.say(check.answer.mark(), &checked(findings, check));
+    let (mut held, mut lines) = (Vec::new(), 0);
+    for check in all.iter().filter(is_named).take(CHECKS) {
+        if check.answer == Answer::Holds {
+            held.push(checked(findings, check));
+        } else {
+            screen.say(check.answer.mark(), &checked(findings, check));
+            lines += 1;
+        }
     }
-    if named.len() < all.len() && !named.is_empty() {
-        let held = all.iter().filter(|check| check.answer == Answer::Holds).count();
-        screen
-            .say(" ", &format!("Expectations that hold: {held} of {}; -v lists them.", all.len()));
+    for sentence in held.iter().take(CHECKS - lines) {
+        screen.say(" ", &format!("Limit met: {sentence}"));
     }
 }
 

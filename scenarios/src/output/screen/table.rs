@@ -1,5 +1,6 @@
 //! The table of a first screen.
 
+use reports::stats::is_share;
 use sim_core::meaning::Column;
 use sim_core::outcome::Verdict;
 use sim_core::places::of_place;
@@ -9,9 +10,11 @@ use crate::diagnostic::{clean, clipped};
 use crate::evaluate::Answer;
 use crate::findings::budget::Budget;
 use crate::findings::columns::{Cell, is_mean};
+use crate::findings::experience::is_harmed;
 use crate::findings::sweep::Findings;
 use crate::findings::table::{Baseline, Table};
 use crate::numbers::{amount, observed, short};
+use crate::output::answer::PERMITTED;
 use crate::output::check::name;
 use crate::terminal::{SHOWN, aligned, columns};
 
@@ -31,12 +34,15 @@ pub(crate) fn heading(column: &Column) -> String {
     } else {
         column.label.to_owned()
     };
+    // A share over runs can only be a mean.
+    let is_unsaid = column.is_mean && !is_share(column.metric);
+    let label = if is_unsaid { format!("mean {label}") } else { label };
     label + if column.has_worst { " (worst)" } else { "" }
 }
 
-/// The statistics of these columns, for the corner of their table.
+/// The statistic of those columns whose heading names none, for the corner of their table.
 pub(crate) fn corner<'a>(mut columns: impl Iterator<Item = &'a Column>) -> String {
-    if columns.any(is_mean) { "median or mean" } else { "median" }.to_owned()
+    if columns.all(is_mean) { " " } else { "median" }.to_owned()
 }
 
 pub(crate) fn text(column: &Column, cell: &Cell) -> String {
@@ -64,63 +70,46 @@ pub(crate) fn text(column: &Column, cell: &Cell) -> String {
     }
 }
 
-/// A table whose first `kept` columns name its rows. One that is too wide is transposed, or else goes on below.
-pub(crate) fn laid_out(rows: &[Vec<String>], kept: usize) -> Vec<String> {
-    let indented = |rows: &[Vec<String>]| -> Vec<String> {
-        aligned(rows).iter().map(|line| format!("  {line}")).collect()
-    };
-    let fits = |lines: &[String]| lines.iter().all(|line| columns(line) <= WIDTH);
-    let count = rows[0].len();
-    let transposed: Vec<Vec<String>> =
-        (0..count).map(|at| rows.iter().map(|row| row[at].clone()).collect()).collect();
-    if let Some(lines) =
-        [indented(rows), indented(&transposed)].into_iter().find(|lines| fits(lines))
-    {
-        return lines;
-    }
-    // Long names of few rows go into a legend.
-    let mut numbered = transposed;
-    let numbers = numbered[0].iter_mut().enumerate().skip(1);
-    let legend: Vec<String> = numbers
-        .map(|(at, name)| format!("  [{at}] {}", std::mem::replace(name, format!("[{at}]"))))
-        .collect();
-    let lines = [legend, indented(&numbered)].concat();
-    if rows.len() < count
-        && fits(&lines)
-        && indented(rows).iter().any(|line| columns(line) > 2 * WIDTH)
-    {
-        return lines;
-    }
-    let (mut lines, mut from) = (Vec::new(), kept);
-    while from < count {
-        let head = if from == kept { kept } else { 1 };
-        let part = |to: usize| {
-            indented(
-                &rows.iter().map(|row| [&row[..head], &row[from..to]].concat()).collect::<Vec<_>>(),
-            )
-        };
-        let to = (from + 2..=count).take_while(|to| fits(&part(*to))).last().unwrap_or(from + 1);
-        lines.extend((from > kept).then(String::new).into_iter().chain(part(to)));
-        from = to;
-    }
-    lines
+fn indented(rows: &[Vec<String>]) -> Vec<String> {
+    aligned(rows).iter().map(|line| format!("  {line}")).collect()
 }
 
-/// How the runs of a point ended.
-fn result(findings: &Findings<'_>, point: usize) -> String {
+/// Whether a table is no wider than a screen.
+pub(super) fn fits(rows: &[Vec<String>]) -> bool {
+    indented(rows).iter().all(|line| columns(line) <= WIDTH)
+}
+
+/// A table whose first `kept` columns name its rows. Of the others, the last ones are left out until it fits, and
+/// `…` stands for them.
+pub(crate) fn laid_out(rows: &[Vec<String>], kept: usize) -> Vec<String> {
+    let mut rows = rows.to_vec();
+    let mut count = rows[0].len();
+    while !fits(&rows) && count > kept.saturating_add(1) {
+        count -= 1;
+        rows.iter_mut().for_each(|row| row.truncate(count));
+        rows[0][count - 1] += " …";
+    }
+    indented(&rows)
+}
+
+/// How the runs of a point ended: a mark, and words if the mark does not say it.
+pub(super) fn result(findings: &Findings<'_>, point: usize) -> (&'static str, String) {
     let (aggregate, answer) = (&findings.aggregates[point], findings.answers[point]);
     let worst = Verdict::ALL.into_iter().rev().find(|verdict| aggregate.count(*verdict) > 0);
-    let (mark, words) = match worst.unwrap_or(Verdict::Inconclusive) {
+    match worst.unwrap_or(Verdict::Inconclusive) {
         Verdict::Pass if answer != Answer::Holds => (answer.mark(), String::new()),
-        Verdict::Pass if findings.is_overloaded(point) => ("!", " overloaded".to_owned()),
-        Verdict::Pass if findings.is_cut_off(point) => ("!", " partial".to_owned()),
+        Verdict::Pass if findings.is_overloaded(point) => (PERMITTED, "overloaded".to_owned()),
+        Verdict::Pass if findings.is_cut_off(point) => (PERMITTED, "partial".to_owned()),
+        Verdict::Pass if is_harmed(findings, point) => (PERMITTED, String::new()),
         Verdict::Pass => ("✓", String::new()),
         Verdict::Inconclusive => {
-            ("?", format!(" {} unchecked", aggregate.count(Verdict::Inconclusive)))
+            ("?", format!("{} unchecked", aggregate.count(Verdict::Inconclusive)))
         }
-        verdict => ("✗", format!(" {} {verdict}", aggregate.count(verdict))),
-    };
-    format!("{mark}{words}")
+        verdict => {
+            let mark = if answer == Answer::Holds { PERMITTED } else { "✗" };
+            (mark, format!("{} {verdict}", aggregate.count(verdict)))
+        }
+    }
 }
 
 /// The first `most` points in their order, of which those that failed are never left out for one that passed.
@@ -176,7 +165,10 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
         let head = match is_single {
             true if table.baseline.is_some() => vec!["with fault".to_owned()],
             true => vec![clipped(&label, 24)],
-            false => vec![label, result(findings, *point)],
+            false => {
+                let (mark, words) = result(findings, *point);
+                vec![label, format!("{mark} {words}").trim_end().to_owned()]
+            }
         };
         rows.push(row(head, cells));
     }
@@ -187,10 +179,16 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
 pub(super) fn add(findings: &Findings<'_>, budget: Option<Budget>, screen: &mut Screen) -> Table {
     let count = findings.aggregates.len();
     let table = Table::of(findings, &shown(findings, ROWS), (count <= REGIONAL_ROWS, budget));
-    screen.add(Block::Table { rows: rows(findings, &table), kept: if count == 1 { 1 } else { 2 } });
+    let list = Block::Table { rows: rows(findings, &table), kept: if count == 1 { 1 } else { 2 } };
     let (_, keys) = labels(findings, &table);
-    if !keys.is_empty() {
-        screen.add(Block::Note(clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3)));
+    let keys =
+        (!keys.is_empty()).then(|| clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3));
+    let list = [list].into_iter().chain(keys.map(Block::Note));
+    if let Some(rows) = super::grid::rows(findings, &table) {
+        screen.add(Block::Table { kept: rows[0].len(), rows });
+        [Block::Gap].into_iter().chain(list).for_each(|block| screen.detail(block));
+    } else {
+        list.for_each(|block| screen.add(block));
     }
     if count > REGIONAL_ROWS && findings.metrics.iter().any(|metric| of_place(metric).is_some()) {
         screen.add(Block::Lines(vec!["  with -v and in the report: each region".to_owned()]));

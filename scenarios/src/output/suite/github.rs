@@ -141,6 +141,7 @@ fn row(worded: Worded<'_>, name: &str) -> String {
         "✓" => "✅",
         "✗" => "❌",
         "!" => "⚠️",
+        crate::output::answer::PERMITTED => "⚪",
         _ => "❔",
     };
     let Suite { points, runs, .. } = worded.suite;

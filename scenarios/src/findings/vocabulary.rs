@@ -1,0 +1,239 @@
+//! The words in which each problem tells what its clients or agents experienced.
+
+/// How a harm is counted.
+#[derive(Clone, Copy)]
+pub(super) enum Count {
+    /// The runs that violate one of these properties.
+    Violations(&'static [&'static str]),
+    /// The runs in which a metric is above zero.
+    Runs(&'static str),
+    /// The mean of a share, which the words have in the place of `{}`.
+    Share(&'static str),
+}
+
+/// Something bad that can happen to clients or agents.
+pub(super) struct Harm {
+    pub(super) count: Count,
+    /// The words if it happened; those of a share have `{}`.
+    pub(super) some: &'static str,
+    /// The words if it did not; empty if its absence goes without saying.
+    pub(super) none: &'static str,
+    /// The words if no run could tell.
+    pub(super) unchecked: &'static str,
+}
+
+/// A metric, and words with `{}` for its value.
+pub(super) type Figure = (&'static str, &'static str);
+
+/// The harms of a problem, the worst first, and its figures. Services also tell their outage or latency.
+pub(super) struct Vocabulary {
+    pub(super) harms: &'static [Harm],
+    pub(super) figures: &'static [Figure],
+}
+
+impl Harm {
+    const fn new(count: Count, some: &'static str) -> Self {
+        Self { count, some, none: "", unchecked: "" }
+    }
+
+    const fn or(self, none: &'static str, unchecked: &'static str) -> Self {
+        Self { none, unchecked, ..self }
+    }
+
+    /// The metric that counts it, if one does.
+    pub(super) const fn metric(&self) -> Option<&'static str> {
+        match self.count {
+            Count::Violations(_) => None,
+            Count::Runs(metric) | Count::Share(metric) => Some(metric),
+        }
+    }
+}
+
+const fn violated(properties: &'static [&'static str], some: &'static str) -> Harm {
+    Harm::new(Count::Violations(properties), some)
+}
+
+const fn runs(metric: &'static str, some: &'static str) -> Harm {
+    Harm::new(Count::Runs(metric), some)
+}
+
+const fn share(metric: &'static str, some: &'static str) -> Harm {
+    Harm::new(Count::Share(metric), some)
+}
+
+const LOST_WRITES: Harm =
+    violated(&["durability", "no_lost_update"], "Acknowledged writes were lost")
+        .or("No acknowledged write was lost", "Loss of writes was not checked");
+const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale");
+const DIVERGENCE: Harm = violated(&["convergence", "strong_convergence"], "The replicas diverged")
+    .or("All replicas converged", "Convergence was not checked");
+
+const LOG: Vocabulary = Vocabulary {
+    harms: &[
+        LOST_WRITES,
+        violated(&["agreement", "prefix_agreement"], "Nodes committed different operations"),
+        violated(&["exactly_once"], "An operation was executed twice"),
+    ],
+    figures: &[],
+};
+
+const KV: Vocabulary = Vocabulary {
+    harms: &[
+        STALE_READS,
+        violated(&["linearizability"], "Clients saw stale or lost writes")
+            .or("No client saw a stale or lost write", "Linearizability was not checked"),
+    ],
+    figures: &[],
+};
+
+const REGISTER: Vocabulary = Vocabulary {
+    harms: &[LOST_WRITES, STALE_READS.or("No read was stale", "")],
+    figures: &[
+        ("read_latency_p50_ms", "Reads took {}"),
+        ("write_latency_p50_ms", "Writes took {}"),
+    ],
+};
+
+const DECISION: Vocabulary = Vocabulary {
+    harms: &[
+        violated(&["agreement"], "Honest agents decided differently")
+            .or("No two honest agents decided differently", "Agreement was not checked"),
+        violated(&["durability"], "A decision was lost"),
+        runs("undecided_ratio", "No decision was reached"),
+        share("wrong_ratio", "The decision was wrong in {} of the runs"),
+    ],
+    figures: &[("decide_p50_ms", "An outcome took {}")],
+};
+
+const BROADCAST: Vocabulary = Vocabulary {
+    harms: &[
+        violated(&["consistency"], "Correct nodes delivered different values"),
+        share("missed_ratio", "{} of the correct nodes missed a broadcast")
+            .or("No correct node missed a broadcast", "No broadcast was delivered"),
+    ],
+    figures: &[("decide_p50_ms", "Delivery took {}")],
+};
+
+const RUMOUR: Vocabulary = Vocabulary {
+    harms: &[share("residue_ratio", "{} of the nodes never learned the rumour")
+        .or("Every node learned the rumour", "The rumour was lost at its source")],
+    figures: &[("informed_99_ms", "Reaching 99 % took {}")],
+};
+
+const MEMBERSHIP: Vocabulary = Vocabulary {
+    harms: &[
+        runs("false_deaths_count", "Live members were declared dead")
+            .or("No live member was declared dead", ""),
+        violated(&["completeness"], "A crash went unnoticed"),
+    ],
+    figures: &[("detect_all_ms", "Detecting the crash everywhere took {}")],
+};
+
+const WORK: Vocabulary = Vocabulary {
+    harms: &[
+        violated(&["no_job_lost"], "A job was lost"),
+        violated(&["one_result"], "A job had two results"),
+        violated(&["one_holder"], "Two workers held one job or lock")
+            .or("No job or lock had two holders", ""),
+        violated(&["termination"], "Work was left undone"),
+        share("failed_jobs_ratio", "{} of the jobs failed"),
+    ],
+    figures: &[("takeover_ms", "A takeover took {}"), ("job_wait_ms", "Work waited {} to start")],
+};
+
+const SECURITY: Vocabulary = Vocabulary {
+    harms: &[
+        share("attack_success_ratio", "{} of the attacks succeeded")
+            .or("No attack succeeded", "No attack was made"),
+        share("refused_wrongly_ratio", "{} of the permitted requests were refused"),
+        share("false_alarm_ratio", "{} of the honest agents were accused"),
+    ],
+    figures: &[("decide_p50_ms", "A request took {}")],
+};
+
+const REPLICATED_DATA: Vocabulary = Vocabulary {
+    harms: &[
+        DIVERGENCE,
+        runs("updates_lost_count", "Updates were lost"),
+        runs("updates_discarded_count", "Concurrent writes were discarded"),
+    ],
+    figures: &[("convergence_ms", "Convergence took {}")],
+};
+
+const DIRECTORY: Vocabulary = Vocabulary {
+    harms: &[DIVERGENCE, violated(&["no_resurrection"], "Deleted entries returned")],
+    figures: &[("directory_convergence_ms", "Convergence took {}")],
+};
+
+const BARGAIN: Vocabulary = Vocabulary {
+    harms: &[
+        violated(&["agreement"], "The parties accepted different outcomes"),
+        runs("one_sided_ratio", "One party agreed and another gave up"),
+        runs("broken_down_ratio", "The parties did not agree").or("The parties agreed", ""),
+    ],
+    figures: &[("nash_product_ratio", "They got {} of the best joint gain")],
+};
+
+const ESTIMATE: Vocabulary = Vocabulary {
+    harms: &[
+        violated(&["hull"], "An estimate left the range of the honest ones"),
+        violated(&["epsilon_agreement"], "The estimates ended too far apart"),
+        violated(&["termination"], "Some agents reached no estimate"),
+    ],
+    figures: &[
+        ("final_spread_units", "The final estimates are {} apart"),
+        ("truth_error_units", "They miss the truth by {}"),
+    ],
+};
+
+const QUEUE: Vocabulary =
+    Vocabulary { harms: &[], figures: &[("decide_mean_ms", "A request took {} on average")] };
+
+/// The vocabulary of a problem. Those of users have none, and are told by their properties and their main figure.
+pub(super) fn of(problem: &str) -> Vocabulary {
+    match problem {
+        "log" => LOG,
+        "kv" => KV,
+        "register" => REGISTER,
+        "decision" => DECISION,
+        "broadcast" => BROADCAST,
+        "rumour" => RUMOUR,
+        "membership" => MEMBERSHIP,
+        "work" => WORK,
+        "secure_messaging" => SECURITY,
+        "replicated_data" => REPLICATED_DATA,
+        "directory" => DIRECTORY,
+        "bargain" => BARGAIN,
+        "estimate" => ESTIMATE,
+        "service" => QUEUE,
+        _ => Vocabulary { harms: &[], figures: &[] },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A misspelled name would hide its harm.
+    #[test]
+    fn each_problem_has_the_names_of_its_vocabulary() {
+        for entry in protocols::REGISTRY {
+            let Vocabulary { harms, figures } = of(entry.problem);
+            assert!(!harms.is_empty() || !figures.is_empty(), "{}", entry.problem);
+            let has = |name: &str| {
+                let mut metrics = sim_core::outcome::Metrics::COLUMNS.iter().chain(entry.metrics);
+                metrics.any(|metric| metric.name == name)
+            };
+            for harm in harms {
+                let is_known = match harm.count {
+                    Count::Violations(names) => {
+                        names.iter().any(|it| entry.properties.contains(it))
+                    }
+                    Count::Runs(metric) | Count::Share(metric) => has(metric),
+                };
+                assert!(is_known, "{}: {}", entry.name, harm.some);
+            }
+            assert!(figures.iter().all(|(metric, _)| has(metric)), "{}", entry.name);
+        }
+    }
+}

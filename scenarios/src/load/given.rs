@@ -1,0 +1,60 @@
+//! The settings that the user gave, which an answer repeats once.
+
+use sim_core::settings::{Settings, Value};
+
+use crate::catalog;
+use crate::diagnostic::{clean, clipped};
+use crate::grid::Axis;
+use crate::sources::Sources;
+use crate::values::{plain, text};
+
+/// The sections that describe the simulated system.
+const SECTIONS: [&str; 6] = ["protocol", "workload", "network", "disk", "cost", "clock"];
+
+/// Settings that the first line of an answer has in other words.
+const SAID: [&str; 5] =
+    ["protocol.kind", "protocol.nodes", "protocol.mutant", "network.loss", "network.regions"];
+
+/// The longest value that is repeated.
+const LONGEST: usize = 28;
+
+/// A setting of the command line or of the user's file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Given {
+    pub(crate) path: String,
+    pub(crate) value: String,
+    /// Whether it is from the command line.
+    pub(crate) is_typed: bool,
+}
+
+/// The given settings that no axis varies, those of the command line first.
+pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<Given> {
+    let mut written: Vec<(String, &Settings)> = Vec::new();
+    for section in SECTIONS {
+        if let Some(Value::Table(fields)) = root.get(section).map(|it| &it.value) {
+            let named = fields.iter().map(|(key, it)| (format!("{section}.{key}"), &it.settings));
+            written.extend(named);
+        }
+    }
+    written.extend(root.get("horizon").map(|horizon| ("horizon".to_owned(), horizon)));
+    written.sort_by_key(|(_, value)| value.origin.0);
+    let mut given = Vec::new();
+    for (path, value) in written {
+        let Some((source, span)) = sources.find(value.origin) else { continue };
+        let is_varied = axes.iter().any(|axis| axis.path.starts_with(&path));
+        if catalog::is_built_in(&source.name) || is_varied || SAID.contains(&path.as_str()) {
+            continue;
+        }
+        let value = match (&value.value, source.text.get(span)) {
+            // The name of a data file says more than the numbers that were read from it.
+            (Value::List(_) | Value::Table(_), Some(typed)) if !typed.contains('\n') => {
+                typed.replace(['"', '\'', ' '], "")
+            }
+            _ => text(&plain(value)),
+        };
+        let (value, is_typed) = (clipped(&clean(&value), LONGEST), source.name.starts_with("--"));
+        given.push(Given { path, value, is_typed });
+    }
+    given.sort_by_key(|it| !it.is_typed);
+    given
+}

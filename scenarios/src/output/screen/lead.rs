@@ -1,0 +1,74 @@
+//! The lines under the set-up: what clients or agents experienced, and then whether the guarantees held.
+
+use super::{Block, Screen};
+use crate::findings::caveat::Caveat;
+use crate::findings::experience::Suffered;
+use crate::findings::sentences;
+use crate::findings::sweep::{Conclusion, Findings};
+use crate::output::answer::{PERMITTED, Summary};
+use crate::output::panels;
+
+/// The outcome, in the words of the scenario if it has any.
+pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String> {
+    let (own, covered) = sentences::brief(findings);
+    let own = [own, panels::sentences(findings)].concat();
+    let experience = &summary.experience;
+    let is_new = |harm: &&Suffered| !harm.names.iter().any(|name| covered.contains(name));
+    let mut parts: Vec<&String> =
+        experience.harms.iter().filter(is_new).map(|it| &it.words).collect();
+    let has_capacity = findings.aggregates.iter().any(|aggregate| aggregate.capacity.is_some());
+    let is_yearly = findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty());
+    let headline = summary.headline.clone();
+    // These two headlines answer a question of their own, and any other stands in for missing words.
+    let has_no_words = own.is_empty() && experience.figures.is_empty() && parts.is_empty();
+    let headline = headline
+        .filter(|_| has_capacity || is_yearly || has_no_words && experience.spared.is_empty());
+    if own.is_empty() && headline.is_none() {
+        // Beside harm, its absence elsewhere matters only if that is the worst kind.
+        let spared = if parts.is_empty() { experience.spared.len() } else { 1 };
+        parts.extend(experience.spared.iter().take(spared).chain(&experience.figures));
+    }
+    let general = (!parts.is_empty()).then(|| {
+        let sentences: Vec<String> = parts.iter().map(|part| format!("{part}.")).collect();
+        sentences.join(" ")
+    });
+    headline.into_iter().chain(own).chain(general).collect()
+}
+
+/// Whether these lines say what a caveat says.
+pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
+    match caveat {
+        Caveat::NotGuaranteed { .. } | Caveat::OutsideAssumptions => true,
+        Caveat::Unanswered { .. } => summary.experience.harms.iter().any(|it| it.names.is_empty()),
+        _ => false,
+    }
+}
+
+/// Adds the outcome and the verdict. The mark stands at the outcome, unless only the verdict explains it.
+pub(super) fn add(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
+    let outcome = outcome(findings, summary);
+    let is_harmful = !summary.experience.harms.is_empty();
+    let is_at_outcome = match summary.mark {
+        "✓" => true,
+        PERMITTED => is_harmful,
+        _ => is_harmful && findings.conclusion == Conclusion::Fail,
+    };
+    let mut mark = summary.mark;
+    for sentence in &outcome {
+        screen.say(if is_at_outcome { std::mem::replace(&mut mark, " ") } else { " " }, sentence);
+    }
+    // The outcome of a partial pass says who was not served.
+    let is_told = matches!(findings.conclusion, Conclusion::Partial(_)) && mark == " ";
+    if !is_told {
+        screen.say(mark, &summary.text);
+    }
+    summary.guarantees.iter().for_each(|sentence| screen.say(" ", sentence));
+    let unsaid = summary.outcome.iter().filter(|sentence| !outcome.contains(sentence));
+    let given_up = summary.caveats.iter().filter(|it| matches!(it, Caveat::NotGuaranteed { .. }));
+    for sentence in summary.runs.iter().chain(unsaid) {
+        screen.detail(Block::Sentence(" ".to_owned(), sentence.clone()));
+    }
+    for caveat in given_up {
+        screen.detail(Block::Sentence("!".to_owned(), caveat.to_string()));
+    }
+}
