@@ -202,6 +202,18 @@ impl Experience {
     fn add_figures(&mut self, findings: &Findings<'_>, problem: &str) {
         let mut figures = vocabulary::of(problem).figures;
         if findings.plan.points[0].entry.about.is_service {
+            let endless = |at: usize| match cell_of(findings, at, UNAVAILABLE) {
+                Cell::Value { middle: Observation { value, censored: true }, .. } => {
+                    Some((at, value))
+                }
+                _ => None,
+            };
+            let all = (0..findings.aggregates.len()).filter_map(endless);
+            if let Some((at, length)) = all.max_by(|one, other| one.1.total_cmp(&other.1)) {
+                let (length, at) = (amount(UNAVAILABLE, length), findings.labels.at(at));
+                self.figures.push(format!("No answers for the last {length} of the run{at}"));
+                return;
+            }
             if let Some(outage) = figure(findings, UNAVAILABLE) {
                 self.figures.push(format!("No answers for {outage}"));
                 return;

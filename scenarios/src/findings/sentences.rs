@@ -41,7 +41,13 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
         let by_size = |one: &usize, other: &usize| all[*one].1.total_cmp(&all[*other].1);
         let Some(lowest) = (0..all.len()).min_by(by_size) else { continue };
         let highest = (0..all.len()).max_by(by_size).unwrap_or(lowest);
-        let mut extremes = vec![lowest.min(highest), lowest.max(highest)];
+        // Among nearly equal figures, the extremes are chance.
+        let are_alike = all[highest].1 <= 1.1 * all[lowest].1;
+        let mut extremes = if are_alike {
+            vec![0, all.len() - 1]
+        } else {
+            vec![lowest.min(highest), lowest.max(highest)]
+        };
         extremes.dedup();
         sentences.extend(extremes.into_iter().map(|at| std::mem::take(&mut all[at].0)));
         for part in &template.0 {

@@ -13,7 +13,7 @@ use super::estimate::{approximate, meaningless};
 use super::sweep::Findings;
 use crate::aggregate::Aggregate;
 use crate::expect::Claim;
-use crate::load::template::{self, Template};
+use crate::load::template::{self, Part, Template};
 use crate::point::Point;
 
 /// The fewest seeds of the row without faults.
@@ -111,23 +111,26 @@ pub(super) fn cell(
     }
 }
 
-/// The metric of the question: the first that the scenario's own answer names, or else that of the headline.
+/// The metric of the question, unless the problem's first column has it: the first that the scenario's own answer
+/// names, or the headline of a service.
 fn question(findings: &Findings<'_>) -> Option<&'static str> {
-    let named = findings.plan.points[0].sentences.iter().flat_map(Template::metrics).next();
-    let leading = findings.headline.map(|estimate| estimate.metric);
-    let metric = named.or(leading).or(findings.metrics.first().copied())?;
+    let point = &findings.plan.points[0];
+    let is_vote = |it: &Template| it.0.contains(&Part::Outcome);
+    let own = point.sentences.iter().filter(|it| !is_vote(it)).flat_map(Template::metrics).next();
+    let leading = findings.headline.map(|it| it.metric).or(findings.metrics.first().copied());
+    let metric = own.or(leading.filter(|_| point.entry.about.is_service))?;
     Some(if metric == OUTAGE { UNAVAILABLE } else { metric })
 }
 
-/// A key by which columns are ordered, since a terminal leaves out the last ones that do not fit: first those that
-/// appear only when something happened, and last what the protocol sends.
-fn importance(column: &Column) -> u8 {
-    let is_traffic = ["msgs", "bytes"].iter().any(|word| column.metric.contains(word));
-    match column.absent {
-        _ if is_traffic => 3,
-        _ if column.metric == Described::LEADER_CHANGES.metric.name => 2,
-        None => 0,
-        Some(_) => 1,
+/// A key by which columns are ordered, since a terminal leaves out the last ones that do not fit. What a service shows
+/// only when it happened comes first, and what the protocol sends last.
+fn importance(column: &Column, is_service: bool) -> u8 {
+    match column.metric {
+        metric if metric.contains("msgs") || metric.contains("bytes") => 3,
+        metric if metric == Described::LEADER_CHANGES.metric.name => 2,
+        "throughput_per_s" | "tokens_count" => 1,
+        _ if is_service && column.absent.is_none() => 0,
+        _ => 1,
     }
 }
 
@@ -236,10 +239,11 @@ impl Table {
             columns::is_shown(column, all.iter())
                 && !(is_said && findings.plan.points[0].answers.is_none())
         });
-        let asked = question(findings);
+        let (asked, is_service) =
+            (question(findings), findings.plan.points[0].entry.about.is_service);
         columns.sort_by_key(|column| {
             let is_limited = limited.contains(&column.metric);
-            (Some(column.metric) != asked, !is_limited, importance(column))
+            (Some(column.metric) != asked, !is_limited, importance(column, is_service))
         });
         let baseline = budget
             .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));

@@ -99,10 +99,10 @@ const DECISION: Vocabulary = Vocabulary {
         violated(&["agreement"], "Honest agents decided differently")
             .or("No two honest agents decided differently", "Agreement was not checked"),
         violated(&["durability"], "A decision was lost"),
-        runs("undecided_ratio", "No decision was reached"),
+        runs("undecided_ratio", "The agents ended without a decision"),
         share("wrong_ratio", "The decision was wrong in {} of the runs"),
     ],
-    figures: &[("decide_p50_ms", "An outcome took {}")],
+    figures: &[("decide_p50_ms", "It took {}")],
 };
 
 const BROADCAST: Vocabulary = Vocabulary {

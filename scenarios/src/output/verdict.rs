@@ -38,7 +38,7 @@ pub(super) fn guarantees(findings: &Findings<'_>, with_counts: bool) -> String {
     };
     if !violated.is_empty() {
         // That the other class held matters only if it is safety.
-        let safe = if safety == Standing::Pass { "; safety held" } else { "" };
+        let safe = if with_counts && safety == Standing::Pass { "; safety held" } else { "" };
         return format!("{}{model}{safe}", violated.join(", "));
     }
     let mut clauses = match &held[..] {

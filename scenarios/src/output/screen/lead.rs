@@ -24,14 +24,15 @@ pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String>
     let headline = headline
         .filter(|_| has_capacity || is_yearly || has_no_words && experience.spared.is_empty());
     if own.is_empty() && headline.is_none() {
-        // Beside harm, its absence elsewhere matters only if that is the worst kind.
-        let spared = if parts.is_empty() { experience.spared.len() } else { 1 };
-        parts.extend(experience.spared.iter().take(spared).chain(&experience.figures));
+        // Beside other harm, the clients of a service still want to know whether their data is safe.
+        let (spared, figures) = match parts.is_empty() {
+            true => (usize::MAX, usize::MAX),
+            false => (usize::from(findings.plan.points[0].entry.about.is_service), 1),
+        };
+        parts.extend(experience.spared.iter().take(spared));
+        parts.extend(experience.figures.iter().take(figures));
     }
-    let general = (!parts.is_empty()).then(|| {
-        let sentences: Vec<String> = parts.iter().map(|part| format!("{part}.")).collect();
-        sentences.join(" ")
-    });
+    let general = parts.iter().map(|part| format!("{part}."));
     headline.into_iter().chain(own).chain(general).collect()
 }
 
@@ -54,8 +55,9 @@ pub(super) fn add(findings: &Findings<'_>, summary: &Summary, screen: &mut Scree
         _ => is_harmful && findings.conclusion == Conclusion::Fail,
     };
     let mut mark = summary.mark;
-    for sentence in &outcome {
-        screen.say(if is_at_outcome { std::mem::replace(&mut mark, " ") } else { " " }, sentence);
+    if !outcome.is_empty() {
+        let own = if is_at_outcome { std::mem::replace(&mut mark, " ") } else { " " };
+        screen.say(own, &outcome.join(" "));
     }
     // The outcome of a partial pass says who was not served.
     let is_told = matches!(findings.conclusion, Conclusion::Partial(_)) && mark == " ";

@@ -134,7 +134,7 @@ pub(crate) fn screen(
         _ => false,
     };
     if is_implied && !has_passed {
-        lead::outcome(findings, summary).iter().for_each(|sentence| screen.say(" ", sentence));
+        screen.say(" ", &lead::outcome(findings, summary).join(" "));
     } else {
         lead::add(findings, summary, &mut screen);
     }
@@ -183,6 +183,8 @@ pub(crate) fn screen(
     screen.block(lines);
 
     let mut own: Vec<&str> = about(point).iter().map(|metric| metric.name).collect();
+    // The outcome has it.
+    own.retain(|name| *name != records::outage::UNAVAILABLE);
     let worst = Described::WORST_FAILOVER.metric;
     if outcome.gauge(&worst) != outcome.metrics.failover_ms
         && point.simulation.columns().iter().any(|column| column.metric == worst.name)

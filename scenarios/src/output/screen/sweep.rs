@@ -135,7 +135,11 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
         say(" ", &format!("{text} ({question}seed {}).", failure.seed));
     }
     if is_beyond {
-        say(" ", &beyond(blamed, point));
+        // The verdict says so too, but not why.
+        let sentence = beyond(blamed, point);
+        if sentence.contains(':') {
+            say(" ", &sentence);
+        }
     } else if is_stall && !setup.network.loss.is_never() {
         say(
             " ",

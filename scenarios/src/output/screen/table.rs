@@ -34,15 +34,25 @@ pub(crate) fn heading(column: &Column) -> String {
     } else {
         column.label.to_owned()
     };
-    // A share over runs can only be a mean.
-    let is_unsaid = column.is_mean && !is_share(column.metric);
-    let label = if is_unsaid { format!("mean {label}") } else { label };
     label + if column.has_worst { " (worst)" } else { "" }
 }
 
-/// The statistic of those columns whose heading names none, for the corner of their table.
-pub(crate) fn corner<'a>(mut columns: impl Iterator<Item = &'a Column>) -> String {
-    if columns.all(is_mean) { " " } else { "median" }.to_owned()
+/// The statistic of the table, for its corner, and the headings of its columns. A mean among medians says so, unless
+/// it is a share, which can only be a mean.
+pub(crate) fn headings<'a>(
+    columns: impl Iterator<Item = &'a Column> + Clone,
+) -> (String, Vec<String>) {
+    let are_means = columns.clone().all(is_mean);
+    let named = |column: &Column| match !are_means && column.is_mean && !is_share(column.metric) {
+        true => format!("mean {}", heading(column)),
+        false => heading(column),
+    };
+    (if are_means { "mean" } else { "median" }.to_owned(), columns.map(named).collect())
+}
+
+/// The first of these alone.
+pub(crate) fn corner<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> String {
+    headings(columns).0
 }
 
 pub(crate) fn text(column: &Column, cell: &Cell) -> String {
@@ -150,9 +160,10 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
         head.into_iter().chain(cells).collect::<Vec<_>>()
     };
     let is_recorded = findings.plan.points.iter().all(|point| point.answers.is_some());
-    let corner = if is_recorded { "questions".to_owned() } else { corner(table.columns.iter()) };
+    let (statistic, headings) = headings(table.columns.iter());
+    let corner = if is_recorded { "questions".to_owned() } else { statistic };
     let head = std::iter::once(corner).chain((!is_single).then(String::new));
-    let mut rows = vec![head.chain(table.columns.iter().map(heading)).collect()];
+    let mut rows = vec![head.chain(headings).collect()];
     match &table.baseline {
         Some(Baseline { seeds, cells, paired: Some(paired) }) => {
             rows.push(row(vec![format!("no fault, {seeds} seeds")], cells));
