@@ -63,12 +63,12 @@ fn of_metric(
         measures = table_chart::measures(&column, table_chart::statistic(&column), &cells);
     }
     let mut chart = whole.clone();
+    chart.is_about_measures = true;
     table_chart::fill(
         &mut chart,
         measures,
         (&super::screen::setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
     );
-    chart.is_about_measures = true;
     Ok(chart)
 }
 
@@ -79,18 +79,12 @@ pub(crate) fn write(
     single: Option<(&str, &Summary)>,
     dir: &Path,
 ) -> Result<(), Error> {
-    let ending = file.extension().unwrap_or_default();
-    // A column of a paper, with text of 8 pt.
-    let size = if ending == "pdf" { Frame::PRESETS[1].1.size } else { Size::SCREEN };
-    let frame = Frame { size, ..Frame::default() };
-    let convert = |picture: &Picture, to: fn(&str) -> Result<Vec<u8>, String>| {
-        to(&picture.svg).map_err(Error::Internal)
-    };
+    let frame = frame(file);
     if let Some((metric, single)) = single {
         let name =
             if file.file_stem().is_some_and(|stem| stem == OUTAGE) { OUTAGE } else { metric };
         if let Some(picture) = single.picture(name, frame)? {
-            let pdf = convert(&picture, reports::plot::pdf)?;
+            let pdf = reports::plot::pdf(&picture.svg).map_err(Error::Internal)?;
             let path = reports::save(dir, "asked", picture)?.svg.with_extension("pdf");
             fs::write(&path, pdf).map_err(Error::io("write", &path))?;
         }
@@ -103,10 +97,25 @@ pub(crate) fn write(
             next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
         });
     };
-    let bytes = match ending.to_str() {
-        Some("pdf") => convert(&picture, reports::plot::pdf)?,
-        Some("png") => convert(&picture, reports::plot::png)?,
-        _ => picture.svg.into_bytes(),
+    save(file, &picture)
+}
+
+/// The frame of a chart that goes into this file.
+pub(super) fn frame(file: &Path) -> Frame {
+    // A column of a paper, with text of 8 pt.
+    let is_printed = file.extension().is_some_and(|ending| ending == "pdf");
+    Frame {
+        size: if is_printed { Frame::PRESETS[1].1.size } else { Size::SCREEN },
+        ..Frame::default()
+    }
+}
+
+/// Writes a picture in the format that the ending of its file names.
+pub(super) fn save(file: &Path, picture: &Picture) -> Result<(), Error> {
+    let bytes = match file.extension().and_then(|ending| ending.to_str()) {
+        Some("pdf") => reports::plot::pdf(&picture.svg).map_err(Error::Internal)?,
+        Some("png") => reports::plot::png(&picture.svg).map_err(Error::Internal)?,
+        _ => picture.svg.clone().into_bytes(),
     };
     crate::text_file::write(file, bytes)
 }
