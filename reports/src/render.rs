@@ -197,6 +197,15 @@ impl<'a> Charts<'a> {
         &self.tables.runs
     }
 
+    /// Draws one chart in this frame, and writes nothing.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Draw`] when a picture cannot be made.
+    pub fn draw(&mut self, chart: &Chart, frame: Frame) -> Result<Drawing, Error> {
+        (chart.draw)(self.tables.framed(frame))
+    }
+
     /// Draws the charts, and writes `points.csv` and `figures/`.
     ///
     /// # Errors

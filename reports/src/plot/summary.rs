@@ -2,6 +2,7 @@
 //!
 //! The caller supplies the statistics, so that chart and table cannot disagree.
 
+mod labels;
 mod bars;
 mod grid;
 mod histograms;
@@ -30,6 +31,9 @@ const PANELS: usize = 6;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Summary {
+    /// The finding, drawn as it is; if it is empty, the title names what is drawn.
+    #[serde(default)]
+    pub title: String,
     /// The set-up, the statistic and the number of runs.
     pub subtitle: String,
     /// What the configurations differ in, such as `protocol` or `loss`.
@@ -38,7 +42,7 @@ pub struct Summary {
     pub x_unit: String,
     /// The configurations.
     pub rows: Vec<Row>,
-    /// The columns of the table.
+    /// The columns of the table, the most important first.
     pub measures: Vec<Measure>,
     /// The metrics of the two measures that are traded against each other, the horizontal one first.
     pub trade_off: Option<[String; 2]>,
@@ -80,6 +84,12 @@ pub struct Measure {
     pub group: String,
     /// Whether higher values are better.
     pub is_gain: bool,
+    /// Whether it is the share of the runs that violate a guarantee.
+    #[serde(default)]
+    pub is_violation: bool,
+    /// Whether it is the share of the runs that decide the option [`Self::name`].
+    #[serde(default)]
+    pub is_option: bool,
     /// A value for each row.
     pub values: Vec<Value>,
     /// The value without faults, as text.
@@ -163,12 +173,10 @@ impl Measure {
     /// The heading of its panel.
     fn heading(&self, summary: &Summary) -> String {
         let name = label::capitalised(if self.group.is_empty() { &self.name } else { &self.group });
-        let is_mixed = summary.measures.iter().any(|other| other.statistic != self.statistic);
-        if is_mixed && !self.statistic.is_empty() {
-            format!("{name}, {}", self.statistic)
-        } else {
-            name
-        }
+        let differs = |other: &Self| !other.is_violation && other.statistic != self.statistic;
+        let is_mixed = summary.measures.iter().any(differs);
+        let is_evident = self.statistic.is_empty() || name.starts_with("Runs ");
+        if is_mixed && !is_evident { format!("{name}, {}", self.statistic) } else { name }
     }
 
     /// The values and the ends of their intervals.
@@ -243,7 +251,9 @@ impl Summary {
             frame,
         };
         let height = bands.iter().map(|band| band.height).sum();
-        let picture = told.picture([name, &label::capitalised(&title)], height, |sheet| {
+        let title =
+            if self.title.is_empty() { label::capitalised(&title) } else { self.title.clone() };
+        let picture = told.picture([name, &title], height, |sheet| {
             let mut top = TOP;
             for band in &bands {
                 (band.paint)(sheet, top)?;
@@ -261,14 +271,19 @@ impl Summary {
         if !is_whole || !has_values && !has_violation {
             return None;
         }
-        if !has_values || has_violation && !self.is_about_measures && self.rows.len() > 1 {
+        // Along one axis, violations are a panel beside the measures.
+        if !has_values || has_violation && !self.is_about_measures && self.series().len() > 1 {
             return Some(grid::form(self, canvas));
         }
+        let has_panel = self.measures.iter().any(|measure| measure.is_violation);
         let mut form = scatter::form(self, canvas)
+            .filter(|_| !has_panel)
             .or_else(|| lines::form(self, canvas))
             .or_else(|| histograms::form(self, canvas))
             .unwrap_or_else(|| bars::form(self, canvas));
-        form.bands.splice(0..0, self.violations(canvas));
+        if !has_panel {
+            form.bands.splice(0..0, self.violations(canvas));
+        }
         let mut values = self.measures.iter().flat_map(|measure| &measure.values);
         if values.any(|value| value.censored_runs > 0) {
             form.caption += " Open triangles and hatching mark lower bounds: the run ended first.";
@@ -304,18 +319,21 @@ impl Summary {
     /// The measures that have a panel of their own.
     fn plain(&self) -> Vec<&Measure> {
         let is_drawn = |it: &&Measure| it.group.is_empty() && it.extent().next().is_some();
-        self.measures.iter().filter(is_drawn).take(PANELS).collect()
+        // Where violations are the answer, they must not be one panel among many.
+        let has_panel = self.measures.iter().any(|it| it.is_violation);
+        let most = if has_panel && !self.is_about_measures { PANELS / 2 } else { PANELS };
+        self.measures.iter().filter(is_drawn).take(most).collect()
     }
 
     fn series(&self) -> Vec<&String> {
         distinct(self.rows.iter().map(|row| &row.series))
     }
 
-    /// The colour of a row: its own if there are enough, or else that of its series.
+    /// The colour of a row: that of its series, or along a single axis its own if there are enough.
     fn colour(&self, row: usize) -> RGBColor {
         let series = self.series();
         let place = match series.iter().position(|name| **name == self.rows[row].series) {
-            _ if self.rows.len() <= SERIES_MAX => row,
+            _ if self.rows.len() <= SERIES_MAX && series.len() == 1 => row,
             Some(place) if series.len() <= SERIES_MAX => place,
             _ => 0,
         };

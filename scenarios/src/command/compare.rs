@@ -60,13 +60,13 @@ pub(crate) fn compare_with(
     }
     let labels = prepared[0].labels();
     let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
-    let Ran { sides, plan, events, conclusions, overloaded } =
+    let Ran { sides, plan, events, conclusions, observed } =
         running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
-    let mut compared = Compared::of(&sides, &rows, labels, (&named, &overloaded));
+    let mut compared = Compared::of(&sides, &rows, labels, (&named, &observed));
     compared.caveats.extend(caveat::of_models(points));
     for caveat in sides::of_versions(args) {
         if !compared.caveats.contains(&caveat) {
@@ -86,8 +86,12 @@ pub(crate) fn compare_with(
         }));
     }
     let (has_extra, extra) = (extra.is_some(), extra.unwrap_or_default());
-    let mut screen = brief::screen((&compared, &conclusions, &extra), plan.as_ref());
-    screen.notes(print::held(&compared, &thresholds));
+    let screen_of = |is_whole: bool| {
+        let mut screen = brief::screen((&compared, &conclusions, &extra), plan.as_ref(), is_whole);
+        screen.notes(print::held(&compared, &thresholds));
+        screen
+    };
+    let mut screen = screen_of(terminal.is_verbose() || terminal.wants_markdown());
     if terminal.is_verbose() {
         screen.block(print::human(&compared, terminal.width()));
     }
@@ -107,6 +111,8 @@ pub(crate) fn compare_with(
     let (page, pictures): (Option<std::path::PathBuf>, _) = match flags.no_figures {
         #[cfg(feature = "charts")]
         false => {
+            let mut screen = screen_of(true);
+            screen.assume(points.iter());
             pictures::write(args, (&compared, plan.as_ref()), (screen, &extra, &command), terminal)
         }
         _ => (None, Ok(())),
@@ -127,12 +133,6 @@ pub(crate) fn compare_with(
         terminal.document(&document)?;
     } else {
         page.iter().try_for_each(|page| terminal.wrote("report", page))?;
-        let is_calm = points.iter().all(|it| it.simulation.setup().faults.is_empty());
-        if is_calm && plan.is_some() && args.faults.is_none() && args.by.is_none() {
-            screen::next(&format!("{again} crash=n0"), terminal)?;
-        } else if !terminal.is_verbose() {
-            screen::next(&format!("{again} -v"), terminal)?;
-        }
     }
     table.transpose()?;
     pictures.map(|()| code)

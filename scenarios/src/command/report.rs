@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use reports::plot::Asked;
 use serde_json::json;
 
-use super::charts;
+use super::{charts, figure};
 use crate::cli::{Format, ReportArgs};
 use crate::error::Error;
 use crate::findings::caveat;
+use crate::output::listed_chart;
 use crate::plan::Plan;
 use crate::plan_file::{self, PlanFile};
 use crate::results;
@@ -20,8 +21,19 @@ use crate::terminal::Terminal;
 /// When a table is missing or broken, or the folder takes nothing.
 pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let dir = results::meant(&args.dir);
-    let (mut rendered, page) =
-        write(&dir, None, &args.chart, super::threads::jobs(None, terminal))?;
+    let jobs = super::threads::jobs(None, terminal);
+    let is_file = |text: &String| [".pdf", ".svg", ".png"].iter().any(|it| text.ends_with(it));
+    let (files, keys): (Vec<String>, Vec<String>) = args.chart.iter().cloned().partition(is_file);
+    if !files.is_empty() {
+        let plan = PlanFile::read(&dir)?.plan(None)?;
+        for file in &files {
+            write_file(Path::new(file), (&plan, &dir), jobs, terminal)?;
+        }
+        if keys.is_empty() && !args.contact_sheet && format != Format::Json {
+            return Ok(0);
+        }
+    }
+    let (mut rendered, page) = write(&dir, None, &keys, jobs)?;
     let versions = caveat::of_versions(&plan_file::check(&dir)?);
     let mut sheets = Vec::new();
     if args.contact_sheet {
@@ -57,7 +69,7 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
         return Ok(0);
     }
     let note = |figure: &reports::Figure| {
-        (!args.chart.is_empty()).then(|| format!("  note     {}", figure.caption))
+        (!keys.is_empty()).then(|| format!("  note     {}", figure.caption))
     };
     let lines =
         rendered.figures.iter().flat_map(|it| [figure_line(it)].into_iter().chain(note(it)));
@@ -75,6 +87,21 @@ pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Res
         terminal.exact(&format!("  report   {}", page.display()))?;
     }
     Ok(0)
+}
+
+/// Writes the file of `--chart FILE` for a sweep whose tables are in `dir`.
+pub(super) fn write_file(
+    file: &Path,
+    (plan, dir): (&Plan, &Path),
+    jobs: usize,
+    terminal: &mut Terminal,
+) -> Result<(), Error> {
+    let note = crate::pool::pool(jobs)?.install(|| match listed_chart::named(file) {
+        Some(chart) => listed_chart::write(file, chart, plan, dir),
+        None => figure::of_sweep(file, plan, dir).map(|()| None),
+    })?;
+    note.iter().for_each(|note| terminal.note(note));
+    terminal.wrote("chart", file)
 }
 
 /// The file that has the keys of the charts that were added to a folder.

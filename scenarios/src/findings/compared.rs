@@ -1,63 +1,96 @@
 //! What a comparison showed. It is computed once, and every output only formats it.
 
 use reports::stats::{CensoredSample, Proportion};
+use sim_core::checker::Class;
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::caveat::Caveat;
+use super::effect::HARMS;
+use super::guarantees::Guarantees;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
+use super::sweep::Findings;
 use crate::capacity::is_carried;
 use crate::comparison::{About, Row, Side, Wanted};
-use crate::point::{Point, build, settings};
+use crate::point::{Point, build, entry, settings};
 use crate::question::is_latency;
 use crate::registry::kind_of_answer;
 
 /// The findings of a comparison.
 pub(crate) struct Compared<'a> {
     pub(crate) sides: &'a [Side],
+    /// What sentences, table and chart call each side.
+    pub(crate) names: Vec<String>,
     pub(crate) rows: &'a [Row],
     /// The label of each point; empty where nothing is swept.
     pub(crate) labels: Vec<String>,
-    /// The verdicts of failed runs, each with its rate on each side.
-    pub(crate) failed: Vec<(Verdict, Vec<Proportion>)>,
     /// A row of the metric that the answer is about.
     pub(crate) headline: Option<&'a Row>,
-    /// Whether that metric was named, on the command line or by a limit.
-    pub(crate) is_named: bool,
+    /// The metrics that were named, on the command line or by a limit.
+    pub(crate) named: Vec<String>,
     pub(crate) ranking: Ranking,
-    /// Where a side differs significantly from the first.
+    /// Where a side differs significantly from the first one that is safe.
     pub(crate) wins: Vec<Win>,
     /// What must be said of each side wherever it is ranked.
     pub(crate) standings: Vec<Standing>,
     pub(crate) caveats: Vec<Caveat>,
 }
 
+/// What the findings of a side that was run add to its table of runs.
+#[derive(Clone, Default)]
+pub(crate) struct Observed {
+    /// Whether each point is overloaded.
+    overloaded: Vec<bool>,
+    /// The safety properties that it guarantees and violated.
+    pub(crate) violated: Vec<&'static str>,
+    /// Whether all failed runs are outside its fault model.
+    pub(crate) is_outside: bool,
+}
+
+impl Observed {
+    pub(crate) fn of(findings: &Findings<'_>) -> Self {
+        let mut violated = Vec::new();
+        for (property, broken) in findings.aggregates.iter().flat_map(|it| &it.broken) {
+            if broken.class == Class::Safety && !violated.contains(property) {
+                violated.push(*property);
+            }
+        }
+        let (outside, failed) = findings.classes.outside;
+        let overloaded = (0..findings.aggregates.len()).map(|at| findings.is_overloaded(at));
+        Self { overloaded: overloaded.collect(), violated, is_outside: outside == failed }
+    }
+}
+
 /// What qualifies the figures of a side.
 pub(crate) struct Standing {
     /// It violated a safety property that it guarantees, and so is not ranked.
     pub(crate) is_unsafe: bool,
-    pub(crate) stalled: Proportion,
-    /// The guarantees that its settings give up.
-    pub(crate) given_up: Vec<String>,
+    pub(crate) observed: Observed,
+    /// The harm that some run shows, whether or not its contract permits it.
+    pub(crate) harms: Vec<&'static str>,
+    pub(crate) guarantees: Guarantees,
 }
 
 fn first_point(side: &Side) -> Option<Point> {
     build("", settings(&side.about.as_ref()?.settings), Vec::new()).ok()
 }
 
-impl Standing {
-    fn of(side: &Side, first: Option<&Point>) -> Self {
-        let given_up = first.map(|point| {
-            let (mut checked, promise) =
-                (point.simulation.setup().check.clone(), point.simulation.contract().promise);
-            checked.retain(|property| {
-                !promise.includes(property) && !sim_core::audit::AUDITS.contains(&property.as_str())
-            });
-            checked
-        });
-        let (is_unsafe, stalled) =
-            (rate(side, Verdict::Unsafe).hits > 0, rate(side, Verdict::Stalled));
-        Self { is_unsafe, stalled, given_up: given_up.unwrap_or_default() }
-    }
+fn harms(side: &Side) -> Vec<&'static str> {
+    let occurs = |metric: &str| {
+        (0..side.points.len()).any(|at| sample(side, at, metric).iter().any(|it| it.value > 0.0))
+    };
+    HARMS.iter().filter(|(metric, _)| occurs(metric)).map(|(_, harm)| *harm).collect()
+}
+
+/// The labels of the sides. Values of one key of a protocol get that key, since `none` or `all` alone says nothing.
+fn names(sides: &[Side]) -> Vec<String> {
+    let has_label = |side: &Side, key: &str| {
+        side.about.as_ref().is_some_and(|about| about.settings["protocol"][key] == *side.label)
+    };
+    let first = sides[0].about.as_ref().and_then(|about| about.settings["protocol"].as_object());
+    let mut keys = first.into_iter().flat_map(|keys| keys.keys());
+    let key = keys.find(|key| *key != "kind" && sides.iter().all(|side| has_label(side, key)));
+    let name = |side: &Side| key.map_or(side.label.clone(), |key| format!("{key}={}", side.label));
+    sides.iter().map(name).collect()
 }
 
 /// How many runs of a side have this verdict.
@@ -98,54 +131,110 @@ fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
 }
 
 impl<'a> Compared<'a> {
-    /// `overloaded` has, for each side with findings of its own, whether each of its points is.
+    /// `observed` has an entry for each side that was run.
     pub(crate) fn of(
         sides: &'a [Side],
         rows: &'a [Row],
         labels: Vec<String>,
-        (named, overloaded): (&[&Wanted], &[Option<Vec<bool>>]),
+        (named, observed): (&[&Wanted], &[Option<Observed>]),
     ) -> Self {
-        let mut failed = Vec::new();
-        for verdict in [Verdict::Unsafe, Verdict::Stalled, Verdict::Inconclusive] {
-            let rates: Vec<Proportion> = sides.iter().map(|side| rate(side, verdict)).collect();
-            if rates.iter().any(|rate| rate.hits > 0) {
-                failed.push((verdict, rates));
-            }
-        }
         let firsts: Vec<Option<Point>> = sides.iter().map(first_point).collect();
-        let standings: Vec<Standing> = sides
-            .iter()
-            .zip(&firsts)
-            .map(|(side, first)| Standing::of(side, first.as_ref()))
-            .collect();
+        let mut standings = Vec::new();
+        for (at, side) in sides.iter().enumerate() {
+            let guarantees = firsts[at].as_ref().map(|own| {
+                // A property of one name can mean something else for another kind of answer.
+                let kind = kind_of_answer(own.entry.problem);
+                let is_alike = |other: &&Point| kind_of_answer(other.entry.problem) == kind;
+                Guarantees::of(own, &firsts.iter().flatten().filter(is_alike).collect::<Vec<_>>())
+            });
+            standings.push(Standing {
+                is_unsafe: rate(side, Verdict::Unsafe).hits > 0,
+                observed: observed[at].clone().unwrap_or_default(),
+                harms: harms(side),
+                guarantees: guarantees.unwrap_or_default(),
+            });
+        }
         let is_overloaded = |side: &Side, point: usize| {
             let place = sides.iter().position(|known| std::ptr::eq(known, side));
-            let known = place.and_then(|place| overloaded[place].as_ref());
-            known.map_or_else(|| is_overloaded(side, point), |known| known[point])
+            let known = place.and_then(|place| observed[place].as_ref());
+            known.map_or_else(|| is_overloaded(side, point), |known| known.overloaded[point])
         };
-        let ranking = Ranking::of(sides, &firsts, named, &is_overloaded);
+        let safe: Vec<usize> = (0..sides.len()).filter(|at| !standings[*at].is_unsafe).collect();
+        let base = safe.first().copied().unwrap_or(0);
+        let ranking = Ranking::of(sides, &firsts, (named, base), &is_overloaded);
         let mut wins = Vec::new();
-        for side in
-            (1..sides.len()).filter(|side| !standings[0].is_unsafe && !standings[*side].is_unsafe)
-        {
-            wins.extend([ranking.wins(sides, side, 0), ranking.wins(sides, 0, side)].concat());
+        for &side in safe.iter().skip(1) {
+            wins.extend(ranking.wins(sides, side, base));
+            wins.extend(ranking.wins(sides, base, side));
         }
         wins.sort_by_key(|win| (win.better.max(win.worse), win.column));
-        let (headline, is_named, caveats) = (headline(rows), !named.is_empty(), Vec::new());
         let mut compared = Self {
             sides,
+            names: names(sides),
             rows,
             labels,
-            failed,
-            headline,
-            is_named,
+            headline: headline(rows),
+            named: named.iter().map(|it| it.metric.clone()).collect(),
             ranking,
             wins,
             standings,
-            caveats,
+            caveats: Vec::new(),
         };
         compared.caveats = compared.find_caveats();
         compared
+    }
+
+    /// Whether the metric of a column was named.
+    pub(crate) fn is_named(&self, column: usize) -> bool {
+        self.named.iter().any(|metric| metric == self.ranking.columns[column].column.metric)
+    }
+
+    /// The wins that are worth a sentence: those in named metrics, then the largest first.
+    pub(crate) fn effects(&self) -> Vec<Win> {
+        let mut effects = self.wins.clone();
+        effects.retain(|win| !win.is_negligible || self.is_named(win.column));
+        let size = |win: &Win| {
+            let onward = self
+                .alongside(win)
+                .filter(|next| next.better == win.worse && next.worse != win.better);
+            let size = win.size * onward.map(|next| next.size).fold(1.0, f64::max);
+            // A share and its complement have one size, but for rounding. The earlier column wins a tie.
+            (size * 1e6).round()
+        };
+        effects.sort_by(|one, other| {
+            let by_name = self.is_named(other.column).cmp(&self.is_named(one.column));
+            by_name.then(size(other).total_cmp(&size(one))).then(one.column.cmp(&other.column))
+        });
+        effects
+    }
+
+    /// The wins that hold in the column and at the point of this one.
+    fn alongside(&self, win: &Win) -> impl Iterator<Item = &Win> {
+        let Win { column, at, .. } = *win;
+        let holds_there = move |other: &Win| other.at == at || other.points == self.labels.len();
+        self.wins.iter().filter(move |other| other.column == column && holds_there(other))
+    }
+
+    /// The sides that the better side of a win beats there: directly, or through the base.
+    pub(crate) fn beaten(&self, win: &Win) -> Vec<usize> {
+        let beaten = self.alongside(win).filter(|it| [win.better, win.worse].contains(&it.better));
+        let mut sides: Vec<usize> = beaten.map(|other| other.worse).collect();
+        sides.retain(|side| *side != win.better);
+        sides.sort_unstable();
+        sides.dedup();
+        sides
+    }
+
+    /// What the sides differ in, as a heading: `protocol`, a key such as `pre_vote`, or `side`.
+    pub(crate) fn subject(&self) -> &str {
+        fn key(name: &str) -> Option<&str> {
+            name.split_once('=').map(|(key, _)| key)
+        }
+        match key(&self.names[0]) {
+            Some(first) if self.names.iter().all(|name| key(name) == Some(first)) => first,
+            _ if self.names.iter().all(|name| entry(name).is_some()) => "protocol",
+            _ => "side",
+        }
     }
 
     /// The columns that only a chart has: those of the regions, and metrics that its file is named after.
@@ -220,13 +309,13 @@ impl<'a> Compared<'a> {
             all.push(Caveat::UnlikeClients { remote: remote.clone(), local: local.clone() });
         }
         let mut sides = Vec::new();
-        for (index, side) in self.sides.iter().enumerate() {
+        for (index, name) in self.names.iter().enumerate() {
             let is_overloaded = |point: &usize| {
                 self.ranking.columns.iter().any(|it| it.cells[*point][index] == OVERLOADED)
             };
-            match (0..side.points.len()).find(is_overloaded) {
-                Some(point) if self.labels[point].is_empty() => sides.push(side.label.clone()),
-                Some(point) => sides.push(format!("{} at {}", side.label, self.labels[point])),
+            match (0..self.labels.len()).find(is_overloaded) {
+                Some(point) if self.labels[point].is_empty() => sides.push(name.clone()),
+                Some(point) => sides.push(format!("{name} at {}", self.labels[point])),
                 None => {}
             }
         }

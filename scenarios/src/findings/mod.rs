@@ -42,6 +42,10 @@ pub(crate) mod panels;
 #[cfg(feature = "command-line")]
 pub(crate) mod sentences;
 #[cfg(feature = "command-line")]
+pub(crate) mod effect;
+#[cfg(feature = "command-line")]
+pub(crate) mod guarantees;
+#[cfg(feature = "command-line")]
 pub(crate) mod ranking;
 #[cfg(feature = "command-line")]
 pub(crate) mod compared;

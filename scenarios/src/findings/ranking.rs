@@ -1,19 +1,17 @@
-//! Two sides of a comparison in every column: where each is better, and what is still open.
+//! Two sides of a comparison in every column: where each is better, and by how much.
 
 use records::outage::{UNAVAILABLE, is_of_region};
-use reports::stats::{CensoredSample, Interval, Observation};
+use reports::stats::{CensoredSample, Observation};
 use sim_core::meaning::{Better, Column};
 use sim_core::outcome::Verdict;
 
 use super::columns::{self, Cell, NO_OUTAGE};
 use super::comparison::{Meaning, Row, Side, Wanted, is_comparable, rows};
+use super::effect::{self, NEGLIGIBLE};
 use crate::expect::Stat;
 use crate::point::Point;
 use crate::question::is_latency;
 use crate::registry::{self, meaning};
-
-/// The largest loss in one column that a side may have and still be called better without a reservation.
-const LOSS: f64 = 0.1;
 
 pub(crate) const OVERLOADED: Cell = Cell::Absent("overloaded");
 
@@ -23,6 +21,36 @@ pub(crate) struct Measured {
     pub(crate) stat: Stat,
     /// By point and side.
     pub(crate) cells: Vec<Vec<Cell>>,
+}
+
+impl Measured {
+    /// The largest factor between two sides at any point, worst runs included; `None` if values are missing or
+    /// only lower bounds.
+    pub(crate) fn spread(&self) -> Option<f64> {
+        let mut largest: f64 = 1.0;
+        for cells in &self.cells {
+            for (at, one) in cells.iter().enumerate() {
+                for other in &cells[at + 1..] {
+                    largest = largest.max(factor(self.column.metric, [one, other])?);
+                }
+            }
+        }
+        Some(largest)
+    }
+}
+
+fn factor(metric: &str, cells: [&Cell; 2]) -> Option<f64> {
+    if let [Cell::Absent(one), Cell::Absent(other)] = cells {
+        // The other reasons, such as an overload, hide values that may differ.
+        return (one == other && (*one == "none" || one.starts_with("no "))).then_some(1.0);
+    }
+    let of_middles = effect::factor(metric, [cells[0].value()?, cells[1].value()?]);
+    let [Cell::Value { worst: Some(one), .. }, Cell::Value { worst: Some(other), .. }] = cells
+    else {
+        return Some(of_middles);
+    };
+    let of_worst = effect::factor(metric, [one.value, other.value]);
+    (!one.censored && !other.censored).then_some(of_middles.max(of_worst))
 }
 
 /// That one side is significantly better than another in a column.
@@ -35,6 +63,19 @@ pub(crate) struct Win {
     pub(crate) points: usize,
     /// The point with the largest difference.
     pub(crate) at: usize,
+    /// The [`effect::size`] of that difference; infinite where the worse side has no value.
+    pub(crate) size: f64,
+    /// Whether it is a few per cent at most.
+    pub(crate) is_negligible: bool,
+}
+
+/// The value of a cell, or its lower bound.
+fn at_least(cell: &Cell) -> Option<f64> {
+    match cell {
+        Cell::Value { middle, .. } => Some(middle.value),
+        _ if *cell == NO_OUTAGE => Some(0.0),
+        _ => cell.value(),
+    }
 }
 
 /// In how many pairs one side took less time, where some runs did not finish. Such a run counts as the longest.
@@ -88,6 +129,8 @@ pub(crate) struct Ranking {
     pub(crate) columns: Vec<Measured>,
     /// Corrected together, for all columns, points and sides.
     rows: Vec<Row>,
+    /// The side with which all later ones are compared.
+    pub(crate) base: usize,
 }
 
 impl Ranking {
@@ -95,7 +138,7 @@ impl Ranking {
     pub(super) fn of(
         sides: &[Side],
         firsts: &[Option<Point>],
-        named: &[&Wanted],
+        (named, base): (&[&Wanted], usize),
         is_overloaded: &dyn Fn(&Side, usize) -> bool,
     ) -> Self {
         let known = |name: &str| {
@@ -202,80 +245,69 @@ impl Ranking {
                 .and_then(|named| named.margin),
             is_asked: true,
         });
-        Self { rows: rows(sides, &wanted.collect::<Vec<_>>()), columns: all }
+        Self { rows: rows(&sides[base..], &wanted.collect::<Vec<_>>()), columns: all, base }
     }
 
-    /// The fewest runs that a column needs, if none has enough.
-    pub(crate) fn needed(&self) -> Option<u64> {
-        let needs =
-            self.rows.iter().map(|row| row.found.as_ref().err().map(|too_few| too_few.need as u64));
-        needs.collect::<Option<Vec<u64>>>()?.into_iter().min()
+    /// The fewest runs that a column needs, if none has enough pairs or one lacks nothing but seeds.
+    pub(crate) fn needed(&self, seeds: usize) -> Option<u64> {
+        let has_result = self.rows.iter().any(|row| row.found.is_ok());
+        let open = self.rows.iter().filter(|row| !has_result || row.pairs.values.len() == seeds);
+        open.filter_map(|row| Some(row.found.as_ref().err()?.need as u64)).min()
     }
 
-    /// The paired differences of a side from the first.
+    /// The paired differences of a side from the base.
     fn row(&self, sides: &[Side], column: usize, [point, side]: [usize; 2]) -> Option<&Row> {
         self.rows.iter().find(|row| {
             row.metric == self.columns[column].column.metric
-                && row.point == sides[0].points[point].0
+                && row.point == sides[self.base].points[point].0
                 && row.other == sides[side].label
                 && row.is_comparable
         })
     }
 
-    /// The columns in which `better` beats `worse` anywhere; one of them is the first side.
-    pub(crate) fn wins(&self, sides: &[Side], better: usize, worse: usize) -> Vec<Win> {
-        let wanted = if worse == 0 { Meaning::Better } else { Meaning::Worse };
-        let of_column = |column: usize| {
-            let gap = |(point, cells): (usize, &Vec<Cell>)| {
-                let row = self.row(sides, column, [point, better.max(worse)])?;
-                let is_significant =
-                    row.meaning == wanted || is_sooner(row, better == 0, self.rows.len());
-                match (&cells[better], &cells[worse]) {
-                    (one, other) if one == other || *one == OVERLOADED || *other == NO_OUTAGE => {
-                        None
-                    }
-                    (_, other) if *other == OVERLOADED => Some((point, 0.0)),
-                    (one, other) => is_significant.then(|| {
-                        (
-                            point,
-                            one.value()
-                                .zip(other.value())
-                                .map_or(0.0, |(one, other)| (one - other).abs()),
-                        )
-                    }),
-                }
-            };
-            let gaps: Vec<(usize, f64)> =
-                self.columns[column].cells.iter().enumerate().filter_map(gap).collect();
-            let &(at, _) = gaps.iter().max_by(|one, other| one.1.total_cmp(&other.1))?;
-            Some(Win { column, better, worse, points: gaps.len(), at })
-        };
-        (0..self.columns.len()).filter_map(of_column).collect()
+    /// Whether the sides were tested for a difference in a column.
+    pub(crate) fn is_tested(&self, column: usize) -> bool {
+        self.rows.iter().any(|row| row.metric == self.columns[column].column.metric)
     }
 
-    /// The columns in which the runs do not exclude that `side` loses more than [`LOSS`] against `rival`.
-    pub(crate) fn open(&self, sides: &[Side], side: usize, rival: usize) -> Vec<usize> {
-        let is_open = |column: usize, point: usize| {
-            let Some(row) = self.row(sides, column, [point, side.max(rival)]) else { return false };
-            let cells = &self.columns[column].cells[point];
-            if cells[side] == NO_OUTAGE || cells[rival] == OVERLOADED {
-                return false;
+    /// The columns in which `better` beats `worse` anywhere; one of them is the base.
+    pub(crate) fn wins(&self, sides: &[Side], better: usize, worse: usize) -> Vec<Win> {
+        let wanted = if worse == self.base { Meaning::Better } else { Meaning::Worse };
+        let mut wins = Vec::new();
+        for (column, measured) in self.columns.iter().enumerate() {
+            let (metric, mut own) = (measured.column.metric, Vec::new());
+            for (at, cells) in measured.cells.iter().enumerate() {
+                let Some(row) = self.row(sides, column, [at, better.max(worse)]) else { continue };
+                // A side that mostly stalls does little work, which is no gain.
+                let runs = &sides[better].points[at].1;
+                let stalled = runs.values().filter(|run| run.verdict == Verdict::Stalled.word());
+                if 2 * stalled.count() > runs.len() {
+                    continue;
+                }
+                let (one, other) = (&cells[better], &cells[worse]);
+                let is_significant = *other == OVERLOADED
+                    || row.meaning == wanted
+                    || is_sooner(row, better == self.base, self.rows.len());
+                if !is_significant || one == other || *one == OVERLOADED || *other == NO_OUTAGE {
+                    continue;
+                }
+                let (size, factor, gap) = match (at_least(one), at_least(other)) {
+                    (Some(one), Some(other)) => (
+                        effect::size(metric, [one, other]),
+                        effect::factor(metric, [one, other]),
+                        (one - other).abs(),
+                    ),
+                    (Some(_), None) => (f64::INFINITY, f64::INFINITY, 0.0),
+                    (None, _) => (1.0, 1.0, 0.0),
+                };
+                let is_negligible = factor <= NEGLIGIBLE;
+                own.push((Win { column, better, worse, points: 1, at, size, is_negligible }, gap));
             }
-            let unfinished =
-                if side == 0 { row.pairs.censored_base } else { row.pairs.censored_other };
-            if unfinished > 0 || row.pairs.values.iter().all(|(base, other)| base == other) {
-                return unfinished > 0;
-            }
-            let Ok(found) = &row.found else { return true };
-            let Interval { lo, hi } = found.absolute.1;
-            // The interval is that of the other side minus the first.
-            let loses_upwards = (meaning(&row.metric).better == Better::Less) == (side != 0);
-            let loss = if loses_upwards { hi } else { lo.map(|lo| -lo) };
-            let reference = if side == 0 { found.other } else { found.base };
-            loss.is_none_or(|loss| loss > LOSS * reference.abs())
-        };
-        (0..self.columns.len())
-            .filter(|column| (0..sides[0].points.len()).any(|point| is_open(*column, point)))
-            .collect()
+            let largest = own.iter().max_by(|(one, gap), (other, other_gap)| {
+                one.size.total_cmp(&other.size).then(gap.total_cmp(other_gap))
+            });
+            wins.extend(largest.map(|(win, _)| Win { points: own.len(), ..*win }));
+        }
+        wins
     }
 }

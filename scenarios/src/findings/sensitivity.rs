@@ -124,13 +124,13 @@ impl Sensitivity {
         self.whole.is_some_and(|whole| (self.confirmed.1[0] - whole).abs() <= 0.05 * whole)
     }
 
-    /// That of the first win of a comparison, all of whose sides are the scenarios of `plan`.
+    /// That of the first notable win of a comparison, all of whose sides are the scenarios of `plan`.
     pub(crate) fn of_ranking(
         compared: &Compared<'_>,
         plan: &Plan,
         budget: &mut Budget,
     ) -> Option<Self> {
-        let win = compared.wins.first()?;
+        let win = compared.wins.iter().find(|win| !win.is_negligible)?;
         let (measured, sides) = (&compared.ranking.columns[win.column], [win.better, win.worse]);
         let has_values = sides.iter().all(|side| measured.cells[win.at][*side].value().is_some());
         if !has_values || !matches!(measured.stat, Stat::Mean | Stat::P50) {

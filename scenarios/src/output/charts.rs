@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use reports::plot::{Asked, ChartSpec, Size, Statistic};
+use reports::plot::{Asked, CHARTS, ChartSpec, Size, Statistic};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place, place_metrics};
 
@@ -24,6 +24,11 @@ use crate::sources::Sources;
 use crate::terminal::Terminal;
 use records::outage::{OUTAGE, UNAVAILABLE};
 
+/// Whether a name stands for a chart of `synod list charts`. One that also stands for a metric keeps that meaning.
+pub(super) fn is_listed(name: &str) -> bool {
+    CHARTS.iter().any(|chart| chart.name == name) && crate::phrase::metric(name).is_none()
+}
+
 /// Reads a chart that the command line asks for: the keys of a `[[chart]]`, separated by commas.
 ///
 /// # Errors
@@ -32,6 +37,7 @@ pub(crate) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
     let long = crate::phrase::with_colons(text);
     let text = match long.split_once(':') {
         _ if text.contains(['"', '\'', '=']) => text.to_owned(),
+        _ if is_listed(text) => format!("kind = {text:?}"),
         Some((metric, stat)) => format!("y = {metric:?}, stat = {stat:?}"),
         None => format!("y = {long:?}"),
     };

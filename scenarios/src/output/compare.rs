@@ -1,6 +1,9 @@
 //! Formats the findings of a comparison.
 
 pub(crate) mod sides;
+mod difference;
+pub(crate) mod unequal;
+mod table;
 pub(crate) mod answer;
 pub(crate) mod print;
 pub(crate) mod brief;

@@ -13,8 +13,11 @@ pub mod suite;
 pub mod manifest;
 pub(crate) mod screen;
 pub mod summary;
+pub(crate) mod effect;
 #[cfg(feature = "charts")]
 pub(crate) mod charts;
+#[cfg(feature = "charts")]
+mod chart_title;
 #[cfg(feature = "charts")]
 pub(crate) mod table_chart;
 #[cfg(feature = "charts")]
@@ -23,6 +26,8 @@ pub(crate) mod deployment;
 pub(crate) mod brief;
 #[cfg(feature = "charts")]
 pub(crate) mod figure;
+#[cfg(feature = "charts")]
+pub(crate) mod listed_chart;
 #[cfg(feature = "charts")]
 pub(crate) mod views;
 #[cfg(feature = "charts")]

@@ -8,12 +8,14 @@ use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place};
 use sim_core::time::Duration;
 
+use super::chart_title::{self, OUTCOMES};
+use super::effect;
 use super::screen::{setup, table};
 use crate::expect::Stat;
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
 use crate::findings::compared::Compared;
 use crate::findings::estimate::interval;
-use crate::findings::ranking::{self, Win};
+use crate::findings::ranking;
 use crate::findings::sweep::{Conclusion, Findings};
 use crate::findings::table::{Baseline, Table};
 use crate::numbers::{amount, observed};
@@ -24,8 +26,6 @@ use crate::registry::meaning;
 const ROWS: usize = 144;
 /// The most options that have a bar.
 const OPTIONS: usize = 6;
-/// The heading of what the runs of a vote ended in.
-const OUTCOMES: &str = "outcome";
 /// Stands for a metric that is a share of the runs.
 const SHARE: &str = "share_ratio";
 
@@ -136,8 +136,34 @@ fn options(cells: &[Sampled]) -> Vec<Measure> {
             value.text = if !is_known { "unsafe".to_owned() } else { amount(SHARE, share) };
             measure.values.push(value);
         }
-        (measure.name, measure.metric) = (name, SHARE.to_owned());
+        (measure.name, measure.metric, measure.is_option) = (name, SHARE.to_owned(), true);
         (measure.group, measure.statistic) = (OUTCOMES.to_owned(), "share of runs".to_owned());
+        measures.push(measure);
+    }
+    // One option has nothing to be grouped with.
+    if let ([only], [_, _, ..]) = (&mut measures[..], cells) {
+        (only.name, only.is_option) = (format!("runs that decide {}", only.name), false);
+        only.group.clear();
+    }
+    measures
+}
+
+/// For each kind of violation, the share of the runs of each row that ended in it.
+fn violations(rows: &[Row], count: impl Fn(usize, Verdict) -> u64) -> Vec<Measure> {
+    let mut measures = Vec::new();
+    for verdict in [Verdict::Unsafe, Verdict::Stalled] {
+        if rows.len() < 2 || (0..rows.len()).all(|at| count(at, verdict) == 0) {
+            continue;
+        }
+        let mut measure = Measure::default();
+        for (at, row) in rows.iter().enumerate() {
+            let (mut value, hits) = (Value::default(), count(at, verdict));
+            (value.value, value.runs) = (Some(hits as f64 / row.runs.max(1) as f64), row.runs);
+            value.text = format!("{hits} of {}", row.runs);
+            measure.values.push(value);
+        }
+        (measure.name, measure.metric) = (format!("{verdict} runs"), SHARE.to_owned());
+        measure.is_violation = true;
         measures.push(measure);
     }
     measures
@@ -156,7 +182,7 @@ pub(super) fn measures(column: &Column, stat: Stat, cells: &[Sampled]) -> Vec<Me
     measure.name = if column.label.contains('_') {
         crate::question::label(column.metric)
     } else {
-        column.label.to_owned()
+        effect::noun(column)
     };
     measure.metric = if column.is_property { SHARE } else { column.metric }.to_owned();
     measure.is_gain = meaning(column.metric).better == Better::More;
@@ -193,7 +219,7 @@ pub(super) fn statistic(column: &Column) -> Stat {
     if columns::is_mean(column) { Stat::Mean } else { Stat::P50 }
 }
 
-/// Gives a chart these measures, and the subtitle that goes with them.
+/// Gives a chart these measures, and the title and subtitle that go with them.
 pub(super) fn fill(
     summary: &mut Summary,
     mut measures: Vec<Measure>,
@@ -210,7 +236,8 @@ pub(super) fn fill(
             .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
         written.into_iter().for_each(|name| measure.name.clone_from(name));
     }
-    let mut statistics: Vec<&str> = measures.iter().map(|it| it.statistic.as_str()).collect();
+    let mut statistics: Vec<&str> =
+        measures.iter().filter(|it| !it.is_violation).map(|it| it.statistic.as_str()).collect();
     statistics.dedup();
     summary.subtitle = match statistics[..] {
         [statistic] if !statistic.is_empty() => format!("{setup} · {statistic}"),
@@ -220,6 +247,7 @@ pub(super) fn fill(
     let cost = ["price_units", "tokens_count"].into_iter().find(has).filter(|_| has(&RIGHT));
     summary.trade_off = cost.map(|cost| [cost, RIGHT].map(str::to_owned));
     summary.measures = measures;
+    chart_title::set(summary);
 }
 
 /// Whether a measure shows a metric, for all clients or for those of a region.
@@ -259,7 +287,8 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     let are_protocols = points().all(|at| findings.labels.get(at) == plan.points[at].entry.name);
     let mut summary =
         with_rows(rows.collect(), &words, if are_protocols { "protocol" } else { "configuration" });
-    let mut all = Vec::new();
+    let count = |row: usize, verdict: Verdict| aggregates[table.rows[row].0].count(verdict);
+    let mut all = violations(&summary.rows, count);
     for (at, column) in table.columns.iter().enumerate() {
         let metric = if column.metric == UNAVAILABLE { OUTAGE } else { column.metric };
         let sampled = |(point, cells): &(usize, Vec<Cell>)| {
@@ -285,14 +314,14 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     all.sort_by_key(|measure| {
         Some(measure.metric.as_str()) != leading || !measure.group.is_empty()
     });
+    // Stalls that the scenario allows are the price of a setting, and belong beside its gains.
+    summary.is_about_measures =
+        findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
     fill(
         &mut summary,
         without_absent(all),
         (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
     );
-    // Stalls that the scenario allows are the price of a setting, and belong beside its gains.
-    summary.is_about_measures =
-        findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
     summary
 }
 
@@ -315,7 +344,11 @@ pub(crate) fn of_comparison(
         rows.push(row(side * labels.len() + point, runs.len() as u64, count));
         let settings = labels[point].split(' ').filter(|word| !word.is_empty() && labels.len() > 1);
         words.push(
-            [sides[side].label.as_str()].into_iter().chain(settings).map(str::to_owned).collect(),
+            [compared.names[side].as_str()]
+                .into_iter()
+                .chain(settings)
+                .map(str::to_owned)
+                .collect(),
         );
     }
     let are_protocols = sides.iter().all(|side| crate::point::entry(&side.label).is_some());
@@ -348,19 +381,18 @@ pub(crate) fn of_comparison(
             summary.rows.iter().map(|row| row.runs).min().unwrap_or(0)
         ),
     };
-    let is_plain =
-        named.is_empty() && labels.len() == 1 && all.iter().all(|it| it.group.is_empty());
-    fill(&mut summary, all, (&setup, plan));
-    let is_reverse =
-        |one: &Win, other: &Win| (one.better, one.worse) == (other.worse, other.better);
-    let pair = compared
-        .wins
-        .iter()
-        .find_map(|win| Some([compared.wins.iter().find(|it| is_reverse(win, it))?, win]));
-    if is_plain && summary.trade_off.is_none() {
-        summary.trade_off =
-            pair.map(|pair| pair.map(|win| ranking.columns[win.column].column.metric.to_owned()));
-    }
     summary.is_about_measures = true;
+    fill(&mut summary, all, (&setup, plan));
+    // The title of a comparison is a tested effect, where that of a sweep only compares intervals.
+    let metric = |column: usize| ranking.columns[column].column.metric;
+    let is_drawn = |column: usize| match &summary.trade_off {
+        Some(pair) => pair.iter().any(|it| it == metric(column)),
+        None => summary.measures.iter().any(|it| it.metric == metric(column)),
+    };
+    let largest = compared.effects().into_iter().find(|win| is_drawn(win.column));
+    let violation = chart_title::violation(&summary.rows);
+    let sentence = largest.map(|win| effect::sentence(compared, &win, None));
+    summary.title = violation.or(sentence).unwrap_or_default();
+    chart_title::lead_with(&mut summary, largest.map(|win| metric(win.column)));
     summary
 }

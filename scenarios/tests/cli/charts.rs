@@ -160,3 +160,60 @@ fn a_chart_has_the_size_and_the_parts_that_are_asked_for() {
     }
     desk.says("report results/latest --contact-sheet", 0, "contact-column-dark.png");
 }
+
+fn title(svg: &str) -> &str {
+    let (_, rest) = svg.split_once("<title>").expect("a title");
+    rest.split_once("</title>").expect("its end").0
+}
+
+#[test]
+fn title_states_the_finding() {
+    let desk = Desk::new("charts_titles");
+    for (line, start) in [
+        ("security-manager seeds=0..2", "Successful attacks: 0 % with defences=all, "),
+        ("quorum-manager seeds=0..4", "Stale reads: 0 % with "),
+        ("byzantine-coordinator seeds=0..4", "Safety is violated only with lie=f+1: 4 of 4 runs"),
+        ("voting seeds=0..4", "Runs that decide yes: 100 %"),
+        ("gossip nodes=10,30,100 seeds=0..8", "Dissemination time: "),
+        ("raft pbft nodes=4,7 seeds=0..6", "Latency p"),
+        ("compare raft pbft seeds=0..8", "raft beats pbft in "),
+        // Without a finding, the title names what is drawn.
+        ("raft pre_vote=true,false seeds=0..6", "Latency and messages/op by pre_vote"),
+    ] {
+        desk.says(&format!("{line} --chart c.svg"), 0, "c.svg");
+        let svg = desk.text("c.svg");
+        assert!(title(&svg).starts_with(start), "{line}: {}", title(&svg));
+    }
+}
+
+#[test]
+fn seed_noise_is_no_histogram() {
+    let desk = Desk::new("charts_noise");
+    desk.says("raft seeds=0..20 --no-figures --chart c.svg", 0, "c.svg");
+    let svg = desk.text("c.svg");
+    assert!(svg.contains("runs: ") && !svg.contains("Each bar counts"), "{svg}");
+}
+
+#[test]
+fn chart_is_chosen_by_its_name() {
+    let desk = Desk::new("charts_by_name");
+    desk.says("raft partition=leader for=2s seeds=0..3 --chart availability.svg", 0, "");
+    let usual = desk.text("results/latest/figures/fig-availability-p0.svg");
+    assert!(desk.text("availability.svg") == usual);
+    desk.says("report results/latest --chart latency-cdf.svg", 0, "latency-cdf.svg");
+    assert!(
+        desk.text("latency-cdf.svg") == desk.text("results/latest/figures/fig-latency-cdf.svg")
+    );
+    desk.says("report results/latest --chart election-downtime", 0, "fig-election-downtime.svg");
+
+    let sides = "compare raft pbft crash=leader seeds=0..3";
+    desk.says(&format!("{sides} --chart latency-cdf.svg"), 0, "latency-cdf.svg");
+    assert!(desk.text("latency-cdf.svg").contains("pbft"));
+    desk.says(&format!("{sides} --chart availability.svg"), 0, "is the first of 2 pictures");
+
+    for command in ["raft seeds=0..2", "compare raft pbft seeds=0..2", "report results/latest"] {
+        let line = format!("{command} --chart infection.png");
+        desk.says(&line, 4, "no data for the chart `infection`");
+        assert!(!desk.path("infection.png").exists());
+    }
+}

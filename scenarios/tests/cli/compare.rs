@@ -158,9 +158,12 @@ fn the_values_of_an_axis_are_sides() {
     let by = [&["compare", "rules.toml", "--by", "protocol.rule"], &seeds[..]].concat();
     let said = desk.verbose(&by).exits(0);
     let answer = answer(&said);
-    assert!(answer.contains("→ plurality is better than approval: right ("), "{answer}");
+    assert!(
+        answer.contains("→ rule=plurality beats rule=approval in right decisions: "),
+        "{answer}"
+    );
     assert!(answer.contains(" % against "), "{answer}");
-    assert!(said.out.contains("approval: rule=approval"), "{}", said.out);
+    assert!(answer.contains("rule=approval does not guarantee validity"), "{answer}");
     // What the command line sweeps over is compared without another word.
     let over = ["compare", "rules.toml", "--over", "protocol.rule=plurality,approval"];
     assert!(desk.verbose(&[&over[..], &seeds[..]].concat()).exits(0).out.starts_with(&said.out));
@@ -224,7 +227,7 @@ fn names_of_protocols_mean_these_unless_there_are_folders_of_results() {
     let desk = Desk::with_vote("protocol_names");
     let command = ["compare", "raft", "pbft", "--seeds", "0..5"];
     let said = desk.synod(&command).exits(0);
-    assert!(said.out.contains("5 nodes tolerate 1 faulty node"), "{}", said.out);
+    assert!(answer(&said).contains("pbft tolerates 1 crashed or Byzantine node"), "{}", said.out);
     for folder in ["raft", "pbft"] {
         desk.synod(&["sweep", "vote.toml", "--seeds", "0..5", "--no-figures", "-o", folder])
             .exits(0);
@@ -248,4 +251,93 @@ fn what_the_seeds_cannot_tell_is_named_before_and_after() {
     let limit =
         "chaos: 12 seeds cannot decide failover_ms p99 ≤ 90000 (needs 368); use --seeds 0..368";
     assert!(said.err.contains(limit), "{}", said.err);
+}
+
+/// The screen of a comparison, without what was assumed.
+fn screen(desk: &Desk, words: &str) -> String {
+    let said = desk.says(&format!("compare {words} --no-figures"), 0, "");
+    said.out.split("\nassumed").next().unwrap_or_default().to_owned()
+}
+
+fn flat(screen: &str) -> String {
+    screen.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn largest_effect_leads_and_small_ones_are_folded() {
+    let desk = Desk::new("largest-effect");
+    let words = "raft pre_vote=true,false partition=n4 for=2s seeds=0..10";
+    let short = screen(&desk, words);
+    let lines: Vec<&str> = short.lines().collect();
+    assert!(lines[1].starts_with("→ pre_vote=true avoids an outage of "), "{short}");
+    assert!(lines[4].starts_with("  pre_vote  outage") && !lines[4].contains("p50"), "{short}");
+    assert!(short.contains(" %: latency p50 (") && lines.len() <= 12, "{short}");
+    let whole = screen(&desk, &format!("{words} -v"));
+    assert!(whole.contains("  latency p50  ") && !whole.contains("Within"), "{whole}");
+}
+
+#[test]
+fn order_of_sides_does_not_change_the_largest_effect() {
+    let desk = Desk::new("order-of-sides");
+    for sides in ["raft pbft hotstuff", "pbft hotstuff raft", "hotstuff raft pbft"] {
+        let text = flat(&screen(&desk, &format!("{sides} seeds=0..8")));
+        assert!(text.contains("→ raft beats ") && text.contains(" in latency p50: "), "{text}");
+    }
+}
+
+#[test]
+fn unequal_guarantees_are_named() {
+    let desk = Desk::new("unequal-guarantees");
+    for (sides, part) in [
+        ("raft-kv quorum-store", "! quorum-store does not guarantee linearizability. raft-kv"),
+        ("abd quorum-store", "! quorum-store does not guarantee linearizability. abd tolerates 2"),
+        ("voting ben-or", "voting tolerates crashes, but does not decide after too many"),
+        ("oral_messages ben-or", "oral_messages is safe only with bounded message delays"),
+    ] {
+        let text = flat(&screen(&desk, &format!("{sides} seeds=0..2")));
+        assert!(text.contains(part), "{text}");
+    }
+    let equal = screen(&desk, "raft multi-paxos seeds=0..2");
+    assert!(!equal.contains("guarantee") && !equal.contains("tolerate"), "{equal}");
+}
+
+#[test]
+fn harm_has_no_check_mark() {
+    let desk = Desk::new("harm-mark");
+    for (words, part) in [
+        ("quorum-store read_quorum=1,3 loss=10%", "read_quorum=1 has stale reads"),
+        ("security-manager --by protocol.defences", "defences=none has successful attacks"),
+        ("server rate=500/s,2000/s", "overloaded"),
+        ("voting crash=1,3 at=0s", "no decision"),
+    ] {
+        let text = flat(&screen(&desk, &format!("{words} seeds=0..2")));
+        assert!(text.contains(part) && text.contains('○') && !text.contains('✓'), "{text}");
+    }
+}
+
+#[test]
+fn safe_sides_are_ranked_after_an_unsafe_first_one() {
+    let text =
+        flat(&screen(&Desk::new("unsafe-first"), "raft pbft hotstuff lie=leader seeds=0..10"));
+    assert!(text.contains("✗ Not ranked: raft violates safety in 10 of 10 runs ("), "{text}");
+    assert!(
+        text.contains("→ hotstuff beats pbft") || text.contains("→ pbft beats hotstuff"),
+        "{text}"
+    );
+}
+
+/// Shares can be tested with two seeds, but no difference is then significant.
+#[test]
+fn too_few_seeds_do_not_make_sides_equal() {
+    let words = "security-manager --by protocol.defences seeds=0..2";
+    let text = screen(&Desk::new("few-seeds"), words);
+    assert!(text.contains("? Too few runs to rank the sides"), "{text}");
+}
+
+#[test]
+fn swept_sides_make_a_grid() {
+    let text = screen(&Desk::new("grid-of-sides"), "raft pbft nodes=4,7 seeds=0..8");
+    let table: Vec<&str> = text.split("\n\n").nth(1).expect("a table").lines().collect();
+    assert!(flat(table[0]).ends_with(" raft pbft"), "{text}");
+    assert!(table[1].starts_with("  nodes=4 ") && table[2].starts_with("  nodes=7 "), "{text}");
 }

@@ -492,7 +492,7 @@ fn an_unsafe_side_is_not_ranked() {
     let said = desk.says(
         "compare oral_messages signed_messages lie=2 seeds=0..10",
         0,
-        "Not ranked, for violating safety: oral_messages",
+        "Not ranked: oral_messages violates safety",
     );
     assert!(
         !said.out.contains("better than")

@@ -69,7 +69,7 @@ fn outage_ignores_deadline_and_idle_time() {
 fn comparison_shows_outage_within_deadline() {
     let words = ["compare", "hotstuff", "mysticeti", "slow-node=1", "duration=8s", "seeds=0..2"];
     let screen = Desk::new("short_outage").synod(&words).out;
-    assert!(cell(&screen, "outage").is_some_and(|it| it.contains(" ms")), "{screen}");
+    assert!(screen.contains("  outage (worst)") && !screen.contains("none"), "{screen}");
 }
 
 /// Under loss, followers answer retries of old commands while nobody leads.

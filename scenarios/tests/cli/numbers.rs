@@ -134,7 +134,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
     .exits(0);
     let said = compare(&["--by", "network.loss"]).exits(0).out;
     let words: Vec<&str> = said.split_whitespace().collect();
-    assert!(words.join(" ").contains("loss=0% is better than loss=10%: latency p50"), "{said}");
+    assert!(words.join(" ").contains("loss=0% beats loss=10% in latency p50"), "{said}");
     let said = compare(&["--by", "network.delay"]).exits(2).err;
     assert!(said.contains("its axes are network_loss_pct"), "{said}");
 }
@@ -293,6 +293,6 @@ fn a_run_without_an_end_is_longer_than_the_others() {
     let said = desk
         .synod(&[&["compare", "whole.toml", "down.toml", "--seeds", "0..8"][..], &metric].concat());
     let words: Vec<&str> = said.out.split_whitespace().collect();
-    let told = "whole is better than down: latency p50 (4 ms against > ";
+    let told = "whole beats down in latency p50: 4 ms against > ";
     assert!(words.join(" ").contains(told), "{}{}", said.out, said.err);
 }

@@ -210,5 +210,7 @@ fn comparison_has_one_answer() {
     let json = desk.synod(&[&words[..], &["--format", "json"]].concat()).out;
     let json: Json = serde_json::from_str(&json).expect("JSON");
     assert_eq!(json["conclusion"]["kind"], "ranking");
-    assert!(screen.contains(&text(&json["answer"])), "{screen}\n{json}");
+    for sentence in text(&json["answer"]).split(". ") {
+        assert!(screen.contains(sentence), "{screen}\n{json}");
+    }
 }

@@ -74,7 +74,7 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
 
     let found =
         desk.says(&format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
-    desk.says("compare one/latest bug/latest", 0, "Not ranked, for violating safety: bug/latest");
+    desk.says("compare one/latest bug/latest", 0, "Not ranked: bug/latest violates safety");
     let run = found.out.split_whitespace().last().expect("the next command");
     desk.says(&format!("shrink bug/latest --run {run} --tries 3 -o small.toml"), 0, "small.toml");
     assert!(desk.text("small.toml").contains("folder = \"own\""));

@@ -95,11 +95,11 @@ fn the_chart_has_the_cells_of_the_table() {
         "raft loss=0%,5% seeds=0..8",
         "compare abd quorum-store seeds=0..8",
         "crdt type=g-counter,or-set seeds=0..8",
-        "compare voting rule=plurality,borda seeds=0..8",
+        "compare voting ben-or seeds=0..8",
     ] {
         let (text, out) = chart(&desk, &format!("{line} --chart c.svg"), 0);
-        let rows =
-            out.split("\n\n").filter(|part| part.starts_with("  median")).flat_map(str::lines);
+        let is_table = |part: &&str| part.starts_with("  ") && part.trim_start().contains("  ");
+        let rows = out.split("\n\n").filter(is_table).flat_map(str::lines);
         let cells = rows.flat_map(|row| row.split("  ")).map(str::trim);
         let times: Vec<&str> = cells.filter(|cell| cell.ends_with(" ms")).collect();
         assert!(times.len() >= 2 && text.contains("8 seeds"), "{line}: {out}");
@@ -135,22 +135,23 @@ fn the_form_of_the_chart_follows_the_data() {
         (
             "compare crdt protocol.sync=state,delta --metric bytes_sent --chart e.svg",
             0,
-            &["Bytes sent by", "delta"],
+            &["Bytes sent", "delta"],
         ),
         (
             "compare swim heartbeat loss=0%,10%,30% --metric false_deaths_count --chart f.svg",
             0,
-            &["False positives by loss", "Loss (%)"],
+            &["False positives", "Loss (%)"],
         ),
         (
             "pbft nodes=4,7 lie=2 --chart g.svg",
             10,
-            &["Verdict by nodes", "unsafe\n6 of 6 runs", "pass\n6 of 6 runs"],
+            &["Safety is violated only with nodes=4", "Unsafe runs", "6 of 6", "0 of 6"],
         ),
+        ("pbft nodes=4,7 lie=1,2 --chart j.svg", 10, &["unsafe\n6 of 6 runs", "pass\n6 of 6 runs"]),
         ("compare raft pbft lie=leader --chart h.svg", 0, &["raft: unsafe in"]),
-        ("answers.csv --chart i.svg", 0, &["against total tokens", "Pareto front", "medium"]),
+        ("answers.csv --chart i.svg", 0, &["Total tokens", "Pareto front", "medium"]),
         ("raft crash=all --chart failover.svg", 11, &["stalled in 6 of 6 runs", "lower bounds"]),
-        ("raft nodes=3,5 --chart elections_count.svg", 0, &["Candidacies by nodes"]),
+        ("raft nodes=3,5 --chart elections_count.svg", 0, &["Candidacies"]),
     ] {
         let (text, _) = chart(&desk, &format!("{line} --seeds 0..6"), code);
         for part in parts {
@@ -254,7 +255,7 @@ fn markdown_has_verdict_table_assumptions_and_a_command_that_repeats_it() {
         "compare abd quorum-store crash=1 seeds=0..4",
     ] {
         let text = markdown(line);
-        for part in ["\n\n✓ **PASS", "|\n|---|---|", "\n\nAssumed:\n\n- "] {
+        for part in ["PASS", "|\n|---|---|", "\n\nAssumed:\n\n- "] {
             assert!(text.contains(part), "{line}: no {part:?} in\n{text}");
         }
         let command = text

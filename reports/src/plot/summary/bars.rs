@@ -2,16 +2,16 @@
 
 use plotters::style::RGBColor;
 
-use super::{Band, Form, Measure, Summary, Value, distinct};
+use super::labels::{Labels, TEXT};
+use super::{Band, Form, Measure, Summary, Value, distinct, listed};
 use crate::plot::label;
 use crate::plot::legend::Legend;
-use crate::plot::palette::{GRID, INK, MUTED, SERIES_MAX};
+use crate::plot::palette::{ALARM, GRID, INK, MUTED, SERIES, SERIES_MAX};
 use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet};
+use crate::stats::is_share;
 
 /// The most rows that are drawn.
 const ROWS: usize = 24;
-/// The size of labels and headings.
-const TEXT: f64 = 13.0;
 /// The least width of a panel.
 const PANEL: f64 = 136.0;
 
@@ -25,6 +25,8 @@ struct Lane<'a> {
 struct Panel<'a> {
     heading: String,
     lanes: Vec<Lane<'a>>,
+    /// The values of other panels that have the same scale.
+    peers: Vec<&'a Value>,
 }
 
 pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
@@ -37,29 +39,46 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
     } else if plain.is_empty() && grouped.is_empty() {
         plain = summary.measures.iter().take(super::PANELS).collect();
     }
+    // A second band of panels would repeat the labels and outgrow a slide.
+    let names: Vec<&str> = summary.rows[rows.clone()].iter().map(|it| it.label.as_str()).collect();
+    let labels = Labels::of(&names, canvas);
+    let most = if canvas < NARROW { super::PANELS } else { fitting(&labels, canvas) };
+    let omitted = plain.split_off(most.min(plain.len()));
+    let is_part = |it: &&&Measure| {
+        !it.is_violation && is_share(&it.metric) && it.extent().all(|value| value <= 1.0)
+    };
+    let shares: Vec<&Measure> = plain.iter().filter(is_part).copied().collect();
+    // The bars of a group stand side by side, so there each row needs a colour of its own.
+    let colour = |at: usize| if grouped.is_empty() { summary.colour(at) } else { SERIES[at] };
     let mut panels = Vec::new();
     for measure in &plain {
         let lane = |at: usize| Lane {
             label: summary.rows[at].label.clone(),
-            bars: vec![(summary.colour(at), &measure.values[at])],
+            bars: vec![(
+                if measure.is_violation { ALARM } else { colour(at) },
+                &measure.values[at],
+            )],
         };
         let heading =
             if measure.group.is_empty() { measure.heading(summary) } else { measure.name.clone() };
-        panels.push(Panel { heading, lanes: rows.clone().map(lane).collect() });
+        let mut peers = Vec::new();
+        if is_part(&measure) {
+            peers.extend(shares.iter().flat_map(|share| &share.values[rows.clone()]));
+        }
+        panels.push(Panel { heading, lanes: rows.clone().map(lane).collect(), peers });
     }
-    let mut bands = side_by_side(panels, canvas);
+    let mut bands = side_by_side(panels, &labels, canvas);
     for group in distinct(grouped.iter().map(|measure| &measure.group)) {
         let members: Vec<&Measure> =
-            grouped.iter().copied().filter(|it| it.group == *group).collect();
+            grouped.iter().copied().filter(|it| it.group == *group).take(ROWS).collect();
         let mut lanes = Vec::new();
-        for measure in members.iter().take(ROWS) {
-            let bars = rows.clone().map(|at| (summary.colour(at), &measure.values[at])).collect();
+        for measure in &members {
+            let bars = rows.clone().map(|at| (colour(at), &measure.values[at])).collect();
             lanes.push(Lane { label: measure.name.clone(), bars });
         }
-        bands.extend(side_by_side(
-            vec![Panel { heading: members[0].heading(summary), lanes }],
-            canvas,
-        ));
+        let names: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
+        let panel = Panel { heading: members[0].heading(summary), lanes, peers: Vec::new() };
+        bands.extend(side_by_side(vec![panel], &Labels::of(&names, canvas), canvas));
     }
     if !grouped.is_empty() && rows.len() > 1 {
         let names: Vec<String> = summary.rows.iter().map(|row| label::clean(&row.label)).collect();
@@ -68,7 +87,15 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
     }
     let drawn = [plain, grouped].concat();
     let has_intervals = drawn.iter().flat_map(|it| &it.values).any(|it| it.interval.is_some());
-    let mut caption = "Bars start at zero, and each panel has its own scale.".to_owned();
+    let mut caption = match shares.len() {
+        0 | 1 => "Bars start at zero, and each panel has its own scale.",
+        _ => "Bars start at zero. Shares have one scale, and the other panels their own.",
+    }
+    .to_owned();
+    if !omitted.is_empty() {
+        let names: Vec<&String> = omitted.iter().map(|it| &it.name).collect();
+        caption += &format!(" Not drawn: {}.", listed(&names));
+    }
     if has_intervals {
         caption += " Whiskers: 95 % confidence intervals, where the runs differ.";
     }
@@ -79,22 +106,19 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
     Form { title: summary.title(&drawn), caption, bands }
 }
 
+/// How many panels fit beside these labels.
+fn fitting(labels: &Labels, canvas: f64) -> usize {
+    (((canvas - MARGIN - labels.right()) / PANEL) as usize).max(1)
+}
+
 /// Panels with the same lanes, in as many bands as they take.
-fn side_by_side(mut panels: Vec<Panel<'_>>, canvas: f64) -> Vec<Band<'_>> {
+fn side_by_side<'a>(mut panels: Vec<Panel<'a>>, labels: &Labels, canvas: f64) -> Vec<Band<'a>> {
     let Some(first) = panels.first() else { return Vec::new() };
-    let room = canvas - 2.0 * MARGIN;
-    let longest =
-        first.lanes.iter().map(|lane| label::width(&lane.label, TEXT)).fold(0.0, f64::max);
-    let labels = (longest + 1.0).min(room * if canvas < NARROW { 0.42 } else { 0.3 });
-    let wrap = |lane: &Lane<'_>| label::wrap(&label::clean(&lane.label), TEXT, labels, 3);
-    let names: Vec<Vec<String>> = first.lanes.iter().map(wrap).collect();
-    let bars = first.lanes[0].bars.len();
+    let (bars, lanes) = (first.lanes[0].bars.len(), first.lanes.len());
     // Few bars are thicker, so that the chart fills a slide.
-    let thickness = if bars * names.len() <= 6 { 26.0 } else { 17.0 };
-    let lines = names.iter().map(Vec::len).max().unwrap_or(1);
-    let pitch = (bars as f64 * thickness).max(lines as f64 * LINE) + 10.0;
-    let left = MARGIN + labels + 10.0;
-    let fitting = (((canvas - MARGIN - left) / PANEL) as usize).max(1);
+    let thickness = if bars * lanes <= 6 { 26.0 } else { 17.0 };
+    let pitch = (bars as f64 * thickness).max(labels.lines() as f64 * LINE) + 10.0;
+    let (left, fitting) = (labels.right(), fitting(labels, canvas));
     let per_band = panels.len().div_ceil(panels.len().div_ceil(fitting));
     let width = (canvas - MARGIN - left) / per_band as f64;
     let mut bands = Vec::new();
@@ -104,13 +128,9 @@ fn side_by_side(mut panels: Vec<Panel<'_>>, canvas: f64) -> Vec<Band<'_>> {
             |panel: &Panel<'_>| label::wrap(&label::clean(&panel.heading), TEXT, width - 10.0, 3);
         let headings: Vec<Vec<String>> = own.iter().map(wrap).collect();
         let head = headings.iter().map(Vec::len).max().unwrap_or(1) as f64 * LINE + 8.0;
-        let (names, height) = (names.clone(), pitch * names.len() as f64);
+        let (labels, height) = (labels.clone(), pitch * lanes as f64);
         bands.push(Band::new(head + height + 16.0, move |sheet, top| {
-            for (at, name) in names.iter().enumerate() {
-                let middle = top + head + (at as f64 + 0.5) * pitch;
-                let first = middle - (name.len() as f64 - 1.0) * LINE / 2.0;
-                sheet.lines((left - 10.0, first), name, TEXT, INK, Anchor::End)?;
-            }
+            labels.paint(sheet, top + head, pitch)?;
             for (at, (panel, heading)) in own.iter().zip(&headings).enumerate() {
                 let left = left + at as f64 * width;
                 let first = top + head - 4.0 - (heading.len() as f64 - 0.5) * LINE;
@@ -134,6 +154,7 @@ impl Panel<'_> {
         let gap = |value: &Value| if value.is_censored { 15.0 } else { 5.0 };
         // The largest scale at which every text has room behind its bar.
         let values = self.lanes.iter().flat_map(|lane| &lane.bars).map(|(_, value)| *value);
+        let values = values.chain(self.peers.iter().copied());
         let fitting = |value: &Value| {
             let room = rect.right - rect.left - gap(value) - label::width(&value.text, SMALL);
             room.max(10.0) / reach(value)

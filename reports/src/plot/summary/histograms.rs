@@ -1,4 +1,4 @@
-//! The runs of one configuration: a histogram for each measure.
+//! The runs of one configuration: a number for each measure, or a histogram where the runs differ widely.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +17,9 @@ pub struct Histogram {
     step: f64,
     /// The runs with such a value, and those with such a lower bound.
     bins: Vec<[u64; 2]>,
+    /// The lowest and the highest value. Earlier releases stored none.
+    #[serde(default)]
+    extremes: Option<[f64; 2]>,
 }
 
 impl Histogram {
@@ -37,7 +40,15 @@ impl Histogram {
         for seen in sample.iter().filter(|seen| seen.value.is_finite()) {
             bins[bin(seen.value)][usize::from(seen.censored)] += 1;
         }
-        Some(Self { from, step, bins })
+        Some(Self { from, step, bins, extremes: Some([least, most]) })
+    }
+
+    /// Whether there are enough runs, and they differ enough, for their distribution to have a shape.
+    fn has_shape(&self) -> bool {
+        const RUNS: u64 = 20;
+        const FACTOR: f64 = 1.5;
+        let runs: u64 = self.bins.iter().flatten().sum();
+        runs >= RUNS && self.extremes.is_none_or(|[least, most]| most >= FACTOR * least)
     }
 
     fn edge(&self, bin: usize) -> f64 {
@@ -45,19 +56,24 @@ impl Histogram {
     }
 }
 
-/// The form, if there is one configuration and no measures are grouped.
+/// The form, if there is one configuration and no group of measures has several bars to compare.
 pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
-    if summary.rows.len() > 1 || summary.measures.iter().any(|measure| !measure.group.is_empty()) {
+    let grouped = summary.measures.iter().filter(|measure| !measure.group.is_empty());
+    let occurs = |measure: &&Measure| measure.extent().any(|value| value > 0.0);
+    let mut measures: Vec<&Measure> = grouped.filter(occurs).collect();
+    if summary.rows.len() > 1 || measures.len() > 1 {
         return None;
     }
-    let measures = summary.plain();
+    measures.extend(summary.plain());
+    // The chart of a single metric was asked for its distribution.
+    let is_drawn = |histogram: &Histogram| histogram.has_shape() || measures.len() == 1;
     let (varied, constant): (Vec<&Measure>, Vec<&Measure>) =
-        measures.iter().partition(|measure| measure.histogram.is_some());
+        measures.iter().partition(|measure| measure.histogram.as_ref().is_some_and(is_drawn));
     let fitting = if canvas < NARROW { 1 } else { 3 };
     let per_band = varied.len().div_ceil(varied.len().div_ceil(fitting).max(1)).max(1);
     let width = (canvas - MARGIN) / per_band as f64;
     let height = if varied.len() <= fitting && canvas >= NARROW { 230.0 } else { 110.0 };
-    let mut bands = Vec::new();
+    let mut bands = numbers(&constant, canvas);
     for own in varied.chunks(per_band).map(<[_]>::to_vec) {
         bands.push(Band::new(HEAD + height + X_LABELS + 6.0, move |sheet, top| {
             for (at, measure) in own.iter().enumerate() {
@@ -71,16 +87,38 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             Ok(())
         }));
     }
-    // What is the same in all runs is a number, and no distribution.
-    for own in constant.chunks(fitting.max(2)).map(<[_]>::to_vec) {
-        let width = (canvas - MARGIN) / fitting.max(2) as f64;
-        bands.push(Band::new(66.0, move |sheet, top| {
+    let caption = match varied.len() {
+        0 => "",
+        _ => {
+            "Each bar counts the runs with such a value; the dashed line is the statistic of the table."
+        }
+    };
+    Some(Form { title: summary.title(&measures), caption: caption.to_owned(), bands })
+}
+
+/// Each measure as a large number, above the range of its runs.
+fn numbers<'a>(measures: &[&'a Measure], canvas: f64) -> Vec<Band<'a>> {
+    let fitting = if canvas < NARROW { 2 } else { 4 };
+    let per_band = measures.len().div_ceil(measures.len().div_ceil(fitting).max(1)).max(2);
+    let width = (canvas - MARGIN) / per_band as f64;
+    let size = if canvas < NARROW { 22.0 } else { 34.0 };
+    let mut bands = Vec::new();
+    for own in measures.chunks(per_band).map(<[_]>::to_vec) {
+        bands.push(Band::new(size + 70.0, move |sheet, top| {
             for (at, measure) in own.iter().enumerate() {
                 let (x, value) = (MARGIN + at as f64 * width, &measure.values[0]);
+                let range = match measure.histogram.as_ref().and_then(|it| it.extremes) {
+                    Some([least, most]) if value.censored_runs == 0 => {
+                        format!("runs: {} to {}", measure.text(least), measure.text(most))
+                    }
+                    _ => format!("over {} runs", value.runs),
+                };
+                let name =
+                    if measure.is_option { "decided " } else { "" }.to_owned() + &measure.name;
                 let lines = [
-                    (label::capitalised(&measure.name), 13.0, INK, 8.0),
-                    (value.text.clone(), 20.0, SERIES[0], 30.0),
-                    (format!("over {} runs", value.runs), SMALL, MUTED, 51.0),
+                    (label::capitalised(&name), 14.0, INK, 16.0),
+                    (value.text.clone(), size, SERIES[0], 28.0 + size / 2.0),
+                    (range, SMALL, MUTED, 42.0 + size),
                 ];
                 for (text, size, ink, down) in lines {
                     let text = label::shorten(&text, size, width - MARGIN);
@@ -90,13 +128,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             Ok(())
         }));
     }
-    let caption = match varied.len() {
-        0 => "The runs do not differ in these.",
-        _ => {
-            "Each bar counts the runs with such a value; the dashed line is the statistic of the table."
-        }
-    };
-    Some(Form { title: summary.title(&measures), caption: caption.to_owned(), bands })
+    bands
 }
 
 /// The room of the two lines above a histogram.

@@ -48,15 +48,26 @@ impl<'a> Axis<'a> {
     fn merit(&self, row: usize) -> f64 {
         if self.measure.is_gain { self.at(row) } else { -self.at(row) }
     }
+
+    /// The highest merit that the interval of the row allows.
+    fn best_merit(&self, row: usize) -> f64 {
+        match self.measure.values[row].interval {
+            Some([_, hi]) if self.measure.is_gain => hi * self.factor,
+            Some([lo, _]) => -lo * self.factor,
+            None => self.merit(row),
+        }
+    }
 }
 
-/// The rows that no other row matches in both measures and beats in one, from left to right.
-fn front([x, y]: &[Axis<'_>; 2]) -> Vec<usize> {
+/// The rows that no other row matches in both measures and beats in one, from left to right. `own` gives the merit
+/// with which a row defends its place.
+fn front<'a>([x, y]: &[Axis<'a>; 2], own: fn(&Axis<'a>, usize) -> f64) -> Vec<usize> {
     let rows = 0..x.measure.values.len();
     let merit = |row: usize| (x.merit(row), y.merit(row));
+    let best = |row: usize| (own(x, row), own(y, row));
     let beats =
         |one: (f64, f64), other: (f64, f64)| one.0 >= other.0 && one.1 >= other.1 && one != other;
-    let is_beaten = |row: &usize| rows.clone().any(|other| beats(merit(other), merit(*row)));
+    let is_beaten = |row: &usize| rows.clone().any(|other| beats(merit(other), best(*row)));
     let mut front: Vec<usize> = rows.clone().filter(|row| !is_beaten(row)).collect();
     front.sort_by(|one, next| x.at(*one).total_cmp(&x.at(*next)));
     front
@@ -77,18 +88,16 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             &axes,
         )
     });
-    let key = Band::note(
-        "Rings and dashed line: the Pareto front, where no other configuration is better in both.",
-        canvas,
-    );
-    let caption = "Whiskers: 95 % confidence intervals, where the runs differ. The front follows the estimates.";
-    Some(Form { title, caption: caption.to_owned(), bands: vec![band, key] })
+    let caption = "Dashed line: the Pareto front of the estimates. Rings: configurations that may be on it, given \
+                   their 95 % confidence intervals (whiskers).";
+    Some(Form { title, caption: caption.to_owned(), bands: vec![band] })
 }
 
 fn paint(sheet: &Sheet<'_>, rect: Rect, summary: &Summary, axes: &[Axis<'_>; 2]) -> Drawn {
     let [x, y] = axes;
     let mut panel = Panel::new(sheet, rect, (&x.scale, Some(&x.name)), (&y.scale, &y.name))?;
-    let (place, front) = (|row: usize| (x.at(row), y.at(row)), front(axes));
+    let (place, front) = (|row: usize| (x.at(row), y.at(row)), front(axes, Axis::merit));
+    let candidates = self::front(axes, Axis::best_merit);
     panel.line(
         &front.iter().copied().map(place).collect::<Vec<_>>(),
         MUTED,
@@ -109,7 +118,7 @@ fn paint(sheet: &Sheet<'_>, rect: Rect, summary: &Summary, axes: &[Axis<'_>; 2])
             panel.bar(ends.map(|end| (x.at(row), end * y.factor)), colour, 1.0)?;
         }
         sheet.marker(Marker::Circle, at, colour)?;
-        if front.contains(&row) {
+        if candidates.contains(&row) {
             sheet.line(&crate::plot::sheet::circle(at, 8.0), INK, 1.3)?;
         }
         let name = label::clean(&summary.rows[row].label);
@@ -125,10 +134,11 @@ fn paint(sheet: &Sheet<'_>, rect: Rect, summary: &Summary, axes: &[Axis<'_>; 2])
     Ok(())
 }
 
-/// The place nearest to a point at which a label of this width covers nothing else.
+/// The place nearest to a point at which a label of this width covers nothing else. The front rises, so places
+/// below come first.
 fn free_room((x, y): (f64, f64), width: f64, rect: Rect, taken: &[Rect]) -> Rect {
     let shifts =
-        (1..8).flat_map(|step| [-1.0, 1.0].map(|side| side * (f64::from(step) * 16.0 - 2.0)));
+        (1..8).flat_map(|step| [1.0, -1.0].map(|side| side * (f64::from(step) * 16.0 - 2.0)));
     let places =
         shifts.flat_map(|down| [x + 10.0, x - 10.0 - width].map(|left| (left, y + down - 7.5)));
     let mut rooms = places.map(|(left, top)| {
@@ -169,6 +179,12 @@ mod tests {
         let summary = Summary { measures, ..Summary::default() };
         let axes =
             ["tokens_count", "right_ratio"].map(|it| Axis::of(&summary, it).expect("values"));
-        assert_eq!(front(&axes), [1, 0]);
+        assert_eq!(front(&axes, Axis::best_merit), [1, 0]);
+
+        let mut noisy = summary.clone();
+        noisy.measures[1].values[2].interval = Some([0.35, 0.65]);
+        let axes = ["tokens_count", "right_ratio"].map(|it| Axis::of(&noisy, it).expect("values"));
+        assert_eq!(front(&axes, Axis::merit), [1, 0]);
+        assert_eq!(front(&axes, Axis::best_merit), [1, 2, 0]);
     }
 }

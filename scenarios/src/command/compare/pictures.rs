@@ -8,13 +8,13 @@ use crate::cli::CompareArgs;
 use crate::error::Error;
 use crate::findings::compared::Compared;
 use crate::output::brief::Brief;
-use crate::output::compare::page;
+use crate::output::compare::{page, unequal};
 use crate::output::extra_runs::Checked;
 use crate::output::screen::Screen;
-use crate::output::{figure, table_chart};
+use crate::output::{figure, listed_chart, table_chart};
 use crate::plan::Plan;
 use crate::results::{self, Folder};
-use crate::terminal::Terminal;
+use crate::terminal::{Terminal, Volume};
 
 /// The folder of a comparison, which is known by this id.
 pub(super) fn folder(args: &CompareArgs, id: &str) -> Result<Folder, Error> {
@@ -35,18 +35,31 @@ pub(super) fn write(
         of_region.or_else(|| crate::phrase::metric(name))
     };
     let named: Vec<&'static str> = args.metric.iter().filter_map(name).collect();
-    let chart_of = |named: &[&'static str]| table_chart::of_comparison(compared, plan, named);
+    let chart_of = |named: &[&'static str]| {
+        let mut chart = table_chart::of_comparison(compared, plan, named);
+        // A slide that names a winner must also name what the winner gives up.
+        for sentence in unequal::guarantees(compared, &[]) {
+            chart.subtitle += &format!(" · {}", sentence.trim_end_matches('.'));
+        }
+        chart
+    };
     let id = match plan {
         Some(plan) if plan.scenarios.len() == compared.sides.len() => results::id(plan),
         _ => format!("{:08x}", Digest::of(command) >> 32),
     };
-    let pool = || {
-        crate::pool::pool(crate::command::threads::jobs(
-            args.threads.jobs,
-            &Terminal::new(crate::terminal::Volume::Quiet),
-        ))
-    };
+    let jobs = crate::command::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
     let chart = args.keep.chart.as_ref().map(|file| {
+        if let Some(chart) = listed_chart::named(file) {
+            let Some(plan) = plan.filter(|plan| plan.scenarios.len() == compared.sides.len())
+            else {
+                return Err(Error::Nothing {
+                    message: format!("the chart `{}` cannot combine stored sides", chart.name),
+                    next: format!("synod report DIR --chart {}.png, for each folder", chart.name),
+                });
+            };
+            let folder = folder(args, &id)?;
+            return crate::command::report::write_file(file, (plan, folder.dir()), jobs, terminal);
+        }
         let named = figure::named(file)
             .filter(|_| named.is_empty())
             .map_or_else(|| named.clone(), |metric| vec![metric]);
@@ -66,8 +79,9 @@ pub(super) fn write(
         sensitivity: extra.chart(),
         command: command.to_owned(),
     };
-    let written = folder(args, &id)
-        .and_then(|folder| pool()?.install(|| page::write(folder.dir(), brief, (compared, plan))));
+    let written = folder(args, &id).and_then(|folder| {
+        crate::pool::pool(jobs)?.install(|| page::write(folder.dir(), brief, (compared, plan)))
+    });
     let chart = chart.unwrap_or(Ok(()));
     match written {
         Ok(page) => (Some(page), chart),

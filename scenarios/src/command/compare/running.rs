@@ -6,10 +6,12 @@ use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
 use super::sides::{EXAMPLE, Prepared, folder, meant, metrics};
+use crate::aggregate::Aggregate;
 use crate::cli::CompareArgs;
 use crate::command::gather;
 use crate::comparison::{About, Run, Runs, Side};
 use crate::error::Error;
+use crate::findings::compared::Observed;
 use crate::findings::sweep::Findings;
 use crate::output::answer::Summary;
 use crate::output::compare::sides::Concluded;
@@ -27,8 +29,8 @@ pub(super) struct Ran {
     pub(super) events: u64,
     /// The conclusion of each side, as a sweep of it would have it, then those of the folders that were read.
     pub(super) conclusions: Vec<Concluded>,
-    /// Whether each point of a side is overloaded, if it was run.
-    pub(super) overloaded: Vec<Option<Vec<bool>>>,
+    /// What the findings of each side add, if it was run.
+    pub(super) observed: Vec<Option<Observed>>,
 }
 
 /// Makes the runs of the sides that were not read.
@@ -64,17 +66,16 @@ pub(super) fn run(
             }
         });
     }
-    let (mut conclusions, mut overloaded) = (Vec::new(), vec![None; sides.len()]);
+    let (mut conclusions, mut observed) = (Vec::new(), vec![None; sides.len()]);
     let mut plan = None;
     if seeds.is_some() {
         let all = Plan::new(scenarios, seeds.clone())?;
         for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
             sides[*side].metrics = metrics(&all).map(str::to_owned).collect();
         }
-        make(&all, args, terminal, &mut |made| {
+        make((&all, &mut aggregates), args, terminal, &mut |made| {
             let (side, point) = places[made.point];
             sides[side].points[point].1.insert(made.outcome.seed, run_of(&all, made));
-            aggregates[made.point].add(&made.outcome, all.points[made.point].simulation.setup());
             events += made.outcome.events;
         })?;
         // Findings are those of a plan, so each side has its own for a moment.
@@ -82,11 +83,11 @@ pub(super) fn run(
         for (mut scenario, range) in all.scenarios.into_iter().zip(all.ranges) {
             scenario.points = points.by_ref().take(range.len()).collect();
             let mut own = Plan::new(vec![scenario], seeds.clone())?;
-            let (side, count) = (places[range.start].0, range.len());
+            let side = places[range.start].0;
             gather::learn_horizons(&own, &mut aggregates[range.clone()]);
             let findings = Findings::of(&own, &aggregates[range], false);
             conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
-            overloaded[side] = Some((0..count).map(|at| findings.is_overloaded(at)).collect());
+            observed[side] = Some(Observed::of(&findings));
             scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });
         }
         plan = Some(Plan::new(scenarios, seeds)?);
@@ -103,12 +104,12 @@ pub(super) fn run(
             }
         }
     }
-    Ok(Ran { sides, plan, events, conclusions, overloaded })
+    Ok(Ran { sides, plan, events, conclusions, observed })
 }
 
-/// Makes the runs; for a chart, their tables are kept.
+/// Makes the runs and adds each to the aggregate of its point; for a chart, their tables are kept.
 fn make(
-    plan: &Plan,
+    (plan, aggregates): (&Plan, &mut [Aggregate]),
     args: &CompareArgs,
     terminal: &Terminal,
     take: &mut (dyn FnMut(&RunResult) + Send),
@@ -119,6 +120,10 @@ fn make(
     let run_all = |take: &mut dyn FnMut(RunResult) -> Result<(), Error>| {
         progress::run_in_memory((plan, progress::arguments()), (jobs, &never), terminal, take)
     };
+    let mut take = |made: &RunResult| {
+        aggregates[made.point].add(&made.outcome, plan.points[made.point].simulation.setup());
+        take(made);
+    };
     #[cfg(feature = "charts")]
     if args.keep.chart.is_some() {
         let folder = super::pictures::folder(args, &crate::results::id(plan))?;
@@ -127,7 +132,7 @@ fn make(
             take(&made);
             tables.add(plan, &made)
         })?;
-        return crate::pool::pool(jobs)?.install(|| tables.finish(&[]));
+        return crate::pool::pool(jobs)?.install(|| tables.finish(aggregates));
     }
     let mut take = |made: RunResult| {
         take(&made);

@@ -267,7 +267,10 @@ fn load(
         // What is set for a side is swept no more.
         let is_free = |axis: &&String| first.iter().all(|set| key_of(set) != key_of(axis));
         let over = args.over.iter().filter(is_free).cloned().collect();
-        let set = first.iter().chain(&args.laid.set).cloned().collect();
+        // A key of a fault can be set only after the settings that add the fault.
+        let (late, early): (Vec<&String>, Vec<&String>) =
+            first.iter().partition(|set| set.starts_with("fault["));
+        let set = early.into_iter().chain(&args.laid.set).chain(late).cloned().collect();
         let overrides = Overrides { set, over, profile };
         let references = [reference.to_owned()];
         let (mut scenarios, _) =

@@ -1,77 +1,58 @@
-//! The first screen of a comparison: the set-up, the verdict, a table and the trade-off.
+//! The first screen of a comparison: the set-up, the answer, a table and what limits the answer.
 
-use super::answer::{sentences, unequal, verdicts};
 use super::sides::{Concluded, caveats};
-use crate::diagnostic::clipped;
-use crate::expect::Stat;
+use super::{answer, table, unequal};
+use crate::findings::caveat::Caveat;
 use crate::findings::compared::Compared;
-use crate::findings::ranking::Measured;
 use crate::output::extra_runs::Checked;
-use crate::output::screen::{Block, Screen, setup, table};
+use crate::output::screen::{Block, Screen, setup};
 use crate::plan::Plan;
 
-fn heading(measured: &Measured) -> String {
-    match measured.stat {
-        Stat::P90 | Stat::P99 => {
-            format!("{}, {} of runs", measured.column.label, measured.stat.word())
-        }
-        _ => table::heading(&measured.column),
-    }
-}
+/// The most warnings of a screen that is not whole.
+const WARNINGS: usize = 3;
 
-fn add_table(compared: &Compared<'_>, screen: &mut Screen) {
-    let (columns, sides) = (&compared.ranking.columns, compared.sides);
-    if columns.is_empty() {
-        return;
-    }
-    let corner = table::corner(columns.iter().map(|it| &it.column));
-    let mut rows =
-        vec![std::iter::once(corner).chain(columns.iter().map(heading)).collect::<Vec<_>>()];
-    let shown = (table::ROWS / sides.len()).max(1);
-    for (point, label) in compared.labels.iter().enumerate().take(shown) {
-        for (at, side) in sides.iter().enumerate() {
-            let name = if compared.labels.len() > 1 {
-                format!("{label} {}", side.label)
-            } else {
-                side.label.clone()
-            };
-            let cells = columns.iter().map(|it| table::text(&it.column, &it.cells[point][at]));
-            rows.push(std::iter::once(clipped(&name, 44)).chain(cells).collect());
-        }
-    }
-    screen.gap();
-    screen.add(Block::Table { rows, kept: 1 });
-    if compared.labels.len() > shown {
-        screen.add(Block::Note("… the others with -v".to_owned()));
-    }
-}
-
-/// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder.
+/// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder. The screen of
+/// `-v`, Markdown and the page `is_whole`: it has every column and every warning.
 pub(crate) fn screen(
     (compared, conclusions, extra): (&Compared<'_>, &[Concluded], &Checked),
     plan: Option<&Plan>,
+    is_whole: bool,
 ) -> Screen {
     let mut screen = Screen::default();
-    let labels: Vec<&str> = compared.sides.iter().map(|side| side.label.as_str()).collect();
     screen.add(Block::Setup(plan.map_or_else(
-        || labels.join(" vs "),
+        || compared.names.join(" vs "),
         |plan| setup(&plan.points, " vs ", plan.seeds.len()),
     )));
-    for (mark, text) in verdicts(compared, conclusions) {
-        screen.say(mark, &text);
-    }
-    add_table(compared, &mut screen);
-    screen.gap();
-    for (mark, sentence) in sentences(compared) {
+    for (mark, sentence) in answer::sentences(compared, conclusions) {
         screen.say(mark, &sentence);
     }
-    let own = compared.caveats.iter().map(ToString::to_string);
-    for warning in extra.deciding().into_iter().chain(extra.warnings()).chain(own) {
+    table::add(compared, is_whole, &mut screen);
+    if !compared.ranking.columns.is_empty() {
+        for line in unequal::settings(compared.sides) {
+            screen.add(Block::Note(line));
+        }
+    }
+    // The conclusion of a side that was run names its overload.
+    let is_repeated = |it: &&Caveat| plan.is_some() && matches!(it, Caveat::Overloaded { .. });
+    let own = compared.caveats.iter().filter(|it| is_whole || !is_repeated(it));
+    let mut warnings: Vec<String> = extra.warnings().chain(own.map(ToString::to_string)).collect();
+    warnings.extend(caveats(compared, conclusions));
+    let mut reversals = extra.deciding();
+    let mut more = 0;
+    if !is_whole {
+        more = reversals.len().saturating_sub(1);
+        reversals.truncate(1);
+    }
+    warnings.splice(0..0, reversals);
+    if !is_whole {
+        more += warnings.len().saturating_sub(WARNINGS);
+        warnings.truncate(WARNINGS);
+    }
+    if let Some(last) = warnings.last_mut().filter(|_| more > 0) {
+        *last += &format!(" ({more} more with -v)");
+    }
+    for warning in warnings {
         screen.say("!", &warning);
     }
-    for caveat in caveats(compared, conclusions) {
-        screen.say("!", &caveat);
-    }
-    screen.notes(unequal(compared.sides, false));
     screen
 }

@@ -11,7 +11,8 @@ use crate::results::bytes;
 use crate::terminal::{fitted, painted, wrapped};
 use sim_core::outcome::Verdict;
 
-use super::answer::{largest, unequal};
+use super::difference::largest;
+use super::unequal::details;
 
 /// The thresholds that a row is held to.
 pub(crate) fn limits<'a>(
@@ -41,7 +42,7 @@ pub(crate) fn human(compared: &Compared<'_>, width: usize) -> Vec<String> {
         ),
         "  ",
     ));
-    lines.extend(unequal(sides, true).iter().flat_map(|line| wrap(line, "      ")));
+    lines.extend(details(sides).iter().flat_map(|line| wrap(line, "      ")));
     lines.push(String::new());
     lines.extend(fitted(&verdicts(sides), 2, width).0);
     for (at, (point, _)) in base.points.iter().enumerate() {

@@ -45,16 +45,35 @@ impl Concluded {
     pub(super) fn is_known(&self) -> bool {
         self.conclusion["kind"].is_string()
     }
+
+    /// Whether runs violated a property that the settings give up.
+    pub(super) fn has_permitted_violation(&self) -> bool {
+        self.caveats.iter().any(|it| it["kind"] == NOT_GUARANTEED && it["violated"] != 0)
+    }
+}
+
+const NOT_GUARANTEED: &str = "not_guaranteed";
+
+/// In how many of how many runs a side violated a property that it does not guarantee, if in any.
+pub(super) fn violations(all: &[Concluded], side: &str, property: &str) -> Option<[u64; 2]> {
+    let mut caveats = all.iter().find(|it| it.side == side)?.caveats.iter();
+    let caveat = caveats.find(|it| it["kind"] == NOT_GUARANTEED && it["property"] == property)?;
+    Some([caveat["violated"].as_u64().filter(|count| *count > 0)?, caveat["runs"].as_u64()?])
+}
+
+/// The name of a side, or that of the folder that holds several.
+fn name<'a>(compared: &'a Compared<'_>, side: &'a str) -> &'a str {
+    let place = compared.sides.iter().position(|known| known.label == side);
+    place.map_or(side, |place| &compared.names[place])
 }
 
 /// The conclusions that are neither a plain pass nor a count of failed runs, the worst first, each with its mark.
-/// Where there are any, the sides that pass follow.
 pub(super) fn conclusions(
     compared: &Compared<'_>,
     all: &[Concluded],
 ) -> Vec<(&'static str, String)> {
-    const MARKS: [&str; 4] = ["✗", "?", "!", "✓"];
-    let (mut texts, mut are_passes) = (Vec::new(), true);
+    const MARKS: [&str; 4] = ["✗", "?", "!", "○"];
+    let mut texts = Vec::new();
     for Concluded { side, conclusion, .. } in all {
         let (Some(kind), Some(text)) = (conclusion["kind"].as_str(), conclusion["text"].as_str())
         else {
@@ -67,20 +86,19 @@ pub(super) fn conclusions(
             .any(|side| rate(side, Verdict::Unsafe).hits + rate(side, Verdict::Stalled).hits > 0);
         let rank = match kind {
             "fail" if has_failed_runs => continue,
+            "pass" => continue,
             "undecided" => 1,
-            "partial" | "known_failure" => 2,
-            "pass" | "expected_failure" => 3,
+            "known_failure" => 2,
+            "partial" | "expected_failure" => 3,
             _ => 0,
         };
-        are_passes &= kind == "pass";
-        texts.push((side.as_str(), (rank, clean(text))));
-    }
-    if are_passes {
-        return Vec::new();
+        texts.push((name(compared, side), (rank, clean(text))));
     }
     texts.sort_by_key(|(_, (rank, _))| *rank);
     let groups = grouped(texts).into_iter();
-    groups.map(|(sides, (rank, text))| (MARKS[rank], format!("{sides}: {text}"))).collect()
+    groups
+        .map(|(sides, (rank, text))| (MARKS[rank], format!("{}: {text}", sides.join(", "))))
+        .collect()
 }
 
 /// The caveats of single sides that the comparison does not have itself.
@@ -93,23 +111,31 @@ pub(super) fn caveats(compared: &Compared<'_>, all: &[Concluded]) -> Vec<String>
             // The comparison counts the cases of presets over all sides, and tests differences itself.
             let is_replaced = caveat["kind"] == "may_be_chance"
                 || caveat["kind"] == "measured" && common.iter().any(|it| it["kind"] == "measured");
-            if !is_replaced && !common.contains(caveat) {
+            // The answer names the guarantees that differ, with their violations.
+            let place = compared.sides.iter().position(|known| known.label == *side);
+            let lacking = place.map_or(&[][..], |at| &compared.standings[at].guarantees.lacking);
+            let is_answered = caveat["kind"] == NOT_GUARANTEED
+                && (caveat["violated"] == 0 || lacking.iter().any(|it| caveat["property"] == *it));
+            if !is_replaced && !is_answered && !common.contains(caveat) {
                 let text = clean(caveat["text"].as_str().unwrap_or_default());
                 let text = text.strip_prefix(&format!("{side}: ")).unwrap_or(&text);
-                texts.push((side.as_str(), text.to_owned()));
+                texts.push((name(compared, side), text.to_owned()));
             }
         }
     }
-    grouped(texts).into_iter().map(|(sides, text)| format!("{sides}: {text}")).collect()
+    grouped(texts)
+        .into_iter()
+        .map(|(sides, text)| format!("{}: {text}", sides.join(", ")))
+        .collect()
 }
 
 /// Each statement once, with the labels of all sides of which it is made.
-fn grouped<T: PartialEq>(statements: Vec<(&str, T)>) -> Vec<(String, T)> {
-    let mut groups: Vec<(String, T)> = Vec::new();
+pub(super) fn grouped<T: PartialEq>(statements: Vec<(&str, T)>) -> Vec<(Vec<&str>, T)> {
+    let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
     for (side, statement) in statements {
         match groups.iter_mut().find(|(_, known)| *known == statement) {
-            Some((sides, _)) => *sides += &format!(", {side}"),
-            None => groups.push((side.to_owned(), statement)),
+            Some((sides, _)) => sides.push(side),
+            None => groups.push((vec![side], statement)),
         }
     }
     groups

@@ -1,0 +1,184 @@
+//! What sets the sides of a comparison apart beside their figures: guarantees and settings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value as Json;
+
+use super::sides::{Concluded, grouped, violations};
+use crate::comparison::{About, Side};
+use crate::diagnostic::clipped;
+use crate::findings::compared::Compared;
+use crate::findings::guarantees::Guarantees;
+use crate::output::effect::and;
+use crate::point::entry;
+use crate::registry::caveat;
+use crate::terminal::plural;
+use crate::tolerance::Tolerance;
+use crate::values::text;
+
+/// The most properties, settings or cluster sizes that a sentence names.
+const NAMED: usize = 3;
+
+fn first_few(items: &[String]) -> String {
+    if items.len() <= NAMED {
+        return and(items);
+    }
+    format!("{} and {} more", items[..NAMED - 1].join(", "), items.len() - (NAMED - 1))
+}
+
+fn tolerated(guarantees: &Guarantees) -> Option<String> {
+    let Tolerance { crashed, byzantine } = guarantees.tolerance?;
+    let crashes = match crashed {
+        u32::MAX if guarantees.may_give_up => {
+            "crashes, but does not decide after too many".to_owned()
+        }
+        u32::MAX => "any number of crashes".to_owned(),
+        0 => "no crash".to_owned(),
+        1 => "1 crash".to_owned(),
+        count => format!("{count} crashes"),
+    };
+    let nodes = format!("node{}", plural(byzantine.into()));
+    Some(match byzantine {
+        0 => crashes,
+        _ if byzantine == crashed => format!("{byzantine} crashed or Byzantine {nodes}"),
+        _ => format!("{byzantine} Byzantine {nodes} and {crashes}"),
+    })
+}
+
+/// The sentences on what only some sides guarantee, need or tolerate; empty if their contracts agree.
+pub(crate) fn guarantees(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<String> {
+    let (mut lacks, mut needs, mut tolerates) = (Vec::new(), Vec::new(), Vec::new());
+    for (at, name) in compared.names.iter().map(String::as_str).enumerate() {
+        let own = &compared.standings[at].guarantees;
+        let mut properties = Vec::new();
+        for property in &own.lacking {
+            let count = violations(conclusions, &compared.sides[at].label, property);
+            properties.push((*property, count));
+        }
+        properties.sort_by_key(|(_, count)| count.is_none());
+        let words = |(property, count): &(&str, Option<[u64; 2]>)| match count {
+            Some([violated, runs]) => format!("{property} (violated in {violated} of {runs} runs)"),
+            None => (*property).to_owned(),
+        };
+        if !properties.is_empty() {
+            lacks.push((name, first_few(&properties.iter().map(words).collect::<Vec<_>>())));
+        }
+        needs.extend(own.needs.map(|need| (name, need)));
+        tolerates.extend(tolerated(own).map(|faults| (name, faults)));
+    }
+    let mut sentences = Vec::new();
+    for (names, properties) in grouped(lacks) {
+        let verb = if names.len() > 1 { "do" } else { "does" };
+        sentences.push(format!("{} {verb} not guarantee {properties}.", and(&names)));
+    }
+    for (names, need) in grouped(needs) {
+        let verb = if names.len() > 1 { "are" } else { "is" };
+        sentences.push(format!("{} {verb} safe only with {need}.", and(&names)));
+    }
+    let mut clauses = Vec::new();
+    for (names, faults) in grouped(tolerates) {
+        let verb = if names.len() > 1 { "tolerate" } else { "tolerates" };
+        clauses.push(format!("{} {verb} {faults}", and(&names)));
+    }
+    if !clauses.is_empty() {
+        // Contracts are those of the first point.
+        let is_varied = known(compared.sides).iter().any(|(_, about)| about.survives.len() > 1);
+        let place = if is_varied { format!("At {}, ", compared.labels[0]) } else { String::new() };
+        sentences.push(format!("{place}{}.", clauses.join("; ")));
+    }
+    sentences
+}
+
+fn known(sides: &[Side]) -> Vec<(&str, &About)> {
+    sides.iter().filter_map(|side| Some((side.label.as_str(), side.about.as_ref()?))).collect()
+}
+
+/// What no setting can make equal.
+fn remark(about: &About) -> Option<String> {
+    about.settings["protocol"]["kind"].as_str().and_then(entry).and_then(caveat)
+}
+
+/// The settings in which the sides differ although their names do not say so, and the remarks on their protocols.
+pub(super) fn settings(sides: &[Side]) -> Vec<String> {
+    let known = known(sides);
+    let settings: Vec<_> = known.iter().map(|(_, about)| leaves(&about.settings)).collect();
+    let protocol = |about: &About, key: &str| text(&about.settings["protocol"][key]);
+    let is_one_protocol =
+        known.iter().all(|it| protocol(it.1, "kind") == protocol(known[0].1, "kind"));
+    let mut items = Vec::new();
+    for path in settings.iter().flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
+        let values: Vec<Option<&String>> = settings.iter().map(|own| own.get(path)).collect();
+        let given: BTreeSet<&String> = values.iter().flatten().copied().collect();
+        // Protocols and problems have keys of their own, which are no difference. Without a rate, the loop is closed.
+        let is_missing = values.contains(&None) && (is_one_protocol || path == "workload.rate");
+        let is_evident = known.iter().zip(&values).all(|((label, about), value)| {
+            let named = label.rsplit('=').next();
+            value.is_some_and(|it| named == Some(it.as_str()) || *it == protocol(about, "nodes"))
+        });
+        if (given.len() > 1 || is_missing) && !is_evident {
+            let values: Vec<&str> =
+                values.iter().map(|it| it.map_or("unset", String::as_str)).collect();
+            let key = path.rsplit_once('.').map_or(path.as_str(), |(_, key)| key);
+            items.push((path != "workload.rate", format!("{key} ({})", values.join(", "))));
+        }
+    }
+    // An unequal load matters most.
+    items.sort_by_key(|(is_minor, _)| *is_minor);
+    let items: Vec<String> = items.into_iter().map(|(_, item)| item).collect();
+    let mut lines = Vec::new();
+    if !items.is_empty() {
+        lines.push(format!("Settings differ: {}.", first_few(&items)));
+    }
+    for (label, about) in known {
+        lines.extend(remark(about).map(|remark| format!("{label}: {remark}.")));
+    }
+    lines
+}
+
+/// For `-v`: what each side tolerates, where its clients are, and the settings that not all sides share.
+pub(super) fn details(sides: &[Side]) -> Vec<String> {
+    let known = known(sides);
+    let settings: Vec<_> = known.iter().map(|(_, about)| leaves(&about.settings)).collect();
+    let mut lines = Vec::new();
+    for ((label, about), own) in known.iter().zip(&settings) {
+        let mut clauses = Vec::new();
+        for (nodes, tolerance) in about.survives.iter().take(NAMED) {
+            clauses.push(format!("{nodes} node{} tolerate {tolerance}", plural(u64::from(*nodes))));
+        }
+        let place = if about.clients_on_network { "on the network" } else { "at its nodes" };
+        clauses.push(format!("clients {place}"));
+        for (path, value) in own {
+            if settings
+                .iter()
+                .any(|theirs| theirs.get(path).map_or(value != "[]", |it| it != value))
+            {
+                clauses.push(format!("{}={value}", path.trim_start_matches("protocol.")));
+            }
+        }
+        clauses.extend(remark(about));
+        lines.push(format!("  {label}: {}", clauses.join("; ")));
+    }
+    lines
+}
+
+/// All settings by their paths, but for those that name the side or are told elsewhere.
+fn leaves(settings: &Json) -> BTreeMap<String, String> {
+    fn gather(value: &Json, path: &str, found: &mut BTreeMap<String, String>) {
+        let Json::Object(fields) = value else {
+            found.insert(path.to_owned(), clipped(&text(value), 40));
+            return;
+        };
+        for (key, value) in fields {
+            let dot = if path.is_empty() { "" } else { "." };
+            gather(value, &format!("{path}{dot}{key}"), found);
+        }
+    }
+    let mut found = BTreeMap::new();
+    gather(settings, "", &mut found);
+    found.retain(|path, _| !["protocol.kind", "protocol.nodes", "check"].contains(&path.as_str()));
+    // A request that costs what a message costs is the rule, whether it is one or not.
+    if found.get("cost.request") == found.get("cost.receive") {
+        found.insert("cost.request".to_owned(), "0ms".to_owned());
+    }
+    found
+}
