@@ -127,8 +127,8 @@ pub struct KeepArgs {
     /// Write the scenario that this command line stands for.
     #[arg(long, value_name = "FILE")]
     pub save: Option<PathBuf>,
-    /// Draw the table of the answer, or the metric that the file is named after, e.g. latency.pdf; also .svg
-    /// and .png.
+    /// Draw the answer, or the metric or chart that the file is named after, e.g. latency.pdf or
+    /// availability.png; also .svg.
     #[cfg(feature = "charts")]
     #[arg(long, value_name = "FILE", value_parser = picture)]
     pub chart: Option<PathBuf>,
@@ -532,8 +532,9 @@ pub struct ManArgs {
 pub struct ReportArgs {
     /// Folder of a sweep, e.g. results/latest.
     pub dir: PathBuf,
-    /// Chart to add to those of the folder, as a metric or with the keys that `chart` has in a scenario, e.g.
-    /// --chart 'y = "unavailable_ms", x = "network.loss", width = "85mm"'. Can be repeated.
+    /// Chart to add to those of the folder, as a metric, a name or with the keys that `chart` has in a scenario,
+    /// e.g. --chart 'y = "unavailable_ms", x = "network.loss", width = "85mm"'; or a file to write, e.g.
+    /// availability.png. Can be repeated.
     #[arg(long, value_name = "KEYS")]
     pub chart: Vec<String>,
     /// Also draw all charts onto one sheet for each preset, light and dark.

@@ -76,10 +76,10 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
         None => {
             let judged = conclude(&finished, args.ending, format, terminal)?;
             #[cfg(feature = "charts")]
-            let chart = args.keep.chart.as_ref().map(|file| {
-                pool(jobs)?.install(|| super::figure::of_sweep(file, &plan, folder.dir()))?;
-                terminal.wrote("chart", file)
-            });
+            let chart =
+                args.keep.chart.as_ref().map(|file| {
+                    super::report::write_file(file, (&plan, folder.dir()), jobs, terminal)
+                });
             drop(result);
             let code = judged.with(recipe, plan).draw(args.ending, folder, terminal)?;
             // The answer and its page do not depend on the chart.
