@@ -56,10 +56,12 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
             return ExitCode::from(error.code());
         }
     };
-    let written = short_form::repaired(words, &command)
-        .and_then(|words| Ok((short_form::write_out(&words, &command)?, words)));
-    let (words, plain) = match written {
-        Ok((Some(written), _)) => {
+    let typed = short_form::repaired(words, &command);
+    let (words, plain) = match short_form::write_out(&typed, &command) {
+        Ok(Some(written)) => {
+            if !is_foreign {
+                crate::base::typed::remember(written.typed);
+            }
             // An answer begins with what ran, so only other commands say how the words were read.
             let has_setup =
                 ["sweep", "run", "compare"].iter().any(|it| written.words.contains(&it.into()));
@@ -75,16 +77,16 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
                 .for_each(|it| terminal.note(&it));
             (written.words, written.plain)
         }
-        Ok((None, words)) => (words, None),
+        Ok(None) => (typed.clone(), None),
         Err(error) => {
-            tell(&error, &terminal);
+            tell_with_repair(&error, &typed, &terminal);
             return ExitCode::from(error.code());
         }
     };
     let matches = command.get_matches_from(words);
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let flags = Flags::of(&matches).unwrap_or_else(|error| error.exit());
-    let code = run_with(cli, &flags, plain);
+    let code = run_with(cli, &flags, plain, &typed);
     command::threads::end_as_interrupted();
     ExitCode::from(code)
 }
@@ -121,10 +123,10 @@ fn foreign(
 
 /// Does what the command line asks and returns the exit code.
 pub fn run(cli: Cli) -> u8 {
-    run_with(cli, &Flags::default(), None)
+    run_with(cli, &Flags::default(), None, &[])
 }
 
-fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
+fn run_with(cli: Cli, flags: &Flags, plain: Option<String>, typed: &[OsString]) -> u8 {
     let volume = match (cli.quiet, cli.verbose) {
         (true, _) => Volume::Quiet,
         (_, true) => Volume::Verbose,
@@ -190,9 +192,22 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>) -> u8 {
         Command::Man(args) => command::man::man(&args, &mut terminal),
     };
     result.unwrap_or_else(|error| {
-        tell(&error, &terminal);
+        tell_with_repair(&error, typed, &terminal);
         error.code()
     })
+}
+
+/// Reports an error. If a repair of the typed words loads, that is the next command.
+fn tell_with_repair(error: &Error, typed: &[OsString], terminal: &Terminal) {
+    let Some(suggestion) = short_form::suggest(typed, error, &cli::command()) else {
+        return tell(error, terminal);
+    };
+    match (error, &suggestion.key) {
+        (Error::Invalid(diagnostics), _) => terminal.warn(diagnostics),
+        (_, Some(key)) => terminal.warn(&format!("error: {error}; did you mean `{key}`?")),
+        (_, None) => terminal.warn(&format!("error: {error}")),
+    }
+    terminal.next(&suggestion.command());
 }
 
 fn tell(error: &Error, terminal: &Terminal) {

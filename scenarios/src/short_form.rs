@@ -4,11 +4,15 @@
 //! 'append.fault=[…]'`, which is then read like any other.
 
 mod fault_defaults;
+mod units;
 mod word;
+mod values;
 mod inherited;
 mod repair;
+mod suggestion;
 
 use std::ffi::OsString;
+use std::ops::Range;
 use std::path::Path;
 
 use clap::Command;
@@ -16,12 +20,17 @@ use serde_json::json;
 
 use self::inherited::Inherited;
 pub(crate) use self::repair::repaired;
+pub(crate) use self::suggestion::suggest;
+use self::values::Values;
 use self::word::{Word, is_varied};
+use crate::base::typed::{Group, Line};
 use crate::catalog::{self, PROTOCOL, Prefer};
 use crate::derived::OPINIONS;
 use crate::diagnostic::{clean, nearest};
 use crate::error::Error;
 use crate::layers::key_of;
+use crate::load::systems;
+use crate::load::vocabulary::{Vocabulary, synonyms};
 use crate::point::{self, Point, inline};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::setting_names::LISTS;
@@ -50,6 +59,8 @@ pub(crate) struct WrittenOut {
     pub(crate) asked: Option<String>,
     /// The plain words for a shell, unless options also change the scenarios.
     pub(crate) plain: Option<String>,
+    /// The plain words as errors quote them.
+    pub(crate) typed: Line,
 }
 
 /// Writes a command line out; `None` if it has no short form in it.
@@ -63,25 +74,29 @@ pub(crate) fn write_out(
     let Some(place) = positionals(words, 1, command).first().copied() else { return Ok(None) };
     let Some(first) = words[place].to_str() else { return Ok(None) };
     let named = command.find_subcommand(first);
-    if first == "help" || named.is_none() && is_misspelt(first, command) {
-        return Ok(None);
-    }
-    let Some(chosen) = named.or_else(|| command.find_subcommand(implied(first, words))) else {
-        return Ok(None);
-    };
+    let Some((chosen, from)) = chosen_command(words, command) else { return Ok(None) };
     let has = |option: &str| chosen.get_arguments().any(|it| it.get_long() == Some(option));
-    if !has("set") {
-        return Ok(None);
-    }
-    let from = place + usize::from(named.is_some());
     let (mut scenarios, mut meant, mut taken) = (Vec::new(), Vec::new(), Vec::new());
     let places = positionals(words, from, chosen);
-    for (place, text) in places.iter().filter_map(|at| Some((*at, words[*at].to_str()?))) {
+    let texts = places.iter().filter_map(|at| Some((*at, words[*at].to_str()?)));
+    let subject =
+        texts.clone().find(|(_, text)| !text.contains(['=', '<', '>']) || Path::new(text).exists());
+    // A name alone needs no keys, and is not read for them.
+    let subject = subject.filter(|_| texts.clone().any(|(_, text)| is_word(text)));
+    let vocabulary = subject.map(|(_, name)| vocabulary_of(name)).unwrap_or_default();
+    let (mut typed, mut spans) = (Line::default(), Vec::<Vec<Range<usize>>>::new());
+    for (place, text) in texts {
+        typed.text += if typed.text.is_empty() { "" } else { " " };
+        let start = typed.text.len();
+        typed.text += &clean(text);
         // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
         let is_name = scenarios.is_empty()
             || ["test", EVERYDAY].contains(&first) && catalog::find(text, None).is_ok();
-        if word::read(text, is_name, &mut meant)? {
+        if word::read(text, is_name, &vocabulary, &mut meant) {
             taken.push(place);
+            // The key of a fault joins the word before it.
+            spans.resize(meant.len(), Vec::new());
+            spans[meant.len() - 1].push(start..typed.text.len());
         } else {
             scenarios.push(text);
         }
@@ -98,6 +113,7 @@ pub(crate) fn write_out(
             meanings: Vec::new(),
             asked: None,
             plain: None,
+            typed,
         }));
     }
     let has_words = named.is_none() || !meant.is_empty();
@@ -132,12 +148,14 @@ pub(crate) fn write_out(
         Word::Setting { path, value } if path == "protocol.kind" => Some(value.clone()),
         _ => None,
     });
+    let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    let mut values = Values::new(&meant, first, &vocabulary);
     for word in &mut meant {
         word.fill_in(|| all_have_leaders(&references, kinds.as_deref()));
-        word.find_section(scenario.as_ref().and_then(|scenario| scenario.points.first()))?;
+        word.find_section(first, &vocabulary)?;
+        values.rewrite(word);
     }
     let is_strategy = |word: &Word| matches!(word, Word::Setting { path, .. } if path == STRATEGY);
-    let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
     let has_strategy =
         references.len() == 1 && first.is_some_and(|point| point.document().at(STRATEGY).is_some());
     if !has_strategy && !meant.iter().any(is_strategy) {
@@ -145,6 +163,10 @@ pub(crate) fn write_out(
     }
     let mut inherited = Inherited::of(scenario.as_ref(), references.len());
     let long = meant.iter().map(Word::written_out).collect::<Result<Vec<_>, _>>()?;
+    for (written, words) in long.iter().zip(&spans) {
+        let generated = written.iter().flat_map(Word::generated);
+        typed.groups.extend(generated.map(|generated| Group { words: words.clone(), generated }));
+    }
     let mut overrides = options(&long.concat(), &mut inherited);
     let paths = overrides.set.iter().chain(&overrides.over).map(|it| key_of(it).to_owned());
     let paths: Vec<String> = paths.chain(flagged).collect();
@@ -158,13 +180,15 @@ pub(crate) fn write_out(
         taken.extend(words.iter().position(|word| word == "--quick"));
     }
     let Overrides { set, over, .. } = overrides;
+    typed.arguments = [&set[..], &over].concat();
     if let Some(over) = over.first().filter(|_| !has("over")) {
         let message = format!(
             "`{}` takes one value of a setting, but `{}` has several",
             chosen.get_name(),
-            clean(over)
+            typed.word_of(over).unwrap_or(&typed.text)
         );
-        return Err(Error::Usage { message, next: format!("synod {}", scenarios.join(" ")) });
+        let next = "give one value, or vary it in a sweep, which takes --seeds".to_owned();
+        return Err(Error::Usage { message, next });
     }
     let mut long: Vec<OsString> = words[..from].to_vec();
     long.extend(named.is_none().then(|| chosen.get_name().into()));
@@ -181,8 +205,8 @@ pub(crate) fn write_out(
     let clashes = scenario
         .iter()
         .flat_map(|it| it.points.first())
-        .flat_map(|point| meant.iter().filter_map(|word| word.clash(point)));
-    let (meanings, notes) = (notes, clashes.chain(inherited.notes).collect());
+        .flat_map(|point| meant.iter().filter_map(|word| word.clash(point, &vocabulary)));
+    let (meanings, notes) = (notes, values.notes.into_iter().chain(clashes).chain(inherited.notes).collect());
     let is_override = |word: &OsString| {
         ["--set", "--over", "--profile", "--resume"]
             .iter()
@@ -191,7 +215,31 @@ pub(crate) fn write_out(
     let plain: Vec<String> =
         places.iter().map(|at| crate::terminal::quoted(&words[*at].to_string_lossy())).collect();
     let plain = (!meant.is_empty() && !words.iter().any(is_override)).then(|| plain.join(" "));
-    Ok(Some(WrittenOut { words: long, meanings, notes, asked, plain }))
+    Ok(Some(WrittenOut { words: long, meanings, notes, asked, plain, typed }))
+}
+
+/// The command of a line and the place of the first word after it, if it is one that takes plain words.
+fn chosen_command<'a>(words: &[OsString], command: &'a Command) -> Option<(&'a Command, usize)> {
+    let place = *positionals(words, 1, command).first()?;
+    let first = words[place].to_str()?;
+    let (chosen, from) = match command.find_subcommand(first) {
+        Some(named) => (named, place + 1),
+        None if first == "help" || is_misspelt(first, command) => return None,
+        None => (command.find_subcommand(implied(first, words))?, place),
+    };
+    chosen.get_arguments().any(|it| it.get_long() == Some("set")).then_some((chosen, from))
+}
+
+/// Whether a text may be a setting or a fault.
+fn is_word(text: &str) -> bool {
+    text.contains('=') || synonyms(text).next().is_some()
+}
+
+/// The keys of the protocol of a scenario; none if that cannot be read.
+fn vocabulary_of(name: &str) -> Vocabulary {
+    let scenario = unchanged(&catalog::resolve(name, Prefer::Protocol).0);
+    let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    first.map(|point| Vocabulary::of(point.entry)).unwrap_or_default()
 }
 
 /// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.
@@ -238,6 +286,7 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
     nearest(word, &commands).is_some()
         && !Path::new(word).exists()
         && catalog::find(word, None).is_err()
+        && systems::without_preset(word).is_none()
 }
 
 /// A scenario before the command line changes it. Its errors are reported when it is run.
@@ -416,9 +465,9 @@ mod tests {
     #[test]
     fn an_unknown_word_is_told_with_the_one_that_is_near() {
         let words: Vec<OsString> = ["synod", "raft", "los=5%"].map(OsString::from).into();
-        let Err(Error::Usage { message, .. }) = write_out(&words, &crate::cli::command()) else {
-            panic!("`los` is no setting")
-        };
-        assert!(message.contains("did you mean `loss`?"), "{message}");
+        let command = crate::cli::command();
+        let error = write_out(&words, &command).expect_err("`los` is no setting");
+        let suggestion = suggest(&words, &error, &command).expect("a repair");
+        assert_eq!(suggestion.command(), "synod raft loss=5%");
     }
 }

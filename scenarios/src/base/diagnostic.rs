@@ -8,9 +8,12 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use sim_core::settings::ConfigError;
 use sim_core::settings::{Origin, Settings, SettingsError, SettingsErrorKind, Value};
 
+use crate::base::typed;
 use crate::registry;
 use crate::setting_names::as_written;
 use crate::sources::Sources;
+
+const WRONG_VALUE: &str = "wrong value for";
 
 /// One thing wrong with a scenario.
 #[derive(Clone, PartialEq, Debug)]
@@ -102,7 +105,7 @@ impl Diagnostic {
                     .label(format!("add `{key}` here"))
             }
             SettingsErrorKind::Wrong(reason) => {
-                let title = format!("wrong value for `{}`", error.path);
+                let title = format!("{WRONG_VALUE} `{}`", error.path);
                 Self::new("E0110", title, pinpoint(error, reason, root)).label(clean(reason))
             }
         }
@@ -125,22 +128,38 @@ impl Diagnostic {
     }
 
     fn draw(&self, sources: &Sources, renderer: &Renderer) -> String {
+        let mut title = self.title.clone();
         let place = sources.find(self.origin).map(|(source, span)| {
-            let (line, within) = line_around(&source.text, span);
-            (source, line, within)
+            let quote = match source.name.as_str() {
+                "--set" | "--over" => typed::quote(&source.text, span.clone()),
+                name if name.starts_with("protocol:") => typed::whole(),
+                _ => None,
+            };
+            match quote {
+                Some(quote) => {
+                    if let Some(key) = quote.key.filter(|_| title.starts_with(WRONG_VALUE)) {
+                        title = format!("{WRONG_VALUE} `{key}`");
+                    }
+                    ("command line", quote.line, quote.span)
+                }
+                None => {
+                    let (line, within) = line_around(&source.text, span);
+                    (source.name.as_str(), line, within)
+                }
+            }
         });
-        let title = as_written(&self.title, place.as_ref().map_or("", |(_, line, _)| line));
+        let title = as_written(&title, place.as_ref().map_or("", |(_, line, _)| line));
         let mut group = Level::ERROR
             .primary_title(title.as_str())
             .id(self.code)
             .elements(Vec::<Snippet<'_, annotate_snippets::Annotation<'_>>>::new());
-        if let Some((source, line, within)) = place {
+        if let Some((name, line, within)) = place {
             let mut annotation = AnnotationKind::Primary.span(within);
             if !self.label.is_empty() {
                 annotation = annotation.label(self.label.as_str());
             }
             let snippet = Snippet::source(line)
-                .path(source.name.as_str())
+                .path(name)
                 .line_start(sources.line(self.origin).max(1))
                 .annotation(annotation);
             group = group.element(snippet);

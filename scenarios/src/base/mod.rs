@@ -5,6 +5,7 @@ pub mod registry;
 pub mod stopwatch;
 pub(crate) mod pool;
 pub mod sources;
+pub(crate) mod typed;
 pub mod setting_names;
 pub mod diagnostic;
 pub mod text_file;

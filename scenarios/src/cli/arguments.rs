@@ -21,7 +21,8 @@ use super::words::{Export, Topic, step_kinds};
 /// Which scenario, and what is laid over it.
 #[derive(Args, Debug)]
 pub struct ScenarioArgs {
-    /// A file, a name from `synod list scenarios`, a protocol, or - for standard input.
+    /// A protocol, a system, a file, a name from `synod list scenarios`, or - for standard input. Settings
+    /// and faults follow as words: loss=5% crash=leader.
     pub scenario: String,
     #[command(flatten)]
     /// What is laid over it.
@@ -67,7 +68,8 @@ pub struct RunArgs {
 /// Arguments of `sweep`.
 #[derive(Args, Debug)]
 pub struct SweepArgs {
-    /// Files, names from `synod list scenarios`, protocols, or - for standard input.
+    /// Protocols, systems, files, names from `synod list scenarios`, or - for standard input. Settings and
+    /// faults follow as words: loss=5% crash=leader.
     #[arg(required_unless_present = "resume")]
     pub scenarios: Vec<String>,
     /// Resume the sweep stored in this folder. If this version makes other runs than the stored

@@ -8,13 +8,10 @@ use clap::{Args, Subcommand, ValueEnum};
 #[derive(Subcommand)]
 pub(crate) enum Foreign {
     /// Test a node with the command line of Maelstrom.
-    #[command(
-        subcommand,
-        after_help = "Example:\n  synod maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10"
-    )]
+    #[command(subcommand)]
     Maelstrom(Maelstrom),
     /// Build a Go program so that it runs in virtual time.
-    #[command(subcommand, after_help = "Example:\n  synod go build -o node .")]
+    #[command(subcommand)]
     Go(Go),
 }
 

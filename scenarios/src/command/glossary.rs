@@ -3,12 +3,18 @@
 use super::list;
 use super::screen::WIDTH;
 use crate::form::LIE;
+use crate::load::places::PLACES;
+use crate::load::{systems, vocabulary};
 use crate::phrase;
+use crate::registry;
 use crate::setting_names::{NAMES, SHORT, stored};
 use crate::terminal::wrapped;
 
 /// The protocol whose defaults are shown for settings that all protocols have.
 const EXAMPLE: &str = "raft-kv";
+
+/// The field's name for the fault `corrupt`.
+const BYZANTINE: &str = "byzantine";
 
 /// Words of answers that no list has.
 const TERMS: [(&str, &str); 10] = [
@@ -51,10 +57,11 @@ const TERMS: [(&str, &str); 10] = [
 /// The words that a command line takes.
 pub(super) fn overview() -> Vec<String> {
     let kinds = sim_core::fault::FaultKind::ALL.iter().map(|it| it.name);
-    let groups: [(&str, Vec<&str>); 4] = [
+    let groups: [(&str, Vec<&str>); 5] = [
         ("protocols", crate::registry::entries().iter().map(|it| it.name).collect()),
+        ("systems", systems::names()),
         ("settings", SHORT.map(|it| it.0).into()),
-        ("faults", kinds.chain(["kill", "stop", LIE, "chaos"]).collect()),
+        ("faults", kinds.chain(["kill", "stop", BYZANTINE, "chaos"]).collect()),
         ("answers", TERMS.map(|it| it.0).into()),
     ];
     let lines = groups.iter().flat_map(|(title, words)| {
@@ -63,8 +70,82 @@ pub(super) fn overview() -> Vec<String> {
     lines.chain([format!("\nnext       {} explain WORD", crate::registry::program())]).collect()
 }
 
+/// What Byzantine nodes are, how to ask for them, and which protocols tolerate them.
+fn byzantine() -> Vec<String> {
+    let strategies: Vec<&str> = sim_core::adversary::Strategy::ALL.iter().map(|it| it.1).collect();
+    vec![
+        format!(
+            "{BYZANTINE}: a node that an adversary controls until the end of the run. It may send false or \
+                 conflicting messages, or none. In files the fault is `{LIE}`, or `corrupt`."
+        ),
+        "  byzantine=2          two random nodes, which equivocate by default".to_owned(),
+        "  byzantine=leader     any other target, such as n0".to_owned(),
+        "  byzantine=f, f+1     as many as the protocol tolerates, or one more".to_owned(),
+        format!("  Values of strategy=, which follows it: {}", strategies.join(", ")),
+        format!("  Safe with such a node by default: {}", list::byzantine_protocols().join(", ")),
+        registry::typed("\nnext  synod pbft nodes=4 byzantine=1, or synod list adversaries"),
+    ]
+}
+
+/// The settings of a system's preset, and what they leave out.
+fn system(name: &str) -> Option<Vec<String>> {
+    let entry = systems::protocol(name)?;
+    let preset = entry.presets.iter().find(|preset| preset.name == name)?;
+    let settings = preset.settings.replace(" = ", "=").replace('"', "").replace('\n', " ");
+    let mut lines = vec![
+        format!("{name}: short for {} like={name}", entry.name),
+        format!("  Settings: {settings}"),
+        format!("  Source: {}", preset.source),
+    ];
+    lines.extend(systems::find(name)?.left_out.iter().map(|it| format!("  Left out: {it}")));
+    lines.push(registry::typed(&format!("\nnext  synod explain {}", entry.name)));
+    Some(lines)
+}
+
+/// The names that `regions` takes without `round_trip`.
+fn places() -> Vec<String> {
+    let mut lines = vec![
+        "places: names for `regions`. Round trips between two places with * are published measurements; all \
+         others are estimated from the distance."
+            .to_owned(),
+    ];
+    for place in PLACES {
+        let mark = if sim_core::wan_latencies::TABLES[0].knows(place.name) { '*' } else { ' ' };
+        let aliases: Vec<&str> = place.names().skip(1).collect();
+        lines.push(format!("{mark} {:17}{}", place.name, aliases.join(" ")));
+    }
+    lines
+}
+
 /// The best match for a word, and what else it is; nothing if it is not known.
 pub(super) fn meanings(word: &str) -> Vec<String> {
+    let mut lines = match word {
+        BYZANTINE | LIE => byzantine(),
+        "places" => places(),
+        _ => listed(word),
+    };
+    if let Some(page) = system(word) {
+        lines = page;
+    }
+    match vocabulary::synonyms(word).last().filter(|_| word != BYZANTINE) {
+        Some(meaning) if lines.is_empty() => {
+            lines.push(format!("{word} is another name for `{meaning}`"));
+            lines.extend(meanings(meaning));
+        }
+        Some(meaning) => {
+            lines.push(format!("as the key of a word, it otherwise stands for `{meaning}`"))
+        }
+        None => {}
+    }
+    lines
+        .iter()
+        .flat_map(|it| it.split('\n'))
+        .flat_map(|line| wrapped(line, "    ", WIDTH))
+        .collect()
+}
+
+/// What the lists and the terms have for a word.
+fn listed(word: &str) -> Vec<String> {
     fn last(path: &str) -> &str {
         path.rsplit('.').next().unwrap_or(path)
     }
@@ -81,8 +162,6 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     } else if crate::form::is_exit(word) {
         lines.push(format!("{word} is a crash with how = \"{word}\""));
         "how"
-    } else if word == LIE {
-        "corrupt"
     } else {
         last(word)
     };
@@ -100,5 +179,5 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     }
     let others: Vec<String> = all.map(|(kind, _)| kind).collect();
     lines.extend((!others.is_empty()).then(|| format!("also {}", others.join("; "))));
-    lines.iter().flat_map(|it| it.lines()).flat_map(|line| wrapped(line, "    ", WIDTH)).collect()
+    lines
 }

@@ -72,7 +72,7 @@ pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
     all.extend(
         kinds()
             .filter(|it| it.name == word)
-            .map(|it| ("a protocol".to_owned(), protocols::human(it, true))),
+            .map(|it| ("a protocol".to_owned(), protocols::explained(it))),
     );
     for topic in TOPICS
         .into_iter()
@@ -140,6 +140,14 @@ pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
         all.push((format!("in {names}"), [vec![format!("{word} (of {names})")], lines].concat()));
     }
     all
+}
+
+/// The protocols that are safe with a Byzantine node, under their defaults.
+pub(super) fn byzantine_protocols() -> Vec<&'static str> {
+    let tolerates = |entry: &&Entry| {
+        protocols::usual(entry).is_some_and(|(_, it)| it.contract().safety.byzantine > 0)
+    };
+    registry::entries().iter().filter(tolerates).map(|entry| entry.name).collect()
 }
 
 /// The value that a setting has where a command names only a protocol.

@@ -2,7 +2,7 @@
 //!
 //! A scenario of the catalogue is one TOML file under `catalog/`, and is known by its path without
 //! the ending, or by its last step where that is enough. The name of a protocol stands for a small
-//! scenario of it. Where a name is both, `resolve` decides.
+//! scenario of it, and that of a system for its protocol and preset. Where a name is both, `resolve` decides.
 
 use std::fs;
 use std::io::{self, Read};
@@ -13,6 +13,7 @@ use sim_core::settings::Origin;
 
 use crate::diagnostic::{Diagnostic, draw, nearest};
 use crate::error::Error;
+use crate::load::systems;
 use crate::registry;
 use crate::sources::Sources;
 
@@ -200,14 +201,15 @@ pub(crate) fn shortest(reference: &str) -> &str {
     reference.strip_prefix(PROTOCOL).filter(|name| *name != ROLE).unwrap_or(reference)
 }
 
-/// The default scenario of the protocol of this name.
+/// The default scenario of the protocol or system of this name.
 fn by_protocol(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix(PROTOCOL).unwrap_or(reference);
     let text = if name == crate::program::PROGRAM {
         format!("nodes = 3\n\n[protocol]\nkind = \"{name}\"\n")
-    } else {
-        registry::entries().iter().find(|entry| entry.name == name)?;
+    } else if registry::entries().iter().any(|entry| entry.name == name) {
         format!("protocol = \"{name}\"\n")
+    } else {
+        format!("protocol = \"{}\"\nlike = \"{name}\"\n", systems::protocol(name)?.name)
     };
     Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
 }
@@ -308,22 +310,32 @@ fn not_found(reference: &str) -> Error {
             next: "synod list protocols, or docs/write-a-protocol.md to add it".to_owned(),
         };
     }
+    if let Some(family) = systems::without_preset(reference) {
+        let rest = match family.protocol {
+            Some(protocol) => {
+                format!("as `{protocol}` does; give that the timeouts of your system")
+            }
+            None => "which Synod does not have yet".to_owned(),
+        };
+        let message = format!("`{reference}` has no preset. It uses {}, {rest}", family.method);
+        let next = "synod explain, for the protocols and systems that there are".to_owned();
+        return Error::Usage { message, next };
+    }
     let names: Vec<String> = built_in().into_iter().map(|(name, _)| name).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let stems: Vec<&str> = names.iter().filter_map(|name| name.rsplit('/').next()).collect();
-    let protocols: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
+    let protocols = registry::entries().iter().map(|entry| entry.name);
+    let protocols: Vec<&str> = protocols.chain(systems::names()).collect();
     let scenario = nearest(reference, &names).or_else(|| nearest(reference, &stems));
     let protocol = nearest(reference, &protocols).filter(|near| scenario != Some(near));
-    let near: Vec<&str> = scenario.into_iter().chain(protocol).collect();
+    let near: Vec<&str> = protocol.into_iter().chain(scenario).collect();
     let shown = crate::diagnostic::clean(reference);
     let mut message = format!("`{shown}` is neither a file nor a scenario nor a protocol");
-    let mut next = format!("{LIST}, or synod list protocols");
     if !near.is_empty() {
         let quoted: Vec<String> = near.iter().map(|near| format!("`{near}`")).collect();
         message += &format!("; did you mean {}?", quoted.join(" or "));
-        next = format!("the same command with {}, or {LIST}", near.join(" or "));
     }
-    Error::Usage { message, next }
+    Error::Usage { message, next: format!("{LIST}, or synod list protocols") }
 }
 
 fn shown(path: &Path) -> String {

@@ -15,12 +15,12 @@ use sim_core::setup::MAX_NODES;
 use sim_core::setup::{NetworkSpec, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
-use sim_core::wan_latencies::TABLES;
 
 use crate::data::settings_at;
-use crate::diagnostic::{Diagnostic, clean};
+use crate::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::document::{items, splice, text_of};
 use crate::guard::shielded;
+use crate::load::places::{self, PLACES};
 use crate::load::systems::System;
 use crate::numbers::{spoken, spoken_range};
 use crate::{form, pace, regions};
@@ -51,21 +51,6 @@ pub(crate) struct Derived {
 
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
 const SIZES: [u32; 13] = [5, 4, 3, 2, 6, 7, 8, 9, 10, 11, 12, 13, 1];
-
-/// Other names for the places of the published table: parts of the world, and the regions of AWS, Google Cloud
-/// and Azure in or next to these cities.
-const PARTS: [(&str, &[&str]); 10] = [
-    ("dallas", &["us-south1"]),
-    ("frankfurt", &["eu", "eu-central-1", "europe-west3", "germanywestcentral"]),
-    ("london", &["eu-west-2", "europe-west2", "uksouth"]),
-    ("madrid", &["europe-southwest1", "spaincentral"]),
-    ("osaka", &["ap-northeast-3", "asia-northeast2", "japanwest"]),
-    ("sao-paulo", &["sa-east-1", "southamerica-east1", "brazilsouth"]),
-    ("sydney", &["ap-southeast-2", "australia-southeast1", "australiaeast"]),
-    ("tokyo", &["asia", "ap-northeast-1", "asia-northeast1", "japaneast"]),
-    ("toronto", &["northamerica-northeast2", "canadacentral"]),
-    ("washington", &["us", "virginia", "us-east-1", "us-east4"]),
-];
 
 /// When the overlay of Plumtree stands. A rumour that starts before measures the joining of the nodes.
 const OVERLAY_STANDS: Duration = Duration::from_secs(5);
@@ -194,7 +179,7 @@ impl Derivation<'_> {
         }
     }
 
-    /// Takes the round trips between known places from a published table.
+    /// Takes the round trips between known places from a published table, or estimates them.
     fn distances(&mut self) -> Result<(), Diagnostic> {
         let names = form::regions(self.root);
         let is_said =
@@ -202,40 +187,45 @@ impl Derivation<'_> {
         if names.len() < 2 || is_said.contains(&true) {
             return Ok(());
         }
-        let table = &TABLES[0];
-        let part = |name: &str| {
-            let name = name.to_lowercase();
-            let (place, _) = PARTS.iter().find(|(_, parts)| parts.contains(&name.as_str()))?;
-            Some((name, *place))
-        };
-        let place = |name: &str| part(name).map_or_else(|| name.to_lowercase(), |it| it.1.into());
-        let mut trips = Vec::new();
-        for (one, other) in regions::pairs(&names) {
-            let Some(time) = table.round_trip(&place(one), &place(other)) else {
+        let place = |name: &str| {
+            places::find(name).ok_or_else(|| {
                 let origin = self.root.at("network.regions").map_or(Origin(0), |it| it.origin);
-                let title = format!(
-                    "the distance between {} and {} is not known",
-                    clean(one),
-                    clean(other)
-                );
-                let known = format!("known places: {}, eu, us, asia", table.regions.join(", "));
-                let error = Diagnostic::new("E0111", title, origin).note(known);
-                return Err(error.label("add round_trip = \"80ms\" with the right time"));
-            };
-            trips.push((one, other, time));
+                let known: Vec<&str> = PLACES.iter().flat_map(places::Place::names).collect();
+                // Short names, such as `a`, are near everything.
+                let near = if name.len() > 4 { did_you_mean(name, &known) } else { String::new() };
+                let title = format!("the location of `{}` is not known{near}", clean(name));
+                Diagnostic::new("E0111", title, origin)
+                    .label("add round_trip = \"80ms\" with the right time")
+                    .help("synod explain places lists the known ones")
+            })
+        };
+        let (mut trips, mut estimates) = (Vec::new(), 0);
+        for (one, other) in regions::pairs(&names) {
+            let (from, to) = (place(one)?, place(other)?);
+            let measured = from.measured(to);
+            estimates += usize::from(measured.is_none());
+            trips.push((one, other, measured.unwrap_or_else(|| from.estimated(to))));
         }
         let times = || trips.iter().map(|it| it.2);
         let (min, max) = (times().min().unwrap_or_default(), times().max().unwrap_or_default());
-        let parts = names
-            .iter()
-            .filter_map(|name| part(name))
-            .map(|(part, place)| format!(", {part} as {place}"));
-        let words = format!(
-            "round trips of {}{}",
-            spoken_range(DurationRange { min, max }),
-            parts.collect::<String>()
-        );
-        self.assume("network.round_trip", json!(trips), &words, "from the table ibm-cloud");
+        let mut words = format!("round trips of {}", spoken_range(DurationRange { min, max }));
+        let mut reason = "estimated from distances";
+        if estimates == 0 {
+            reason = "from the table ibm-cloud";
+        } else if estimates == trips.len() {
+            words += " (estimated from distance, not measured)";
+        } else {
+            reason = "from the table ibm-cloud, or else estimated from distances";
+            words +=
+                &format!(" ({estimates} of {} estimated from distance, not measured)", trips.len());
+        }
+        for name in &names {
+            let (name, place) = (name.to_lowercase(), place(name)?.name);
+            if name != place {
+                words += &format!(", {name} as {place}");
+            }
+        }
+        self.assume("network.round_trip", json!(trips), &words, reason);
         Ok(())
     }
 

@@ -37,6 +37,16 @@ pub(crate) fn main_key(info: &KindInfo) -> Option<&'static str> {
     info.knobs.iter().find(|key| **key == "target").or(info.knobs.first()).copied()
 }
 
+/// Whether this is a key of some kind of fault.
+#[cfg(feature = "command-line")]
+pub(crate) fn is_fault_key(key: &str) -> bool {
+    TIMES.contains(&key) || FaultKind::ALL.iter().any(|info| info.knobs.contains(&key))
+}
+
+/// The keys that say when a fault of any kind happens.
+#[cfg(feature = "command-line")]
+pub(crate) const TIMES: [&str; 4] = ["at", "for", "every", "until"];
+
 /// Whether a fault that [`faults`] has written out affects 0 nodes.
 pub(crate) fn has_no_target(fault: &Settings) -> bool {
     fault.get("target").and_then(text_of) == Some("0 random")

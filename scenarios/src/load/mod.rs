@@ -2,6 +2,7 @@
 
 pub(crate) mod program;
 pub(crate) mod moved;
+pub(crate) mod systems;
 pub mod catalog;
 pub mod data;
 pub(crate) mod defaults;
@@ -9,8 +10,8 @@ pub(crate) mod form;
 pub(crate) mod phrase;
 pub(crate) mod rewrite;
 pub mod grid;
+pub(crate) mod places;
 pub(crate) mod regions;
-pub(crate) mod systems;
 pub(crate) mod flags;
 pub(crate) mod preset_rules;
 pub(crate) mod presets;
@@ -32,6 +33,8 @@ pub mod column;
 #[cfg(feature = "charts")]
 pub mod chart;
 pub mod schema;
+#[cfg(feature = "command-line")]
+pub(crate) mod vocabulary;
 pub mod draw;
 pub(crate) mod haste;
 pub(crate) mod unmet;

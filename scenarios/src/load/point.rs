@@ -329,7 +329,7 @@ fn construct(
     match built {
         Ok(built) => built.map_err(|error| {
             let error = Diagnostic::of_settings(&error, root);
-            error.help(format!("synod list protocols -v lists the keys of {}", entry.name))
+            error.help(format!("synod explain {} lists its keys", entry.name))
         }),
         Err(_) => Err(Diagnostic::new(
             "E0900",

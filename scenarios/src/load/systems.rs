@@ -3,6 +3,7 @@
 
 use sim_core::fault::{Exit, Fault};
 use sim_core::setup::Setup;
+use sim_core::simulation::Entry;
 
 /// A system that `like` names.
 #[derive(Debug)]
@@ -153,6 +154,71 @@ const SYSTEMS: &[System] = &[
         trials: None,
     },
 ];
+
+/// The protocol that the name of a system stands for: the first that has its preset.
+pub(crate) fn protocol(system: &str) -> Option<&'static Entry> {
+    find(system)?;
+    let has_preset = |entry: &&Entry| entry.presets.iter().any(|preset| preset.name == system);
+    crate::registry::entries().iter().find(has_preset)
+}
+
+/// The systems that can be named in place of a protocol.
+pub(crate) fn names() -> Vec<&'static str> {
+    SYSTEMS.iter().map(|system| system.name).filter(|name| protocol(name).is_some()).collect()
+}
+
+/// Well-known systems without a preset that replicate in one way.
+pub(crate) struct Family {
+    names: &'static [&'static str],
+    /// How they replicate, to follow "it uses".
+    pub(crate) method: &'static str,
+    /// The protocol of Synod that replicates in the same way.
+    pub(crate) protocol: Option<&'static str>,
+}
+
+const WITHOUT_PRESET: &[Family] = &[
+    Family {
+        names: &[
+            "kafka",
+            "postgres",
+            "postgresql",
+            "patroni",
+            "redis",
+            "valkey",
+            "mysql",
+            "mariadb",
+        ],
+        method: "primary-backup replication",
+        protocol: None,
+    },
+    Family { names: &["zookeeper"], method: "Zab", protocol: None },
+    Family { names: &["mongodb", "mongo"], method: "pull-based replication", protocol: None },
+    Family {
+        names: &["tikv", "tidb", "nomad", "yugabytedb", "redpanda", "rqlite", "dqlite"],
+        method: "Raft",
+        protocol: Some("raft"),
+    },
+    Family {
+        names: &["spanner", "chubby", "dynamodb"],
+        method: "Multi-Paxos",
+        protocol: Some("multi-paxos"),
+    },
+    Family {
+        names: &["scylla", "scylladb", "voldemort"],
+        method: "read and write quorums",
+        protocol: Some("quorum-store"),
+    },
+    Family {
+        names: &["tigerbeetle"],
+        method: "Viewstamped Replication",
+        protocol: Some("viewstamped-replication"),
+    },
+];
+
+/// The family of a system that has no preset, in any letter case.
+pub(crate) fn without_preset(name: &str) -> Option<&'static Family> {
+    WITHOUT_PRESET.iter().find(|it| it.names.iter().any(|known| known.eq_ignore_ascii_case(name)))
+}
 
 /// The system of a preset; `None` for one that follows a paper.
 pub(crate) fn find(preset: &str) -> Option<&'static System> {

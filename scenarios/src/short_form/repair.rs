@@ -8,17 +8,19 @@ use std::path::Path;
 use clap::Command;
 
 use super::positionals;
-use super::word::AGENTS;
-use crate::error::Error;
+use super::units::is_unit;
+use crate::load::vocabulary::AGENTS;
 use crate::point::entry;
 use crate::setting_names::SHORT;
-use crate::terminal::quoted;
-use crate::{catalog, form, registry};
+use crate::{catalog, form};
 
 /// Words that people use, and the names that they stand for.
-const ALIASES: [(&str, &str); 1] = [("paxos", "multi-paxos")];
-
-const UNITS: [&str; 6] = ["%", "s", "ms", "us", "m", "/s"];
+const ALIASES: [(&str, &str); 4] = [
+    ("paxos", "multi-paxos"),
+    ("vsr", "viewstamped-replication"),
+    ("cockroach", "cockroachdb"),
+    ("k8s", "kubernetes"),
+];
 
 /// A name in the letters and the form that the program knows.
 fn known(word: &str) -> String {
@@ -43,9 +45,6 @@ fn respelt(word: &str) -> String {
     if let Some((key, value)) = word.split_once(':').filter(|(key, _)| is_setting(key)) {
         return format!("{}={value}", known(key));
     }
-    if let Some((key, limit)) = word.split_once('<').filter(|(key, _)| is_key(key)) {
-        return format!("{}=max<{limit}", known(key));
-    }
     let is_name = name != word
         && catalog::find(word, None).is_err()
         && (entry(&name).is_some()
@@ -58,8 +57,7 @@ fn respelt(word: &str) -> String {
 fn joined(first: &str, next: &str) -> Option<String> {
     let has_value = first.contains('=');
     let is_open = first.ends_with('=') && !next.contains('=') || has_value && first.ends_with(',');
-    let is_unit =
-        has_value && first.ends_with(|c: char| c.is_ascii_digit()) && UNITS.contains(&next);
+    let is_unit = has_value && first.ends_with(|c: char| c.is_ascii_digit()) && is_unit(next);
     if is_open || is_unit || is_key(first) && next.starts_with('=') {
         return Some(format!("{first}{next}"));
     }
@@ -68,20 +66,17 @@ fn joined(first: &str, next: &str) -> Option<String> {
 }
 
 /// The command line in the spelling that the short form reads.
-///
-/// # Errors
-/// When `seeds` is a number, which could mean one seed or so many.
-pub(crate) fn repaired(words: Vec<OsString>, command: &Command) -> Result<Vec<OsString>, Error> {
+pub(crate) fn repaired(words: Vec<OsString>, command: &Command) -> Vec<OsString> {
     let first = positionals(&words, 1, command).first().and_then(|at| words[*at].to_str());
     let Some(chosen) = first.map(|first| {
         command.find_subcommand(first).or_else(|| command.find_subcommand(super::EVERYDAY))
     }) else {
-        return Ok(words);
+        return words;
     };
     let Some(chosen) =
         chosen.filter(|it| it.get_arguments().any(|it| it.get_long() == Some("set")))
     else {
-        return Ok(words);
+        return words;
     };
     let is_option = |name: &str| {
         command
@@ -124,17 +119,13 @@ pub(crate) fn repaired(words: Vec<OsString>, command: &Command) -> Result<Vec<Os
         Some(text) if is_plain => respelt(text).into(),
         _ => word,
     };
-    let line: Vec<OsString> = line.into_iter().map(respell).collect();
-    let count = |word: &OsString| word.to_str()?.strip_prefix("seeds=")?.parse::<u64>().ok();
-    let Some(seeds) = line[..end.min(line.len())].iter().find_map(count) else { return Ok(line) };
-    let shown = line.iter().skip(1).map(|word| match count(word) {
-        Some(seeds) => format!("seeds=0..{seeds}"),
-        None => quoted(&word.to_string_lossy()),
-    });
-    Err(Error::Usage {
-        message: format!(
-            "seeds is {seeds}, but must be a range; for that one seed, write --seed {seeds}"
-        ),
-        next: format!("{} {}", registry::program(), shown.collect::<Vec<_>>().join(" ")),
-    })
+    let has_seed = chosen.get_arguments().any(|it| it.get_long() == Some("seed"))
+        || chosen.get_name() == super::EVERYDAY;
+    let as_option = |(word, is_plain): (OsString, bool)| match word.to_str() {
+        Some(text) if is_plain && has_seed && text.starts_with("seed=") => {
+            (format!("--{text}").into(), false)
+        }
+        _ => (word, is_plain),
+    };
+    line.into_iter().map(as_option).map(respell).collect()
 }

@@ -3,26 +3,23 @@
 use std::fmt;
 use std::path::Path;
 
-use schemars::{Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::{FaultKind, KindInfo, Profile};
-use sim_core::simulation::Entry;
-use sim_core::workload::Pace;
 
 use super::fault_defaults::{defaults, names_leader, without_leader};
-use crate::diagnostic::{clean, nearest};
+use crate::base::typed::Generated;
+use crate::diagnostic::clean;
+use crate::draft::panel::PANEL;
 use crate::error::Error;
-use crate::form::{LIE, kind, main_key};
+use crate::form::{LIE, TIMES, is_fault_key, kind, main_key};
+use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
 use crate::point::{Point, inline, text};
-use crate::registry::services;
+use crate::registry::{self, services};
 use crate::setting_names::KEYS;
-use crate::setting_names::{SHORT, first_step, short_setting, stored};
+use crate::setting_names::{first_step, short_setting, stored};
 
-/// The word for a link that is cut in both directions: `cut=frankfurt:london`.
-const CUT: &str = "cut";
-
-/// The number of nodes without those that only serve the agents.
-pub(super) const AGENTS: &str = "agents";
+/// The values of `for` that take the default end from a fault. The first is also a word of its own.
+const FOREVER: [&str; 2] = ["permanently", "forever"];
 
 /// What a word means that is no scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,25 +54,43 @@ pub(super) fn is_varied(value: &str) -> bool {
 }
 
 /// Adds what a word means to those before it; `false` if it names a scenario.
-pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result<bool, Error> {
+pub(super) fn read(
+    word: &str,
+    is_first: bool,
+    vocabulary: &Vocabulary,
+    before: &mut Vec<Word>,
+) -> bool {
     if Path::new(word).exists() {
-        return Ok(false);
+        return false;
+    }
+    let word = if word == FOREVER[0] && !before.is_empty() { "for=forever" } else { word };
+    if let Some((name, phrase)) = limit(word) {
+        before.push(Word::Expectation { name, phrase });
+        return true;
     }
     let Some((key, value)) = word.split_once('=') else {
         let schedule = Profile::ALL.iter().any(|(_, name, _)| *name == word).then(|| Word::Fault {
             keys: Map::from_iter([("profile".to_owned(), json!(word))]),
             varied: Vec::new(),
         });
-        let meant = schedule.or_else(|| Some(Word::fault(word, kind(word)?, None)));
-        return Ok(meant.filter(|_| !is_first).map(|it| before.push(it)).is_some());
+        let name = vocabulary.translate(word).filter(|_| crate::catalog::find(word, None).is_err());
+        let name = name.as_deref().unwrap_or(word);
+        let meant = schedule.or_else(|| Some(Word::fault(name, kind(name)?, None)));
+        return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();
     };
-    if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
-        return Ok(false);
+    // The names of agents, such as `meta/llama3:8b`, are keys of their weights.
+    let head = key.split_once("weights.").map_or(key, |(head, _)| head);
+    if key.is_empty() || !head.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
+        return false;
     }
+    let is_limit = value.contains(['<', '>', '≤', '≥']);
+    let is_of_fault = before.last().is_some_and(|it| it.takes(key));
+    let translated = vocabulary.translate(key).filter(|_| !is_limit && !is_of_fault);
+    let key = translated.as_deref().unwrap_or(key);
     let value = &with_quoted_items(value);
     let key = if key == "protocol" && !value.starts_with('{') { "protocol.kind" } else { key };
     let is_setting = KEYS.contains(&first_step(key)) || key == crate::grid::TOLERATES;
-    if !is_setting && value.contains(['<', '>', '≤', '≥']) {
+    if !is_setting && is_limit {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
     } else if is_setting || stored(key) != key {
         before.push(Word::Setting { path: stored(key).to_owned(), value: value.to_owned() });
@@ -90,7 +105,16 @@ pub(super) fn read(word: &str, is_first: bool, before: &mut Vec<Word>) -> Result
     } else {
         before.push(Word::Key { key: key.to_owned(), value: value.to_owned() });
     }
-    Ok(true)
+    true
+}
+
+/// The metric and the phrase of a limit on every run, such as `outage<2s`.
+fn limit(word: &str) -> Option<(String, String)> {
+    let (name, bound) = word.split_at(word.find(['<', '>'])?);
+    let is_name =
+        !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
+    let statistic = if bound.starts_with('<') { "max" } else { "min" };
+    is_name.then(|| (name.to_lowercase(), format!("{statistic}{bound}")))
 }
 
 /// A list of plain words such as `[n2,n3]` as TOML; any other value as it is.
@@ -105,40 +129,33 @@ fn with_quoted_items(value: &str) -> String {
     }
 }
 
-fn unknown(key: &str, value: &str) -> Error {
-    let names = SHORT
-        .iter()
-        .map(|(name, _)| *name)
-        .chain(FaultKind::ALL.iter().map(|it| it.name))
-        .chain(["kill", "stop"]);
-    let near = nearest(key, &names.collect::<Vec<_>>()).map(|it| format!("; did you mean `{it}`?"));
-    let (key, value) = (clean(key), clean(value));
-    let next = match key.as_str() {
-        "at" | "for" => format!("put it right behind its fault: crash=leader {key}={value}"),
-        _ if crate::phrase::metric(&key).is_some() => {
-            format!("for a limit, write {key}='max < {value}'")
-        }
-        _ => format!("write it out, such as protocol.{key}={value} or workload.{key}={value}"),
+/// The error for a key that nothing has. The command line replaces its advice by a repaired command, if it finds one.
+fn unknown(key: &str, protocol: &str) -> Error {
+    let has_key =
+        |entry: &&sim_core::simulation::Entry| Vocabulary::of(entry).section(key).is_some();
+    let owners: Vec<&str> = registry::entries().iter().filter(has_key).map(|it| it.name).collect();
+    let key = clean(key);
+    let mut next =
+        format!("synod explain {protocol}, for its keys; synod explain, for all other words");
+    let what = if crate::phrase::metric(&key).is_some() {
+        next = format!("for a limit, write {key}='max < VALUE'");
+        "a metric, which takes a limit and no value".to_owned()
+    } else if TIMES.contains(&key.as_str()) || owners.is_empty() && is_fault_key(&key) {
+        next = format!("synod explain {key}");
+        "a key of a fault, and must stand right behind a fault that has it".to_owned()
+    } else if owners.is_empty() {
+        format!("neither a setting of {protocol} nor a kind of fault")
+    } else {
+        format!("a key of {}, but not of {protocol}", owners.join(", "))
     };
-    let message = format!(
-        "`{key}` is neither a short name of a setting nor a kind of fault{}",
-        near.unwrap_or_default()
-    );
-    Error::Usage { message, next }
+    Error::Usage { message: format!("`{key}` is {what}"), next }
 }
 
-/// The section of a key that is written without one.
-fn section_of(key: &str, entry: &Entry) -> Option<&'static str> {
-    let [protocol, load] = (entry.keys)(&mut SchemaGenerator::default());
-    let has =
-        |schema: &Schema| schema.get("properties").is_some_and(|keys| keys.get(key).is_some());
-    if key == "mutant" || has(&protocol) {
-        return Some("protocol");
-    }
-    if key == "strategy" {
-        return Some("adversary");
-    }
-    (has(&load) || Pace::KEYS.contains(&key)).then_some("workload")
+/// The names in the value of `agents`; none if it is a number, or several.
+pub(super) fn agent_names(value: &str) -> Vec<&str> {
+    let names: Vec<&str> = value.split(',').map(str::trim).collect();
+    let are_names = names.len() > 1 && names.iter().all(|it| it.starts_with(char::is_alphabetic));
+    if are_names { names } else { Vec::new() }
 }
 
 impl Word {
@@ -154,6 +171,17 @@ impl Word {
 
     /// Gives a fault its default keys. `has_leader` is called only if one of these would name the leader.
     pub(super) fn fill_in(&mut self, has_leader: impl FnOnce() -> bool) {
+        self.add_defaults(has_leader);
+        // Other faults without `for` end with the last fault, so they refuse the word.
+        let can_stay = self.takes("restart_after");
+        let Self::Fault { keys, .. } = self else { return };
+        let is_cut = |kind: &Json| [CUT, "partition", "one-way"].iter().any(|it| kind == it);
+        if can_stay || keys.get("kind").is_some_and(is_cut) {
+            keys.retain(|key, value| key != "for" || !FOREVER.iter().any(|it| value == it));
+        }
+    }
+
+    fn add_defaults(&mut self, has_leader: impl FnOnce() -> bool) {
         let Self::Fault { keys, .. } = self else { return };
         let Some(info) = keys.get("kind").and_then(Json::as_str).and_then(kind) else { return };
         let mut open = defaults(info.kind).as_object().cloned().unwrap_or_default();
@@ -169,9 +197,19 @@ impl Word {
     }
 
     /// Makes a setting of a plain key, if the protocol of the scenario has it, or else its workload.
-    pub(super) fn find_section(&mut self, first: Option<&Point>) -> Result<(), Error> {
+    pub(super) fn find_section(
+        &mut self,
+        first: Option<&Point>,
+        vocabulary: &Vocabulary,
+    ) -> Result<(), Error> {
         let Self::Key { key, value } = self else { return Ok(()) };
         if key == AGENTS {
+            let names = agent_names(value).len();
+            if names > 0 && first.is_some_and(|point| point.answers.is_some()) {
+                *self = Self::Setting { path: PANEL.to_owned(), value: value.clone() };
+                return Ok(());
+            }
+            let value = if names > 0 { names.to_string() } else { value.clone() };
             let services = first.map_or(0, |point| services(point.entry));
             let nodes = |count: &str| {
                 count
@@ -189,24 +227,27 @@ impl Word {
             };
             return Ok(());
         }
-        let section = first.and_then(|point| section_of(first_step(key), point.entry));
-        let path = match section {
+        let path = match vocabulary.section(first_step(key)) {
             Some(section) => format!("{section}.{key}"),
             // The error about a path has its place and suggestions.
             None if key.contains('.') => key.clone(),
-            None => return Err(unknown(key, value)),
+            None => match first {
+                Some(point) => return Err(unknown(key, point.entry.name)),
+                // The scenario cannot be read, which is the error to report.
+                None => format!("protocol.{key}"),
+            },
         };
         *self = Self::Setting { path, value: value.clone() };
         Ok(())
     }
 
     /// Which setting a short name stands for, if the protocol has a key of the same name.
-    pub(super) fn clash(&self, point: &Point) -> Option<String> {
+    pub(super) fn clash(&self, point: &Point, vocabulary: &Vocabulary) -> Option<String> {
         let Self::Setting { path, value } = self else { return None };
         let name = short_setting(path);
         let is_other = name != path
             && !path.starts_with("protocol.")
-            && section_of(name, point.entry) == Some("protocol");
+            && vocabulary.section(name) == Some("protocol");
         let value = clean(value);
         is_other.then(|| {
             format!(
@@ -271,12 +312,28 @@ impl Word {
         Ok([(one, other), (other, one)].map(direction).into())
     }
 
+    /// What the arguments of `--set` and `--over` have of a word that was written out.
+    pub(super) fn generated(&self) -> Vec<Generated> {
+        match self {
+            Self::Setting { path, .. } => vec![Generated::Path(path.clone())],
+            Self::Key { .. } => Vec::new(),
+            Self::Expectation { name, phrase } => {
+                vec![Generated::Table(inline(&json!({ name: phrase })))]
+            }
+            Self::Fault { keys, varied } => {
+                let axes = varied
+                    .iter()
+                    .map(|(key, values)| Generated::Ending(format!("].{key}={values}")));
+                axes.chain([Generated::Table(inline(&json!(keys)))]).collect()
+            }
+        }
+    }
+
     /// Whether it is a fault with this key.
     fn takes(&self, key: &str) -> bool {
         let Self::Fault { keys, .. } = self else { return false };
         let info = keys.get("kind").and_then(Json::as_str).and_then(kind);
-        ["at", "for", "every", "until"].contains(&key)
-            || info.is_some_and(|it| it.knobs.contains(&key))
+        TIMES.contains(&key) || info.is_some_and(|it| it.knobs.contains(&key))
     }
 
     fn set(&mut self, key: &str, value: &str) {

@@ -49,7 +49,7 @@ fn a_misspelt_key_of_the_protocol_is_shown_with_the_keys_of_that_protocol() {
               | ^^^^^ did you mean `quorum`?
               |
               = note: expected one of: collector, confidence, deadline, electorate, equal, fanout, filling, form, period, quorum, resend, roster, rule, strength, tie, timeout, unranked, voters
-              = help: synod list protocols -v lists the keys of voting
+              = help: synod explain voting lists its keys
 
             1 error. Nothing was run.
         "#]],

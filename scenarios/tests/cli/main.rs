@@ -61,4 +61,5 @@ mod verbs;
 mod versions;
 mod systems;
 mod weather;
+mod words;
 mod work;

@@ -38,7 +38,11 @@ fn a_wrong_name_is_told_with_the_nearest_that_there_is() {
     check(
         &desk,
         &[
-            (&["explain", "voting/two-liar-split"], 2, &["with voting/two-liars-split"]),
+            (
+                &["explain", "voting/two-liar-split"],
+                2,
+                &["next: synod explain voting/two-liars-split"],
+            ),
             (&["run", "zzzzzzzzzz"], 2, &["neither a file nor", "next: synod list scenarios"]),
             (&["run", "rafft"], 2, &["nor a protocol", "did you mean", "`raft`"]),
             (&["run", "vote.toml", "--set", "protocol.kind=votting"], 3, &["mean `voting`?"]),

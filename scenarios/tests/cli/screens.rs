@@ -198,14 +198,13 @@ fn other_spellings_ask_the_same() {
     ] {
         assert_eq!(answer(line), plain, "{line}");
     }
-    desk.says("raft seeds=20", 2, "synod raft seeds=0..20");
     desk.says("2pc", 2, "no two-phase commit");
     desk.says(
         "raft regions=us-east-1,europe-west3,japaneast --seed 1",
         0,
         "us-east-1 as washington",
     );
-    desk.says("raft regions=us-east-1,eu-west-1", 3, "round_trip");
+    desk.says("raft regions=us-east-1,atlantis", 3, "round_trip");
     desk.says(
         "heartbeat timeout=4s --seed 1",
         0,

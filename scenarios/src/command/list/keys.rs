@@ -44,6 +44,18 @@ impl Key {
         })
     }
 
+    /// As a word with its value among these settings, and the first clause of its meaning.
+    pub(super) fn brief(&self, settings: &Json) -> [String; 2] {
+        let value = settings.get(&self.name).or(self.default.as_ref());
+        let word = match value.filter(|it| !it.is_null() && !it.is_array() && !it.is_object()) {
+            Some(value) => format!("{}={}", self.name, crate::point::text(value)),
+            None => self.name.clone(),
+        };
+        let ends = [". ", "; ", ": ", " (", ", such as", ", drawn"];
+        let end = ends.iter().filter_map(|end| self.meaning.find(end)).min();
+        [word, self.meaning[..end.unwrap_or(self.meaning.len())].trim_end_matches('.').to_owned()]
+    }
+
     /// With its default, as a scenario would write it.
     pub(super) fn written(&self) -> Option<String> {
         let default = self.default.as_ref()?;

@@ -5,8 +5,10 @@ use sim_core::protocol::{Mutant, Preset};
 use sim_core::simulation::{Entry, Simulation};
 
 use crate::command::assumptions::{live, safe};
+use crate::command::screen::WIDTH;
 use crate::registry;
 use crate::sources::Sources;
+use crate::terminal::wrapped;
 
 use super::keys::{self, Key};
 use super::table;
@@ -42,6 +44,52 @@ pub(super) fn human(entry: &Entry, verbose: bool) -> Vec<String> {
             format!("    mutant {id}: {what} (breaks {judges})")
         }));
     }
+    lines
+}
+
+/// The column at which `explain` begins the meaning of a key.
+const MEANING_COLUMN: usize = 33;
+
+/// A protocol for `explain`: what it guarantees, and its keys with the values that they have on the command line.
+pub(super) fn explained(entry: &Entry) -> Vec<String> {
+    let text = format!("protocol = \"{}\"", entry.name);
+    let scenario = crate::scenario::of_text(entry.name, &text).ok();
+    let point = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    let mut lines = vec![format!("{}  {}", entry.name, entry.summary)];
+    let mut add = |head: &str, text: &str, column: usize| {
+        let indent = " ".repeat(column);
+        let line = format!("  {head:width$}  {text}", width = column - 4);
+        lines.extend(wrapped(line.trim_end(), &indent, WIDTH));
+    };
+    if let Some(simulation) = point.map(|point| point.simulation.as_ref()) {
+        add("solves", entry.problem_summary, 12);
+        add("promises", &simulation.contract().promise.0.join(", "), 12);
+        add(
+            "nodes",
+            &format!(
+                "{} by default; the next two lines are for that size",
+                simulation.setup().nodes
+            ),
+            12,
+        );
+        add("safe", &safe(simulation), 12);
+        add("live", &live(simulation), 12);
+    }
+    if !entry.presets.is_empty() {
+        add("like", &entry.presets.iter().map(|it| it.name).collect::<Vec<_>>().join(", "), 12);
+    }
+    let settings = point.map(|point| point.resolved()).unwrap_or_default();
+    add("", "", 12);
+    for (section, keys) in
+        [("protocol", keys::of_protocol(entry)), ("workload", keys::of_workload(entry))]
+    {
+        for [word, meaning] in keys.iter().map(|key| key.brief(&settings[section])) {
+            add(&word, &meaning, MEANING_COLUMN);
+        }
+    }
+    lines.push(registry::typed(
+        "\nnext  synod explain KEY, or synod list protocols -v for invariants and mutants",
+    ));
     lines
 }
 
@@ -147,7 +195,7 @@ fn section(headings: &[&str], rows: Vec<Vec<String>>) -> Vec<String> {
 
 /// A protocol with all its defaults, and among how many nodes; nothing if it cannot run without being told
 /// more.
-fn usual(entry: &Entry) -> Option<(u32, Box<dyn Simulation>)> {
+pub(super) fn usual(entry: &Entry) -> Option<(u32, Box<dyn Simulation>)> {
     SIZES.iter().find_map(|&nodes| {
         let text =
             format!("horizon = \"1s\"\n[protocol]\nkind = \"{}\"\nnodes = {nodes}\n", entry.name);

@@ -1,5 +1,7 @@
 //! The passes for recorded answers: which panels are asked, and who their agents are.
 
+use std::collections::BTreeMap;
+
 use protocols::problem::decision::Answers;
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
@@ -127,11 +129,12 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
         if let Some(voters) = entry_mut(protocol, "voters") {
             entry_mut(voters, "veto").map(seat_all);
             if let Some(weights) = entry_mut(voters, "weights")
-                && let Value::Table(named) = &weights.value
+                && let named = by_name(weights)
+                && matches!(weights.value, Value::Table(_))
                 && named.keys().all(|name| agents.contains(name))
             {
                 let weight = |agent: &String| {
-                    weights.get(agent).cloned().unwrap_or(settings_at(&json!(1), weights.origin))
+                    named.get(agent).cloned().unwrap_or(settings_at(&json!(1), weights.origin))
                 };
                 weights.value = Value::List(panel.iter().map(weight).collect());
             }
@@ -144,6 +147,21 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
     }
     draft.context.answers = Some(answers);
     Ok(())
+}
+
+/// The values of a table by name. A path splits a name such as `gpt-4.1` at its dots, so this joins them again.
+fn by_name(table: &Settings) -> BTreeMap<String, Settings> {
+    let Value::Table(fields) = &table.value else { return BTreeMap::new() };
+    let mut named = BTreeMap::new();
+    for (key, field) in fields {
+        let key = key.trim_matches('"');
+        let inner = by_name(&field.settings);
+        if inner.is_empty() {
+            named.insert(key.to_owned(), field.settings.clone());
+        }
+        named.extend(inner.into_iter().map(|(rest, value)| (format!("{key}.{rest}"), value)));
+    }
+    named
 }
 
 /// An agent alone is the baseline of the panels, so what happens to those does not happen to it.

@@ -1,0 +1,174 @@
+//! Values of plain words in the notation of scenarios: times, rates, counts of seeds, and names of nodes.
+
+use serde_json::{Value as Json, json};
+
+use super::units;
+use super::word::{Word, agent_names};
+use crate::diagnostic::clean;
+use crate::draft::panel::PANEL;
+use crate::form;
+use crate::load::vocabulary::{AGENTS, Vocabulary};
+use crate::point::{Point, inline};
+use crate::setting_names::short_setting;
+
+/// The keys of a fault that name nodes.
+const TARGETS: [&str; 4] = ["target", "from", "to", "groups"];
+
+/// The settings that name nodes.
+const NODES: [&str; 2] = ["protocol.voters.veto", "protocol.roster"];
+
+/// The settings that take the number of a node.
+const NODE_NUMBERS: [&str; 2] = ["protocol.first_leader", "protocol.collector"];
+
+/// Rewrites the values of one command line.
+pub(super) struct Values<'a> {
+    vocabulary: &'a Vocabulary,
+    /// The names that `agents=` gives to the nodes.
+    agents: Vec<String>,
+    /// The names of `regions=`, in the order in which they get their nodes.
+    regions: Vec<String>,
+    /// The regions and the recorded agents of the scenario.
+    inherited: Vec<String>,
+    /// Where a value is not exactly what was typed.
+    pub(super) notes: Vec<String>,
+}
+
+impl<'a> Values<'a> {
+    /// `words` still have their `agents=`, and `first` is the first point of their scenario.
+    pub(super) fn new(words: &[Word], first: Option<&Point>, vocabulary: &'a Vocabulary) -> Self {
+        let answers = first.and_then(|point| point.answers.as_ref());
+        let mut inherited = first.map(|point| form::regions(&point.document())).unwrap_or_default();
+        inherited.extend(answers.iter().flat_map(|it| it.table().agents.clone()));
+        let mut values = Self {
+            vocabulary,
+            agents: Vec::new(),
+            regions: Vec::new(),
+            inherited,
+            notes: Vec::new(),
+        };
+        for word in words {
+            match word {
+                Word::Key { key, value } if key == AGENTS && answers.is_none() => {
+                    values.agents = agent_names(value).into_iter().map(str::to_owned).collect();
+                }
+                Word::Setting { path, value } if path == "network.regions" => {
+                    let name = |it: &str| it.trim_matches(['[', ']', '"', ' ']).to_owned();
+                    values.regions = value.split([',', ';']).map(name).collect();
+                }
+                _ => {}
+            }
+        }
+        if !values.agents.is_empty() {
+            let seats = values.agents.iter().enumerate();
+            let seats: Vec<_> = seats.map(|(at, it)| format!("{} is n{at}", clean(it))).collect();
+            values.notes.push(seats.join(", "));
+        }
+        values
+    }
+
+    pub(super) fn rewrite(&mut self, word: &mut Word) {
+        match word {
+            Word::Setting { path, value } => self.setting(path, value),
+            Word::Fault { keys, varied } => {
+                for (key, value) in keys {
+                    self.fault_value(key, value);
+                }
+                for (key, values) in varied {
+                    *values = each_item(values, |item| self.fault_item(key, item));
+                }
+            }
+            Word::Key { .. } | Word::Expectation { .. } => {}
+        }
+    }
+
+    fn setting(&mut self, path: &mut String, value: &mut String) {
+        // `reads=lease` can only be meant for the protocol, although `reads` is short for a key of the workload.
+        let own = format!("protocol.{}", short_setting(path));
+        if value.split(',').all(|item| self.vocabulary.lists(&own, item)) {
+            *path = own;
+        }
+        // Tables print `panel=all`, which is no list with one name.
+        if path == PANEL && value == "all" && !self.inherited.contains(value) {
+            *value = inline(&json!(value));
+        }
+        if value.starts_with(['[', '{', '"']) || self.vocabulary.takes_text(path) {
+            return;
+        }
+        *value = match path.as_str() {
+            "sweep.seeds" if value.parse::<u64>().is_ok() => format!("0..{value}"),
+            "protocol.criteria" if self.vocabulary.takes_tables(path) => {
+                inline(&value.split(',').map(|name| json!({ "name": name, "weight": 1 })).collect())
+            }
+            path if NODES.contains(&path) => each_item(value, |item| self.agent(item)),
+            path if NODE_NUMBERS.contains(&path) => each_item(value, |item| self.number(item)),
+            _ => each_item(value, |item| self.quantity(item)),
+        };
+    }
+
+    fn fault_value(&mut self, key: &str, value: &mut Json) {
+        match value {
+            Json::Array(items) => items.iter_mut().for_each(|item| self.fault_value(key, item)),
+            Json::String(text) => {
+                if let Some(rewritten) = self.fault_item(key, text) {
+                    *text = rewritten;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn fault_item(&mut self, key: &str, item: &str) -> Option<String> {
+        if !TARGETS.contains(&key) {
+            return self.quantity(item);
+        }
+        if self.regions.iter().chain(&self.inherited).any(|name| name == item) {
+            return None;
+        }
+        self.agent(item).or_else(|| match item {
+            "primary" => Some("leader".to_owned()),
+            "follower" | "backup" => {
+                self.note(format!(
+                    "{item} stands for the last node, even if that has become leader"
+                ));
+                Some("last".to_owned())
+            }
+            _ => None,
+        })
+    }
+
+    fn quantity(&mut self, item: &str) -> Option<String> {
+        let Some((rate, is_rounded)) = units::rate(item) else { return units::time(item) };
+        if is_rounded {
+            self.note(format!("{item} is rounded to {rate}"));
+        }
+        Some(rate)
+    }
+
+    fn agent(&self, name: &str) -> Option<String> {
+        self.agents.iter().position(|it| it == name).map(|node| format!("n{node}"))
+    }
+
+    /// The number of a node, of an agent, or of the first node of a region.
+    fn number(&self, name: &str) -> Option<String> {
+        let place = |names: &[String]| names.iter().position(|it| it == name);
+        let node = place(&self.agents).or_else(|| place(&self.regions));
+        node.or_else(|| name.strip_prefix('n')?.parse().ok()).map(|node| node.to_string())
+    }
+
+    fn note(&mut self, note: String) {
+        if !self.notes.contains(&note) {
+            self.notes.push(note);
+        }
+    }
+}
+
+/// Replaces those items of a list that `rewrite` knows.
+fn each_item(list: &str, mut rewrite: impl FnMut(&str) -> Option<String>) -> String {
+    let mut rewritten = String::new();
+    for piece in list.split_inclusive([',', ';']) {
+        let item = piece.trim_end_matches([',', ';']);
+        rewritten += rewrite(item).as_deref().unwrap_or(item);
+        rewritten += &piece[item.len()..];
+    }
+    rewritten
+}
