@@ -305,17 +305,19 @@ fn load(
         };
         return protocols.iter().map(side).collect();
     };
-    known_protocol(reference)?;
+    let system =
+        crate::load::systems::protocol(reference).filter(|_| known_protocol(reference).is_err());
+    let kind = system.map_or(reference, |entry| entry.name);
+    known_protocol(kind)?;
     let (original, _) = one(faults, Vec::new())?;
     let sweeps_protocol = original.axes.iter().any(|axis| axis.path.starts_with("protocol."));
     // Where the scenario has a table for this protocol, its number of nodes is meant.
-    let own = original.points.iter().find(|point| point.entry.name == reference);
+    let own = original.points.iter().find(|point| point.entry.name == kind);
     let nodes = own.or(original.points.first()).map_or(1, |point| point.simulation.setup().nodes);
     // What the scenario expects is about its own protocol.
-    let mut set = vec![
-        format!("protocol={{ kind = \"{reference}\", nodes = {nodes} }}"),
-        "expect=[]".to_owned(),
-    ];
+    let mut set =
+        vec![format!("protocol={{ kind = \"{kind}\", nodes = {nodes} }}"), "expect=[]".to_owned()];
+    set.extend(system.map(|_| format!("protocol.like={reference}")));
     if sweeps_protocol {
         terminal.note(&format!(
             "{faults} sweeps over keys of its own protocol; these axes are ignored; defaults are used"
