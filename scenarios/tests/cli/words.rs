@@ -67,7 +67,12 @@ fn help_begins_with_examples_that_run() {
                 "maelstrom" => &["--help"],
                 "go" => continue,
                 "fuzz" => &["--events", "1000"],
-                "frontier" => &["--seeds", "0..1"],
+                "shrink" => &["--tries", "3"],
+                "explore" => &["--states", "500"],
+                "frontier" if line.contains("--over") => &["--seeds", "0..1"],
+                "frontier" => {
+                    &["--seeds=0..1", "--attack=mute", "--over=nodes=4", "--over=liars=0,1"]
+                }
                 _ if line.contains("seeds=") || line.contains("--resume") => &[],
                 "raft" | "etcd" | "sweep" | "test" | "compare" => &["--seeds", "0..2"],
                 _ => &[],
