@@ -16,6 +16,7 @@ use super::{Chart, Drawing, Picture, Undrawn};
 use crate::cell::{Cell, CsvText};
 use crate::error::Error;
 use crate::row::{ServiceRow, Tables, TimelineRow};
+use crate::size::Frame;
 use records::service::LEAST;
 
 pub(super) const CHART: Chart = Chart {
@@ -169,6 +170,15 @@ impl<'a> View<'a> {
         self.buckets().map(|bucket| bucket.due_count).sum()
     }
 
+    fn legend(&self) -> Legend {
+        let name = |rows: &Vec<ServiceRow>| match rows[0].region.as_str() {
+            "" if self.regions.things.len() > 1 => "no region".to_owned(),
+            region => region.to_owned(),
+        };
+        let names: Vec<String> = self.regions.things.iter().map(name).collect();
+        Legend::of(&names, self.of.frame.size.canvas())
+    }
+
     fn picture(&self) -> Result<Picture, Error> {
         let told = Told {
             frame: self.of.frame,
@@ -177,12 +187,7 @@ impl<'a> View<'a> {
             caption: self.caption(),
             slice: self.slice(),
         };
-        let name = |rows: &Vec<ServiceRow>| match rows[0].region.as_str() {
-            "" if self.regions.things.len() > 1 => "no region".to_owned(),
-            region => region.to_owned(),
-        };
-        let names: Vec<String> = self.regions.things.iter().map(name).collect();
-        let legend = Legend::of(&names, self.of.frame.size.canvas());
+        let legend = self.legend();
         let head = legend.height() + self.faults.height();
         let fixed = head + 3.0 * Y_NAME + 2.0 * GAP + X_LABELS;
         let panels = told.fitted(fixed, PANELS);
@@ -197,8 +202,8 @@ impl<'a> View<'a> {
                     Rect { left: LEFT, right: sheet.canvas - MARGIN, top, bottom }
                 });
             let time = Scale::linear(0.0, self.horizon, 10);
-            self.paint_ok(sheet, ok, &time)?;
-            self.paint_latency(sheet, latency, &time)?;
+            self.paint_ok(sheet, ok, &time, "requests within the deadline (%)")?;
+            self.paint_latency(sheet, latency, (&time, None), "")?;
             self.paint_leader(sheet, leader, &time)
         })
     }
@@ -245,9 +250,9 @@ impl<'a> View<'a> {
         )
     }
 
-    fn paint_ok(&self, sheet: &Sheet<'_>, rect: Rect, time: &Scale) -> Drawn {
+    fn paint_ok(&self, sheet: &Sheet<'_>, rect: Rect, time: &Scale, name: &str) -> Drawn {
         self.faults.hatch(sheet, rect)?;
-        let y = (&Scale::percent(), "requests within the deadline (%)");
+        let y = (&Scale::percent(), name);
         let mut panel = Panel::new(sheet, rect, (time, None), y)?;
         for (place, rows) in self.regions.things.iter().enumerate() {
             for steps in stretches(rows.iter().map(|row| (row.seconds(), Some(row.ok_percent())))) {
@@ -261,7 +266,13 @@ impl<'a> View<'a> {
         Ok(())
     }
 
-    fn paint_latency(&self, sheet: &Sheet<'_>, rect: Rect, time: &Scale) -> Drawn {
+    fn paint_latency(
+        &self,
+        sheet: &Sheet<'_>,
+        rect: Rect,
+        time: (&Scale, Option<&str>),
+        prefix: &str,
+    ) -> Drawn {
         self.faults.hatch(sheet, rect)?;
         let values = || self.buckets().flat_map(|row| [10, 50, 90].map(|it| row.at(it))).flatten();
         let scale = match values().any(|value| value <= 0.0) {
@@ -271,10 +282,11 @@ impl<'a> View<'a> {
         };
         let mut name = scale
             .name(if self.is_pooled { "median latency" } else { "latency, p10–p50–p90" }, "ms");
+        name.insert_str(0, prefix);
         if self.buckets().any(|row| row.is_bound(90)) {
             name.push_str("; ▲ longer than");
         }
-        let mut panel = Panel::new(sheet, rect, (time, None), (&scale, &name))?;
+        let mut panel = Panel::new(sheet, rect, time, (&scale, &name))?;
         if values().next().is_none() {
             return note(sheet, rect, "no data: too few requests");
         }
@@ -354,6 +366,57 @@ impl<'a> View<'a> {
                 ("censored_from_pct", |(row, _)| Cell::number(row.censored_from_pct)),
             ],
         )
+    }
+}
+
+/// Availability and latency of the only point of a sweep, below the picture of one of its runs.
+pub(super) struct Below<'a>(View<'a>);
+
+impl<'a> Below<'a> {
+    /// The height of each panel.
+    const PANEL: f64 = 80.0;
+
+    /// Returns the panels for a window in seconds; `None` if no request was due in it.
+    pub(super) fn of(tables: &'a Tables, [from, to]: [f64; 2], frame: Frame) -> Option<Self> {
+        let point = tables.runs.points.first()?;
+        let of = Pictured { point, subject: String::new(), name: String::new(), frame };
+        let mut view = View::of(tables, of);
+        // The lanes show the faults, at the times of their own run.
+        view.faults = FaultLanes::new(std::iter::empty(), to, (0.0, 1.0));
+        for rows in &mut view.regions.things {
+            for row in rows.iter_mut() {
+                let [start, end] = row.seconds().map(|at| at.max(from).min(to) * 1000.0);
+                (row.t_ms, row.bucket_ms) = (start, end - start);
+            }
+            rows.retain(|row| row.bucket_ms > 0.0);
+        }
+        view.regions.things.retain(|rows| !rows.is_empty());
+        (view.due() > 0).then_some(Self(view))
+    }
+
+    pub(super) fn height(&self) -> f64 {
+        self.0.legend().height() + 2.0 * (GAP + Y_NAME + Self::PANEL) + X_LABELS
+    }
+
+    pub(super) fn caption(&self) -> String {
+        format!(
+            "Lower panels: N = {} requests of {} runs, by intended start. Line: median latency. Band: 10th to \
+             90th percentile.{}",
+            number(self.0.due() as f64),
+            self.0.of.point.runs.len(),
+            self.0.regions.note(),
+        )
+    }
+
+    pub(super) fn paint(&self, sheet: &Sheet<'_>, (left, top): (f64, f64), time: &Scale) -> Drawn {
+        let Self(view) = self;
+        let [ok, latency] = [1.0, 2.0].map(|count| {
+            let bottom = top + count * (GAP + Y_NAME + Self::PANEL);
+            Rect { left, right: sheet.canvas - MARGIN, top: bottom - Self::PANEL, bottom }
+        });
+        view.paint_ok(sheet, ok, time, "all seeds: requests within the deadline (%)")?;
+        view.paint_latency(sheet, latency, (time, Some("simulated time (s)")), "all seeds: ")?;
+        view.legend().paint(sheet, latency.bottom + X_LABELS, false)
     }
 }
 

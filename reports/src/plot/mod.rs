@@ -48,6 +48,8 @@ mod waits;
 mod welfare;
 
 pub mod deployment;
+#[doc(hidden)]
+pub mod run;
 pub mod sensitivity;
 pub mod summary;
 #[cfg(test)]

@@ -70,6 +70,11 @@ impl Scale {
         if self.is_percent { format!("{} %", rough(value * 100.0)) } else { rough(value) }
     }
 
+    /// The values that have a number on the axis.
+    pub(super) fn ticks(&self) -> &[f64] {
+        &self.ticks
+    }
+
     /// Whether equal distances are equal factors.
     pub(super) const fn is_logarithmic(&self) -> bool {
         self.logarithmic
