@@ -7,8 +7,9 @@ use std::collections::VecDeque;
 
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
-use sim_core::trace::{Step, StepKind, StepSink, UNSYNCED};
+use sim_core::trace::{Step, StepKind, StepSink};
 
+use super::event::Event;
 use crate::export::witness::operations;
 
 /// The bytes of steps that are kept before the violation, and again after it.
@@ -66,15 +67,12 @@ impl Excerpt {
     }
 
     fn is_main(&self, step: &Step) -> bool {
-        match step.kind {
-            StepKind::Fault | StepKind::Violation | StepKind::Boot => true,
-            StepKind::Landmark => step.what.starts_with("Leader "),
-            StepKind::Lose => step.what.starts_with(UNSYNCED),
-            StepKind::Request | StepKind::Indicate => {
-                let operation = step.what.split(' ').next();
-                self.operations.iter().any(|named| Some(named.as_str()) == operation)
-            }
-            _ => false,
+        match Event::of(step) {
+            Event::Boot | Event::Leader { .. } | Event::LostWrites => true,
+            event => match event.operation() {
+                Some(op) => self.operations.iter().any(|named| named == op),
+                None => matches!(step.kind, StepKind::Fault | StepKind::Violation),
+            },
         }
     }
 

@@ -2,7 +2,12 @@
 
 pub mod shrink;
 pub mod explore;
+pub(crate) mod event;
 pub mod export;
+#[cfg(feature = "command-line")]
+pub(crate) mod incident;
+#[cfg(feature = "command-line")]
+pub(crate) mod course;
 #[cfg(feature = "command-line")]
 mod excerpt;
 #[cfg(feature = "command-line")]

@@ -11,8 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use serde_json::{Value as Json, json};
-use sim_core::id::NodeId;
-use sim_core::trace::{Step, StepKind};
+use sim_core::trace::Step;
+
+use crate::debug::event::{Event, Injected, Report};
 
 /// How a history is written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -114,12 +115,6 @@ fn answered(all: &str) -> Option<End> {
     }
 }
 
-/// The key and the value of an announcement such as `Expired { key: 1, value: c4.0, ttl: 3s }`.
-fn expired(words: &str) -> Option<(u64, &str)> {
-    let (key, rest) = words.strip_prefix("Expired { key: ")?.split_once(", value: ")?;
-    Some((key.parse().ok()?, rest.split_once(',')?.0))
-}
-
 /// The operations of a run in the order of their invocations; `None` if one is no access to a key.
 fn operations(steps: &[Step]) -> Option<Vec<Operation>> {
     let last = steps.last()?.at.as_nanos();
@@ -127,29 +122,26 @@ fn operations(steps: &[Step]) -> Option<Vec<Operation>> {
     let mut places: BTreeMap<&str, usize> = BTreeMap::new();
     let (mut expiries, mut byzantine) = (BTreeSet::new(), BTreeSet::new());
     for step in steps {
-        let Some((op, words)) = step.what.split_once(' ') else { continue };
-        let at = step.at.as_nanos();
-        match step.kind {
-            StepKind::Request if !places.contains_key(op) => {
+        let (at, event) = (step.at.as_nanos(), Event::of(step));
+        match event {
+            Event::Request { op, text: words } if !places.contains_key(op) => {
                 let ((client, value), (key, action)) = (number(op)?, asked(words)?);
                 places.insert(op, all.len());
                 let (client, end) = (Some(client), End::Unknown);
                 all.push(Operation { client, key, value, action, invoked: at, ended: last, end });
             }
-            StepKind::Fault if op == "corrupt" => {
-                let names = words.split(|letter: char| !letter.is_alphanumeric());
-                byzantine.extend(names.filter_map(|name| name.parse::<NodeId>().ok()));
+            Event::FaultStart(Injected::Byzantine(nodes)) => byzantine.extend(nodes.iter()),
+            Event::Indication { .. } if step.node.is_some_and(|node| byzantine.contains(&node)) => {
             }
-            StepKind::Indicate if step.node.is_some_and(|node| byzantine.contains(&node)) => {}
-            StepKind::Indicate => {
-                if let Some(place) = places.get(op)
+            Event::Indication { op, text: words } => {
+                if let Some(place) = op.and_then(|op| places.get(op))
                     && all[*place].end == End::Unknown
                     && let Some(end) = answered(words)
                 {
                     (all[*place].ended, all[*place].end) = (at, end);
                 }
                 // Every node announces an expiry, and the first one counts.
-                if let Some((key, value)) = expired(&step.what)
+                if let Report::KeyExpired { key, value } = event.report()
                     && expiries.insert((key, value))
                 {
                     all.push(Operation {
@@ -286,6 +278,7 @@ fn event(index: usize, process: u64, operation: &Operation, is_end: bool, form: 
 #[cfg(test)]
 mod tests {
     use sim_core::time::Time;
+    use sim_core::trace::StepKind;
 
     use super::*;
 

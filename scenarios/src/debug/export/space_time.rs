@@ -6,11 +6,12 @@ use std::ops::Range;
 use records::states::{differing, fields};
 use records::texts::Texts;
 use serde::Serialize;
-use sim_core::id::NodeId;
+use sim_core::id::{NodeId, NodeSet};
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
-use sim_core::trace::{NodeState, Step, StepKind, Trace};
+use sim_core::trace::{NodeState, Step, Trace};
 
+use crate::debug::event::{Event, Injected};
 use crate::export::message::{Fate, messages};
 use crate::export::witness::named;
 use crate::point::Point;
@@ -260,29 +261,26 @@ fn columns<'a>(steps: &'a [Step], lanes: &[NodeId], texts: &mut Texts<'a>) -> St
 
 /// When each node leads, stands for election, follows or is down.
 fn roles(steps: &[Step], lanes: &[NodeId]) -> Vec<(usize, u64, &'static str, u64)> {
-    let mut roles = Vec::new();
-    let crashes = ["crash ", "kill ", "exit ", "wipe ", "rollback ", "disk-fail ", "disk-full "];
+    let (mut roles, mut down) = (Vec::new(), NodeSet::EMPTY);
     for step in steps {
         let at = step.at.as_nanos();
-        match (step.kind, step.node) {
-            (StepKind::Boot, Some(node)) => roles.push((lane(lanes, node), at, "up", 0)),
-            (StepKind::Landmark, Some(node)) => {
-                let (name, rest) = step.what.split_once(' ').unwrap_or((&step.what, ""));
-                let digits: String = rest.chars().filter(char::is_ascii_digit).collect();
-                let role = match name {
-                    "Leader" => "leader",
-                    "Candidate" => "candidate",
-                    "Follower" | "ViewChanged" => "up",
-                    _ => continue,
-                };
-                roles.push((lane(lanes, node), at, role, digits.parse().unwrap_or(0)));
+        let (role, term) = match Event::of(step) {
+            Event::Boot => ("up", 0),
+            Event::Leader { term } => ("leader", term),
+            Event::Candidate { term } => ("candidate", term),
+            Event::Follower { term } | Event::ViewChanged { term } => ("up", term),
+            Event::FaultStart(Injected::Down(nodes)) => {
+                down.extend(nodes.iter());
+                roles.extend(nodes.iter().map(|node| (lane(lanes, node), at, "down", 0)));
+                continue;
             }
-            (StepKind::Fault, _) if crashes.iter().any(|word| step.what.starts_with(word)) => {
-                let words = step.what.split(|c: char| !c.is_ascii_alphanumeric());
-                let nodes = words.filter_map(|word| word.strip_prefix('n')?.parse().ok());
-                roles.extend(nodes.map(|node| (lane(lanes, NodeId(node)), at, "down", 0)));
-            }
-            _ => {}
+            // Churn and failed disks take a node down without a step of their own.
+            Event::FoundDown if step.node.is_some_and(|node| !down.contains(node)) => ("down", 0),
+            _ => continue,
+        };
+        if let Some(node) = step.node {
+            _ = if role == "down" { down.insert(node) } else { down.remove(node) };
+            roles.push((lane(lanes, node), at, role, term));
         }
     }
     roles

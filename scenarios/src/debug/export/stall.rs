@@ -6,14 +6,12 @@ use sim_core::id::NodeId;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
+use crate::debug::event::{Event, Injected, variant};
 use crate::guard::shielded;
 use crate::point::Point;
 
 /// The most nodes that are described. The state of each takes a run.
 const NODES: u32 = 7;
-
-/// How the steps begin in which nodes go down.
-const DOWN: [&str; 5] = ["crash", "kill", "exit", "wipe", "rollback"];
 
 /// One node of a stalled run.
 pub(crate) struct Waiting {
@@ -44,17 +42,12 @@ pub(crate) struct Stall {
     pub(crate) lost: Vec<Traffic>,
 }
 
-/// The name of the variant that a value begins with.
-fn kind(words: &str) -> &str {
-    words.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default()
-}
-
 /// Groups messages, each with its sender and receiver.
 fn grouped<'a>(messages: impl Iterator<Item = (NodeId, NodeId, &'a str)>) -> Vec<Traffic> {
     let mut all: BTreeMap<(NodeId, &str), Traffic> = BTreeMap::new();
     for (from, to, words) in messages {
         let new = Traffic { from, to: Vec::new(), count: 0, last: String::new() };
-        let traffic = all.entry((from, kind(words))).or_insert(new);
+        let traffic = all.entry((from, variant(words))).or_insert(new);
         traffic.count += 1;
         words.clone_into(&mut traffic.last);
         if let Err(at) = traffic.to.binary_search(&to) {
@@ -79,15 +72,12 @@ impl Stall {
             calm[calm.len() / 2..]
                 .iter()
                 .filter(own(StepKind::Timer))
-                .for_each(|step| *timers.entry(kind(&step.what)).or_default() += 1);
+                .for_each(|step| *timers.entry(variant(&step.what)).or_default() += 1);
             let last =
                 steps.iter().rfind(|step| step.node == Some(node)).map_or(0, |step| step.event);
-            let name = node.to_string();
-            let is_crash = |step: &Step| {
-                let mut words = step.what.split([' ', '{', '}', ',']);
-                step.kind == StepKind::Fault
-                    && words.next().is_some_and(|verb| DOWN.contains(&verb))
-                    && words.any(|word| word == name)
+            let is_crash = |step: &Step| match Event::of(step) {
+                Event::FaultStart(Injected::Down(nodes)) => nodes.contains(node),
+                event => event == Event::FoundDown && step.node == Some(node),
             };
             let is_down = steps.iter().any(|step| step.event >= last && is_crash(step));
             let can_repeat = point.simulation.is_repeatable() && !is_down;

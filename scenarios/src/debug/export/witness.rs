@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
+use crate::debug::event::{Event, is_operation, variant};
 use crate::export::past::causal_past;
 
 /// The most operations that are looked up: a witness may tell a whole order of them.
@@ -24,8 +25,8 @@ pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
         words.windows(2).filter(|pair| pair[1] == "s").filter_map(|pair| time(pair[0])).collect();
     let is_named = |step: &Step| match step.kind {
         StepKind::Request | StepKind::Indicate => {
-            let operation = step.what.split(' ').next().unwrap_or_default();
-            operations.contains(&operation) || times.contains(&step.at)
+            let operation = Event::of(step).operation();
+            operation.is_some_and(|op| operations.contains(&op)) || times.contains(&step.at)
         }
         StepKind::Violation | StepKind::Fault => false,
         _ => times.contains(&step.at),
@@ -34,7 +35,10 @@ pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
     let mut places: Vec<usize> = places.map(|(place, _)| place).collect();
     // A client may have repeated a request for an hour: its first steps and its last tell enough.
     let of_ends = |place: &usize, rest: &mut dyn Iterator<Item = &usize>| {
-        let what = |place: usize| steps[place].what.split(' ').next();
+        let what = |place: usize| {
+            let step = &steps[place];
+            Event::of(step).operation().unwrap_or_else(|| variant(&step.what))
+        };
         rest.filter(|other| what(**other) == what(*place)).nth(MOST_OF_ONE).is_none()
     };
     if places.len() > 2 * MOST_OF_ONE {
@@ -64,13 +68,6 @@ pub(crate) fn operations(witness: &str) -> Vec<&str> {
         operations.remove(2);
     }
     operations
-}
-
-/// Whether a word is the name of an operation: `c2.62` is the 62nd of client 2.
-fn is_operation(word: &str) -> bool {
-    let numbers = word.strip_prefix('c').and_then(|rest| rest.split_once('.'));
-    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    numbers.is_some_and(|(client, number)| is_number(client) && is_number(number))
 }
 
 /// A time in seconds, as exact as it is written.
@@ -116,8 +113,7 @@ pub fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
         places.take(MOST_BEFORE)
     };
     shown.extend(before(|step| step.kind == StepKind::Fault));
-    shown
-        .extend(before(|step| step.kind == StepKind::Landmark && step.what.starts_with("Leader ")));
+    shown.extend(before(|step| matches!(Event::of(step), Event::Leader { .. })));
     shown.extend(found);
     shown.retain(|place| *place < steps.len());
     shown

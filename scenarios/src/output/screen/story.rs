@@ -1,23 +1,46 @@
-//! The first screen of a trace: its faults and leaders, and the steps that led to a failure.
+//! The first screen of a trace: its faults, its leaders and its outcome, or the steps that led to a failure.
 
 use std::collections::BTreeSet;
+use std::mem::discriminant;
 
-use sim_core::outcome::{Outcome, Verdict};
+use sim_core::id::NodeId;
+use sim_core::outcome::{Measure, Outcome, Verdict};
 use sim_core::trace::{Step, StepKind};
 
 use super::{Screen, WIDTH, run, stall};
+use crate::debug::course::outages;
+use crate::debug::event::Event;
+use crate::debug::incident::{Incident, incidents};
 use crate::diagnostic::{clean, clipped};
+use crate::export::message::{Fate, messages};
 use crate::export::stall::Stall;
 use crate::export::witness;
+use crate::numbers::spoken;
 use crate::point::Point;
+use crate::terminal::wrapped;
 
-/// The most steps that are told.
+/// A run with at most so many events is shown whole.
+const FEW_EVENTS: u64 = 30;
+
+/// The most steps that are shown of a longer run, beside its outcome.
 const STEPS: usize = 24;
 
-/// The most answers of a run in which each is worth a line.
-const FEW_ANSWERS: usize = 12;
+/// The most answers, or leaders, of a run in which each is worth a line.
+const FEW: usize = 12;
 
-/// The screen, and the options that show all steps around its most telling moment.
+/// The most incidents of one kind that get a line.
+const INCIDENTS: usize = 3;
+
+/// A line of the story.
+struct Line {
+    /// The time in nanoseconds, and the place of its step, or the highest number if it has none.
+    at: (u64, usize),
+    text: String,
+    /// Whether it is part of the outcome, which is never left out.
+    is_outcome: bool,
+}
+
+/// The screen, and the options that show all steps around its most important moment.
 pub(crate) fn screen(
     point: &Point,
     outcome: &Outcome,
@@ -25,13 +48,16 @@ pub(crate) fn screen(
     count: usize,
 ) -> (Screen, String) {
     let (mut screen, window) = told(point, outcome, steps);
-    let what = if outcome.verdict == Verdict::Unsafe {
-        "steps that led to the failure"
-    } else {
-        "main events"
-    };
-    screen.block(vec![format!("Only the {what}; all {count} steps: --all")]);
+    if !is_short(outcome, steps) {
+        let is_unsafe = outcome.verdict == Verdict::Unsafe;
+        let what = if is_unsafe { "steps that led to the failure" } else { "main events" };
+        screen.block(vec![format!("Only the {what}; all {count} steps: --all")]);
+    }
     (screen, window)
+}
+
+fn is_short(outcome: &Outcome, steps: &[Step]) -> bool {
+    outcome.events <= FEW_EVENTS && steps.last().is_none_or(|step| step.event <= FEW_EVENTS)
 }
 
 /// The same without its last line.
@@ -41,37 +67,26 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen,
     if breach.is_none() {
         run::served(outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
-    let is_unsafe = outcome.verdict == Verdict::Unsafe;
-    let mut places = match breach {
-        Some(breach) if is_unsafe => witness::story(steps, Some(breach.at)),
-        _ => turning_points(steps),
-    };
-    let is_before = |step: &Step| breach.is_some_and(|breach| step.at <= breach.at);
-    let lost =
-        steps.iter().enumerate().rev().filter(|(_, step)| is_before(step) && is_lost_write(step));
-    places.extend(lost.take(STEPS / 4).map(|(place, _)| place));
-    places.retain(|place| breach.is_none() || is_before(&steps[*place]));
-    // A message is told where it arrives, and the violation in the first line.
-    let is_told = |step: &&Step| match step.kind {
-        StepKind::Send | StepKind::Violation => false,
-        StepKind::Landmark => leads(step).is_some(),
-        _ => !step.what.starts_with("GST"),
-    };
-    let told: Vec<&Step> = places.iter().map(|place| &steps[*place]).filter(is_told).collect();
-    let mut lines: Vec<String> = told.iter().map(|step| line(step)).collect();
-    if lines.len() > STEPS {
-        let left_out = STEPS / 3..lines.len() - STEPS * 2 / 3;
-        lines.splice(left_out.clone(), [format!("{:>10}  {} more", "…", left_out.len())]);
+    let (is_unsafe, is_whole) = (outcome.verdict == Verdict::Unsafe, is_short(outcome, steps));
+    let places = if is_whole { whole(steps) } else { main_steps(outcome, steps) };
+    let mut lines = if is_unsafe { Vec::new() } else { outcome_lines(point, outcome, steps) };
+    lines.retain(|line| breach.is_none_or(|breach| line.at.0 <= breach.at.as_nanos()));
+    for &place in &places {
+        if lines.iter().all(|line| line.at.1 != place) {
+            let at = (steps[place].at.as_nanos(), place);
+            lines.push(Line { at, text: describe(point, &steps[place]), is_outcome: is_whole });
+        }
     }
-    lines.splice(0..0, (!told.is_empty()).then(|| format!("{:>10}", "seconds")));
-    screen.block(lines);
+    lines.sort_by_key(|line| line.at);
+    screen.block(laid_out(point, &lines));
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Stalled) {
         stall::add(&Stall::of(point, outcome.seed, steps, breach.at), &mut screen);
     }
 
-    let fault = told.iter().find(|step| step.kind == StepKind::Fault);
-    let millis = |step: &&Step| step.at.as_nanos() / 1_000_000;
-    let window = match (told.last().filter(|_| is_unsafe).map(millis), fault.map(millis)) {
+    let millis = |place: &usize| steps[*place].at.as_nanos() / 1_000_000;
+    let fault = places.iter().find(|place| steps[**place].kind == StepKind::Fault);
+    let window = match (places.last().filter(|_| is_unsafe).map(millis), fault.map(millis)) {
+        _ if is_whole => "--all".to_owned(),
         (Some(last), _) => format!("--from {}ms --to {}ms", last.saturating_sub(50), last + 1),
         (_, Some(first)) => format!("--from {first}ms --to {}ms", first + 400),
         _ => "--all".to_owned(),
@@ -79,47 +94,237 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen,
     (screen, window)
 }
 
-/// Whether a crash loses or tears records in this step.
-fn is_lost_write(step: &Step) -> bool {
-    step.kind == StepKind::Lose && step.what.starts_with(sim_core::trace::UNSYNCED)
-}
-
-/// The term, if a node becomes leader in this step.
-fn leads(step: &Step) -> Option<&str> {
-    step.what
-        .strip_prefix("Leader { term: ")?
-        .strip_suffix(" }")
-        .filter(|_| step.kind == StepKind::Landmark)
-}
-
-/// Faults and new leaders, and answers where they are few. Of leaders that rotate, the first after each fault.
-fn turning_points(steps: &[Step]) -> BTreeSet<usize> {
-    let are_few = steps.iter().filter(|it| it.kind == StepKind::Indicate).count() <= FEW_ANSWERS;
-    let rotate = steps.iter().filter_map(leads).count() > STEPS;
-    let mut is_first = true;
-    let places = steps.iter().enumerate().filter(|(_, step)| {
-        is_first |= step.kind == StepKind::Fault;
-        match step.kind {
-            StepKind::Fault => true,
-            StepKind::Indicate => are_few,
-            _ => leads(step).is_some() && (std::mem::take(&mut is_first) || !rotate),
+/// All steps, with each message once: where it arrives, if it does.
+fn whole(steps: &[Step]) -> BTreeSet<usize> {
+    let mut places: BTreeSet<usize> = (0..steps.len()).collect();
+    for message in messages(steps) {
+        if let (Fate::Delivered, Some(send)) = (message.fate, message.send) {
+            places.remove(&send);
         }
+    }
+    places.retain(|place| match Event::of(&steps[*place]) {
+        Event::Boot => steps[*place].event > 0,
+        event => event != Event::Gst && steps[*place].kind != StepKind::Violation,
     });
-    places.map(|(place, _)| place).collect()
+    places
 }
 
-fn line(step: &Step) -> String {
+/// The steps that led to a violation of safety, or else the turning points.
+fn main_steps(outcome: &Outcome, steps: &[Step]) -> BTreeSet<usize> {
+    let breach = outcome.first_violation();
+    let mut places = match breach {
+        Some(breach) if outcome.verdict == Verdict::Unsafe => {
+            witness::story(steps, Some(breach.at))
+        }
+        _ => turning_points(steps),
+    };
+    if let Some(breach) = breach {
+        let end = steps.partition_point(|step| step.at <= breach.at);
+        let lost = (0..end).rev().filter(|place| Event::of(&steps[*place]) == Event::LostWrites);
+        places.extend(lost.take(STEPS / 4));
+        places.retain(|place| *place < end);
+    }
+    // A message is shown where it arrives, and the violation in the first line.
+    let all = places.clone();
+    places.retain(|place| match (steps[*place].kind, Event::of(&steps[*place])) {
+        (StepKind::Send | StepKind::Violation, _) | (_, Event::Gst) => false,
+        // It only corrects the line in which the node gets something.
+        (_, Event::FoundDown) => place.checked_sub(1).is_some_and(|before| {
+            all.contains(&before)
+                && steps[before].kind != StepKind::Lose
+                && steps[before].event == steps[*place].event
+        }),
+        (StepKind::Landmark, event) => matches!(event, Event::Leader { .. }),
+        _ => true,
+    });
+    places
+}
+
+/// Faults, restarts, leaders, and indications if they are few. Of many leaders, the first after each fault.
+fn turning_points(steps: &[Step]) -> BTreeSet<usize> {
+    let (mut places, mut leaders, mut indications) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let mut is_first = true;
+    for (place, step) in steps.iter().enumerate() {
+        match Event::of(step) {
+            _ if step.kind == StepKind::Fault => {
+                is_first = true;
+                places.insert(place);
+            }
+            // A restart that no step of a fault announces, as in churn.
+            Event::Boot if step.event > 0 => {
+                if places.last().is_none_or(|last| steps[*last].event != step.event) {
+                    places.insert(place);
+                }
+            }
+            Event::Leader { .. } => {
+                leaders.push(place);
+                if std::mem::take(&mut is_first) {
+                    places.insert(place);
+                }
+            }
+            Event::Indication { .. } => indications.push(place),
+            _ => {}
+        }
+    }
+    for few in [leaders, indications].into_iter().filter(|all| all.len() <= FEW) {
+        places.extend(few);
+    }
+    places
+}
+
+/// The incidents, the longest outage, and violations of properties that are not guaranteed.
+fn outcome_lines(point: &Point, outcome: &Outcome, steps: &[Step]) -> Vec<Line> {
+    let mut lines = Vec::new();
+    let mut add = |at: (u64, usize), text: String| lines.push(Line { at, text, is_outcome: true });
+    let all = incidents(outcome, steps);
+    let mut kinds: Vec<(_, Vec<usize>)> = Vec::new();
+    for (place, incident) in &all {
+        match kinds.iter_mut().find(|(kind, _)| *kind == discriminant(incident)) {
+            Some((_, places)) => places.push(*place),
+            None => kinds.push((discriminant(incident), vec![*place])),
+        }
+    }
+    for (_, places) in kinds {
+        let shown = &places[..places.len().min(INCIDENTS)];
+        for &place in shown {
+            add((steps[place].at.as_nanos(), place), incident_text(all[&place], place, steps));
+        }
+        if let [next, ..] = places[shown.len()..] {
+            let more =
+                format!("and {} more {}", places.len() - shown.len(), plural_name(all[&next]));
+            add((steps[next].at.as_nanos(), next), more);
+        }
+    }
+    let longest = outages(outcome).into_iter().max_by_key(|[from, to]| to - from);
+    let has_faults = !outcome.strikes.is_empty();
+    if let Some([from, to]) = longest.filter(|_| has_faults && point.entry.about.is_service) {
+        if to < outcome.ended.as_nanos() {
+            // The metric also counts the time in which only old results were repeated.
+            let millis = match outcome.metrics.unavailable_ms {
+                Measure::Value(millis) => millis,
+                _ => (to - from) as f64 / 1e6,
+            };
+            add((to, usize::MAX), format!("answers resume after {}", spoken(millis)));
+        } else {
+            add((from, usize::MAX), "no answers from here on".to_owned());
+        }
+    }
+    for breach in outcome.breaches.iter().filter(|it| !outcome.is_promised(it.property)) {
+        let text = format!("{}, not guaranteed, is violated: {}", breach.property, breach.witness);
+        add((breach.at.as_nanos(), usize::MAX), text);
+    }
+    lines
+}
+
+fn incident_text(incident: Incident<'_>, place: usize, steps: &[Step]) -> String {
+    let step = &steps[place];
+    let node = |step: &Step| step.node.map(|node| node.to_string()).unwrap_or_default();
+    let write =
+        |step: &Step| format!("{} at {}", Event::of(step).operation().unwrap_or("?"), node(step));
+    match incident {
+        Incident::Eviction { member, has_crashed: true } => {
+            format!("{} evicts {member}", node(step))
+        }
+        Incident::Eviction { member, .. } => {
+            format!("{} evicts {member}, which has not crashed", node(step))
+        }
+        Incident::Readmission { member } => format!("all nodes have readmitted {member}"),
+        Incident::DiscardedWrite { winner } => {
+            format!(
+                "write {} is discarded for the concurrent {}",
+                write(step),
+                write(&steps[winner])
+            )
+        }
+        Incident::Last { count: 1, verb, value } => format!("only {} {verb}s {value}", node(step)),
+        Incident::Last { count, verb, value } => {
+            format!("{} is the last of {count} nodes to {verb} {value}", node(step))
+        }
+        Incident::Attack => format!("attack succeeds: {} reports {}", node(step), step.what),
+        Incident::LeaseExpired { job } => format!("the lease for job {job} expires"),
+        Incident::Fenced { job } => format!("a result of job {job} is refused: its token is old"),
+    }
+}
+
+const fn plural_name(incident: Incident<'_>) -> &'static str {
+    match incident {
+        Incident::Eviction { .. } => "evictions",
+        Incident::Readmission { .. } => "readmissions",
+        Incident::DiscardedWrite { .. } => "discarded writes",
+        Incident::Last { .. } => "results",
+        Incident::Attack => "successful attacks",
+        Incident::LeaseExpired { .. } => "expired leases",
+        Incident::Fenced { .. } => "refused results",
+    }
+}
+
+fn describe(point: &Point, step: &Step) -> String {
     let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
-    let words = match (step.kind, leads(step)) {
-        (_, Some(term)) => format!("{node}leads (term {term})"),
+    let is_client = step.node.is_some_and(|node| node.0 >= point.simulation.setup().nodes);
+    match (step.kind, Event::of(step)) {
+        (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
+        (_, Event::Boot) => format!("{node}restarts"),
+        (_, Event::LostWrites) => format!("{node}loses {}", step.what),
+        (StepKind::Send, _) => format!("{node}sends {}", step.words()),
         (StepKind::Deliver, _) => format!("{node}gets {}", step.words()),
+        (StepKind::Request, _) if is_client => format!("{node}requests {}", step.what),
         (StepKind::Request, _) => format!("{node}is asked {}", step.what),
         (StepKind::Indicate, _) => format!("{node}reports {}", step.what),
-        _ if is_lost_write(step) => format!("{node}loses {}", step.what),
+        (StepKind::Landmark, _) => format!("{node}announces {}", step.what),
         (StepKind::Lose, _) => format!("lost: {node}{}", step.words().trim_end_matches(" lost")),
         (StepKind::Timer, _) => format!("{node}timer {}", step.what),
         (StepKind::Durable, _) => format!("{node}has synced {}", step.what),
         _ => format!("{node}{}", step.words()),
-    };
-    clipped(&format!("{:>10.4}  {}", step.at.as_millis_f64() / 1e3, clean(&words)), WIDTH - 1)
+    }
+}
+
+/// A text in which the nodes that follow those of the cluster are named as the clients that they are.
+fn with_clients(point: &Point, text: &str) -> String {
+    let (cluster, clients) =
+        (point.simulation.setup().cluster(), point.simulation.workload().clients);
+    let mut named = String::new();
+    for piece in text.split_inclusive(|letter: char| !letter.is_alphanumeric()) {
+        let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
+        let node = word.starts_with('n').then(|| word.parse::<NodeId>().ok()).flatten();
+        match node.and_then(|node| cluster.client_at(node)) {
+            Some(client) if client.0 < clients => {
+                named += &format!("client {}{}", client.0, &piece[word.len()..])
+            }
+            _ => named += piece,
+        }
+    }
+    named
+}
+
+/// The lines under their heading, without the middle of a long story.
+fn laid_out(point: &Point, lines: &[Line]) -> Vec<String> {
+    let mut left_out: Vec<usize> = (0..lines.len()).filter(|at| !lines[*at].is_outcome).collect();
+    left_out.truncate(if left_out.len() > STEPS { left_out.len() - STEPS * 2 / 3 } else { 0 });
+    let left_out = left_out.get(STEPS / 3..).unwrap_or_default();
+    let (mut shown, mut skipped) = (Vec::new(), 0);
+    for (at, line) in lines.iter().enumerate() {
+        if left_out.binary_search(&at).is_ok() {
+            skipped += 1;
+            continue;
+        }
+        if skipped > 0 {
+            shown.push(format!("{:>10}  {} more", "…", std::mem::take(&mut skipped)));
+        }
+        let text = with_clients(point, &clean(&line.text));
+        let time = format!("{:>10.4}  ", line.at.0 as f64 / 1e9);
+        // A witness has no step to look up, so it gets more room.
+        let room = WIDTH - 1 - time.len();
+        let parts = if line.at.1 == usize::MAX {
+            wrapped(&clipped(&text, 3 * room), "", room)
+        } else {
+            vec![clipped(&text, room)]
+        };
+        for (index, part) in parts.iter().enumerate() {
+            shown.push(format!("{:1$}{part}", if index == 0 { &time } else { "" }, time.len()));
+        }
+    }
+    if !shown.is_empty() {
+        shown.insert(0, format!("{:>10}", "seconds"));
+    }
+    shown
 }

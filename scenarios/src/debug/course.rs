@@ -1,0 +1,152 @@
+//! The course of one run: the states of its nodes and its progress over time. The picture of a run is cut from it.
+
+mod period;
+mod nodes;
+mod answers;
+mod progress;
+mod grid;
+
+use reports::lanes::Lanes;
+use sim_core::outcome::{Outcome, Verdict};
+use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
+
+use super::event::Event;
+use crate::point::Point;
+use nodes::{NodeLog, NodeStates};
+use progress::{Progress, ProgressLog};
+
+pub(crate) use answers::outages;
+pub(crate) use grid::Grid;
+
+/// Reads the steps of a run as they are made.
+pub(crate) struct Recorder {
+    nodes: NodeLog,
+    progress: ProgressLog,
+    /// The time of the last step.
+    last: u64,
+    events_left: u64,
+}
+
+impl Recorder {
+    /// A recorder that gives up after so many events.
+    pub(crate) fn new(point: &Point, most_events: u64) -> Self {
+        let nodes = point.simulation.setup().nodes;
+        Self {
+            nodes: NodeLog::new(nodes),
+            progress: ProgressLog::new(point.entry.problem, nodes),
+            last: 0,
+            events_left: most_events,
+        }
+    }
+
+    pub(crate) fn finish(self, point: &Point, outcome: &Outcome) -> Course {
+        let end = self.last.max(outcome.ended.as_nanos()).max(1);
+        let nodes = self.nodes.finish(point, outcome, end);
+        let is_service = point.entry.about.is_service;
+        let progress = self.progress.finish(outcome, &nodes, (end, is_service));
+        // A property that is not guaranteed leaves the verdict a pass, and its violation is still the outcome.
+        let violation = outcome.first_violation().or(outcome.breaches.first());
+        let violation = violation.map(|it| (it.at.as_nanos(), it.property));
+        let has_failed = !matches!(outcome.verdict, Verdict::Pass | Verdict::Inconclusive);
+        Course { nodes, progress, violation, has_failed, is_service }
+    }
+}
+
+impl StepSink for Recorder {
+    fn reads(&mut self, step: &Step) -> bool {
+        step.kind == StepKind::Indicate && self.progress.reads_reports()
+    }
+
+    fn step(&mut self, step: Step) {
+        let event = Event::of(&step);
+        self.last = step.at.as_nanos();
+        self.nodes.take(&step, &event);
+        if let Some(node) = step.node.filter(|node| !self.nodes.is_byzantine(*node)) {
+            self.progress.take(self.last, node, &event);
+        }
+    }
+
+    fn link(&mut self, link: Link) {
+        self.events_left = self.events_left.saturating_sub(1);
+        if let (EventKind::Churn, Some(node)) = (link.kind, link.node) {
+            self.nodes.touch(node, link.at.as_nanos());
+        }
+    }
+
+    fn is_done(&self) -> bool {
+        self.events_left == 0
+    }
+}
+
+/// A run over its whole length. Times are in nanoseconds.
+pub(crate) struct Course {
+    nodes: NodeStates,
+    progress: Progress,
+    violation: Option<(u64, &'static str)>,
+    pub(crate) has_failed: bool,
+    is_service: bool,
+}
+
+impl Course {
+    /// The times at which something important happens, the most important first.
+    pub(crate) fn moments(&self) -> Vec<u64> {
+        let mut moments: Vec<u64> = self.violation.iter().map(|(at, _)| *at).collect();
+        moments.extend(self.nodes.faults.iter().chain(&self.progress.moments));
+        moments.extend(self.nodes.successor);
+        moments
+    }
+
+    /// The time until which there is something to see.
+    fn end(&self) -> u64 {
+        let last = self.moments().into_iter().max().unwrap_or(0);
+        // The state after the last moment needs some room too.
+        self.progress.end.max(last + last / 20).max(1)
+    }
+
+    /// The window around the important moments; the whole run if there is only one.
+    pub(crate) fn focus(&self) -> [u64; 2] {
+        let moments = self.moments();
+        let (Some(&first), Some(&last)) = (moments.iter().min(), moments.iter().max()) else {
+            return [0, self.end()];
+        };
+        if first == last {
+            return [0, self.end()];
+        }
+        let margin = (last - first).div_ceil(2);
+        let from = if first <= 2 * margin { 0 } else { first - margin };
+        [from, (last + margin).min(self.end())]
+    }
+
+    /// The window of a chart, which is fine enough for the whole run of a service unless that is very long.
+    #[cfg(feature = "charts")]
+    pub(crate) fn overview(&self) -> [u64; 2] {
+        let [from, to] = self.focus();
+        if self.is_service && self.end() / 20 <= to - from { [0, self.end()] } else { [from, to] }
+    }
+
+    /// The picture of the run that is called `run`, with at most so many lanes for nodes.
+    pub(crate) fn lanes(&self, run: &str, grid: Grid, most: usize) -> Lanes {
+        let seconds = |nanos: u64| nanos as f64 / 1e9;
+        let finding = match self.violation {
+            Some((_, property)) if self.has_failed => format!("Violation of {property}"),
+            _ => self.progress.finding.clone(),
+        };
+        let violation = self.violation.filter(|(at, _)| (grid.from..=grid.to).contains(at));
+        Lanes {
+            run: run.to_owned(),
+            finding,
+            window: [grid.from, grid.to].map(seconds),
+            cells: grid.cells,
+            nodes: grid.node_lanes(&self.nodes.periods, most),
+            progress: grid.progress_lane(self.progress.name, &self.progress.periods),
+            violation: violation.map(|(at, property)| (seconds(at), property.to_owned())),
+            is_service: self.is_service,
+        }
+    }
+
+    /// The same for a chart.
+    #[cfg(feature = "charts")]
+    pub(crate) fn chart(&self, run: &str, [from, to]: [u64; 2]) -> Lanes {
+        self.lanes(run, Grid { from, to, cells: 800 }, 10)
+    }
+}

@@ -1,0 +1,89 @@
+//! The times in which a stream of requests, or of updates, makes no progress.
+
+use sim_core::outcome::Outcome;
+
+/// Requests with their times in nanoseconds.
+#[derive(Default)]
+pub(super) struct Requests {
+    /// The start and the end of those that were answered.
+    pub(super) answered: Vec<[u64; 2]>,
+    /// The start of the others, and when their clients stopped waiting.
+    pub(super) unanswered: Vec<[u64; 2]>,
+    /// The start of those that were answered after their deadline.
+    pub(super) late: Vec<u64>,
+}
+
+impl Requests {
+    pub(super) fn of(outcome: &Outcome) -> Self {
+        let times = |(start, waited): &(sim_core::time::Time, sim_core::time::Duration)| {
+            [start.as_nanos(), start.as_nanos() + waited.as_nanos()]
+        };
+        let others = outcome.requests.iter().flat_map(|it| it.open.iter().chain(&it.refused));
+        let late = outcome.requests.iter().flat_map(|it| &it.late);
+        Self {
+            answered: outcome.latencies.iter().map(times).collect(),
+            unanswered: others.map(times).collect(),
+            late: late.map(|(start, _)| start.as_nanos()).collect(),
+        }
+    }
+
+    /// The start of the first request.
+    pub(super) fn first(&self) -> Option<u64> {
+        self.answered.iter().chain(&self.unanswered).map(|times| times[0]).min()
+    }
+
+    /// The periods without an answer that are much longer than an answer usually takes. As in the outage of a
+    /// run, a request that a later one has overtaken does not count as waiting.
+    pub(super) fn gaps(&self) -> Vec<[u64; 2]> {
+        const FACTOR: u64 = 5;
+        let mut latencies: Vec<u64> = self.answered.iter().map(|[from, to]| to - from).collect();
+        latencies.sort_unstable();
+        // The lower quartile is a usual latency even if a fault has delayed most requests.
+        let least = latencies.get(latencies.len() / 4).map_or(0, |usual| FACTOR * usual);
+        let mut starts: Vec<u64> =
+            self.answered.iter().chain(&self.unanswered).map(|times| times[0]).collect();
+        starts.sort_unstable();
+        let mut answers = self.answered.clone();
+        answers.sort_unstable_by_key(|times| times[1]);
+        answers.extend(self.unanswered.iter().map(|times| [0, times[1]]).max());
+        let (mut gaps, mut previous, mut waiting) = (Vec::new(), 0, 0);
+        for [start, end] in answers {
+            if let Some(oldest) = starts.get(waiting)
+                && end > previous.max(*oldest) + least
+            {
+                gaps.push([previous.max(*oldest), end]);
+            }
+            previous = end;
+            waiting = waiting.max(starts.partition_point(|other| *other <= start));
+        }
+        gaps
+    }
+}
+
+/// The periods of a run in which clients wait and get no answer, in nanoseconds.
+pub(crate) fn outages(outcome: &Outcome) -> Vec<[u64; 2]> {
+    Requests::of(outcome).gaps()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn steady(starts: std::ops::Range<u64>) -> Vec<[u64; 2]> {
+        starts.map(|at| [at * 100, at * 100 + 2]).collect()
+    }
+
+    #[test]
+    fn idle_time_and_overtaken_requests_are_no_gap() {
+        let requests =
+            Requests { answered: steady(0..9), unanswered: vec![[799, 5_000]], late: Vec::new() };
+        assert_eq!(requests.gaps(), [[0; 2]; 0]);
+    }
+
+    #[test]
+    fn gap_starts_with_the_first_waiting_request() {
+        let answered = [steady(0..5), vec![[500, 790], [600, 791]], steady(8..9)].concat();
+        let requests = Requests { answered, unanswered: vec![[900, 2_000]], late: Vec::new() };
+        assert_eq!(requests.gaps(), [[500, 790], [900, 2_000]]);
+    }
+}

@@ -1,0 +1,238 @@
+//! When each node leads, is down, or is affected by another fault.
+
+use reports::lanes::State;
+use sim_core::fault::{Exit, FaultKind};
+use sim_core::id::{NodeId, NodeSet};
+use sim_core::outcome::Outcome;
+use sim_core::trace::{Step, StepKind};
+
+use super::period::Period;
+use crate::debug::event::{Event, Injected};
+use crate::point::Point;
+
+/// With more leaders than this beyond one for each fault, the protocol rotates them, and they would be noise.
+const MOST_LEADERS: usize = 60;
+
+/// What is known of the nodes while the run is read.
+pub(super) struct NodeLog {
+    nodes: Vec<Node>,
+    /// The nodes that lead, and have not seen a later leader.
+    leaders: Vec<NodeId>,
+    byzantine: NodeSet,
+}
+
+#[derive(Clone, Default)]
+struct Node {
+    /// The last time at which it was certainly up; `None` before its first boot.
+    alive: Option<u64>,
+    /// When a message arrived in its last step. It was up then, unless the next step finds it down.
+    arrival: Option<u64>,
+    down_since: Option<u64>,
+    downs: Vec<[u64; 2]>,
+    lead: Option<Lead>,
+    leads: Vec<[u64; 2]>,
+}
+
+#[derive(Clone, Copy)]
+struct Lead {
+    since: u64,
+    term: u64,
+    /// When another node began to lead a later term.
+    replaced: Option<u64>,
+}
+
+/// The states of all nodes over a run.
+pub(super) struct NodeStates {
+    /// For each node.
+    pub(super) periods: Vec<Vec<Period>>,
+    /// When faults start and end.
+    pub(super) faults: Vec<u64>,
+    /// When the first leader after the first fault began.
+    pub(super) successor: Option<u64>,
+    pub(super) byzantine: NodeSet,
+    /// The nodes that are down at the end.
+    pub(super) gone: NodeSet,
+}
+
+impl Node {
+    /// Ends its lead. Protocols that rotate the leader announce no end, so the next leader marks it.
+    fn stop_leading(&mut self, at: u64) {
+        if let Some(lead) = self.lead.take() {
+            self.leads.push([lead.since, lead.replaced.unwrap_or(at)]);
+        }
+    }
+}
+
+impl NodeLog {
+    pub(super) fn new(count: u32) -> Self {
+        let nodes = vec![Node::default(); count as usize];
+        Self { nodes, leaders: Vec::new(), byzantine: NodeSet::EMPTY }
+    }
+
+    pub(super) fn is_byzantine(&self, node: NodeId) -> bool {
+        self.byzantine.contains(node)
+    }
+
+    /// Notes an event of churn or of a deployment, in which the node may go down without a step.
+    pub(super) fn touch(&mut self, node: NodeId, at: u64) {
+        if let Some(node) = self.nodes.get_mut(node.index()) {
+            node.alive = Some(at);
+        }
+    }
+
+    pub(super) fn take(&mut self, step: &Step, event: &Event<'_>) {
+        let at = step.at.as_nanos();
+        match event {
+            Event::FaultStart(Injected::Down(victims)) => {
+                for victim in victims.iter() {
+                    if let Some(node) = self.nodes.get_mut(victim.index()) {
+                        node.down_since.get_or_insert(at);
+                    }
+                }
+            }
+            Event::FaultStart(Injected::Byzantine(nodes)) => self.byzantine.extend(nodes.iter()),
+            _ => {}
+        }
+        let Some(id) = step.node.filter(|id| id.index() < self.nodes.len()) else { return };
+        let node = &mut self.nodes[id.index()];
+        if let Some(arrival) = node.arrival.take().filter(|_| *event != Event::FoundDown) {
+            node.alive = node.alive.max(Some(arrival));
+        }
+        match *event {
+            // Churn, deployments and failed disks take a node down without a step, just after it was last seen.
+            Event::FoundDown => node.down_since = node.down_since.or(node.alive),
+            Event::Boot => {
+                // A Byzantine node boots again when the adversary replaces its state.
+                let unannounced = node.alive.filter(|_| !self.byzantine.contains(id));
+                if let Some(since) = node.down_since.take().or(unannounced) {
+                    node.stop_leading(since);
+                    node.downs.push([since, at]);
+                }
+                node.alive = Some(at);
+            }
+            Event::Leader { term } => self.lead(id, term, at),
+            Event::Follower { .. } => {
+                // A deposed leader acts as one until it steps down.
+                node.leads.extend(node.lead.take().map(|lead| [lead.since, at]));
+            }
+            Event::Candidate { term } | Event::ViewChanged { term } => {
+                if node.lead.is_some_and(|lead| lead.term < term) {
+                    node.stop_leading(at);
+                }
+            }
+            _ if step.kind == StepKind::Deliver => node.arrival = Some(at),
+            // A crash that waits for some sends is announced while its node still works.
+            _ if matches!(step.kind, StepKind::Timer | StepKind::Send) => {
+                (node.alive, node.down_since) = (Some(at), None);
+            }
+            _ => {}
+        }
+    }
+
+    fn lead(&mut self, id: NodeId, term: u64, at: u64) {
+        let nodes = &mut self.nodes;
+        nodes[id.index()].stop_leading(at);
+        self.leaders.retain(|other| match &mut nodes[other.index()].lead {
+            Some(lead) if lead.term < term => {
+                lead.replaced = Some(at);
+                false
+            }
+            lead => lead.is_some(),
+        });
+        nodes[id.index()].lead = Some(Lead { since: at, term, replaced: None });
+        self.leaders.push(id);
+    }
+
+    pub(super) fn finish(mut self, point: &Point, outcome: &Outcome, end: u64) -> NodeStates {
+        let mut gone = NodeSet::EMPTY;
+        for (id, node) in (0..).zip(&mut self.nodes) {
+            // The last state goes on beyond the end, where the window may have a margin.
+            node.stop_leading(node.down_since.unwrap_or(u64::MAX));
+            if let Some(since) = node.down_since {
+                node.downs.push([since, u64::MAX]);
+                gone.insert(NodeId(id));
+            }
+        }
+        let leads: usize = self.nodes.iter().map(|node| node.leads.len()).sum();
+        if leads > MOST_LEADERS + outcome.strikes.len() {
+            self.nodes.iter_mut().for_each(|node| node.leads.clear());
+        }
+        let verb = if point.entry.problem == "work" { "holds" } else { "leads" };
+        let mut periods = Vec::new();
+        for node in &self.nodes {
+            let leads = node.leads.iter().map(|times| Period::new(*times, State::Leading, verb));
+            let downs = node.downs.iter().map(|times| Period::new(*times, State::Down, "down"));
+            periods.push(leads.chain(downs).collect::<Vec<_>>());
+        }
+        let setup = point.simulation.setup();
+        let mut faults = Vec::new();
+        for strike in outcome.strikes.iter().filter(|strike| strike.ended != Some(strike.at)) {
+            let (from, injected) = (strike.at.as_nanos(), Injected::of(&strike.label));
+            let is_byzantine = matches!(injected, Injected::Byzantine(_));
+            let ended = strike.ended.filter(|_| !is_byzantine).map(|at| at.as_nanos());
+            faults.extend([from].into_iter().chain(ended.filter(|at| *at < end)));
+            let fault = setup.faults.get(strike.fault).map(|spec| &spec.fault);
+            if fault.is_some_and(|it| it.exit() == Exit::Stop || has_no_state(it.kind(), &injected))
+            {
+                continue;
+            }
+            for (nodes, state, label) in affected(&injected, setup.nodes) {
+                for node in nodes.iter().filter(|node| node.0 < setup.nodes) {
+                    let times = [from, ended.unwrap_or(u64::MAX)];
+                    periods[node.index()].push(Period::new(times, state, label));
+                }
+            }
+        }
+        let starts = self.nodes.iter().flat_map(|node| &node.leads).map(|times| times[0]);
+        let successor = faults.first().and_then(|first| starts.filter(|at| at > first).min());
+        NodeStates { periods, faults, successor, byzantine: self.byzantine, gone }
+    }
+}
+
+/// Whether a fault affects no node, only ends or starts others, or takes nodes down, which the steps show.
+fn has_no_state(kind: FaultKind, injected: &Injected<'_>) -> bool {
+    match kind {
+        FaultKind::Heal
+        | FaultKind::Restart
+        | FaultKind::Churn
+        | FaultKind::Deploy
+        | FaultKind::ClientCrash => true,
+        FaultKind::SwizzleClog => !matches!(injected, Injected::Other { name: "clog", .. }),
+        _ => false,
+    }
+}
+
+/// The nodes that a fault puts into a state while it lasts, in a cluster of `count`.
+fn affected<'a>(injected: &Injected<'a>, count: u32) -> Vec<(NodeSet, State, &'a str)> {
+    let size = |set: &NodeSet| set.iter().filter(|node| node.0 < count).count() as u32;
+    let is_minority = |set: &NodeSet| size(set) <= count / 2;
+    match injected {
+        Injected::Down(_) => Vec::new(),
+        Injected::Pause(nodes) => vec![(nodes.clone(), State::Paused, "paused")],
+        Injected::Byzantine(nodes) => vec![(nodes.clone(), State::Byzantine, "Byzantine")],
+        Injected::Partition(sides) => {
+            let minorities = sides.iter().filter(|side| is_minority(side));
+            minorities.map(|side| (side.clone(), State::CutOff, "cut off")).collect()
+        }
+        Injected::Reach(reach) => {
+            let mut all = Vec::new();
+            for (node, peers) in (0..).zip(reach) {
+                let node = NodeSet::from_iter([NodeId(node)]);
+                if is_minority(peers) {
+                    all.push((node, State::CutOff, "cut off"));
+                } else if size(peers) < count {
+                    all.push((node, State::Impaired, "links cut"));
+                }
+            }
+            all
+        }
+        Injected::OneWay { from, to } if from.len() <= to.len() => {
+            vec![(from.clone(), State::CutOff, "output cut")]
+        }
+        Injected::OneWay { to, .. } => vec![(to.clone(), State::CutOff, "input cut")],
+        Injected::Other { name, nodes } => {
+            let all = || (0..count).map(NodeId).collect();
+            vec![(nodes.clone().unwrap_or_else(all), State::Impaired, name)]
+        }
+    }
+}

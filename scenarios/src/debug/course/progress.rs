@@ -1,0 +1,400 @@
+//! The lane of progress: what the clients or agents of a problem wait for.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reports::lanes::State;
+use sim_core::id::{NodeId, NodeSet};
+use sim_core::outcome::{Measure, Outcome, Verdict};
+
+use super::answers::Requests;
+use super::nodes::NodeStates;
+use super::period::Period;
+use crate::debug::event::{Event, Report};
+use crate::debug::incident::attacks;
+use crate::diagnostic::{clean, clipped};
+use crate::numbers::spoken;
+use crate::terminal::plural;
+
+/// Progress over a whole run. Times are in nanoseconds.
+pub(super) struct Progress {
+    pub(super) name: &'static str,
+    /// Later ones cover earlier ones.
+    pub(super) periods: Vec<Period>,
+    /// The times that the picture has to include.
+    pub(super) moments: Vec<u64>,
+    /// The time after which nothing is expected.
+    pub(super) end: u64,
+    /// A headline.
+    pub(super) finding: String,
+}
+
+/// What is counted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Measured {
+    Answers,
+    /// Updates that have reached all replicas.
+    Replicated,
+    Informed,
+    Decided,
+    Delivered,
+    Evicted,
+    Jobs,
+    Attacks,
+}
+
+/// What is known of progress while the run is read.
+pub(super) struct ProgressLog {
+    measured: Measured,
+    nodes: u32,
+    /// When each node was informed or decided.
+    reached: BTreeMap<NodeId, u64>,
+    /// When honest nodes delivered a broadcast.
+    deliveries: Vec<u64>,
+    /// The first rumour, the decided values, or the jobs that are done, each with its first time.
+    values: BTreeMap<String, u64>,
+    /// By writer or key, and by replica: when it first showed each version.
+    shown: BTreeMap<String, BTreeMap<NodeId, Vec<(u64, u64)>>>,
+    /// Time, observer, member, and whether the observer now believes that the member is dead.
+    beliefs: Vec<(u64, NodeId, NodeId, bool)>,
+}
+
+fn time(nanos: u64) -> String {
+    spoken(nanos as f64 / 1e6)
+}
+
+/// A share in per cent, which is 0 only for none and 100 only for all.
+fn percent(count: usize, all: usize) -> u8 {
+    if count >= all && count > 0 { 100 } else { (count * 100).div_ceil(all.max(1)).min(99) as u8 }
+}
+
+/// A period for each step of a count, which goes on beyond the end of the run.
+fn steps(changes: Vec<(u64, State, String)>) -> Vec<Period> {
+    let ends: Vec<u64> = changes.iter().skip(1).map(|(at, ..)| *at).chain([u64::MAX]).collect();
+    let period = |((from, state, label), to)| Period { from, to, state, label };
+    changes.into_iter().zip(ends).map(period).collect()
+}
+
+impl ProgressLog {
+    pub(super) fn new(problem: &str, nodes: u32) -> Self {
+        let measured = match problem {
+            "replicated_data" | "directory" => Measured::Replicated,
+            "rumour" => Measured::Informed,
+            "decision" | "estimate" | "bargain" => Measured::Decided,
+            "broadcast" => Measured::Delivered,
+            "membership" => Measured::Evicted,
+            "work" => Measured::Jobs,
+            "secure_messaging" => Measured::Attacks,
+            _ => Measured::Answers,
+        };
+        let (reached, values, shown) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        Self {
+            measured,
+            nodes,
+            reached,
+            values,
+            shown,
+            deliveries: Vec::new(),
+            beliefs: Vec::new(),
+        }
+    }
+
+    /// Whether it needs the descriptions of indications.
+    pub(super) const fn reads_reports(&self) -> bool {
+        !matches!(self.measured, Measured::Answers | Measured::Attacks | Measured::Delivered)
+    }
+
+    pub(super) fn take(&mut self, at: u64, node: NodeId, event: &Event<'_>) {
+        match (event, self.measured) {
+            (Event::Decided, Measured::Decided) => _ = self.reached.entry(node).or_insert(at),
+            (Event::Decided, Measured::Delivered) => self.deliveries.push(at),
+            _ => {}
+        }
+        match event.report() {
+            Report::Decided { value } => {
+                self.reached.entry(node).or_insert(at);
+                self.values.entry(value.to_owned()).or_insert(at);
+            }
+            Report::Learned { rumour }
+                if self.values.is_empty() || self.values.contains_key(rumour) =>
+            {
+                self.reached.entry(node).or_insert(at);
+                self.values.entry(rumour.to_owned()).or_insert(at);
+            }
+            Report::JobDone { job } => _ = self.values.entry(job.to_owned()).or_insert(at),
+            Report::Belief { member, is_dead } => self.beliefs.push((at, node, member, is_dead)),
+            Report::Shows(versions) => {
+                for (source, version) in versions {
+                    let own =
+                        self.shown.entry(source.to_owned()).or_default().entry(node).or_default();
+                    if own.last().is_none_or(|(last, _)| *last < version) {
+                        own.push((version, at));
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn finish(
+        self,
+        outcome: &Outcome,
+        nodes: &NodeStates,
+        (end, is_service): (u64, bool),
+    ) -> Progress {
+        match self.measured {
+            Measured::Replicated if !self.shown.is_empty() => self.replicated(nodes, end),
+            Measured::Informed => self.reach("informed", outcome, nodes, end),
+            Measured::Decided => self.reach("decided", outcome, nodes, end),
+            Measured::Delivered if !self.deliveries.is_empty() => self.delivered(end),
+            Measured::Evicted => self.evicted(nodes, end),
+            Measured::Jobs => self.jobs(end),
+            Measured::Attacks if !nodes.byzantine.is_empty() => successful_attacks(outcome, end),
+            _ => answers(outcome, end, is_service),
+        }
+    }
+
+    /// The number of honest nodes that are informed, or have decided.
+    fn reach(
+        &self,
+        name: &'static str,
+        outcome: &Outcome,
+        nodes: &NodeStates,
+        end: u64,
+    ) -> Progress {
+        let honest = (self.nodes - nodes.byzantine.len()) as usize;
+        let mut times = Vec::new();
+        for (node, at) in &self.reached {
+            if node.0 < self.nodes && !nodes.byzantine.contains(*node) {
+                times.push(*at);
+            }
+        }
+        times.sort_unstable();
+        let mut changes = vec![(0, State::Progress(0), "none".to_owned())];
+        for (count, at) in (1..).zip(&times) {
+            changes.push((
+                *at,
+                State::Progress(percent(count, honest)),
+                format!("{count} of {honest}"),
+            ));
+        }
+        let kind = if nodes.byzantine.is_empty() { "node" } else { "honest node" };
+        let subject = format!("{} of {honest} {kind}{}", times.len(), plural(honest as u64));
+        let start = if self.measured == Measured::Informed { times.first() } else { None };
+        let finding = match times.last() {
+            Some(last) => format!("{subject} {name} after {}", time(last - start.unwrap_or(&0))),
+            None => format!("No node {name}"),
+        };
+        if let Some((_, state, label)) = changes.last_mut()
+            && self.measured == Measured::Decided
+            && !self.values.is_empty()
+        {
+            let values: Vec<String> = self.values.keys().map(|value| clean(value)).collect();
+            *label += &format!(": {}", clipped(&values.join(" and "), 16));
+            if values.len() > 1 {
+                *state = State::Harm(percent(times.len(), honest));
+            }
+        }
+        let mut moments: Vec<u64> =
+            times.last().into_iter().chain(times.first()).copied().collect();
+        if times.is_empty() || outcome.verdict == Verdict::Stalled {
+            moments.push(end);
+        }
+        // Such a run ends soon after its last change, and the final count needs room for its label.
+        Progress { name, periods: steps(changes), moments, end: end + end / 2, finding }
+    }
+
+    /// The member that most nodes believe to be dead, and their number.
+    fn evicted(&self, nodes: &NodeStates, end: u64) -> Progress {
+        let mut observers: BTreeMap<NodeId, NodeSet> = BTreeMap::new();
+        let mut changes = vec![(0, State::Progress(0), "none".to_owned())];
+        // The members that were evicted: after a crash, alive by any node, and alive by a majority.
+        let [mut crashed, mut alive, mut expelled] = [(); 3].map(|()| BTreeSet::new());
+        let is_down = |member: NodeId, at: u64| {
+            let mut periods = nodes.periods.get(member.index()).into_iter().flatten();
+            periods.any(|it| it.state == State::Down && it.from <= at)
+        };
+        for &(at, observer, member, is_dead) in &self.beliefs {
+            let own = observers.entry(member).or_default();
+            let is_change = if is_dead { own.insert(observer) } else { own.remove(observer) };
+            if !is_change {
+                continue;
+            }
+            if is_dead && is_down(member, at) {
+                crashed.insert(member);
+            } else if is_dead {
+                alive.insert(member);
+                expelled.extend((own.len() > self.nodes / 2).then_some(member));
+            }
+            observers.retain(|_, own| !own.is_empty());
+            let Some((first, most)) = observers.iter().rev().max_by_key(|(_, own)| own.len())
+            else {
+                changes.push((at, State::Progress(0), "none".to_owned()));
+                continue;
+            };
+            let (count, others) = (most.len() as usize, self.nodes as usize - 1);
+            let share = percent(count, others);
+            let state =
+                if is_down(*first, at) { State::Progress(share) } else { State::Harm(share) };
+            let label = match observers.len() {
+                1 => format!("{first} by {count} of {others}"),
+                members => format!("{members} nodes"),
+            };
+            changes.push((at, state, label));
+        }
+        let evicted = |set: &BTreeSet<NodeId>, kind: &str| {
+            format!("{} {kind} node{} evicted", set.len(), plural(set.len() as u64))
+        };
+        let finding = if !expelled.is_empty() {
+            evicted(&expelled, "live")
+        } else if !alive.is_empty() {
+            evicted(&alive, "live") + " by a minority"
+        } else if !crashed.is_empty() {
+            evicted(&crashed, "crashed")
+        } else {
+            "No node evicted".to_owned()
+        };
+        let later = &changes[1..];
+        let moments = later.first().into_iter().chain(later.last()).map(|(at, ..)| *at).collect();
+        Progress { name: "evicted", periods: steps(changes), moments, end, finding }
+    }
+
+    fn delivered(&self, end: u64) -> Progress {
+        let (times, last) = (&self.deliveries, self.deliveries.last().copied().unwrap_or(0));
+        let mut periods = counted(times, State::Progress);
+        if let Some(period) = periods.last_mut() {
+            period.label += " in all";
+        }
+        let finding = format!("Deliveries at honest nodes: {} after {}", times.len(), time(last));
+        let moments = times.first().copied().into_iter().chain([last]).collect();
+        Progress { name: "deliveries", periods, moments, end: end + end / 2, finding }
+    }
+
+    fn jobs(&self, end: u64) -> Progress {
+        let mut times: Vec<u64> = self.values.values().copied().collect();
+        times.sort_unstable();
+        let finding = format!("{} job{} done", times.len(), plural(times.len() as u64));
+        let periods = counted(&times, State::Progress);
+        Progress {
+            name: "jobs done",
+            periods,
+            moments: times.first().copied().into_iter().collect(),
+            end,
+            finding,
+        }
+    }
+
+    /// Each update is a request, which is answered when all remaining replicas show it.
+    fn replicated(&self, nodes: &NodeStates, end: u64) -> Progress {
+        let mut replicas: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
+        replicas.retain(|node| !nodes.gone.contains(*node) && !nodes.byzantine.contains(*node));
+        let mut updates = Requests::default();
+        for by_replica in self.shown.values() {
+            let mut starts: BTreeMap<u64, u64> = BTreeMap::new();
+            for &(version, at) in by_replica.values().flatten() {
+                let start = starts.entry(version).or_insert(at);
+                *start = at.min(*start);
+            }
+            for (version, start) in starts {
+                let arrival = |replica: &NodeId| {
+                    let own = by_replica.get(replica)?;
+                    own.get(own.partition_point(|(known, _)| *known < version)).map(|(_, at)| *at)
+                };
+                match replicas.iter().map(arrival).collect::<Option<Vec<u64>>>() {
+                    Some(times) => {
+                        updates.answered.push([start, times.into_iter().fold(start, u64::max)])
+                    }
+                    None => updates.unanswered.push([start, end]),
+                }
+            }
+        }
+        let mut progress = flow("replicated", &updates, end);
+        progress.finding = match longest(&updates.gaps()) {
+            Some([from, to]) => format!("No update reached all replicas for {}", time(to - from)),
+            None if updates.unanswered.is_empty() => {
+                "Updates kept reaching all replicas".to_owned()
+            }
+            None => "Some updates did not reach all replicas".to_owned(),
+        };
+        progress
+    }
+}
+
+/// A count that rises by one at each of these times.
+fn counted(times: &[u64], state: fn(u8) -> State) -> Vec<Period> {
+    let mut changes = vec![(0, state(0), "none".to_owned())];
+    for (count, at) in (1..).zip(times) {
+        changes.push((*at, state(percent(count, times.len())), count.to_string()));
+    }
+    steps(changes)
+}
+
+fn successful_attacks(outcome: &Outcome, end: u64) -> Progress {
+    let times = attacks(outcome);
+    let finding = match times.len() {
+        0 => "No attack succeeded".to_owned(),
+        count => format!("{count} attack{} succeeded", plural(count as u64)),
+    };
+    let mut periods = counted(&times, State::Harm);
+    if let Some(last) = periods.last_mut() {
+        last.label += " succeeded";
+    }
+    let moments = times.first().into_iter().chain(times.last()).copied().collect();
+    Progress { name: "attacks", periods, moments, end, finding }
+}
+
+fn longest(gaps: &[[u64; 2]]) -> Option<[u64; 2]> {
+    gaps.iter().copied().max_by_key(|[from, to]| to - from)
+}
+
+/// The lane of a stream of requests: full while they are answered, and half where some are late or never answered.
+fn flow(name: &'static str, requests: &Requests, end: u64) -> Progress {
+    let (mut periods, gaps) = (Vec::new(), requests.gaps());
+    let worst = longest(&gaps);
+    let outage = worst.map_or(0, |[from, to]| to - from);
+    let first = requests.first().unwrap_or(0);
+    let last_answer = requests.answered.iter().map(|times| times[1]).max();
+    if let Some(answered) = last_answer {
+        periods.push(Period::new([first, answered], State::Progress(100), ""));
+        let unanswered = requests.unanswered.iter().map(|times| times[0]).collect();
+        for (mut starts, label) in [(requests.late.clone(), "some late"), (unanswered, "only some")]
+        {
+            starts.sort_unstable();
+            for near in starts.chunk_by(|one, next| next - one <= (answered - first) / 10) {
+                let times = [near[0], near[near.len() - 1].min(answered)];
+                // Requests that an outage delays need no mark of their own.
+                if times[1] > times[0] + outage + outage / 2 {
+                    periods.push(Period::new(times, State::Progress(50), label));
+                }
+            }
+        }
+    }
+    // Gaps that are much shorter than the longest would hide it.
+    let least = outage / 4;
+    for [from, to] in gaps.into_iter().filter(|[from, to]| to - from >= least) {
+        periods.push(Period::new(
+            [from, if to >= end { u64::MAX } else { to }],
+            State::Stalled,
+            "none",
+        ));
+    }
+    let moments = worst.into_iter().flat_map(|[from, to]| [to, from]).collect();
+    Progress { name, periods, moments, end: last_answer.unwrap_or(end), finding: String::new() }
+}
+
+fn answers(outcome: &Outcome, end: u64, is_service: bool) -> Progress {
+    let requests = Requests::of(outcome);
+    let mut progress = flow("answers", &requests, end);
+    progress.finding = match (longest(&requests.gaps()), outcome.metrics.unavailable_ms) {
+        (Some([from, to]), _) if to >= end => format!("No answers after {}", time(from)),
+        // The metric is the figure that the screen has.
+        (Some(_), Measure::Value(millis)) if is_service => {
+            format!("No answers for {}", spoken(millis))
+        }
+        (Some([from, to]), _) => format!("No answers for {}", time(to - from)),
+        (None, _) if requests.answered.is_empty() => "No answers".to_owned(),
+        (None, _) if !requests.unanswered.is_empty() => "Some requests got no answer".to_owned(),
+        (None, _) if !requests.late.is_empty() => "Some answers were late".to_owned(),
+        (None, _) => "Answers continued".to_owned(),
+    };
+    progress
+}
