@@ -170,7 +170,9 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>, typed: &[OsString]) 
             command::compare::compare_with(&args, &flags.compare, cli.format, &mut terminal)
         }
         Command::Shrink(args) => command::shrink::shrink(&args, cli.format, &mut terminal),
-        Command::Trace(args) => command::trace::trace(&args, cli.format, &mut terminal),
+        Command::Trace(args) => {
+            command::trace::trace_with(&args, &flags.trace, cli.format, &mut terminal)
+        }
         Command::Replay(args) => command::replay::replay(&args, cli.format, &mut terminal),
         Command::Explore(args) => command::explore::explore(&args, cli.format, &mut terminal),
         Command::Fuzz(args) => {

@@ -248,6 +248,12 @@ impl Terminal {
                 '→' => fitted.push_str("->"),
                 '↛' => fitted.push_str("-/>"),
                 '▕' | '▏' => fitted.push('|'),
+                '─' => fitted.push('-'),
+                '━' => fitted.push('='),
+                '░' => fitted.push(':'),
+                '▁'..='▃' => fitted.push('_'),
+                '▄'..='▇' => fitted.push('o'),
+                '█' => fitted.push('#'),
                 c => fitted.push(c),
             }
         }

@@ -137,7 +137,7 @@ pub struct KeepArgs {
 }
 
 #[cfg(feature = "charts")]
-fn picture(text: &str) -> Result<PathBuf, String> {
+pub(super) fn picture(text: &str) -> Result<PathBuf, String> {
     let is_known = [".pdf", ".svg", ".png"].iter().any(|ending| text.ends_with(ending));
     is_known
         .then(|| text.into())

@@ -205,7 +205,6 @@ pub(super) fn leading(
 }
 
 /// The median of some runs, each a value and a seed, with the seed of a run that has it.
-#[cfg(feature = "charts")]
 pub(crate) fn median_run(runs: &[(Observation, u64)]) -> Option<(Observation, u64)> {
     let median = CensoredSample::new(runs.iter().map(|(seen, _)| *seen)).median()?;
     runs.iter().copied().find(|(seen, _)| seen.value == median.value)

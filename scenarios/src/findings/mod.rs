@@ -36,6 +36,8 @@ mod vocabulary;
 #[cfg(feature = "command-line")]
 pub(crate) mod experience;
 #[cfg(feature = "command-line")]
+pub(crate) mod pictured;
+#[cfg(feature = "command-line")]
 pub(crate) mod table;
 #[cfg(feature = "command-line")]
 pub(crate) mod panels;

@@ -7,6 +7,7 @@ mod setup;
 pub(crate) mod run;
 mod stall;
 pub(crate) mod story;
+pub(crate) mod strip;
 pub(crate) mod table;
 pub(crate) mod sweep;
 pub(crate) mod suite;
@@ -53,6 +54,8 @@ pub(crate) enum Block {
     Assumed(Vec<String>),
     /// Lines that only the terminal shows.
     Lines(Vec<String>),
+    /// The picture of a run.
+    Strip(strip::Strip),
     /// An empty line.
     Gap,
     /// A block that the terminal shows only with `-v`.
@@ -166,6 +169,7 @@ impl Screen {
                 }
                 Block::Assumed(words) => assumed::lines(words),
                 Block::Lines(lines) => lines.clone(),
+                Block::Strip(strip) => strip.lines.clone(),
                 Block::Gap if lines.last().is_some_and(|line| !line.is_empty()) => {
                     vec![String::new()]
                 }
@@ -196,7 +200,7 @@ impl Screen {
                     let items = all.iter().map(|words| format!("\n- {}", markdown::line(words)));
                     format!("Assumed:\n{}", items.collect::<String>())
                 }
-                Block::Lines(_) | Block::Gap | Block::Detail(_) => continue,
+                Block::Lines(_) | Block::Strip(_) | Block::Gap | Block::Detail(_) => continue,
             });
         }
         parts.push(markdown::command(command));
