@@ -4,7 +4,7 @@ use records::outage::{self, OUTAGE};
 use sim_core::outcome::Verdict;
 
 use super::run::{WITNESS, beyond};
-use super::{Block, Screen, lead, setup, table, typed};
+use super::{Block, Screen, lead, setup, strip, table, typed};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
@@ -32,7 +32,7 @@ pub(crate) fn screen(
     (cause, held_out): (Option<&Failure>, Option<&HeldOut>),
     (budget, extra): (Option<Budget>, &Checked),
 ) -> (Screen, Table) {
-    let (mut screen, table) = opening(findings, summary, budget);
+    let (mut screen, table) = opening(findings, summary, cause, budget);
     let deciding = extra.deciding();
     if let Some(failure) = cause {
         explain(findings, failure, &mut screen);
@@ -60,13 +60,18 @@ pub(crate) fn screen(
 
 /// What `test` shows of a single scenario before its own lines.
 pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> Screen {
-    let (mut screen, _) = opening(findings, summary, None);
+    let (mut screen, _) = opening(findings, summary, None, None);
     screen.caveats(other_caveats(summary).collect());
     screen
 }
 
-/// The set-up, the outcome, the verdict and the table.
-fn opening(findings: &Findings<'_>, summary: &Summary, budget: Option<Budget>) -> (Screen, Table) {
+/// The set-up, the outcome, the verdict, a run and the table.
+fn opening(
+    findings: &Findings<'_>,
+    summary: &Summary,
+    cause: Option<&Failure>,
+    budget: Option<Budget>,
+) -> (Screen, Table) {
     let (mut screen, plan) = (Screen::default(), findings.plan);
     if let [scenario] = &plan.scenarios[..] {
         scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
@@ -79,6 +84,10 @@ fn opening(findings: &Findings<'_>, summary: &Summary, budget: Option<Budget>) -
         screen.add(Block::Table { rows, kept: 1 });
     }
     screen.gap();
+    if let Some(strip) = strip::of(findings, cause, budget) {
+        screen.add(Block::Strip(strip));
+        screen.gap();
+    }
     let table = table::add(findings, budget, &mut screen);
     screen.gap();
     (screen, table)
