@@ -13,6 +13,7 @@ use crate::terminal::ExtraRuns;
 pub(crate) struct Flags {
     pub(crate) fuzz: FuzzFlags,
     pub(crate) compare: CompareFlags,
+    pub(crate) trace: TraceFlags,
     /// `None` where a program names the model in its arguments.
     pub(crate) check: Option<CheckFlags>,
     pub(crate) program_folder: Option<std::path::PathBuf>,
@@ -61,6 +62,20 @@ pub(crate) struct CompareFlags {
     pub(crate) no_figures: bool,
 }
 
+#[derive(Args, Default)]
+pub(crate) struct TraceFlags {
+    /// Draw the run, with lanes for its nodes and its progress, e.g. run.png; also .svg and .pdf. --from and --to
+    /// set the window.
+    #[cfg(feature = "charts")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        value_parser = super::arguments::picture,
+        conflicts_with_all = ["all", "save", "record", "node", "kind", "cause", "export", "out"]
+    )]
+    pub(crate) chart: Option<std::path::PathBuf>,
+}
+
 #[derive(Args)]
 pub(crate) struct CheckFlags {
     /// Object that was to give the answers; by default it follows from the operations.
@@ -89,6 +104,7 @@ impl Flags {
                 FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
             })
             .mut_subcommand("compare", CompareFlags::augment_args)
+            .mut_subcommand("trace", TraceFlags::augment_args)
             .mut_subcommand("check", |check| CheckFlags::augment_args(check.mut_arg("model", hide)))
     }
 
@@ -101,6 +117,7 @@ impl Flags {
         });
         let check = matches.subcommand_matches("check").map(CheckFlags::from_arg_matches);
         let compare = matches.subcommand_matches("compare").map(CompareFlags::from_arg_matches);
+        let trace = matches.subcommand_matches("trace").map(TraceFlags::from_arg_matches);
         let opener = matches.subcommand().filter(|(name, _)| OPENERS.contains(name));
         let program_folder = opener.and_then(|(_, it)| it.get_one(PROGRAM_FOLDER)).cloned();
         let checker = matches.subcommand().filter(|(name, _)| CHECKERS.contains(name));
@@ -114,6 +131,7 @@ impl Flags {
             extra_runs,
             fuzz: fuzz.transpose()?.unwrap_or_default(),
             compare: compare.transpose()?.unwrap_or_default(),
+            trace: trace.transpose()?.unwrap_or_default(),
             check: check.transpose()?,
             program_folder,
         })

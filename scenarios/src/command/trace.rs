@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::cli::flags::TraceFlags;
 use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::error::Error;
 use crate::export::record::{self as page, Page};
@@ -21,6 +22,16 @@ use super::shown::{Shown, check_nodes, write};
 /// When the scenario or the window is wrong, when the run takes its world down, or when stdout or
 /// the file takes nothing.
 pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    trace_with(args, &TraceFlags::default(), format, terminal)
+}
+
+#[cfg_attr(not(feature = "charts"), expect(unused_variables, reason = "the only flag is a chart"))]
+pub(crate) fn trace_with(
+    args: &TraceArgs,
+    flags: &TraceFlags,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
     check(&args.view, format)?;
     let (scenario, point, seed, again) = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
@@ -34,6 +45,15 @@ pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Resul
     }
     check_nodes(&args.view, &point)?;
     let run = TracedRun::of(&point, seed)?;
+    #[cfg(feature = "charts")]
+    if let Some(file) = &flags.chart {
+        chart((&point, &run), &args.view, file)?;
+        if format == Format::Json {
+            let document = serde_json::json!({ "seed": seed, "chart": file.to_string_lossy() });
+            return terminal.document(&document).map(|()| 0);
+        }
+        return terminal.wrote("chart", file).map(|()| 0);
+    }
     let shown = Shown { scenario: &scenario, point: &point, run: &run };
     if let Some(path) = &args.save {
         return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, terminal);
@@ -82,6 +102,29 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
     super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
     let again = format!("{} trace {} --run {run}", crate::registry::program(), super::quoted(name));
     Ok((scenario, point, seed, again))
+}
+
+/// Draws a run within the window of `view`, or else around its faults and its outcome.
+#[cfg(feature = "charts")]
+fn chart((point, run): (&Point, &TracedRun), view: &ViewArgs, file: &Path) -> Result<(), Error> {
+    use super::figure;
+    let mut recorder = crate::debug::course::Recorder::new(point, u64::MAX);
+    run.stream(point, &mut recorder)?;
+    let course = recorder.finish(point, &run.outcome);
+    let (mut window, ended) = (course.overview(), run.outcome.ended);
+    if view.from.is_some() || view.to.is_some() {
+        let to = view.to.map_or(u64::MAX, |to| to.as_nanos()).min(ended.as_nanos());
+        window = [view.from.map_or(0, |from| from.as_nanos()), to];
+    }
+    if window[0] >= window[1] {
+        let message =
+            format!("--from and --to leave nothing to draw of a run that ends at {ended} s");
+        return Err(Error::Usage { message, next: "the same command without them".into() });
+    }
+    let lanes = course.chart(&format!("seed {}", run.outcome.seed), window);
+    let setup = super::screen::setup(std::slice::from_ref(point), ", ", 1);
+    let subject = setup.trim_end_matches(" · 1 seed");
+    figure::save(file, reports::plot::run::picture(&lanes, subject, None, figure::frame(file))?)
 }
 
 /// Writes the record of a run as a page.

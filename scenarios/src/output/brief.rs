@@ -4,9 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use reports::Figure;
+use reports::lanes::Lanes;
 use reports::page::{View, Writer};
 use reports::plot::sensitivity::Sensitivity;
 use reports::plot::summary::Summary;
+use reports::plot::{Frame, Picture, run};
+use reports::row::Tables;
 use serde::{Deserialize, Serialize};
 
 use super::deployment;
@@ -32,9 +35,24 @@ pub(crate) struct Brief {
 /// The pictures of the first part of a page.
 #[derive(Clone)]
 pub(crate) struct Pictures {
+    /// The picture of a run, which takes the place of the answer.
+    pub(crate) run: Option<Figure>,
     pub(crate) answer: Option<Figure>,
     pub(crate) setup: Option<Figure>,
     pub(crate) sensitivity: Option<Figure>,
+}
+
+/// A run with the tables of its sweep.
+pub(crate) struct RunChart<'a> {
+    lanes: &'a Lanes,
+    subject: &'a str,
+    tables: Option<Tables>,
+}
+
+impl RunChart<'_> {
+    pub(crate) fn picture(&self, frame: Frame) -> Result<Picture, reports::Error> {
+        run::picture(self.lanes, self.subject, self.tables.as_ref(), frame)
+    }
 }
 
 /// What a page tells beside a brief.
@@ -77,6 +95,21 @@ impl Brief {
         serde_json::from_slice(&fs::read(dir.join(FILE)).ok()?).ok()
     }
 
+    /// The picture of a run of the sweep in `dir`, if the screen has one.
+    pub(crate) fn run(&self, dir: &Path) -> Result<Option<RunChart<'_>>, Error> {
+        let (mut lanes, mut subject) = (None, "");
+        for block in self.screen.blocks() {
+            match block {
+                Block::Strip(strip) => lanes = strip.chart.as_ref(),
+                Block::Setup(text) => subject = text,
+                _ => {}
+            }
+        }
+        let Some(lanes) = lanes else { return Ok(None) };
+        let tables = lanes.is_service.then(|| Tables::read(dir)).transpose()?;
+        Ok(Some(RunChart { lanes, subject, tables }))
+    }
+
     /// Writes the pictures into `dir`.
     pub(crate) fn draw(&self, dir: &Path, points: &[Point]) -> Result<Pictures, Error> {
         let setup = (!points.is_empty()).then(|| deployment::picture(points));
@@ -90,7 +123,13 @@ impl Brief {
         );
         let sensitivity =
             reports::save_for_page(dir, "sensitivity", |frame| self.sensitivity.picture(frame))?;
-        Ok(Pictures { answer: answer?, setup: setup?, sensitivity })
+        let run = match self.run(dir)? {
+            Some(chart) => {
+                reports::save_for_page(dir, run::NAME, |frame| chart.picture(frame).map(Some))?
+            }
+            None => None,
+        };
+        Ok(Pictures { run, answer: answer?, setup: setup?, sensitivity })
     }
 
     /// Begins a page: question, verdict, table, chart, set-up, assumptions, failure and command.
@@ -137,11 +176,13 @@ impl Brief {
                 }
                 Block::Assumed(all) => assumed.extend_from_slice(all),
                 Block::Cause(mark, text) => causes.push((mark, text)),
-                Block::Title(_) | Block::Lines(_) | Block::Gap | Block::Detail(_) => {}
+                Block::Title(_) | Block::Lines(_) | Block::Strip(_) | Block::Gap | Block::Detail(_) => {}
             }
         }
         caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));
-        story.pictures.answer.iter().try_for_each(|figure| page.figure(figure))?;
+        for figure in story.pictures.run.iter().chain(&story.pictures.answer) {
+            page.figure(figure)?;
+        }
         if let Some(figure) = &story.pictures.setup {
             page.heading("What was simulated?");
             page.figure(figure)?;

@@ -30,10 +30,17 @@ pub(crate) fn usual(plan: &Plan) -> Option<&'static str> {
 
 /// Writes the chart of a sweep whose tables are in `dir`.
 pub(crate) fn of_sweep(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error> {
-    let whole = Brief::read(dir).unwrap_or_default().chart;
+    let brief = Brief::read(dir).unwrap_or_default();
+    let whole = &brief.chart;
     let metric = named(file).or_else(|| usual(plan));
-    let single = metric.map(|metric| of_metric(&whole, metric, plan, dir)).transpose()?;
-    let chart = single.as_ref().filter(|_| named(file).is_some()).unwrap_or(&whole);
+    let single = metric.map(|metric| of_metric(whole, metric, plan, dir)).transpose()?;
+    if named(file).is_none()
+        && let Some(run) = brief.run(dir)?
+    {
+        keep(file, metric.zip(single.as_ref()), dir)?;
+        return save(file, run.picture(frame(file))?);
+    }
+    let chart = single.as_ref().filter(|_| named(file).is_some()).unwrap_or(whole);
     write(file, chart, metric.zip(single.as_ref()), dir)
 }
 
@@ -79,19 +86,10 @@ pub(crate) fn write(
     single: Option<(&str, &Summary)>,
     dir: &Path,
 ) -> Result<(), Error> {
-    let frame = frame(file);
-    if let Some((metric, single)) = single {
-        let name =
-            if file.file_stem().is_some_and(|stem| stem == OUTAGE) { OUTAGE } else { metric };
-        if let Some(picture) = single.picture(name, frame)? {
-            let pdf = reports::plot::pdf(&picture.svg).map_err(Error::Internal)?;
-            let path = reports::save(dir, "asked", picture)?.svg.with_extension("pdf");
-            fs::write(&path, pdf).map_err(Error::io("write", &path))?;
-        }
-    }
+    keep(file, single, dir)?;
     let has_values =
         !chart.is_about_measures || !chart.measures.is_empty() || named(file).is_none();
-    let Some(picture) = chart.picture("chart", frame)?.filter(|_| has_values) else {
+    let Some(picture) = chart.picture("chart", frame(file))?.filter(|_| has_values) else {
         return Err(Error::Nothing {
             message: format!("no run has a value for the chart {}", clean(&file.to_string_lossy())),
             next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
@@ -100,19 +98,27 @@ pub(crate) fn write(
     save(file, &picture)
 }
 
-/// The frame of a chart that goes into this file.
-pub(super) fn frame(file: &Path) -> Frame {
-    // A column of a paper, with text of 8 pt.
-    let is_printed = file.extension().is_some_and(|ending| ending == "pdf");
-    Frame {
-        size: if is_printed { Frame::PRESETS[1].1.size } else { Size::SCREEN },
-        ..Frame::default()
+/// Writes the chart of a `single` metric to `figures/fig-METRIC` in `dir`, at the size of `file`.
+fn keep(file: &Path, single: Option<(&str, &Summary)>, dir: &Path) -> Result<(), Error> {
+    let Some((metric, single)) = single else { return Ok(()) };
+    let name = if file.file_stem().is_some_and(|stem| stem == OUTAGE) { OUTAGE } else { metric };
+    if let Some(picture) = single.picture(name, frame(file))? {
+        let pdf = reports::plot::pdf(&picture.svg).map_err(Error::Internal)?;
+        let path = reports::save(dir, "asked", picture)?.svg.with_extension("pdf");
+        fs::write(&path, pdf).map_err(Error::io("write", &path))?;
     }
+    Ok(())
 }
 
-/// Writes a picture in the format that the ending of its file names.
-pub(super) fn save(file: &Path, picture: &Picture) -> Result<(), Error> {
-    let bytes = match file.extension().and_then(|ending| ending.to_str()) {
+/// The size for a file: a PDF is a column of a paper, with text of 8 pt.
+pub(crate) fn frame(file: &Path) -> Frame {
+    let is_pdf = file.extension().is_some_and(|ending| ending == "pdf");
+    Frame { size: if is_pdf { Frame::PRESETS[1].1.size } else { Size::SCREEN }, ..Frame::default() }
+}
+
+/// Writes a picture in the format that the name of the file has.
+pub(crate) fn save(file: &Path, picture: &Picture) -> Result<(), Error> {
+    let bytes = match file.extension().unwrap_or_default().to_str() {
         Some("pdf") => reports::plot::pdf(&picture.svg).map_err(Error::Internal)?,
         Some("png") => reports::plot::png(&picture.svg).map_err(Error::Internal)?,
         _ => picture.svg.clone().into_bytes(),

@@ -117,8 +117,8 @@ pub(crate) fn write_with(
     let (views, (rendered, opening)) = viewer.views(&chosen, others)?;
     let (mut rendered, opening) = (rendered?, opening?);
     let page = Report { dir, plan, runs: charts.runs() }.write(&opening, &rendered, &views)?;
-    let Pictures { answer, setup, sensitivity } = opening.pictures;
-    rendered.figures.extend([answer, setup, sensitivity].into_iter().flatten());
+    let Pictures { run, answer, setup, sensitivity } = opening.pictures;
+    rendered.figures.extend([run, answer, setup, sensitivity].into_iter().flatten());
     Ok((rendered, page))
 }
 
@@ -200,7 +200,7 @@ impl Report<'_> {
         })?;
         // The chart that a scenario asks for is its answer. So is the first one of a folder that has no other.
         let mut others = rendered.figures.clone();
-        others.retain(|figure| !["summary", "setup", "sensitivity"].contains(&figure.chart));
+        others.retain(|figure| !["run", "summary", "setup", "sensitivity"].contains(&figure.chart));
         let is_asked = plan.scenarios.iter().any(|scenario| !scenario.charts.is_empty());
         let mut pictures = pictures.clone();
         let first =
@@ -208,6 +208,9 @@ impl Report<'_> {
         if let Some(first) = first.filter(|_| is_asked || brief.chart.rows.is_empty()) {
             let summary = pictures.answer.replace(others.remove(first));
             others.splice(0..0, summary);
+            others.splice(0..0, pictures.run.take());
+        } else if pictures.run.is_some() {
+            others.splice(0..0, pictures.answer.take());
         }
         let has_failure = views.first().is_some_and(|view| view.name.starts_with("failure"));
         let mut page = brief.page(&Story {

@@ -38,6 +38,7 @@ mod oracle;
 mod outputs;
 mod page;
 mod pages;
+mod picture;
 mod presets;
 #[cfg(target_os = "linux")]
 mod programs;

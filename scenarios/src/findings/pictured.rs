@@ -1,0 +1,52 @@
+//! The run of a sweep that its picture shows: a failing one, or else a typical one.
+
+use sim_core::trace::StepSink as _;
+
+use super::budget::Budget;
+use super::estimate::median_run;
+use super::failure::Failure;
+use super::sweep::Findings;
+use crate::debug::course::{Course, Recorder};
+use crate::guard::shielded;
+
+/// The bound of the run, in events of Raft. Reading its steps takes several times as long as the run itself.
+const MOST_EVENTS: u64 = 400_000;
+
+/// The name and the course of the run. `None` unless the sweep has one configuration, with a fault, and its run is
+/// within the bound.
+pub(crate) fn run(
+    findings: &Findings<'_>,
+    cause: Option<&Failure>,
+    budget: Budget,
+) -> Option<(String, Course)> {
+    let [point] = &findings.plan.points[..] else { return None };
+    if findings.is_fault_free() || budget.with_bound(MOST_EVENTS).room(budget.usual) == 0 {
+        return None;
+    }
+    let (kind, seed) = match (cause, typical(findings)) {
+        (Some(failure), _) => ("failing ", failure.seed),
+        (None, Some(seed)) => ("typical ", seed),
+        (None, None) => ("", findings.plan.seeds.get(0)),
+    };
+    // This run may be longer than the mean, and has events after its measured part.
+    let most = budget.with_bound(2 * MOST_EVENTS).room(point.simulation.event_cost());
+    let mut recorder = Recorder::new(point, most);
+    let (outcome, _) = shielded(|| point.simulation.stream(seed, &mut recorder)).ok()?;
+    if recorder.is_done() {
+        return None;
+    }
+    Some((format!("{kind}seed {seed}"), recorder.finish(point, &outcome)))
+}
+
+/// The seed of the median run, by the most important metric that every run has.
+fn typical(findings: &Findings<'_>) -> Option<u64> {
+    let aggregate = &findings.aggregates[0];
+    let headline = findings.headline.map(|estimate| estimate.metric);
+    let metrics = headline.iter().chain(&findings.metrics);
+    let mut samples = metrics.filter_map(|metric| aggregate.samples.get(metric));
+    let sample =
+        samples.find(|sample| sample.len() > 1 && sample.len() as u64 == aggregate.runs)?;
+    let runs: Vec<_> =
+        (0..).zip(sample).map(|(at, seen)| (*seen, findings.plan.seeds.get(at))).collect();
+    median_run(&runs).map(|(_, seed)| seed)
+}
