@@ -206,7 +206,8 @@ pub(crate) fn write_out(
         .iter()
         .flat_map(|it| it.points.first())
         .flat_map(|point| meant.iter().filter_map(|word| word.clash(point, &vocabulary)));
-    let (meanings, notes) = (notes, values.notes.into_iter().chain(clashes).chain(inherited.notes).collect());
+    let (meanings, notes) =
+        (notes, values.notes.into_iter().chain(clashes).chain(inherited.notes).collect());
     let is_override = |word: &OsString| {
         ["--set", "--over", "--profile", "--resume"]
             .iter()

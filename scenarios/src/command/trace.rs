@@ -124,7 +124,7 @@ fn chart((point, run): (&Point, &TracedRun), view: &ViewArgs, file: &Path) -> Re
     let lanes = course.chart(&format!("seed {}", run.outcome.seed), window);
     let setup = super::screen::setup(std::slice::from_ref(point), ", ", 1);
     let subject = setup.trim_end_matches(" · 1 seed");
-    figure::save(file, reports::plot::run::picture(&lanes, subject, None, figure::frame(file))?)
+    figure::save(file, &reports::plot::run::picture(&lanes, subject, None, figure::frame(file))?)
 }
 
 /// Writes the record of a run as a page.

@@ -5,10 +5,10 @@ use sim_core::checker::Class;
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::caveat::Caveat;
-use super::effect::HARMS;
 use super::guarantees::Guarantees;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::sweep::Findings;
+use super::wording::HARMS;
 use crate::capacity::is_carried;
 use crate::comparison::{About, Row, Side, Wanted};
 use crate::point::{Point, build, entry, settings};

@@ -1,30 +1,12 @@
-//! The size of a difference between two values of a metric, and the metrics that count harm.
+//! The size of a difference between two values of a metric.
 
 use reports::stats::is_share;
 use sim_core::meaning::Better;
 
-use super::columns::UNDECIDED;
 use crate::registry::meaning;
 
 /// The largest [`factor`] that counts as no difference.
 pub(crate) const NEGLIGIBLE: f64 = 1.05;
-
-/// Metrics of which any value above zero harms clients or agents, each with the name of that harm.
-pub(crate) const HARMS: [(&str, &str); 13] = [
-    ("attack_success_ratio", "successful attacks"),
-    ("lost_writes_count", "lost writes"),
-    ("updates_lost_count", "lost updates"),
-    ("updates_discarded_count", "discarded updates"),
-    ("stale_reads_ratio", "stale reads"),
-    ("two_holders_ms", "two holders"),
-    ("failed_jobs_ratio", "failed jobs"),
-    (UNDECIDED, "runs with no decision"),
-    ("wrong_ratio", "wrong decisions"),
-    ("broken_down_ratio", "runs without agreement"),
-    ("false_deaths_count", "false positives"),
-    ("residue_ratio", "missed nodes"),
-    ("missed_ratio", "missed nodes"),
-];
 
 fn ratio(one: f64, other: f64) -> f64 {
     if one == other {
@@ -64,14 +46,6 @@ pub(crate) fn size(metric: &str, [one, other]: [f64; 2]) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry::metrics;
-
-    #[test]
-    fn every_harm_is_a_metric() {
-        for (name, _) in HARMS {
-            assert!(metrics().iter().any(|(metric, _)| metric.name == name), "{name}");
-        }
-    }
 
     #[test]
     fn rare_harm_is_neither_negligible_nor_largest() {

@@ -7,7 +7,7 @@ use sim_core::outcome::Metrics;
 use super::columns::{self, Cell, NO_OUTAGE, UNDECIDED, has_default};
 use super::sweep::Findings;
 use super::table::cell;
-use super::vocabulary::{self, Count, Harm};
+use super::wording::{self, Count, Harm};
 use crate::numbers::{amount, capitalised, observed};
 use crate::point::Point;
 
@@ -45,7 +45,7 @@ struct Amount {
 
 /// The metrics whose values the experience of a point needs.
 pub(super) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
-    let words = vocabulary::of(point.entry.problem);
+    let words = wording::of(point.entry.problem);
     words.harms.iter().filter_map(Harm::metric).chain(words.figures.iter().map(|it| it.0))
 }
 
@@ -81,7 +81,7 @@ pub(crate) fn in_runs(hits: u64, runs: u64) -> String {
     }
 }
 
-/// The first violated property that nobody guaranteed, for harm that the vocabulary has no words for.
+/// The first violated property that nobody guaranteed, for harm that the wording has no words for.
 fn given_up(findings: &Findings<'_>, at: usize) -> Option<&'static str> {
     let mut properties = findings.aggregates[at].properties.iter();
     properties.find(|(_, it)| !it.promised && it.broken > 0).map(|(name, _)| *name)
@@ -116,7 +116,7 @@ fn unserved(findings: &Findings<'_>, at: usize) -> Option<String> {
 
 /// Whether the clients or agents of a point suffered any harm.
 pub(crate) fn is_harmed(findings: &Findings<'_>, at: usize) -> bool {
-    let harms = vocabulary::of(findings.plan.points[at].entry.problem).harms;
+    let harms = wording::of(findings.plan.points[at].entry.problem).harms;
     let has_happened =
         |harm: &Harm| measure(findings, at, harm.count).is_some_and(|it| it.hits > 0);
     harms.iter().any(has_happened)
@@ -136,7 +136,7 @@ impl Experience {
         for problem in &problems {
             let mut points: Vec<usize> = (0..findings.aggregates.len()).collect();
             points.retain(|at| findings.plan.points[*at].entry.problem == *problem);
-            for harm in vocabulary::of(problem).harms {
+            for harm in wording::of(problem).harms {
                 experience.add_harm(findings, &points, harm);
             }
         }
@@ -200,7 +200,7 @@ impl Experience {
     }
 
     fn add_figures(&mut self, findings: &Findings<'_>, problem: &str) {
-        let mut figures = vocabulary::of(problem).figures;
+        let mut figures = wording::of(problem).figures;
         if findings.plan.points[0].entry.about.is_service {
             let endless = |at: usize| match cell_of(findings, at, UNAVAILABLE) {
                 Cell::Value { middle: Observation { value, censored: true }, .. } => {

@@ -32,7 +32,7 @@ mod tail;
 #[cfg(feature = "command-line")]
 pub(crate) mod sweep;
 #[cfg(feature = "command-line")]
-mod vocabulary;
+pub(crate) mod wording;
 #[cfg(feature = "command-line")]
 pub(crate) mod experience;
 #[cfg(feature = "command-line")]

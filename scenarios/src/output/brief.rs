@@ -97,15 +97,8 @@ impl Brief {
 
     /// The picture of a run of the sweep in `dir`, if the screen has one.
     pub(crate) fn run(&self, dir: &Path) -> Result<Option<RunChart<'_>>, Error> {
-        let (mut lanes, mut subject) = (None, "");
-        for block in self.screen.blocks() {
-            match block {
-                Block::Strip(strip) => lanes = strip.chart.as_ref(),
-                Block::Setup(text) => subject = text,
-                _ => {}
-            }
-        }
-        let Some(lanes) = lanes else { return Ok(None) };
+        let Some((strip, subject)) = self.screen.strip() else { return Ok(None) };
+        let Some(lanes) = &strip.chart else { return Ok(None) };
         let tables = lanes.is_service.then(|| Tables::read(dir)).transpose()?;
         Ok(Some(RunChart { lanes, subject, tables }))
     }
@@ -176,7 +169,11 @@ impl Brief {
                 }
                 Block::Assumed(all) => assumed.extend_from_slice(all),
                 Block::Cause(mark, text) => causes.push((mark, text)),
-                Block::Title(_) | Block::Lines(_) | Block::Strip(_) | Block::Gap | Block::Detail(_) => {}
+                Block::Title(_)
+                | Block::Lines(_)
+                | Block::Strip(_)
+                | Block::Gap
+                | Block::Detail(_) => {}
             }
         }
         caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));

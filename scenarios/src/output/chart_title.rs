@@ -3,7 +3,8 @@
 use reports::plot::summary::{Measure, Row, Summary, Value};
 
 use super::effect::and;
-use crate::findings::effect::{HARMS, factor, size};
+use crate::findings::effect::{factor, size};
+use crate::findings::wording::HARMS;
 use crate::numbers::capitalised;
 
 /// The heading of what the runs of a vote ended in.

@@ -38,7 +38,7 @@ pub(crate) fn of_sweep(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error
         && let Some(run) = brief.run(dir)?
     {
         keep(file, metric.zip(single.as_ref()), dir)?;
-        return save(file, run.picture(frame(file))?);
+        return save(file, &run.picture(frame(file))?);
     }
     let chart = single.as_ref().filter(|_| named(file).is_some()).unwrap_or(whole);
     write(file, chart, metric.zip(single.as_ref()), dir)

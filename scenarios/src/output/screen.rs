@@ -94,6 +94,20 @@ impl Screen {
         blocks
     }
 
+    /// The picture of a run, with the set-up that it is of.
+    #[cfg(feature = "charts")]
+    pub(crate) fn strip(&self) -> Option<(&strip::Strip, &str)> {
+        let mut setup = "";
+        for block in &self.0 {
+            match block {
+                Block::Setup(text) => setup = text,
+                Block::Strip(strip) => return Some((strip, setup)),
+                _ => {}
+            }
+        }
+        None
+    }
+
     /// Adds a block that the terminal shows only with `-v`.
     pub(crate) fn detail(&mut self, block: Block) {
         self.0.push(Block::Detail(Box::new(block)));

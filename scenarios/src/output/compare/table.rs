@@ -9,8 +9,7 @@ use crate::findings::compared::Compared;
 use crate::findings::effect::NEGLIGIBLE;
 use crate::findings::ranking::Measured;
 use crate::output::effect::{noun, value};
-use crate::output::screen::{Block, Screen, WIDTH, table};
-use crate::terminal::{aligned, columns};
+use crate::output::screen::{Block, Screen, table};
 
 /// The longest name of a row.
 const NAME: usize = 44;
@@ -22,10 +21,6 @@ fn heading(measured: &Measured) -> String {
         }
         _ => table::heading(&measured.column),
     }
-}
-
-fn fits(rows: &[Vec<String>]) -> bool {
-    aligned(rows).iter().all(|line| columns(line) + 2 <= WIDTH)
 }
 
 /// A row for each side at each point, with these columns.
@@ -101,7 +96,7 @@ pub(super) fn add(compared: &Compared<'_>, is_whole: bool, screen: &mut Screen) 
         omitted = shown.split_off(1);
         by_point(compared, &all[shown[0]])
     } else {
-        while !is_whole && shown.len() > 2 && !fits(&by_side(compared, &shown)) {
+        while !is_whole && shown.len() > 2 && !table::fits(&by_side(compared, &shown)) {
             let least = (1..shown.len()).max_by_key(|place| rank(shown[*place])).unwrap_or(1);
             omitted.insert(0, shown.remove(least));
         }

@@ -39,20 +39,13 @@ pub(crate) fn heading(column: &Column) -> String {
 
 /// The statistic of the table, for its corner, and the headings of its columns. A mean among medians says so, unless
 /// it is a share, which can only be a mean.
-pub(crate) fn headings<'a>(
-    columns: impl Iterator<Item = &'a Column> + Clone,
-) -> (String, Vec<String>) {
+fn headings<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> (String, Vec<String>) {
     let are_means = columns.clone().all(is_mean);
     let named = |column: &Column| match !are_means && column.is_mean && !is_share(column.metric) {
         true => format!("mean {}", heading(column)),
         false => heading(column),
     };
     (if are_means { "mean" } else { "median" }.to_owned(), columns.map(named).collect())
-}
-
-/// The first of these alone.
-pub(crate) fn corner<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> String {
-    headings(columns).0
 }
 
 pub(crate) fn text(column: &Column, cell: &Cell) -> String {
@@ -85,7 +78,7 @@ fn indented(rows: &[Vec<String>]) -> Vec<String> {
 }
 
 /// Whether a table is no wider than a screen.
-pub(super) fn fits(rows: &[Vec<String>]) -> bool {
+pub(crate) fn fits(rows: &[Vec<String>]) -> bool {
     indented(rows).iter().all(|line| columns(line) <= WIDTH)
 }
 

@@ -1,5 +1,23 @@
 //! The words in which each problem tells what its clients or agents experienced.
 
+/// Metrics of which any value above zero harms clients or agents, each with the name by which
+/// comparisons and charts call that harm.
+pub(crate) const HARMS: [(&str, &str); 13] = [
+    ("attack_success_ratio", "successful attacks"),
+    ("lost_writes_count", "lost writes"),
+    ("updates_lost_count", "lost updates"),
+    ("updates_discarded_count", "discarded updates"),
+    ("stale_reads_ratio", "stale reads"),
+    ("two_holders_ms", "two holders"),
+    ("failed_jobs_ratio", "failed jobs"),
+    ("undecided_ratio", "runs with no decision"),
+    ("wrong_ratio", "wrong decisions"),
+    ("broken_down_ratio", "runs without agreement"),
+    ("false_deaths_count", "false positives"),
+    ("residue_ratio", "missed nodes"),
+    ("missed_ratio", "missed nodes"),
+];
+
 /// How a harm is counted.
 #[derive(Clone, Copy)]
 pub(super) enum Count {
@@ -26,7 +44,7 @@ pub(super) struct Harm {
 pub(super) type Figure = (&'static str, &'static str);
 
 /// The harms of a problem, the worst first, and its figures. Services also tell their outage or latency.
-pub(super) struct Vocabulary {
+pub(super) struct Wording {
     pub(super) harms: &'static [Harm],
     pub(super) figures: &'static [Figure],
 }
@@ -68,7 +86,7 @@ const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale
 const DIVERGENCE: Harm = violated(&["convergence", "strong_convergence"], "The replicas diverged")
     .or("All replicas converged", "Convergence was not checked");
 
-const LOG: Vocabulary = Vocabulary {
+const LOG: Wording = Wording {
     harms: &[
         LOST_WRITES,
         violated(&["agreement", "prefix_agreement"], "Nodes committed different operations"),
@@ -77,7 +95,7 @@ const LOG: Vocabulary = Vocabulary {
     figures: &[],
 };
 
-const KV: Vocabulary = Vocabulary {
+const KV: Wording = Wording {
     harms: &[
         STALE_READS,
         violated(&["linearizability"], "Clients saw stale or lost writes")
@@ -86,7 +104,7 @@ const KV: Vocabulary = Vocabulary {
     figures: &[],
 };
 
-const REGISTER: Vocabulary = Vocabulary {
+const REGISTER: Wording = Wording {
     harms: &[LOST_WRITES, STALE_READS.or("No read was stale", "")],
     figures: &[
         ("read_latency_p50_ms", "Reads took {}"),
@@ -94,7 +112,7 @@ const REGISTER: Vocabulary = Vocabulary {
     ],
 };
 
-const DECISION: Vocabulary = Vocabulary {
+const DECISION: Wording = Wording {
     harms: &[
         violated(&["agreement"], "Honest agents decided differently")
             .or("No two honest agents decided differently", "Agreement was not checked"),
@@ -105,7 +123,7 @@ const DECISION: Vocabulary = Vocabulary {
     figures: &[("decide_p50_ms", "It took {}")],
 };
 
-const BROADCAST: Vocabulary = Vocabulary {
+const BROADCAST: Wording = Wording {
     harms: &[
         violated(&["consistency"], "Correct nodes delivered different values"),
         share("missed_ratio", "{} of the correct nodes missed a broadcast")
@@ -114,13 +132,13 @@ const BROADCAST: Vocabulary = Vocabulary {
     figures: &[("decide_p50_ms", "Delivery took {}")],
 };
 
-const RUMOUR: Vocabulary = Vocabulary {
+const RUMOUR: Wording = Wording {
     harms: &[share("residue_ratio", "{} of the nodes never learned the rumour")
         .or("Every node learned the rumour", "The rumour was lost at its source")],
     figures: &[("informed_99_ms", "Reaching 99 % took {}")],
 };
 
-const MEMBERSHIP: Vocabulary = Vocabulary {
+const MEMBERSHIP: Wording = Wording {
     harms: &[
         runs("false_deaths_count", "Live members were declared dead")
             .or("No live member was declared dead", ""),
@@ -129,7 +147,7 @@ const MEMBERSHIP: Vocabulary = Vocabulary {
     figures: &[("detect_all_ms", "Detecting the crash everywhere took {}")],
 };
 
-const WORK: Vocabulary = Vocabulary {
+const WORK: Wording = Wording {
     harms: &[
         violated(&["no_job_lost"], "A job was lost"),
         violated(&["one_result"], "A job had two results"),
@@ -141,7 +159,7 @@ const WORK: Vocabulary = Vocabulary {
     figures: &[("takeover_ms", "A takeover took {}"), ("job_wait_ms", "Work waited {} to start")],
 };
 
-const SECURITY: Vocabulary = Vocabulary {
+const SECURITY: Wording = Wording {
     harms: &[
         share("attack_success_ratio", "{} of the attacks succeeded")
             .or("No attack succeeded", "No attack was made"),
@@ -151,7 +169,7 @@ const SECURITY: Vocabulary = Vocabulary {
     figures: &[("decide_p50_ms", "A request took {}")],
 };
 
-const REPLICATED_DATA: Vocabulary = Vocabulary {
+const REPLICATED_DATA: Wording = Wording {
     harms: &[
         DIVERGENCE,
         runs("updates_lost_count", "Updates were lost"),
@@ -160,12 +178,12 @@ const REPLICATED_DATA: Vocabulary = Vocabulary {
     figures: &[("convergence_ms", "Convergence took {}")],
 };
 
-const DIRECTORY: Vocabulary = Vocabulary {
+const DIRECTORY: Wording = Wording {
     harms: &[DIVERGENCE, violated(&["no_resurrection"], "Deleted entries returned")],
     figures: &[("directory_convergence_ms", "Convergence took {}")],
 };
 
-const BARGAIN: Vocabulary = Vocabulary {
+const BARGAIN: Wording = Wording {
     harms: &[
         violated(&["agreement"], "The parties accepted different outcomes"),
         runs("one_sided_ratio", "One party agreed and another gave up"),
@@ -174,7 +192,7 @@ const BARGAIN: Vocabulary = Vocabulary {
     figures: &[("nash_product_ratio", "They got {} of the best joint gain")],
 };
 
-const ESTIMATE: Vocabulary = Vocabulary {
+const ESTIMATE: Wording = Wording {
     harms: &[
         violated(&["hull"], "An estimate left the range of the honest ones"),
         violated(&["epsilon_agreement"], "The estimates ended too far apart"),
@@ -186,11 +204,11 @@ const ESTIMATE: Vocabulary = Vocabulary {
     ],
 };
 
-const QUEUE: Vocabulary =
-    Vocabulary { harms: &[], figures: &[("decide_mean_ms", "A request took {} on average")] };
+const QUEUE: Wording =
+    Wording { harms: &[], figures: &[("decide_mean_ms", "A request took {} on average")] };
 
-/// The vocabulary of a problem. Those of users have none, and are told by their properties and their main figure.
-pub(super) fn of(problem: &str) -> Vocabulary {
+/// The wording of a problem. Those of users have none, and are told by their properties and their main figure.
+pub(super) fn of(problem: &str) -> Wording {
     match problem {
         "log" => LOG,
         "kv" => KV,
@@ -206,7 +224,7 @@ pub(super) fn of(problem: &str) -> Vocabulary {
         "bargain" => BARGAIN,
         "estimate" => ESTIMATE,
         "service" => QUEUE,
-        _ => Vocabulary { harms: &[], figures: &[] },
+        _ => Wording { harms: &[], figures: &[] },
     }
 }
 
@@ -214,11 +232,21 @@ pub(super) fn of(problem: &str) -> Vocabulary {
 mod tests {
     use super::*;
 
+    #[test]
+    fn every_harm_is_a_metric() {
+        for (name, _) in HARMS {
+            assert!(
+                crate::registry::metrics().iter().any(|(metric, _)| metric.name == name),
+                "{name}"
+            );
+        }
+    }
+
     /// A misspelled name would hide its harm.
     #[test]
-    fn each_problem_has_the_names_of_its_vocabulary() {
+    fn each_problem_has_the_names_of_its_wording() {
         for entry in protocols::REGISTRY {
-            let Vocabulary { harms, figures } = of(entry.problem);
+            let Wording { harms, figures } = of(entry.problem);
             assert!(!harms.is_empty() || !figures.is_empty(), "{}", entry.problem);
             let has = |name: &str| {
                 let mut metrics = sim_core::outcome::Metrics::COLUMNS.iter().chain(entry.metrics);
