@@ -134,7 +134,7 @@ const BROADCAST: Wording = Wording {
 
 const RUMOUR: Wording = Wording {
     harms: &[share("residue_ratio", "{} of the nodes never learned the rumour")
-        .or("Every node learned the rumour", "The rumour was lost at its source")],
+        .or("Every correct node learned the rumour", "The rumour was lost at its source")],
     figures: &[("informed_99_ms", "Reaching 99 % took {}")],
 };
 

@@ -152,10 +152,10 @@ impl Screen {
         self.0.extend(notes.iter().map(|note| Block::Note(note.trim_start().to_owned())));
     }
 
-    /// Adds what these points assume, after an empty line.
+    /// Adds what these points assume.
     pub(crate) fn assume<'a>(&mut self, points: impl Iterator<Item = &'a Point>) {
         let [main, minor] = assumed::words(points);
-        self.gap();
+        self.detail(Block::Gap);
         self.0.extend((!main.is_empty()).then_some(Block::Assumed(main)));
         if !minor.is_empty() {
             self.detail(Block::Assumed(minor));

@@ -92,7 +92,14 @@ fn given(points: &[Point]) -> Option<String> {
     const OF_FILE: usize = 4;
     let first = points.first()?;
     let mut words = Vec::new();
+    // The name of a system stands for its preset.
+    let system = |point: &Point| point.derived.system.map(|system| system.name);
+    let is_shared = points.iter().all(|point| system(point) == system(first));
+    words.extend(system(first).filter(|_| is_shared).map(|name| format!("like={name}")));
     for setting in first.derived.given.iter() {
+        if setting.path == "protocol.like" && system(first).is_some() {
+            continue;
+        }
         if !points.iter().all(|point| point.derived.given.contains(setting)) {
             continue;
         }

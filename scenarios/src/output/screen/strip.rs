@@ -45,7 +45,10 @@ fn lines(run: &str, course: &Course) -> Vec<String> {
     let grid = Grid { from, to, cells: WIDTH - names - 5 };
     let lanes = course.lanes(run, grid, LANES);
     let mut rows = vec![(run, axis(course, &lanes, grid))];
-    for lane in lanes.nodes.iter().chain([&lanes.progress]) {
+    // Beside other lanes, that of the nodes to which nothing happens says nothing.
+    let is_eventful =
+        |lane: &&Lane| lanes.nodes.len() == 1 || lane.spans.iter().any(|it| it.state != State::Up);
+    for lane in lanes.nodes.iter().filter(is_eventful).chain([&lanes.progress]) {
         rows.push((&lane.name, row(lane, grid.cells)));
     }
     let line = |(name, cells)| format!("  {name:<names$}  {cells}").trim_end().to_owned();

@@ -39,20 +39,20 @@ pub(crate) fn screen(
     } else if let Some(sentence) = remark(findings) {
         screen.say(" ", &sentence);
     }
-    for sentence in &deciding {
-        screen.say(" ", sentence);
+    for (rank, sentence) in deciding.into_iter().enumerate() {
+        let block = Block::Sentence(" ".to_owned(), sentence);
+        if rank == 0 { screen.add(block) } else { screen.detail(block) }
     }
     for warning in extra.warnings() {
         screen.say("!", &warning);
     }
     screen.caveats(other_caveats(summary).collect());
-    screen.gap();
     if let Some(held_out) = held_out {
+        screen.gap();
         let (rows, legend) = panels::rows(held_out);
         screen.say(" ", &panels::heading(held_out));
         screen.add(Block::Table { rows, kept: 1 });
         screen.say(" ", &legend);
-        screen.gap();
     }
     screen.assume(findings.plan.points.iter());
     (screen, table)
@@ -89,7 +89,6 @@ fn opening(
         screen.gap();
     }
     let table = table::add(findings, budget, &mut screen);
-    screen.gap();
     (screen, table)
 }
 
