@@ -7,7 +7,7 @@ use sim_core::outcome::Metrics;
 use super::columns::{self, Cell, NO_OUTAGE, UNDECIDED, has_default};
 use super::sweep::Findings;
 use super::table::cell;
-use super::wording::{self, Count, Harm};
+use super::wording::{self, Count, Figure, Harm};
 use crate::numbers::{amount, capitalised, observed};
 use crate::point::Point;
 
@@ -61,10 +61,14 @@ fn measure(findings: &Findings<'_>, at: usize, count: Count) -> Option<Amount> {
         }
         // The default of a vote is its decision.
         Count::Runs(UNDECIDED) if has_default(&findings.plan.points[at]) => return None,
-        Count::Runs(metric) | Count::Share(metric) => metric,
+        Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => metric,
     };
     let sample = aggregate.samples.get(metric)?;
-    let hits = sample.iter().filter(|seen| seen.value > 0.0).count() as u64;
+    let is_hit = |seen: &&Observation| match count {
+        Count::Unfinished(_) => seen.censored,
+        _ => seen.value > 0.0,
+    };
+    let hits = sample.iter().filter(is_hit).count() as u64;
     let mut amount = of_runs(hits, sample.len() as u64);
     if let Count::Share(_) = count {
         amount.size = sample.iter().map(|seen| seen.value).sum::<f64>() / amount.of.max(1) as f64;
@@ -95,7 +99,10 @@ fn unserved(findings: &Findings<'_>, at: usize) -> Option<String> {
         return Some("Clients that are cut off got no answer".to_owned());
     }
     if findings.is_overloaded(at) {
-        let rate = point.simulation.workload().rate.map(|rate| format!(" at {rate}"));
+        // A rate that is varied stands in the label.
+        let rate =
+            point.simulation.workload().rate.filter(|_| point.param("workload.rate").is_none());
+        let rate = rate.map(|rate| format!(" at {rate}"));
         let what =
             if requests.refused * 40 > requests.answered { "were refused" } else { "piled up" };
         return Some(format!("Overloaded{}: requests {what}", rate.unwrap_or_default()));
@@ -161,9 +168,12 @@ impl Experience {
         }
         // What holds for the points of one problem says nothing of the others.
         if let [problem] = problems[..] {
-            experience.add_figures(findings, problem);
+            experience.add_figures(findings, wording::of(problem).figures);
         } else {
             experience.spared.clear();
+            if findings.plan.points.iter().all(|point| point.entry.about.is_service) {
+                experience.add_figures(findings, &[]);
+            }
         }
         experience
     }
@@ -184,7 +194,9 @@ impl Experience {
             };
             let names = match harm.count {
                 Count::Violations(names) => names.to_vec(),
-                Count::Runs(metric) | Count::Share(metric) => vec![metric],
+                Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => {
+                    vec![metric]
+                }
             };
             self.harms.push(Suffered { names, words });
             return;
@@ -199,8 +211,7 @@ impl Experience {
         self.spared.extend((!words.is_empty()).then_some(words));
     }
 
-    fn add_figures(&mut self, findings: &Findings<'_>, problem: &str) {
-        let mut figures = wording::of(problem).figures;
+    fn add_figures(&mut self, findings: &Findings<'_>, mut figures: &[Figure]) {
         if findings.plan.points[0].entry.about.is_service {
             let endless = |at: usize| match cell_of(findings, at, UNAVAILABLE) {
                 Cell::Value { middle: Observation { value, censored: true }, .. } => {
@@ -227,6 +238,9 @@ impl Experience {
             }
         }
         for (metric, words) in figures {
+            if self.harms.iter().any(|harm| harm.names.contains(metric)) {
+                continue;
+            }
             self.figures.extend(figure(findings, metric).map(|value| words.replace("{}", &value)));
         }
     }

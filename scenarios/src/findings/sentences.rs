@@ -95,14 +95,23 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
         if template.metrics().any(|metric| matches!(measured(findings, at, metric), Cell::Absent(why) if Cell::Absent(why) != NO_OUTAGE)) {
             continue;
         }
+        // "All know it after more than 11 s" would be false. The outage of a service reads right either way.
+        let is_unfinished = |metric| matches!(measured(findings, at, metric), Cell::Value { middle, .. } if middle.censored);
+        if !point.entry.about.is_service && template.metrics().any(is_unfinished) {
+            continue;
+        }
         let settings: Vec<Option<String>> =
             template.0.iter().map(|part| setting(point, part)).collect();
-        match groups.iter_mut().find(|(known, _)| *known == settings) {
+        // Different decisions of two configurations would read as chance.
+        let is_apart = template.0.contains(&Part::Outcome) && !has_truth(point);
+        match groups.iter_mut().find(|(known, _)| *known == settings && !is_apart) {
             Some((_, points)) => points.push(at),
             None => groups.push((settings, vec![at])),
         }
     }
+    let named: Vec<_> = groups.iter().map(|(settings, _)| settings.clone()).collect();
     let sentence = |(settings, points): (Vec<Option<String>>, Vec<usize>)| {
+        let is_ambiguous = named.iter().filter(|other| **other == settings).count() > 1;
         let words = template.0.iter().zip(settings).map(|(part, setting)| match part {
             Part::Text(text) => Some(clean(text)),
             Part::Metric(metric) => range(findings, &points, metric),
@@ -120,10 +129,18 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
                 Some(values.reduce(f64::max).unwrap_or(f64::INFINITY))
             }
             Part::Property(name) => violations(findings, &points, name).map(|it| it.0 as f64),
-            Part::Outcome => violations(findings, &points, AGREEMENT).map(|it| it.0 as f64),
+            Part::Outcome => {
+                let split = violations(findings, &points, AGREEMENT).map_or(0.0, |it| it.0 as f64);
+                Some(split + measured(findings, points[0], UNDECIDED).value().unwrap_or_default())
+            }
             _ => None,
         });
-        Some((words.collect::<Option<String>>()?, size.unwrap_or_default()))
+        let mut sentence = words.collect::<Option<String>>()?;
+        if is_ambiguous {
+            sentence =
+                format!("{}{}.", sentence.trim_end_matches('.'), findings.labels.at(points[0]));
+        }
+        Some((sentence, size.unwrap_or_default()))
     };
     groups.into_iter().filter_map(sentence).collect()
 }

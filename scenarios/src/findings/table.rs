@@ -118,8 +118,17 @@ fn question(findings: &Findings<'_>) -> Option<&'static str> {
     let is_vote = |it: &Template| it.0.contains(&Part::Outcome);
     let own = point.sentences.iter().filter(|it| !is_vote(it)).flat_map(Template::metrics).next();
     let leading = findings.headline.map(|it| it.metric).or(findings.metrics.first().copied());
+    // Loss is no fault, but may cause an outage all the same.
+    let has_outage =
+        |it: &Aggregate| it.samples.contains_key(OUTAGE) && !columns::is_without_outage(it);
+    let is_outage =
+        leading == Some(Metrics::LATENCY)
+            && findings.plan.points.iter().zip(findings.aggregates).any(|(point, it)| {
+                !point.simulation.setup().network.loss.is_never() && has_outage(it)
+            });
+    let leading = if is_outage { Some(OUTAGE) } else { leading };
     let metric = own.or(leading.filter(|_| point.entry.about.is_service))?;
-    Some(if metric == OUTAGE { UNAVAILABLE } else { metric })
+    Some(if records::outage::is_part(metric) || metric == OUTAGE { UNAVAILABLE } else { metric })
 }
 
 /// A key by which columns are ordered, since a terminal leaves out the last ones that do not fit. What a service shows
@@ -241,9 +250,13 @@ impl Table {
         });
         let (asked, is_service) =
             (question(findings), findings.plan.points[0].entry.about.is_service);
+        let kind = |metric: &str| of_place(metric).map(|it| it.what);
         columns.sort_by_key(|column| {
             let is_limited = limited.contains(&column.metric);
-            (Some(column.metric) != asked, !is_limited, importance(column, is_service))
+            // The same figure of the other regions belongs to the question too.
+            let is_asked = Some(column.metric) == asked
+                || kind(column.metric).is_some() && kind(column.metric) == asked.and_then(kind);
+            (!is_asked, !is_limited, importance(column, is_service))
         });
         let baseline = budget
             .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));

@@ -25,6 +25,8 @@ pub(super) enum Count {
     Violations(&'static [&'static str]),
     /// The runs in which a metric is above zero.
     Runs(&'static str),
+    /// The runs that ended before a time did.
+    Unfinished(&'static str),
     /// The mean of a share, which the words have in the place of `{}`.
     Share(&'static str),
 }
@@ -62,7 +64,7 @@ impl Harm {
     pub(super) const fn metric(&self) -> Option<&'static str> {
         match self.count {
             Count::Violations(_) => None,
-            Count::Runs(metric) | Count::Share(metric) => Some(metric),
+            Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => Some(metric),
         }
     }
 }
@@ -83,8 +85,11 @@ const LOST_WRITES: Harm =
     violated(&["durability", "no_lost_update"], "Acknowledged writes were lost")
         .or("No acknowledged write was lost", "Loss of writes was not checked");
 const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale");
-const DIVERGENCE: Harm = violated(&["convergence", "strong_convergence"], "The replicas diverged")
-    .or("All replicas converged", "Convergence was not checked");
+
+const fn unconverged(metric: &'static str) -> Harm {
+    Harm::new(Count::Unfinished(metric), "The replicas did not converge")
+        .or("All replicas converged", "")
+}
 
 const LOG: Wording = Wording {
     harms: &[
@@ -142,7 +147,7 @@ const MEMBERSHIP: Wording = Wording {
     harms: &[
         runs("false_deaths_count", "Live members were declared dead")
             .or("No live member was declared dead", ""),
-        violated(&["completeness"], "A crash went unnoticed"),
+        Harm::new(Count::Unfinished("detect_all_ms"), "Some members never noticed the crash"),
     ],
     figures: &[("detect_all_ms", "Detecting the crash everywhere took {}")],
 };
@@ -171,7 +176,8 @@ const SECURITY: Wording = Wording {
 
 const REPLICATED_DATA: Wording = Wording {
     harms: &[
-        DIVERGENCE,
+        violated(&["strong_convergence"], "Replicas with the same updates differed"),
+        unconverged("convergence_ms"),
         runs("updates_lost_count", "Updates were lost"),
         runs("updates_discarded_count", "Concurrent writes were discarded"),
     ],
@@ -179,7 +185,10 @@ const REPLICATED_DATA: Wording = Wording {
 };
 
 const DIRECTORY: Wording = Wording {
-    harms: &[DIVERGENCE, violated(&["no_resurrection"], "Deleted entries returned")],
+    harms: &[
+        unconverged("directory_convergence_ms"),
+        violated(&["no_resurrection"], "Deleted entries returned"),
+    ],
     figures: &[("directory_convergence_ms", "Convergence took {}")],
 };
 
@@ -257,7 +266,9 @@ mod tests {
                     Count::Violations(names) => {
                         names.iter().any(|it| entry.properties.contains(it))
                     }
-                    Count::Runs(metric) | Count::Share(metric) => has(metric),
+                    Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => {
+                        has(metric)
+                    }
                 };
                 assert!(is_known, "{}: {}", entry.name, harm.some);
             }

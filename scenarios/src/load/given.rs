@@ -11,9 +11,18 @@ use crate::values::{plain, text};
 /// The sections that describe the simulated system.
 const SECTIONS: [&str; 6] = ["protocol", "workload", "network", "disk", "cost", "clock"];
 
-/// Settings that the first line of an answer has in other words.
-const SAID: [&str; 5] =
-    ["protocol.kind", "protocol.nodes", "protocol.mutant", "network.loss", "network.regions"];
+/// Settings that an answer has in other words, or that only say where something is.
+const SAID: [&str; 9] = [
+    "protocol.kind",
+    "protocol.nodes",
+    "protocol.mutant",
+    "protocol.command",
+    "protocol.files",
+    "protocol.folder",
+    "network.loss",
+    "network.regions",
+    "workload.answers",
+];
 
 /// The longest value that is repeated.
 const LONGEST: usize = 28;
@@ -37,12 +46,28 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
         }
     }
     written.extend(root.get("horizon").map(|horizon| ("horizon".to_owned(), horizon)));
+    // `--set workload.truth.competence=…` makes a table, whose place is that of the path.
+    let mut at = 0;
+    while let Some((path, value)) = written.get(at).cloned() {
+        let typed = sources.find(value.origin).and_then(|(source, span)| source.text.get(span));
+        match &value.value {
+            Value::Table(fields) if typed.is_some_and(|it| it.starts_with(&path)) => {
+                written.remove(at);
+                written
+                    .extend(fields.iter().map(|(key, it)| (format!("{path}.{key}"), &it.settings)));
+            }
+            _ => at += 1,
+        }
+    }
     written.sort_by_key(|(_, value)| value.origin.0);
     let mut given = Vec::new();
     for (path, value) in written {
         let Some((source, span)) = sources.find(value.origin) else { continue };
         let is_varied = axes.iter().any(|axis| axis.path.starts_with(&path));
-        if catalog::is_built_in(&source.name) || is_varied || SAID.contains(&path.as_str()) {
+        if catalog::is_built_in(&source.name)
+            || is_varied
+            || SAID.iter().any(|it| path.starts_with(it))
+        {
             continue;
         }
         let value = match (&value.value, source.text.get(span)) {

@@ -58,11 +58,17 @@ pub(crate) struct Summary {
 
 impl Summary {
     pub(crate) fn of(findings: &Findings<'_>) -> Self {
-        let (kind, mark, text) = conclusion(findings);
+        let (kind, mut mark, mut text) = conclusion(findings);
         let experience = Experience::of(findings);
+        if mark == "✓" && !experience.harms.is_empty() {
+            mark = PERMITTED;
+            if findings.classes.outside.0 == 0 {
+                text += "; they permit this harm";
+            }
+        }
         Self {
             kind,
-            mark: if mark == "✓" && !experience.harms.is_empty() { PERMITTED } else { mark },
+            mark,
             guarantees: unsaid_guarantees(findings),
             experience,
             runs: runs(findings),

@@ -44,7 +44,13 @@ pub(super) fn guarantees(findings: &Findings<'_>, with_counts: bool) -> String {
     let mut clauses = match &held[..] {
         [] if open.is_empty() => vec!["nothing is guaranteed".to_owned()],
         [] => Vec::new(),
-        held => vec![format!("{} held{}{model}", held.join(" and "), in_runs(runs, runs))],
+        held => {
+            let runs = match runs - findings.count(Verdict::Inconclusive) {
+                checked if checked == runs => in_runs(runs, runs),
+                checked => format!(" in the {checked} of {runs} runs that were checked"),
+            };
+            vec![format!("{} held{runs}{model}", held.join(" and "))]
+        }
     };
     clauses.append(&mut open);
     clauses.join("; ")

@@ -190,6 +190,9 @@ impl Word {
         if ["groups", "shape"].iter().any(|key| keys.contains_key(*key)) {
             open.remove("target");
         }
+        if keys.contains_key("restart_after") {
+            open.remove("for");
+        }
         if open.values().any(names_leader) && !has_leader() {
             without_leader(info.kind, &mut open);
         }

@@ -1,7 +1,10 @@
 //! The lines under the set-up: what clients or agents experienced, and then whether the guarantees held.
 
+use sim_core::places::{Place, of_place};
+
 use super::{Block, Screen};
 use crate::findings::caveat::Caveat;
+use crate::findings::columns::UNDECIDED;
 use crate::findings::experience::Suffered;
 use crate::findings::sentences;
 use crate::findings::sweep::{Conclusion, Findings};
@@ -10,12 +13,21 @@ use crate::output::panels;
 
 /// The outcome, in the words of the scenario if it has any.
 pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String> {
-    let (own, covered) = sentences::brief(findings);
-    let own = [own, panels::sentences(findings)].concat();
+    let (own, mut covered) = sentences::brief(findings);
+    let of_panels = panels::sentences(findings);
+    if !of_panels.is_empty() {
+        covered.extend([UNDECIDED, "wrong_ratio"]);
+    }
+    let mut own = [own, of_panels].concat();
     let experience = &summary.experience;
     let is_new = |harm: &&Suffered| !harm.names.iter().any(|name| covered.contains(name));
     let mut parts: Vec<&String> =
         experience.harms.iter().filter(is_new).map(|it| &it.words).collect();
+    // The words of a scenario do not foresee a failure that they do not name.
+    if findings.conclusion == Conclusion::Fail && !parts.is_empty() {
+        own.clear();
+        parts = experience.harms.iter().map(|it| &it.words).collect();
+    }
     let has_capacity = findings.aggregates.iter().any(|aggregate| aggregate.capacity.is_some());
     let is_yearly = findings.plan.scenarios.iter().any(|scenario| !scenario.per_year.is_empty());
     let headline = summary.headline.clone();
@@ -33,7 +45,14 @@ pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String>
         parts.extend(experience.figures.iter().take(figures));
     }
     let general = parts.iter().map(|part| format!("{part}."));
-    headline.into_iter().chain(own).chain(general).collect()
+    // The latency of all clients together hides that of a far region.
+    let is_regional = findings
+        .headline
+        .and_then(|it| of_place(it.metric))
+        .is_some_and(|it| it.what == Place::Latency);
+    let regional =
+        summary.headline.clone().filter(|_| is_regional && own.is_empty() && headline.is_none());
+    headline.into_iter().chain(own).chain(general).chain(regional).collect()
 }
 
 /// Whether these lines say what a caveat says.
@@ -41,6 +60,9 @@ pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
     match caveat {
         Caveat::NotGuaranteed { .. } | Caveat::OutsideAssumptions => true,
         Caveat::Unanswered { .. } => summary.experience.harms.iter().any(|it| it.names.is_empty()),
+        Caveat::RarelyChecked { property, .. } => {
+            summary.guarantees.as_ref().is_some_and(|it| it.contains(property))
+        }
         _ => false,
     }
 }

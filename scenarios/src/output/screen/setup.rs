@@ -89,7 +89,7 @@ fn common(mut schedules: Vec<String>) -> Option<String> {
 
 /// The settings that the user gave to all points: all of the command line, and the first of a file.
 fn given(points: &[Point]) -> Option<String> {
-    const OF_FILE: usize = 4;
+    const ROOM_FOR_FILE: usize = 40;
     let first = points.first()?;
     let mut words = Vec::new();
     // The name of a system stands for its preset.
@@ -103,11 +103,12 @@ fn given(points: &[Point]) -> Option<String> {
         if !points.iter().all(|point| point.derived.given.contains(setting)) {
             continue;
         }
-        if !setting.is_typed && words.len() >= OF_FILE {
-            words.push("…".to_owned());
+        let word = format!("{}={}", key(first, &setting.path), setting.value);
+        if !setting.is_typed && words.join(" ").len() + word.len() > ROOM_FOR_FILE {
+            words.extend((!words.is_empty()).then(|| "…".to_owned()));
             break;
         }
-        words.push(format!("{}={}", key(first, &setting.path), setting.value));
+        words.push(word);
     }
     (!words.is_empty()).then(|| words.join(" "))
 }
