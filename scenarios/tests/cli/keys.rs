@@ -194,7 +194,7 @@ impl Bench {
                     Effect::Default => {}
                     Effect::Refused if matches!(found, Effect::Accepted { .. }) => {}
                     open @ (Effect::Refused | Effect::Accepted { changes_run: false }) => {
-                        found = open
+                        found = open;
                     }
                     settled => return settled,
                 }
