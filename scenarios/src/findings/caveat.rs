@@ -10,11 +10,9 @@ use serde::Serialize;
 use sim_core::fault::{Exit, Fault, FaultSpec};
 use sim_core::time::{Duration, DurationRange};
 
-use super::columns;
+use super::columns::{self, LONGEST_WAIT, lacks_worst_failover};
 use super::estimate::Estimate;
 use super::judged::properties;
-use super::sweep::Findings;
-use super::table::LONGEST_WAIT;
 use crate::aggregate::{Aggregate, Requests};
 use crate::diagnostic::clean;
 use crate::label::Labels;
@@ -289,12 +287,16 @@ pub(super) fn unanswered(aggregates: &[Aggregate], labels: &Labels<'_>) -> Optio
 }
 
 /// That a fault stops one kind of request, such as writes, while answers to the others end the outage.
-pub(super) fn long_waits(findings: &Findings<'_>) -> Option<Caveat> {
+pub(super) fn long_waits(
+    plan: &Plan,
+    aggregates: &[Aggregate],
+    labels: &Labels<'_>,
+) -> Option<Caveat> {
     const OUTAGES: f64 = 4.0;
     const RETRIES: f64 = 4.5;
     let mut longest: Option<(f64, usize)> = None;
-    for (at, point) in findings.plan.points.iter().enumerate().take(SHOWN) {
-        let median = |metric| findings.estimate(at, metric).map(|it| it.middle.value);
+    for (at, point) in plan.points.iter().enumerate().take(SHOWN) {
+        let median = |metric| Estimate::of(plan, aggregates, at, metric).map(|it| it.middle.value);
         let (Some(wait), Some(outage)) = (median(LONGEST_WAIT), median(OUTAGE)) else { continue };
         let timeout = point.simulation.workload().timeout.as_millis_f64();
         let is_hidden = wait > OUTAGES * outage && wait > RETRIES * timeout;
@@ -304,10 +306,7 @@ pub(super) fn long_waits(findings: &Findings<'_>) -> Option<Caveat> {
         }
     }
     let (wait, at) = longest?;
-    Some(Caveat::LongWaits {
-        wait: Duration::from_millis(wait as u64),
-        place: findings.labels.at(at),
-    })
+    Some(Caveat::LongWaits { wait: Duration::from_millis(wait as u64), place: labels.at(at) })
 }
 
 /// Faults that cannot show what they are meant to. A profile of which some faults had an effect counts only
@@ -421,7 +420,7 @@ pub(super) fn of_samples(
             let (count, runs) = (sample.len() as u64, aggregate.runs);
             // The table gives the share of the runs without a decision.
             let is_time = column.metric.ends_with("_ms") && point.entry.problem != "decision";
-            let is_stored = !super::table::lacks_worst_failover(aggregate);
+            let is_stored = !lacks_worst_failover(aggregate);
             if is_time
                 && is_stored
                 && count > 0

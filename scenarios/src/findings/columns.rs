@@ -198,6 +198,16 @@ pub(crate) fn is_without_outage(aggregate: &Aggregate) -> bool {
     samples.get(OUTAGE).is_some_and(|waits| has_no_outage(waits, samples.keys().copied(), sample))
 }
 
+pub(super) const FIRST_FAILOVER: &str = "failover_ms";
+pub(super) const LONGEST_WAIT: &str = "decide_max_ms";
+
+/// Whether some rows were stored by a release that measured only the first failover, and no leader changes.
+pub(super) fn lacks_worst_failover(aggregate: &Aggregate) -> bool {
+    let count = |metric: &str| aggregate.samples.get(metric).map(Vec::len);
+    count(Described::WORST_FAILOVER.metric.name)
+        .is_some_and(|all| Some(all) < count(FIRST_FAILOVER))
+}
+
 /// A key that grows as a value gets worse. A time that did not end is worse than any that did.
 pub(super) fn badness(metric: &str) -> impl Fn(Observation) -> (bool, f64) + use<> {
     let better = meaning(metric).better;

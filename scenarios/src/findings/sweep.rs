@@ -355,7 +355,7 @@ impl<'a> Findings<'a> {
         // These only qualify a pass.
         if self.failed.is_empty() {
             all.extend(caveat::unanswered(aggregates, &self.labels));
-            all.extend(caveat::long_waits(self));
+            all.extend(caveat::long_waits(plan, aggregates, &self.labels));
             let mut points = plan.points.iter().zip(aggregates);
             all.extend(points.find_map(|(point, it)| super::tail::caveat(point, it)));
             all.extend(caveat::of_faults(plan, aggregates, false));

@@ -8,7 +8,9 @@ use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place, place_metrics};
 
 use super::budget::{Budget, MOST, variant};
-use super::columns::{self, CUT_SHORT, Cell, NO_OUTAGE};
+use super::columns::{
+    self, CUT_SHORT, Cell, FIRST_FAILOVER, LONGEST_WAIT, NO_OUTAGE, lacks_worst_failover,
+};
 use super::estimate::{approximate, meaningless};
 use super::sweep::Findings;
 use crate::aggregate::Aggregate;
@@ -19,9 +21,6 @@ use crate::point::Point;
 /// The fewest seeds of the row without faults, and those from which it tells small factors.
 const FEW_SEEDS: u64 = 5;
 const ENOUGH_SEEDS: u64 = 10;
-
-const FIRST_FAILOVER: &str = "failover_ms";
-pub(super) const LONGEST_WAIT: &str = "decide_max_ms";
 
 /// The seeds of a batch of its runs.
 const BATCH: u64 = 32;
@@ -110,13 +109,6 @@ pub(super) fn cell(
         (None, Some(middle)) => Cell::Value { middle, worst: None },
         (None, None) => Cell::Absent("in points.csv"),
     }
-}
-
-/// Whether some rows were stored by a release that measured only the first failover, and no leader changes.
-pub(super) fn lacks_worst_failover(aggregate: &Aggregate) -> bool {
-    let count = |metric: &str| aggregate.samples.get(metric).map(Vec::len);
-    count(Described::WORST_FAILOVER.metric.name)
-        .is_some_and(|all| Some(all) < count(FIRST_FAILOVER))
 }
 
 /// `cells` makes the cells of some runs of a point.
