@@ -206,8 +206,11 @@ pub(crate) fn write_out(
         .iter()
         .flat_map(|it| it.points.first())
         .flat_map(|point| meant.iter().filter_map(|word| word.clash(point, &vocabulary)));
-    let (meanings, notes) =
-        (notes, values.notes.into_iter().chain(clashes).chain(inherited.notes).collect());
+    // That a name means a scenario is a surprise, and that it means the protocol is none.
+    let (meanings, surprises) =
+        if prefers_protocol { (notes, Vec::new()) } else { (Vec::new(), notes) };
+    let notes =
+        surprises.into_iter().chain(values.notes).chain(clashes).chain(inherited.notes).collect();
     let is_override = |word: &OsString| {
         ["--set", "--over", "--profile", "--resume"]
             .iter()

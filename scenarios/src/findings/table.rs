@@ -243,10 +243,17 @@ impl Table {
         let (asked, is_service) =
             (question(findings), findings.plan.points[0].entry.about.is_service);
         let kind = |metric: &str| of_place(metric).map(|it| it.what);
+        let regional = columns.iter().filter(|column| records::outage::is_of_region(column.metric));
+        let outages =
+            regional.filter_map(|it| findings.estimate(findings.headline?.point, it.metric));
+        let worst_region =
+            outages.max_by(|one, other| one.middle.value.total_cmp(&other.middle.value));
+        let worst_region = worst_region.map(|estimate| estimate.metric);
         columns.sort_by_key(|column| {
             let is_limited = limited.contains(&column.metric);
-            // The same figure of the other regions belongs to the question too.
+            // The question includes the latency of all regions, and the outage of the worst one.
             let is_asked = Some(column.metric) == asked
+                || asked == Some(UNAVAILABLE) && Some(column.metric) == worst_region
                 || kind(column.metric).is_some() && kind(column.metric) == asked.and_then(kind);
             (!is_asked, !is_limited, importance(column, is_service))
         });

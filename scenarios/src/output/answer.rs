@@ -80,11 +80,18 @@ impl Summary {
         }
     }
 
+    /// A sentence for each harm.
+    pub(crate) fn harms(&self) -> Vec<String> {
+        self.experience.harms.iter().map(|harm| format!("{}.", harm.words)).collect()
+    }
+
     /// The sentences together.
     pub(crate) fn answer(&self) -> String {
         let headline = self.headline.iter().filter(|_| self.outcome.is_empty());
+        let harms = self.harms();
         let sentences = [&self.text]
             .into_iter()
+            .chain(&harms)
             .chain(&self.guarantees)
             .chain(&self.runs)
             .chain(&self.outcome)

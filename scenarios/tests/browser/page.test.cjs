@@ -78,7 +78,7 @@ after(async () => {
 
 test("the page opens from a file, asks for nothing and shows the violation", async () => {
   const { page, wrong } = await open(stale);
-  assert.match(await page.textContent(".answer"), /FAIL safety, violated in \d+ of 20 runs/);
+  assert.match(await page.textContent(".answer"), /stale or lost writes in \d+ of 20 runs|of the reads were stale/);
   assert.match(await page.textContent("#detail"), /linearizability/);
   await original(page);
   // The read came seconds before it was found wrong.

@@ -50,7 +50,8 @@ fn every_role_answers_for_any_number_of_agents_without_a_warning() {
             let is_result =
                 |line: &str| line.contains("is not guaranteed") || line.contains("by chance");
             let warns = |line: &str| line.starts_with('!') && !is_result(line);
-            assert!(said.err.lines().count() == 1 && !said.out.lines().any(warns), "{said:?}");
+            assert!(said.err.is_empty() && !said.out.lines().any(warns), "{said:?}");
+            assert!(said.out.lines().count() <= 20, "{said:?}");
         }
         for fault in ["crash=n1 for=1s", "partition=minority for=1s", "lie=1"] {
             let said = desk.synod(&Vec::from_iter(
@@ -202,7 +203,7 @@ fn each_model_call_is_charged() {
             "voting agents={agents} truth.competence=[70%] tokens=500 price=0.01 seeds=0..1000"
         );
         is_near(&outcome(&desk, &line), "are right in", right);
-        desk.says(&format!("{line} --no-figures"), 0, cost);
+        desk.says(&format!("{line} --no-figures -v"), 0, cost);
     }
     let rounds = outcome(&desk, "consensus-builder loss=0% --set fault=[] seeds=0..2");
     assert!(rounds.contains("in round 3, for 7500 tokens"), "{rounds}");

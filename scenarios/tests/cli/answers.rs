@@ -24,7 +24,7 @@ fn json(desk: &Desk, words: &[&str]) -> Json {
 fn row(screen: &str, label: &str) -> Vec<f64> {
     let lines =
         screen.lines().filter_map(|line| line.trim_start().strip_prefix(label)?.strip_prefix("  "));
-    lines.flat_map(str::split_whitespace).filter_map(|word| word.parse().ok()).collect()
+    lines.take(1).flat_map(str::split_whitespace).filter_map(|word| word.parse().ok()).collect()
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn the_rows_are_those_that_counting_gives() {
         (" always.small=MERGE", "all 3 rule=majority(all)", [5.0, 1.0, 2.0, 12.5, 47_100.0]),
     ] {
         let said = desk.says(
-            &format!("answers.csv{more} latency=0ms sync=0ms --no-figures"),
+            &format!("answers.csv{more} latency=0ms sync=0ms --no-figures -v"),
             0,
             "8 questions",
         );
@@ -101,7 +101,10 @@ fn faults_weights_and_vetoes_name_agents() {
         10,
         "agents alone run without the faults",
     );
-    assert!(said.out.contains("(question q") && !said.err.contains("cannot"), "{said:?}");
+    assert!(
+        crate::outputs::flat(&said.out).contains("(question q") && !said.err.contains("cannot"),
+        "{said:?}"
+    );
     desk.says("trace results/latest", 0, "agreement");
 }
 
@@ -109,7 +112,7 @@ fn faults_weights_and_vetoes_name_agents() {
 fn free_text_without_a_truth_shows_what_was_decided() {
     let desk = Desk::new("answers-text");
     desk.put("votes.jsonl", "{\"question\": 1, \"a\": \"Straße\", \"b\": \" STRASSE \", \"c\": null}\n{\"question\": 2, \"a\": 1, \"b\": \"2\"}\n");
-    desk.says("votes.jsonl rule=majority(all) --no-figures", 0, "all 3 ✓ Straße 50 % 1 (50 %)");
+    desk.says("votes.jsonl rule=majority(all) --no-figures", 0, "all 3 ○ Straße 50 % 1 (50 %)");
 }
 
 /// Agents of whom three have their mistakes on different questions, and the others all share theirs.

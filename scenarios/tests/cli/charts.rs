@@ -174,7 +174,7 @@ fn title_states_the_finding() {
         ("quorum-manager seeds=0..4", "Stale reads: 0 % with "),
         ("byzantine-coordinator seeds=0..4", "Safety is violated only with lie=f+1: 4 of 4 runs"),
         ("voting seeds=0..4", "Runs that decide yes: 100 %"),
-        ("gossip nodes=10,30,100 seeds=0..8", "Dissemination time: "),
+        ("gossip nodes=10,30,100 seeds=0..8", "Time to reach 99 %: "),
         ("raft pbft nodes=4,7 seeds=0..6", "Latency p"),
         ("compare raft pbft seeds=0..8", "raft beats pbft in "),
         // Without a finding, the title names what is drawn.

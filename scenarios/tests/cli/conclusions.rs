@@ -87,7 +87,7 @@ fn stored_sides_keep_their_conclusion() {
     for name in ["raft", "pbft"] {
         ask(&desk, &format!("{name} duration=2s seeds=0..2 --no-figures -o {name}")).exits(0);
     }
-    let said = desk.says("compare raft/latest pbft/latest", 0, "UNDECIDED liveness");
+    let said = desk.says("compare raft/latest pbft/latest", 0, "liveness undecided");
     assert!(!said.out.contains("PASS on every side"), "{}", said.out);
 }
 
@@ -97,12 +97,12 @@ fn screens_show_the_conclusion_of_the_sweep() {
     let stale = "quorum-store nodes=3 read_quorum=1 write_quorum=1 loss=20%";
     let mut errors = Vec::new();
     for (line, part) in [
-        ("compare raft multi-paxos duration=2s seeds=0..6", "UNDECIDED liveness"),
+        ("compare raft multi-paxos duration=2s seeds=0..6", "liveness undecided"),
         ("compare raft multi-paxos regions=eu,us,asia partition=eu seeds=0..2", "cut off get no"),
-        (&format!("run {stale} --seed 1"), "regularity is not guaranteed, violated in 1 of 1"),
-        ("run raft duration=2s --seed 1", "UNDECIDED liveness"),
-        ("run raft regions=eu,us,asia partition=eu", "cut off get no"),
-        ("run server rate=2000/s", "overloaded"),
+        (&format!("run {stale} --seed 1"), "of the reads were stale"),
+        ("run raft duration=2s --seed 1", "liveness undecided"),
+        ("run raft regions=eu,us,asia partition=eu", "cut off got no"),
+        ("run server rate=2000/s", "Overloaded"),
     ] {
         let said = ask(&desk, line).exits(0);
         let text = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -198,8 +198,8 @@ fn growing_backlog_is_overload() {
     ] {
         let said =
             ask(&desk, &format!("{line} seeds=1..2 --no-figures --no-extra-runs")).exits(code);
-        let verdict = said.out.lines().nth(1).unwrap_or_default();
-        assert_eq!(verdict.contains("overloaded"), is_overloaded, "{line}:\n{}", said.out);
+        let verdict = said.out.split("\n\n").next().unwrap_or_default();
+        assert_eq!(verdict.contains("Overloaded"), is_overloaded, "{line}:\n{}", said.out);
         assert!(!(is_overloaded && verdict.contains("within the fault model")), "{}", said.out);
     }
 }

@@ -227,13 +227,13 @@ fn a_preset_keeps_the_first_leader_and_its_timeouts() {
 fn stale_reads_of_unsafe_runs_are_in_the_table() {
     let line = "coordinators/quorum-manager seeds=0..5 --no-fail --no-figures";
     let said = Desk::new("stale-shares").says(line, 0, "stale reads");
-    // The table goes on below, and ends with this column.
-    let row = |label: &str| {
-        said.out.lines().rfind(|line| line.trim_start().starts_with(label)).expect(label)
-    };
-    assert!(row("read_quorum=3 write_quorum=3").ends_with(" 0 %"), "{}", said.out);
-    let unsafe_row = row("read_quorum=1 write_quorum=1");
-    assert!(unsafe_row.ends_with('%') && !unsafe_row.ends_with(" 0 %"), "{}", said.out);
+    let row = |label: &str| said.out.lines().find(|line| line.starts_with(label)).expect(label);
+    assert!(row("  read_quorum=3").ends_with(" 0 %"), "{}", said.out);
+    assert!(row("  read_quorum=1").contains("unsafe"), "{}", said.out);
+    let whole = Desk::new("stale-shares-whole").says(&format!("{line} -v"), 0, "stale reads").out;
+    let row =
+        whole.lines().find(|it| it.starts_with("  read_quorum=1 write_quorum=1")).expect("a row");
+    assert!(row.contains(" %") && !row.contains(" 0 %"), "{whole}");
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn start_up_is_no_outage() {
     desk.says(
         "raft like=consul nodes=3 rate=20/s outage=max<1s seeds=0..3 --no-figures",
         0,
-        "PASS safety",
+        "PASS: safety",
     );
     let cold = "defaults = 7\nprotocol = { kind = \"raft\", like = \"consul\" }\nnodes = 3\nrate = \"20/s\"\nduration = \"40s\"\n";
     assert!(value(&run_as_released(cold, 0), "unavailable_ms") > 1_000.0);
@@ -482,7 +482,11 @@ fn a_guarantee_that_is_given_up_is_still_checked() {
         "security-manager protocol.defences=none protocol.attack=overreach",
         "quorum-store read_quorum=1 write_quorum=1 latency=1ms..50ms keys=1",
     ] {
-        desk.says(&format!("{line} seeds=0..4 --no-figures"), 0, "is not guaranteed, violated in");
+        desk.says(
+            &format!("{line} seeds=0..4 --no-figures -v"),
+            0,
+            "is not guaranteed, violated in",
+        );
     }
 }
 

@@ -91,7 +91,7 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
     let desk = Desk::new("fuzz_audits");
     for (line, code) in [("", 0), (" check=[survives_restart]", 10)] {
         for bug in ["raft mutant=R02", "multi-paxos mutant=P02", "gossip mutant=GO2"] {
-            let part = if code == 0 { "PASS safety" } else { "survives_restart" };
+            let part = if code == 0 { "PASS: safety" } else { "survives_restart" };
             desk.says(&format!("{bug} --seeds 0..8 --no-figures{line}"), code, part);
         }
     }
@@ -159,5 +159,5 @@ fn a_removed_leader_can_block_an_election_if_members_count_when_applied() {
     desk.put("case.toml", case);
     desk.says("test case.toml", 0, "FAIL (known)");
     desk.put("case.toml", case.replace("known = ", "title = ").replace("\"apply\"", "\"append\""));
-    desk.says("test case.toml", 0, "PASS liveness");
+    desk.says("test case.toml", 0, "liveness held");
 }

@@ -20,11 +20,11 @@ fn ambiguous_names_follow_one_rule() {
             ("run NAME", false),
             ("trace NAME", false),
             ("test NAME --seeds 0..1", false),
-            ("sweep NAME seeds=0..1 --dry-run", true),
-            ("run NAME loss=0%", true),
-            ("NAME --seeds 0..1 --dry-run", true),
+            ("sweep NAME seeds=0..1 --dry-run -v", true),
+            ("run NAME loss=0% -v", true),
+            ("NAME --seeds 0..1 --dry-run -v", true),
             ("fuzz NAME --events 0", true),
-            ("compare NAME raft --seeds 0..1", true),
+            ("compare NAME raft --seeds 0..1 -v", true),
         ] {
             let line = line.replace("NAME", name);
             let said = desk.synod(&line.split(' ').collect::<Vec<_>>());

@@ -34,7 +34,7 @@ fn check(desk: &Desk, more: &str, cases: &[(&str, &str, &str, i32, &str)]) {
     }
 }
 
-const KEPT: &str = "kept its guarantees";
+const KEPT: &str = "PASS: safety";
 
 #[test]
 #[ignore = "needs python3"]
@@ -104,7 +104,7 @@ fn two_silent_nodes_survive_a_partition() {
         ],
     );
     scenario(&desk, &["python3", "maelstrom.py"], "unique-ids", &more);
-    desk.says("own/it.toml nodes=2 --no-figures", 0, "PASS safety");
+    desk.says("own/it.toml nodes=2 --no-figures", 0, "PASS: safety");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn figures_cover_all_messages_and_operations() {
 /// Makes each run twice, and expects them to be the same.
 fn repeats(desk: &Desk, command: &[&str], more: &str) {
     scenario(desk, command, "unique-ids", &format!("{WIRE}\n{more}"));
-    desk.says("own/it.toml rate=5/s --no-figures --verify 100%", 0, "PASS safety");
+    desk.says("own/it.toml rate=5/s --no-figures --verify 100%", 0, "PASS: safety");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn command_line_of_maelstrom_works() {
     let words = said.err.lines().find_map(|line| line.strip_prefix("same as  synod "));
     let words = words.expect("the words").replace('\'', "");
     assert!(words.contains("clients=4"), "{words}");
-    desk.says(&format!("{words} -o again"), 0, "PASS safety");
+    desk.says(&format!("{words} -o again"), 0, "PASS: safety");
     assert_eq!(desk.text("results/latest/runs.csv"), desk.text("again/latest/runs.csv"));
 
     desk.says(&format!("{test} --nemesis partition"), 11, "logs");
@@ -173,7 +173,7 @@ fn command_line_of_maelstrom_works() {
 
     let real =
         "maelstrom test --bin sh own/echo.sh --node-count 1 --time-limit 1 -w echo --no-figures";
-    assert!(desk.says(real, 0, "PASS safety").err.starts_with("real time"));
+    assert!(desk.says(real, 0, "PASS: safety").err.starts_with("real time"));
 }
 
 #[test]

@@ -22,20 +22,21 @@ fn value(run: &Outcome, name: &str) -> f64 {
 }
 
 fn screen(desk: &Desk, line: &str) -> String {
-    desk.synod(&Vec::from_iter(line.split(' ').chain(["--no-figures"]))).out
+    desk.synod(&Vec::from_iter(line.split(' ').chain(["--no-figures", "-v"]))).out
 }
 
-/// The last cell of the column with this heading, whichever way the table is turned.
+/// The last cell of the column with this heading.
 fn cell(screen: &str, heading: &str) -> Option<String> {
-    let table = screen.lines().skip_while(|line| !line.starts_with("  median"));
+    let table = screen
+        .lines()
+        .skip_while(|line| !line.starts_with("  me") && !line.starts_with("  protocol "));
     let split = |line| str::split(line, "  ").map(str::trim).filter(|it| !it.is_empty()).collect();
     let rows: Vec<Vec<&str>> = table.take_while(|line| !line.is_empty()).map(split).collect();
-    let is_it = |text: &&str| text.trim_end_matches(" (worst)") == heading;
-    let found = match rows.first()?.iter().position(is_it) {
-        Some(column) => rows.iter().rfind(|row| row.len() == rows[0].len())?[column],
-        None => rows.iter().find(|row| is_it(&row[0]))?.last()?,
-    };
-    Some(found.to_owned())
+    let is_it =
+        |text: &&str| text.trim_start_matches("mean ").trim_end_matches(" (worst)") == heading;
+    let from_end = rows.first()?.iter().rev().position(is_it)?;
+    let row = rows.iter().rfind(|row| row.len() >= rows[0].len())?;
+    Some(row[row.len() - 1 - from_end].to_owned())
 }
 
 #[test]
@@ -157,7 +158,7 @@ fn columns_appear_where_they_occur() {
     ] {
         let screen = screen(&desk, &format!("{line} seeds=0..2"));
         let found = cell(&screen, heading);
-        assert!(screen.contains("  median"), "{line}: {screen}");
+        assert!(screen.contains("\n  me"), "{line}: {screen}");
         assert_eq!(found.is_some(), expected.is_some(), "{line}: {screen}");
         assert!(found.unwrap_or_default().contains(expected.unwrap_or("")), "{line}: {screen}");
     }

@@ -333,15 +333,11 @@ fn a_question_in_plain_words_is_a_sweep() {
     let said =
         desk.synod(&["raft", "crash=leader", "loss=0%,5%", "--seeds", "0..6", "--no-figures"]);
     let said = said.exits(0);
-    assert!(
-        said.err.starts_with("asked    raft · crash leader, permanently · loss 0%,5%"),
-        "{}",
-        said.err
-    );
+    assert!(said.out.starts_with("raft · 5 nodes · crash leader, permanently"), "{}", said.out);
     assert!(said.out.contains("0.5–5 ms between nodes"), "{}", said.out);
     assert!(said.out.contains("  loss=5%"), "{}", said.out);
     let compared = desk.synod(&["compare", "raft", "multi-paxos", "rate=50/s", "--seeds", "0..6"]);
-    assert!(compared.exits(0).err.contains("rate 50/s"));
+    assert!(compared.exits(0).out.contains("rate=50/s"));
     let said = desk.synod(&["raft", "crsh=leader"]).exits(2);
     assert!(said.err.contains("did you mean `crash`?"), "{}", said.err);
     assert!(desk.synod(&[]).exits(2).out.contains("synod raft crash=leader"));

@@ -58,7 +58,7 @@ fn the_clients_of_each_region_have_a_latency_of_their_own() {
     let row = said.lines().rfind(|line| line.starts_with("  epaxos ")).expect("a row");
     let cells: Vec<&str> = row.split("  ").map(str::trim).filter(|it| !it.is_empty()).collect();
     assert_eq!(
-        cells,
+        cells[..5],
         ["epaxos", "✓", "140 ms (140 ms)", "90.2 ms (90.2 ms)", "90.2 ms (90.2 ms)"],
         "{said}"
     );
@@ -219,7 +219,7 @@ y = "decide_p50_ms"
     let carried: f64 = found.split('/').next().expect("a rate").parse().expect("a number");
     assert!((40.0..=55.0).contains(&carried), "{found}");
     // Latencies beyond it only tell the length of the run.
-    let row = said.lines().find(|line| line.contains("latency p50")).expect("a row");
+    let row = said.lines().find(|line| line.starts_with("  rate=100/s")).expect("a row");
     assert!(row.contains("overloaded"), "{said}");
     let chart = std::fs::read_to_string(desk.path("results/latest/figures/fig-chart.csv"));
     assert_eq!(chart.expect("data").lines().count(), 4, "{said}");

@@ -23,6 +23,15 @@ fn text(value: &Json) -> String {
     flat(value.as_str().expect("a text"))
 }
 
+/// All texts in a document.
+fn texts(value: &Json) -> String {
+    match value {
+        Json::Array(items) => items.iter().map(texts).collect(),
+        Json::Object(fields) => fields.values().map(texts).collect(),
+        value => format!("{} ", value.as_str().unwrap_or_default()),
+    }
+}
+
 fn caveats(manifest: &Json) -> Vec<String> {
     manifest["caveats"].as_array().expect("caveats").iter().map(|it| text(&it["text"])).collect()
 }
@@ -34,24 +43,24 @@ pub(crate) fn agree(desk: &Desk, out: &str, screen: &str) -> Json {
     let (screen, answer) = (flat(screen), text(&manifest["answer"]));
     let conclusion = text(&manifest["conclusion"]["text"]);
     assert!(answer.starts_with(&conclusion), "{answer}");
-    let verdict =
-        ["✓", "✗", "?", "!"].map(|mark| format!("{mark} {}", conclusion.trim_end_matches('.')));
-    assert!(verdict.iter().any(|verdict| screen.contains(verdict)), "{conclusion}\n{screen}");
+    let is_partial = manifest["conclusion"]["kind"] == "partial";
+    assert!(screen.contains(if is_partial { "○" } else { &conclusion }), "{conclusion}\n{screen}");
+    // The folder stores the screen with what `-v` adds to it.
+    let brief: Json =
+        serde_json::from_str(&desk.text(&format!("{out}/latest/brief.json"))).expect("JSON");
+    let whole = flat(&texts(&brief["screen"]));
     let mut sentences: Vec<String> = answer.split(". ").map(str::to_owned).collect();
     // The main figure is a sentence of the answer, and on the screen a sentence or a cell.
     let headline = &manifest["conclusion"]["headline"];
     if let Some((metric, value)) = headline["metric"].as_str().zip(headline["value"].as_f64()) {
-        let figure = sentences.pop().filter(|sentence| !screen.contains(sentence));
-        let is_elsewhere = screen.contains("with -v and in");
+        let figure = sentences.pop().filter(|sentence| !whole.contains(sentence));
+        let is_elsewhere = whole.contains("with -v and in");
         sentences.extend(
             figure.filter(|_| !is_elsewhere).map(|_| records::numbers::amount(metric, value)),
         );
     }
-    // The verdict names the fault model.
-    let caveats_shown =
-        caveats(&manifest).into_iter().filter(|it| !it.contains("within the fault model")).take(3);
-    for sentence in sentences.iter().cloned().chain(caveats_shown) {
-        assert!(screen.contains(sentence.trim_end_matches('.')), "{sentence}\n{screen}");
+    for sentence in sentences.iter().cloned().chain(caveats(&manifest).into_iter().take(3)) {
+        assert!(whole.contains(sentence.trim_end_matches('.')), "{sentence}\n{whole}");
     }
     let page = format!("{out}/latest/report.html");
     if screen.contains("report.html") {
@@ -109,11 +118,8 @@ fn outage_is_one_number_under_one_label() {
     assert_eq!([&headline["metric"], &headline["label"]], ["outage", "crash=frankfurt"]);
     let [median, worst] = ["value", "worst"]
         .map(|key| records::numbers::amount("outage", headline[key].as_f64().expect("a number")));
-    assert!(
-        screen.contains(&format!("median {median}, worst of 12 runs {worst} (crash=frankfurt)")),
-        "{screen}"
-    );
-    assert!(screen.contains(&format!("outage (worst) {median} ({worst}) none")), "{screen}");
+    assert!(screen.contains(&format!("No answers for up to {median} (worst {worst})")), "{screen}");
+    assert!(screen.contains(&format!("crash=frankfurt ✓ {median} ({worst})")), "{screen}");
 
     let chart = desk.text("results/latest/figures/fig-answer.csv");
     let row = chart.lines().find(|row| row.contains("p0,")).expect("a row");
@@ -136,11 +142,8 @@ fn liveness_checked_in_few_runs_is_undecided() {
     let desk = Desk::new("undecided_liveness");
     let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 0);
     assert_eq!(manifest["conclusion"]["kind"], "undecided");
-    assert!(
-        screen.contains("? PASS safety · UNDECIDED liveness, termination checked in 3 of 10"),
-        "{screen}"
-    );
-    assert!(tested.contains("? PASS safety · UNDECIDED liveness, termination"), "{tested}");
+    assert!(screen.contains("liveness undecided (termination was checked in 3 of 10"), "{screen}");
+    assert!(tested.contains("? UNDECIDED: safety held"), "{tested}");
 }
 
 #[test]
@@ -149,7 +152,7 @@ fn partial_service_is_partial_everywhere() {
     let words = ["voting", "loss=100%", "gst=0s", "--seeds", "0..5"];
     let (manifest, _, tested) = everywhere(&desk, &words, 0);
     assert_eq!(manifest["conclusion"]["kind"], "partial");
-    assert!(tested.contains("! PASS, but partial: no decision"), "{tested}");
+    assert!(tested.contains("○ The agents ended without a decision"), "{tested}");
 }
 
 #[test]
@@ -182,7 +185,7 @@ fn censored_median_is_the_same_on_screen_and_page() {
         desk.synod(&["sweep", "--resume", "results/latest", "-v", "--no-figures", "--no-fail"]).out;
     let cell = |line: &str| line.split("  ").find(|cell| cell.contains("ms")).map(str::to_owned);
     let row =
-        screen.lines().find(|line| line.starts_with("  outage ")).and_then(cell).expect("a row");
+        screen.lines().find(|line| line.starts_with("  raft ")).and_then(cell).expect("a row");
     let median = row.split(" (").next().expect("a median").trim();
     let detail = details.lines().find(|line| line.starts_with("  p0 ")).expect("a row");
     assert!(detail.contains(median), "{median}\n{details}");

@@ -46,7 +46,7 @@ fn each_family_has_its_lane_of_progress() {
             "raft pause=leader for=2s",
             &["typical seed", "━ leads ━", "░ paused ░", "answers", " none "][..],
         ),
-        ("raft nodes=50 crash=leader rate=10/s", &["· down ·", "48 others"]),
+        ("raft nodes=50 crash=leader rate=10/s", &["· down ·", "n40"]),
         ("raft churn=all rate=5/s", &["down"]),
         ("raft crash=3", &["failing seed", "✗", "3 nodes"]),
         ("gossip nodes=50 partition=half for=1s", &["/ cut off /", "informed", "50 of 50"]),

@@ -67,9 +67,9 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
     let desk = desk("program-store", "python3");
     // The tables of two sweeps are compared, so no run is repeated within one.
     let sweep = "sweep own/store.toml --seeds 0..6 --no-figures --verify 0%";
-    let said = desk.says(&format!("{sweep} -j 1 -o one"), 0, "PASS safety");
+    let said = desk.says(&format!("{sweep} -j 1 -o one"), 0, "PASS: safety");
     assert!(said.err.starts_with("starts   python3 store.py"), "{}", said.err);
-    desk.says(&format!("{sweep} -j 2 -o two"), 0, "PASS safety");
+    desk.says(&format!("{sweep} -j 2 -o two"), 0, "PASS: safety");
     assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
 
     let found =
@@ -91,7 +91,7 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
 #[ignore = "needs node"]
 fn a_broadcast_without_retries_is_found_in_javascript() {
     let desk = desk("program-broadcast", "node");
-    desk.says("run own/broadcast.toml", 0, "kept its guarantees");
+    desk.says("run own/broadcast.toml", 0, "PASS: safety");
     desk.says("run own/broadcast.toml protocol.environment=BUG=1", 11, "has not learned");
 }
 
@@ -108,7 +108,7 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
         ("doubt", 10, "`is_sane` does not hold"),
         ("lie", 10, "echo"),
         ("repeat protocol.problem=unique-ids", 10, "uniqueness"),
-        (" protocol.problem=unique-ids", 0, "kept its guarantees"),
+        (" protocol.problem=unique-ids", 0, "PASS: safety"),
         (" protocol.command=[\"./missing\"]", 70, "cannot be started"),
     ] {
         desk.says(&format!("run own/echo.toml protocol.environment=DOES={does}"), code, reason);
@@ -125,7 +125,7 @@ fn each_misbehaviour_has_its_verdict_and_reason() {
 fn a_claimed_metric_is_judged() {
     let desk = desk("program-metric", "python3");
     desk.put("own/echo.toml", format!("{SCENARIO}[expect]\npeers_count = \"max < 2\"\n"));
-    desk.says("sweep own/echo.toml --no-figures", 0, "PASS safety");
+    desk.says("sweep own/echo.toml --no-figures", 0, "PASS: safety");
     desk.says("sweep own/echo.toml nodes=3 --no-figures", 12, "FAIL: expected");
 }
 
@@ -170,10 +170,10 @@ fn scenario(desk: &Desk, command: &[&str], problem: &str, more: &str) {
 fn each_service_is_as_strong_as_its_name_says() {
     let desk = desk("program-services", "python3");
     for (service, problem, code, said) in [
-        ("lin-kv", "kv", 0, "kept its guarantees"),
+        ("lin-kv", "kv", 0, "PASS: safety"),
         ("seq-kv", "kv", 10, "linearizability"),
         ("lww-kv", "kv", 10, "linearizability"),
-        ("lin-tso", "unique-ids", 0, "kept its guarantees"),
+        ("lin-tso", "unique-ids", 0, "PASS: safety"),
     ] {
         scenario(&desk, &["python3", "services.py"], problem, "");
         desk.says(&format!("run own/it.toml protocol.environment=SERVICE={service}"), code, said);
@@ -186,9 +186,9 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
     let desk = desk("program-folder", "python3");
     let (crash, step) = ("kind = 'crash'\nfor = '1s'", "kind = 'clock-step'\nby = '-1s'");
     for (from, fault, code, said) in [
-        ("synced-file", crash, 0, "kept its guarantees"),
+        ("synced-file", crash, 0, "PASS: safety"),
         ("file", crash, 10, "uniqueness"),
-        ("clock", crash, 0, "kept its guarantees"),
+        ("clock", crash, 0, "PASS: safety"),
         ("clock", step, 10, "clock_rises"),
     ] {
         let more = format!("disk = true\n[[fault]]\ntarget = 'leader'\n{fault}");
@@ -201,7 +201,7 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
 fn a_program_in_real_time_is_judged_and_not_shrunk() {
     let desk = desk("program-real", "sed");
     scenario(&desk, &["sh", "echo.sh"], "echo", "time = 'real'\n[workload]\nuntil = '1s'");
-    desk.says("run own/it.toml", 0, "kept its guarantees");
+    desk.says("run own/it.toml", 0, "PASS: safety");
     desk.says("shrink own/it.toml", 2, "repeat");
 }
 
@@ -213,7 +213,7 @@ fn suites_reports_and_lists_know_programs() {
     desk.synod(&["test", "own/echo.toml", "--junit", "a.xml", "protocol.environment=DOES=lie"])
         .exits(10);
     assert!(desk.text("a.xml").contains("type=\"unsafe\""));
-    desk.says("sweep own/echo.toml --no-figures -o out", 0, "PASS safety");
+    desk.says("sweep own/echo.toml --no-figures -o out", 0, "PASS: safety");
     desk.synod(&["report", "out/latest"]).exits(0);
     assert!(desk.text("out/latest/report.html").contains("program"));
 }
@@ -230,12 +230,12 @@ fn go_runs_in_virtual_time_with_the_library_and_without() {
     };
     build(Command::new("go").arg("build"), Path::new("counter/main.go"));
     scenario(&desk, &["./node"], "g-counter", "");
-    desk.says("run own/it.toml", 0, "kept its guarantees");
+    desk.says("run own/it.toml", 0, "PASS: safety");
     desk.says("run own/it.toml protocol.environment=BUG=1", 11, "convergence");
     build(&mut Command::new(go.join("synod-go")), &desk.path("own/echo.go"));
     scenario(&desk, &["./node"], "echo", "[expect]\nlatency = 'p50 > 30ms'");
     for out in ["one", "two"] {
-        desk.says(&format!("sweep own/it.toml --no-figures -o {out}"), 0, "PASS safety");
+        desk.says(&format!("sweep own/it.toml --no-figures -o {out}"), 0, "PASS: safety");
     }
     assert_eq!(desk.text("one/latest/runs.csv"), desk.text("two/latest/runs.csv"));
 }
@@ -246,8 +246,8 @@ fn transactions_are_judged_at_the_level_that_they_promise() {
     let desk = desk("program-transactions", "python3");
     for problem in ["txn-list-append", "txn-rw-register"] {
         scenario(&desk, &["python3", "transactions.py"], problem, "");
-        desk.says("run own/it.toml nodes=1", 0, "kept its guarantees");
+        desk.says("run own/it.toml nodes=1", 0, "PASS: safety");
         desk.says("run own/it.toml", 10, "strict_serializability");
     }
-    desk.says("run own/it.toml protocol.isolation=read-committed", 0, "kept its guarantees");
+    desk.says("run own/it.toml protocol.isolation=read-committed", 0, "PASS: safety");
 }

@@ -9,7 +9,11 @@ use crate::driver::{Desk, LOG, Said};
 fn answer(said: &Said) -> String {
     let lines: Vec<&str> = said.out.lines().collect();
     let (last, rest) = lines.split_last().expect("an answer");
-    assert!(last.starts_with("next "), "{}", said.out);
+    assert!(
+        ["next ", "report ", "results "].iter().any(|head| last.starts_with(head)),
+        "{}",
+        said.out
+    );
     assert!(rest.iter().all(|line| line.chars().count() <= 80), "{}", said.out);
     lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join(" ")
 }
@@ -60,14 +64,14 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
     let three = ask(&desk, "cluster.toml --seeds 0..30 --no-figures").exits(0);
     has(
         &answer(&three),
-        &["✓ PASS safety", "0 of 30 failed for each region; below 12 %", "worst of 30"],
+        &["✓ No acknowledged write was lost. No answers for up to", "held in all 90 runs"],
     );
     has(&three.out, &["as a round trip takes up to 243 ms", "first leader in frankfurt"]);
 
     let two = ask(&desk, "cluster.toml regions=eu,us --quick --no-figures").exits(11);
     has(
         &answer(&two),
-        &["✗ FAIL at crash=eu, PASS at us", "3 of 5 nodes are down, and raft tolerates 2"],
+        &["FAIL at crash=eu, not at us", "3 of 5 nodes are down, and raft tolerates 2"],
     );
     has(&ask(&desk, "trace").exits(0).out, &["(stalled)", "crash {n0, n2, n4}"]);
 
@@ -79,11 +83,14 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
 fn clients_without_service_are_no_yes() {
     let desk = Desk::new("question_in_part");
     let cut = "raft regions=eu,us partition=us --seeds 0..5 --no-figures";
-    has(&ask(&desk, cut).exits(0).out, &["! PASS, but partial", "outage in us"]);
+    has(
+        &ask(&desk, cut).exits(0).out,
+        &["○ Clients that are cut off got no answer", "outage in us"],
+    );
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
     has(&answer(&limited), &["✗ FAIL", "outage in us < 2 s"]);
     let loaded = ask(&desk, "raft rate=300/s message_cost=5ms --seeds 0..3 --no-figures");
-    has(&answer(&loaded), &["✗ FAIL", "overloaded"]);
+    has(&answer(&loaded), &["✗ Overloaded", "FAIL"]);
 }
 
 #[test]
@@ -111,7 +118,7 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
         ("test store-regularity.toml", "protocol.read_quorum=2 protocol.write_quorum=2");
     has(
         &answer(&ask(&desk, test).exits(10)),
-        &["FAIL safety", "Expected at store-regularity.toml:"],
+        &["FAIL: safety violated", "Expected at store-regularity.toml:"],
     );
     ask(&desk, &format!("{test} {mended}")).exits(0);
     has(&ask(&desk, &format!("{test} known=stale")).exits(0).out, &["FAIL (known): stale"]);
@@ -218,7 +225,7 @@ fn any_word_is_explained() {
     let desk = Desk::new("question_words");
     let words = [
         ("raft", "raft"),
-        ("lie", "Byzantine"),
+        ("lie", "byzantine: a node that an adversary controls"),
         ("sync", "disk.sync"),
         ("election_timeout", "150ms..300ms"),
         ("failover", "without a leader"),

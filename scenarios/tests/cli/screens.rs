@@ -39,10 +39,11 @@ fn flaws(protocol: &str, said: &Said) -> Vec<String> {
     if !(2..=4).contains(&fixed.clone().count()) {
         flaws.push("not two to four fixed columns".to_owned());
     }
+    // The terminal leaves out the last columns that do not fit, and says so.
+    let missing = fixed.filter(|column| !said.out.contains(column.label));
+    let is_cut = said.out.lines().any(|line| line.ends_with(" …"));
     flaws.extend(
-        fixed
-            .filter(|column| !said.out.contains(column.label))
-            .map(|it| format!("no column {}", it.label)),
+        missing.skip(if is_cut { 2 } else { 0 }).map(|it| format!("no column {}", it.label)),
     );
     let is_command = |line: &str| {
         ["next ", "results ", "report ", "minimal "].iter().any(|head| line.starts_with(head))
@@ -53,11 +54,9 @@ fn flaws(protocol: &str, said: &Said) -> Vec<String> {
             .filter(|line| line.chars().count() > 80 && !is_command(line))
             .map(|it| format!("too wide: {it}")),
     );
-    if !["PASS", "FAIL", "UNDECIDED"]
-        .iter()
-        .any(|word| said.out.lines().nth(1).is_some_and(|line| line.contains(word)))
-    {
-        flaws.push("the second line is no verdict".to_owned());
+    let words = ["PASS", "FAIL", "UNDECIDED", "held", "Too few"];
+    if !said.out.lines().take(6).any(|line| words.iter().any(|word| line.contains(word))) {
+        flaws.push("no verdict follows the outcome".to_owned());
     }
     for part in [
         "  ·  ",
@@ -95,10 +94,27 @@ fn every_protocol_has_the_screen_of_its_family() {
     let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     let of_protocol = |name: &&str| {
         let (desk, mut wrong) = (Desk::new(&format!("screen-{name}")), Vec::new());
+        let mut lengths = Vec::new();
         for fault in FAULTS {
-            let said = run(&desk, &format!("protocol:{name} {fault} seeds=0..2 --no-figures"));
+            let line = format!("protocol:{name} {fault} seeds=0..2 --no-figures");
+            let said = run(&desk, &line);
             let mut flaws = flaws(name, &said);
-            let mut words = next(&said);
+            let outcome = said.out.split("\n\n").next().unwrap_or_default();
+            let is_harmful = [
+                "were lost",
+                "were stale",
+                "got no answer",
+                "succeeded in",
+                "did not",
+                "without a decision",
+            ]
+            .iter()
+            .any(|harm| outcome.contains(harm));
+            flaws.extend((is_harmful && outcome.contains('✓')).then(|| "✓ beside harm".to_owned()));
+            lengths.push(said.out.lines().count());
+            // A pass leaves nothing to do, so only `-v` suggests a command.
+            let verbose = || run(&desk, &format!("{line} --no-extra-runs -v"));
+            let mut words = if said.code == 0 { next(&verbose()) } else { next(&said) };
             // Without a seed, a sweep loads its scenario and has nothing to run.
             let is_run = words.first().is_some_and(|it| it == "trace")
                 || fault.is_empty() && COMPARISONS.iter().any(|(first, _)| first == name);
@@ -116,10 +132,13 @@ fn every_protocol_has_the_screen_of_its_family() {
                 (!flaws.is_empty()).then(|| format!("{name} {fault}: {flaws:?}\n{}", said.out)),
             );
         }
-        wrong
+        (wrong, lengths)
     };
-    let wrong: Vec<String> = names.par_iter().flat_map_iter(of_protocol).collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    let (wrong, lengths): (Vec<_>, Vec<_>) = names.par_iter().map(of_protocol).unzip();
+    assert!(wrong.iter().all(Vec::is_empty), "{}", wrong.concat().join("\n"));
+    let mut lengths = lengths.concat();
+    lengths.sort_unstable();
+    assert!(lengths[lengths.len() / 2] <= 16, "{lengths:?}");
 }
 
 #[test]
@@ -158,11 +177,15 @@ fn mixed_results_lead_with_their_boundary() {
     desk.says(
         "raft nodes=2,3,4,5 crash=2 rate=10/s seeds=0..2 --no-figures",
         11,
-        "FAIL at 2 to 4 nodes, PASS at 5",
+        "FAIL at 2 to 4 nodes, not at 5",
     );
-    desk.says("generals/oral-three-generals seeds=0..2 --no-figures", 0, "FAIL (expected)");
     desk.says(
-        "voting seeds=0..100 --no-figures",
+        "generals/oral-three-generals seeds=0..2 --no-figures",
+        0,
+        "Expected: safety violated",
+    );
+    desk.says(
+        "voting seeds=0..100 --no-figures -v",
         0,
         "0 of 100 failed; below 3.7 % with 95 % confidence",
     );
@@ -176,7 +199,11 @@ fn a_fault_is_shown_beside_no_fault_and_with_its_cause() {
         0,
         "3 of 5 nodes are no quorum of 4",
     );
-    assert!(said.out.contains("no fault") && said.out.contains("0 of 5 failed"), "{}", said.out);
+    assert!(
+        said.out.contains("no fault") && said.out.contains("held in all 5 runs"),
+        "{}",
+        said.out
+    );
     assert_eq!(
         desk.text("results/latest/runs.csv").lines().count(),
         6,
@@ -262,4 +289,35 @@ fn what_is_lost_has_a_column_where_it_occurs() {
         // Nobody gets the broadcast of n3, and n3 misses the other three.
         Measure::Value(7.0 / 16.0)
     );
+}
+
+#[test]
+fn harm_comes_first_and_never_beside_a_check_mark() {
+    let desk = Desk::new("harm-first");
+    for (line, code, start) in [
+        ("raft crash=leader", 0, "✓ No acknowledged write was lost. No answers for 5"),
+        ("raft wipe=n4", 10, "  No acknowledged write was lost."),
+        ("raft crash=3", 11, "✗ 7"),
+        ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
+        ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
+        ("crdt nodes=3 partition", 0, "○ The replicas did not converge in all 3 runs."),
+        ("secure-messaging clock-step=all by=-1h", 0, "○ "),
+        ("gossip-coordinator agents=20 partition at=0s", 0, "○ "),
+    ] {
+        let said = desk.says(&format!("{line} seeds=0..3 --no-figures --no-extra-runs"), code, "");
+        let mut lines = said.out.lines().skip_while(|it| !it.ends_with("seeds"));
+        assert!(lines.nth(1).is_some_and(|it| it.starts_with(start)), "{line}\n{}", said.out);
+        assert!(!said.out.contains("All 20 agents know"), "{}", said.out);
+    }
+}
+
+#[test]
+fn two_axes_make_a_grid_and_given_settings_appear_once() {
+    let desk = Desk::new("grid");
+    let line = "raft nodes=3,5 crash=0,2 latency=7ms rate=10/s seeds=0..2 --chart c.svg";
+    let said = desk.says(line, 11, "outage (worst) crash=0 crash=2 nodes=3 ✓ none ✗ 2 stalled");
+    assert_eq!(format!("{}{}", said.out, said.err).matches("latency=7ms").count(), 1, "{said:?}");
+    for file in ["c.svg", "results/latest/report.html"] {
+        assert!(desk.text(file).contains("latency=7ms"), "{file}");
+    }
 }

@@ -10,7 +10,7 @@ fn the_name_of_a_protocol_stands_for_a_scenario_of_it() {
         let said = desk.verbose(&["run", &format!("protocol:{}", entry.name)]).exits(0);
         assert!(said.out.contains("✓ pass"), "{}: {}", entry.name, said.out);
     }
-    assert!(desk.synod(&["run", "raft"]).exits(0).out.contains("assumed  5 nodes"));
+    assert!(desk.synod(&["run", "raft"]).exits(0).out.contains("raft · 5 nodes"));
     let sweep = ["sweep", "raft", "--seeds", "0..3", "--no-figures", "--set", "protocol.nodes=3"];
     let said = desk.verbose(&sweep).exits(0);
     assert!(said.out.contains("0 of 3 failed") && !said.out.contains("5 nodes"), "{}", said.out);

@@ -62,13 +62,13 @@ fn raw_text_is_found() {
 fn the_page_tells_the_story_in_order() {
     let desk = Desk::new("story");
     desk.put("cluster.toml", CLUSTER);
-    let said = desk.says("cluster.toml", 0, "PASS safety");
+    let said = desk.says("cluster.toml", 0, "PASS: safety");
     let html = desk.text(named(&said.out, "report"));
     let (open, folded) = html.split_once("<details class=\"part\"").expect("folded parts");
     let mut rest = open;
     for part in [
         "<h1>How does raft behave in 3 regions under crash faults?",
-        "PASS safety · PASS liveness",
+        "PASS: safety and liveness held",
         "<table class=\"result\"",
         "id=\"fig-summary\"",
         "sao-paulo",
@@ -100,6 +100,7 @@ fn the_chart_has_the_cells_of_the_table() {
         let (text, out) = chart(&desk, &format!("{line} --chart c.svg"), 0);
         let is_table = |part: &&str| part.starts_with("  ") && part.trim_start().contains("  ");
         let rows = out.split("\n\n").filter(is_table).flat_map(str::lines);
+        let rows = rows.take_while(|line| !line.starts_with("assumed"));
         let cells = rows.flat_map(|row| row.split("  ")).map(str::trim);
         let times: Vec<&str> = cells.filter(|cell| cell.ends_with(" ms")).collect();
         assert!(times.len() >= 2 && text.contains("8 seeds"), "{line}: {out}");

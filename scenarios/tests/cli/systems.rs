@@ -7,7 +7,7 @@ use crate::driver::Desk;
 
 /// The values of a metric in the five runs of a command that passes.
 fn values(desk: &Desk, line: &str, metric: &str) -> Vec<f64> {
-    desk.says(&format!("{line} --seeds 0..5 --no-figures"), 0, "PASS safety");
+    desk.says(&format!("{line} --seeds 0..5 --no-figures"), 0, "PASS: safety");
     let runs = desk.text("results/latest/runs.csv");
     let mut reader = csv::Reader::from_reader(runs.as_bytes());
     let at = reader.headers().unwrap().iter().position(|name| name == metric).unwrap();

@@ -68,7 +68,7 @@ fn kept_test_of_a_fixed_bug_passes() {
         desk.put("kept.toml", format!("{text}\n"));
         let said = desk.says("test kept.toml", 0, "");
         assert_eq!(said.out.contains(OLD_RULES), is_old, "{}", said.out);
-        desk.says("test kept.toml bug=R25", 10, "FAIL safety");
+        desk.says("test kept.toml bug=R25", 10, "FAIL: safety violated");
     }
 }
 
@@ -126,7 +126,7 @@ fn shrunk_case_drops_old_rules_that_it_does_not_need() {
     desk.says("shrink voting/two-liars-split edition=3 --tries 5 -o small.toml", 0, OLD_RULES);
     let kept = desk.text("small.toml");
     assert!(!kept.contains("edition") && !kept.contains("corrections"), "{kept}");
-    assert!(!desk.says("test small.toml", 10, "FAIL safety").out.contains(OLD_RULES));
+    assert!(!desk.says("test small.toml", 10, "FAIL: safety violated").out.contains(OLD_RULES));
 }
 
 #[test]

@@ -87,12 +87,13 @@ pub(super) fn add(findings: &Findings<'_>, summary: &Summary, screen: &mut Scree
         screen.say(mark, &summary.text);
     }
     summary.guarantees.iter().for_each(|sentence| screen.say(" ", sentence));
-    let unsaid = summary.outcome.iter().filter(|sentence| !outcome.contains(sentence));
-    let given_up = summary.caveats.iter().filter(|it| matches!(it, Caveat::NotGuaranteed { .. }));
-    for sentence in summary.runs.iter().chain(unsaid) {
-        screen.detail(Block::Sentence(" ".to_owned(), sentence.clone()));
+    let mut details: Vec<String> = is_told.then(|| summary.text.clone()).into_iter().collect();
+    details.extend(summary.runs.clone());
+    details.extend([summary.harms(), summary.outcome.clone()].concat());
+    for sentence in details.into_iter().filter(|sentence| !outcome.contains(sentence)) {
+        screen.detail(Block::Sentence(" ".to_owned(), sentence));
     }
-    for caveat in given_up {
+    for caveat in summary.caveats.iter().filter(|caveat| tells(summary, caveat)) {
         screen.detail(Block::Sentence("!".to_owned(), caveat.to_string()));
     }
 }
