@@ -57,7 +57,7 @@ fn every_role_answers_for_any_number_of_agents_without_a_warning() {
             let said = desk.synod(&Vec::from_iter(
                 format!("{role} agents=7 {fault} seeds=0..1 --no-figures").split(' '),
             ));
-            assert!(said.out.contains("\nnext "), "{said:?}");
+            assert!(said.out.contains("\nresults "), "{said:?}");
         }
     });
 }

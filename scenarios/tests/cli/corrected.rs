@@ -228,7 +228,7 @@ fn stale_reads_of_unsafe_runs_are_in_the_table() {
     let line = "coordinators/quorum-manager seeds=0..5 --no-fail --no-figures";
     let said = Desk::new("stale-shares").says(line, 0, "stale reads");
     let row = |label: &str| said.out.lines().find(|line| line.starts_with(label)).expect(label);
-    assert!(row("  read_quorum=3").ends_with(" 0 %"), "{}", said.out);
+    assert!(row("  read_quorum=3").contains("✓ 0 %"), "{}", said.out);
     assert!(row("  read_quorum=1").contains("unsafe"), "{}", said.out);
     let whole = Desk::new("stale-shares-whole").says(&format!("{line} -v"), 0, "stale reads").out;
     let row =
