@@ -23,6 +23,8 @@ pub struct Lanes {
     pub violation: Option<(f64, String)>,
     /// Whether availability and latency describe the protocol.
     pub is_service: bool,
+    /// The time within which a request is to be answered, such as "500 ms".
+    pub deadline: String,
 }
 
 /// A named row.

@@ -118,7 +118,7 @@ pub(crate) fn write_out(
     }
     let has_words = named.is_none() || !meant.is_empty();
     let prefers_protocol = has_words || ["fuzz", "compare"].contains(&first);
-    let prefer = if prefers_protocol { Prefer::Protocol } else { Prefer::Scenario };
+    let prefer = if prefers_protocol { Prefer::among(&scenarios) } else { Prefer::Scenario };
     let resolve = |name: &str| match chosen.get_name() {
         // `explain` describes both meanings, and `--faults` takes protocols only.
         "explain" if !has_words => (name.to_owned(), None),

@@ -42,6 +42,11 @@ pub fn spoken(millis: f64) -> String {
 pub fn amount(metric: &str, value: f64) -> String {
     match unit(metric) {
         " ms" => spoken(value),
+        _ if metric == "bytes_sent" => match value.abs() {
+            999_500.0.. => format!("{} MB", short(value / 1e6)),
+            999.5.. => format!("{} kB", short(value / 1e3)),
+            _ => format!("{} B", short(value)),
+        },
         // Rounded down, since 100 % means all.
         _ if is_share(metric) && value < 1.0 && value > 0.999 => "99.9 %".to_owned(),
         _ if is_share(metric) && value <= 1.0 => format!("{} %", short(value * 100.0)),

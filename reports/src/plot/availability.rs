@@ -408,13 +408,24 @@ impl<'a> Below<'a> {
         )
     }
 
-    pub(super) fn paint(&self, sheet: &Sheet<'_>, (left, top): (f64, f64), time: &Scale) -> Drawn {
+    pub(super) fn paint(
+        &self,
+        sheet: &Sheet<'_>,
+        (left, top): (f64, f64),
+        time: &Scale,
+        deadline: &str,
+    ) -> Drawn {
         let Self(view) = self;
         let [ok, latency] = [1.0, 2.0].map(|count| {
             let bottom = top + count * (GAP + Y_NAME + Self::PANEL);
             Rect { left, right: sheet.canvas - MARGIN, top: bottom - Self::PANEL, bottom }
         });
-        view.paint_ok(sheet, ok, time, "all seeds: requests within the deadline (%)")?;
+        view.paint_ok(
+            sheet,
+            ok,
+            time,
+            &format!("all seeds: requests answered within {deadline} (%)"),
+        )?;
         view.paint_latency(sheet, latency, (time, Some("simulated time (s)")), "all seeds: ")?;
         view.legend().paint(sheet, latency.bottom + X_LABELS, false)
     }

@@ -39,11 +39,20 @@ pub fn picture(
     let below = tables.filter(|_| lanes.is_service);
     let below = below.and_then(|tables| availability::Below::of(tables, lanes.window, frame));
     let layout = Layout::of(lanes, frame.size.canvas());
+    let mut caption = Vec::new();
+    // Unlike the steps of a count, a stream of requests has no label where all is well.
+    let spans = &lanes.progress.spans;
+    if spans.iter().any(|it| it.label.is_empty())
+        && spans.iter().any(|it| it.state == State::Progress(50))
+    {
+        caption.push("Half height: some are late or missing.".to_owned());
+    }
+    caption.extend(below.as_ref().map(availability::Below::caption));
     let told = Told {
         frame,
         subject: subject.to_owned(),
         description: description(lanes),
-        caption: below.as_ref().map(availability::Below::caption).unwrap_or_default(),
+        caption: caption.join(" "),
         slice: slice(lanes),
     };
     let height = layout.height() + below.as_ref().map_or(X_LABELS, availability::Below::height);
@@ -52,7 +61,9 @@ pub fn picture(
         let time = Scale::linear(lanes.window[0], lanes.window[1], 10);
         layout.paint(sheet, &time, below.is_none())?;
         match &below {
-            Some(below) => below.paint(sheet, (layout.left, TOP + layout.height()), &time),
+            Some(below) => {
+                below.paint(sheet, (layout.left, TOP + layout.height()), &time, &lanes.deadline)
+            }
             None => Ok(()),
         }
     })

@@ -186,11 +186,17 @@ impl Measure {
             .flat_map(|it| it.value.into_iter().chain(it.interval.into_iter().flatten()))
     }
 
+    /// Whether it has values, and all are 0.
+    fn is_zero(&self) -> bool {
+        self.extent().next().is_some() && self.extent().all(|value| value == 0.0)
+    }
+
     /// The factor from its values to the numbers on an axis that reaches `most`, and their unit.
     fn unit(&self, most: f64) -> (f64, &'static str) {
         match unit(&self.metric).trim() {
             "ms" if most >= 2_000.0 => (1e-3, "s"),
             "ms" if most < 0.1 => (1e3, "µs"),
+            _ if self.metric == "bytes_sent" && most >= 2_000.0 => (1e-3, "kB"),
             _ if is_share(&self.metric) && most <= 1.0 => (100.0, "%"),
             unit => (1.0, unit),
         }
@@ -284,6 +290,11 @@ impl Summary {
         if !has_panel {
             form.bands.splice(0..0, self.violations(canvas));
         }
+        let zero: Vec<&String> = self.left_out().iter().map(|it| &it.name).collect();
+        if !zero.is_empty() {
+            form.caption +=
+                &format!(" Measured as 0 in these runs, and not drawn: {}.", listed(&zero));
+        }
         let mut values = self.measures.iter().flat_map(|measure| &measure.values);
         if values.any(|value| value.censored_runs > 0) {
             form.caption += " Open triangles and hatching mark lower bounds: the run ended first.";
@@ -316,9 +327,19 @@ impl Summary {
         [Glyph::Fail, Glyph::Stalled].into_iter().filter_map(band).collect()
     }
 
+    /// The measures that are 0 in all rows, if another has something to compare.
+    fn left_out(&self) -> Vec<&Measure> {
+        let plain = self.measures.iter().filter(|it| it.group.is_empty());
+        let has_other = plain.clone().any(|it| it.extent().any(|value| value != 0.0));
+        plain.filter(|it| it.is_zero() && has_other && self.rows.len() > 1).collect()
+    }
+
     /// The measures that have a panel of their own.
     fn plain(&self) -> Vec<&Measure> {
-        let is_drawn = |it: &&Measure| it.group.is_empty() && it.extent().next().is_some();
+        let hides_zero = !self.left_out().is_empty();
+        let is_drawn = |it: &&Measure| {
+            it.group.is_empty() && it.extent().next().is_some() && !(hides_zero && it.is_zero())
+        };
         // Where violations are the answer, they must not be one panel among many.
         let has_panel = self.measures.iter().any(|it| it.is_violation);
         let most = if has_panel && !self.is_about_measures { PANELS / 2 } else { PANELS };

@@ -11,6 +11,7 @@ use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 
 use super::event::Event;
+use crate::numbers::spoken;
 use crate::point::Point;
 use nodes::{NodeLog, NodeStates};
 use progress::{Progress, ProgressLog};
@@ -43,12 +44,14 @@ impl Recorder {
         let end = self.last.max(outcome.ended.as_nanos()).max(1);
         let nodes = self.nodes.finish(point, outcome, end);
         let is_service = point.entry.about.is_service;
-        let progress = self.progress.finish(outcome, &nodes, (end, is_service));
+        let progress = self.progress.finish((point, outcome), &nodes, end);
+        let workload = point.simulation.workload();
+        let deadline = spoken(workload.deadline.unwrap_or(workload.timeout).as_millis_f64());
         // A property that is not guaranteed leaves the verdict a pass, and its violation is still the outcome.
         let violation = outcome.first_violation().or(outcome.breaches.first());
         let violation = violation.map(|it| (it.at.as_nanos(), it.property));
         let has_failed = !matches!(outcome.verdict, Verdict::Pass | Verdict::Inconclusive);
-        Course { nodes, progress, violation, has_failed, is_service }
+        Course { nodes, progress, violation, has_failed, is_service, deadline }
     }
 }
 
@@ -85,6 +88,7 @@ pub(crate) struct Course {
     violation: Option<(u64, &'static str)>,
     pub(crate) has_failed: bool,
     is_service: bool,
+    deadline: String,
 }
 
 impl Course {
@@ -141,6 +145,7 @@ impl Course {
             progress: grid.progress_lane(self.progress.name, &self.progress.periods),
             violation: violation.map(|(at, property)| (seconds(at), property.to_owned())),
             is_service: self.is_service,
+            deadline: self.deadline.clone(),
         }
     }
 

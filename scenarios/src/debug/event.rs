@@ -76,6 +76,11 @@ pub(crate) enum Report<'a> {
     Learned {
         rumour: &'a str,
     },
+    /// A broadcast was delivered.
+    Delivered {
+        sender: &'a str,
+        instance: &'a str,
+    },
     /// A node's belief about a member has changed.
     Belief {
         member: NodeId,
@@ -196,6 +201,10 @@ impl<'a> Report<'a> {
         Some(match variant(text) {
             "Decided" => Self::Decided { value: arguments()? },
             "Learned" => Self::Learned { rumour: field(text, "rumour")? },
+            "Delivered" => Self::Delivered {
+                sender: field(text, "sender")?,
+                instance: field(text, "instance")?,
+            },
             "Changed" => Self::Belief {
                 member: field(text, "member")?.parse().ok()?,
                 is_dead: field(text, "status")? == "Dead",

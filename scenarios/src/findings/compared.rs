@@ -6,7 +6,7 @@ use sim_core::outcome::{Metrics, Verdict};
 
 use super::caveat::Caveat;
 use super::guarantees::Guarantees;
-use super::ranking::{OVERLOADED, Ranking, Win, sample};
+use super::ranking::{OVERLOADED, Ranking, Unproven, Win, sample};
 use super::sweep::Findings;
 use super::wording::HARMS;
 use crate::capacity::is_carried;
@@ -28,7 +28,7 @@ pub(crate) struct Compared<'a> {
     /// The metrics that were named, on the command line or by a limit.
     pub(crate) named: Vec<String>,
     pub(crate) ranking: Ranking,
-    /// Where a side differs significantly from the first one that is safe.
+    /// Where one safe side is significantly better than another.
     pub(crate) wins: Vec<Win>,
     /// What must be said of each side wherever it is ranked.
     pub(crate) standings: Vec<Standing>,
@@ -160,14 +160,14 @@ impl<'a> Compared<'a> {
             known.map_or_else(|| is_overloaded(side, point), |known| known.overloaded[point])
         };
         let safe: Vec<usize> = (0..sides.len()).filter(|at| !standings[*at].is_unsafe).collect();
-        let base = safe.first().copied().unwrap_or(0);
-        let ranking = Ranking::of(sides, &firsts, (named, base), &is_overloaded);
+        let ranking = Ranking::of(sides, &firsts, (named, &safe), &is_overloaded);
         let mut wins = Vec::new();
-        for &side in safe.iter().skip(1) {
-            wins.extend(ranking.wins(sides, side, base));
-            wins.extend(ranking.wins(sides, base, side));
+        for &better in &safe {
+            for &worse in safe.iter().filter(|side| **side != better) {
+                wins.extend(ranking.wins(sides, better, worse));
+            }
         }
-        wins.sort_by_key(|win| (win.better.max(win.worse), win.column));
+        wins.sort_by_key(|win| (win.better.min(win.worse), win.better.max(win.worse), win.column));
         let mut compared = Self {
             sides,
             names: names(sides),
@@ -189,23 +189,28 @@ impl<'a> Compared<'a> {
         self.named.iter().any(|metric| metric == self.ranking.columns[column].column.metric)
     }
 
-    /// The wins that are worth a sentence: those in named metrics, then the largest first.
+    /// The wins that are worth a sentence: those in named metrics, then the largest first. A side that is itself
+    /// beaten in a column has none there.
     pub(crate) fn effects(&self) -> Vec<Win> {
+        let counts = |win: &Win| !win.is_negligible || self.is_named(win.column);
         let mut effects = self.wins.clone();
-        effects.retain(|win| !win.is_negligible || self.is_named(win.column));
-        let size = |win: &Win| {
-            let onward = self
-                .alongside(win)
-                .filter(|next| next.better == win.worse && next.worse != win.better);
-            let size = win.size * onward.map(|next| next.size).fold(1.0, f64::max);
-            // A share and its complement have one size, but for rounding. The earlier column wins a tie.
-            (size * 1e6).round()
-        };
+        effects.retain(|win| {
+            counts(win) && !self.alongside(win).any(|it| it.worse == win.better && counts(it))
+        });
+        // A share and its complement have one size, but for rounding. The earlier column wins a tie.
+        let size = |win: &Win| (win.size * 1e6).round();
         effects.sort_by(|one, other| {
             let by_name = self.is_named(other.column).cmp(&self.is_named(one.column));
             by_name.then(size(other).total_cmp(&size(one))).then(one.column.cmp(&other.column))
         });
         effects
+    }
+
+    /// The columns without a win in which a large difference rests on too few seeds.
+    pub(crate) fn unproven(&self) -> Vec<Unproven> {
+        let open = (0..self.ranking.columns.len())
+            .filter(|column| self.wins.iter().all(|win| win.column != *column));
+        open.filter_map(|column| self.ranking.unproven(self.sides, column)).collect()
     }
 
     /// The wins that hold in the column and at the point of this one.
@@ -215,11 +220,10 @@ impl<'a> Compared<'a> {
         self.wins.iter().filter(move |other| other.column == column && holds_there(other))
     }
 
-    /// The sides that the better side of a win beats there: directly, or through the base.
+    /// The sides that the better side of a win beats there by more than a few per cent.
     pub(crate) fn beaten(&self, win: &Win) -> Vec<usize> {
-        let beaten = self.alongside(win).filter(|it| [win.better, win.worse].contains(&it.better));
-        let mut sides: Vec<usize> = beaten.map(|other| other.worse).collect();
-        sides.retain(|side| *side != win.better);
+        let beaten = self.alongside(win).filter(|it| it.better == win.better && !it.is_negligible);
+        let mut sides: Vec<usize> = beaten.map(|other| other.worse).chain([win.worse]).collect();
         sides.sort_unstable();
         sides.dedup();
         sides

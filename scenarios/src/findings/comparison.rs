@@ -275,7 +275,7 @@ pub const fn compared(stat: Stat) -> Option<Compared> {
 
 /// Corrects the p-values, and says what each row means. The rows of the answer are corrected for their
 /// number, the others for theirs: how much else is shown does not weaken what was asked.
-fn correct(rows: &mut [Row]) {
+pub(super) fn correct(rows: &mut [Row]) {
     for is_asked in [true, false] {
         let mut family: Vec<&mut Row> =
             rows.iter_mut().filter(|row| row.is_asked == is_asked && row.found.is_ok()).collect();

@@ -33,22 +33,23 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
     lines
 }
 
+/// The name that the scenario gives the option with this letter.
+pub(crate) fn option_name(letter: &str, point: &Point) -> Option<String> {
+    let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
+    // The letters of recorded answers differ from question to question.
+    if point.answers.is_some() {
+        return None;
+    }
+    point.resolved()["workload"]["options"][usize::from(letter - b'A')].as_str().map(str::to_owned)
+}
+
 /// The witness with the names that the scenario gives its options: who "decided B" decided "B (Vue)".
 pub(crate) fn with_options(witness: &str, point: &Point) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
-    // The letters of recorded answers differ from question to question.
-    if point.answers.is_some() || !BEFORE.iter().any(|word| witness.contains(word)) {
-        return witness.to_owned();
-    }
-    let resolved = point.resolved();
-    let name = |letter: &str| {
-        let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
-        resolved["workload"]["options"][usize::from(letter - b'A')].as_str()
-    };
     let mut before = "";
     let words = witness.split(' ').map(|word| {
         let letter = word.trim_end_matches([',', ';', '.']);
-        let name = name(letter).filter(|_| BEFORE.contains(&before));
+        let name = if BEFORE.contains(&before) { option_name(letter, point) } else { None };
         before = word;
         match name {
             Some(name) => format!("{letter} ({name}){}", &word[letter.len()..]),

@@ -6,7 +6,7 @@ use sim_core::meaning::{Better, Column};
 use sim_core::outcome::Verdict;
 
 use super::columns::{self, Cell, NO_OUTAGE};
-use super::comparison::{Meaning, Row, Side, Wanted, is_comparable, rows};
+use super::comparison::{Meaning, Row, Side, Wanted, correct, is_comparable, rows};
 use super::effect::{self, NEGLIGIBLE};
 use crate::expect::Stat;
 use crate::point::Point;
@@ -127,10 +127,34 @@ fn exceeds_outage(side: &Side, metric: &str) -> bool {
 /// The columns of a comparison, with their paired differences.
 pub(crate) struct Ranking {
     pub(crate) columns: Vec<Measured>,
-    /// Corrected together, for all columns, points and sides.
+    /// Of each side against each earlier one; corrected together, for all columns, points and pairs of sides.
     rows: Vec<Row>,
-    /// The side with which all later ones are compared.
-    pub(crate) base: usize,
+    /// The columns that are not ranked because they are totals over runs of unequal length.
+    pub(crate) unequal_totals: Vec<usize>,
+}
+
+/// A large difference that few seeds have measured on both sides.
+pub(crate) struct Unproven {
+    pub(crate) column: usize,
+    pub(crate) at: usize,
+    pub(crate) sides: [usize; 2],
+    pub(crate) pairs: usize,
+    pub(crate) seeds: usize,
+}
+
+/// The pairs that are enough to test a large difference.
+pub(crate) const ENOUGH_PAIRS: usize = 20;
+
+/// The metrics that grow with the length of a run.
+const TOTALS: [&str; 3] = ["msgs_count", "msgs_per_node_ratio", "bytes_sent"];
+
+/// The key of the workload that gives the sides runs of unequal length, if there is one.
+pub(crate) fn unequal_length(sides: &[Side]) -> Option<&'static str> {
+    ["start", "until"].into_iter().find(|key| {
+        let known = sides.iter().filter_map(|side| side.about.as_ref());
+        let values: Vec<_> = known.map(|about| &about.settings["workload"][*key]).collect();
+        values.iter().any(|value| *value != values[0])
+    })
 }
 
 impl Ranking {
@@ -138,7 +162,7 @@ impl Ranking {
     pub(super) fn of(
         sides: &[Side],
         firsts: &[Option<Point>],
-        (named, base): (&[&Wanted], usize),
+        (named, safe): (&[&Wanted], &[usize]),
         is_overloaded: &dyn Fn(&Side, usize) -> bool,
     ) -> Self {
         let known = |name: &str| {
@@ -234,8 +258,12 @@ impl Ranking {
                 all.push(Measured { column, stat, cells });
             }
         }
-        let ranked =
-            all.iter().filter(|it| !matches!(meaning(it.column.metric).better, Better::Neither(_)));
+        let is_unequal =
+            |it: &Measured| TOTALS.contains(&it.column.metric) && unequal_length(sides).is_some();
+        let unequal_totals = (0..all.len()).filter(|at| is_unequal(&all[*at])).collect();
+        let ranked = all.iter().filter(|it| {
+            !is_unequal(it) && !matches!(meaning(it.column.metric).better, Better::Neither(_))
+        });
         let wanted = ranked.map(|it| Wanted {
             metric: it.column.metric.to_owned(),
             stat: it.stat,
@@ -245,7 +273,33 @@ impl Ranking {
                 .and_then(|named| named.margin),
             is_asked: true,
         });
-        Self { rows: rows(&sides[base..], &wanted.collect::<Vec<_>>()), columns: all, base }
+        let wanted: Vec<Wanted> = wanted.collect();
+        let mut paired: Vec<Row> =
+            safe.iter().flat_map(|base| rows(&sides[*base..], &wanted)).collect();
+        paired.retain(|row| safe.iter().any(|side| sides[*side].label == row.other));
+        correct(&mut paired);
+        Self { rows: paired, columns: all, unequal_totals }
+    }
+
+    /// The first large difference in a column that only some seeds have, and too few to test it.
+    pub(crate) fn unproven(&self, sides: &[Side], column: usize) -> Option<Unproven> {
+        const LARGE: f64 = 1.5;
+        let Measured { column: Column { metric, .. }, cells, .. } = &self.columns[column];
+        for (at, cells) in cells.iter().enumerate() {
+            for pair in (0..sides.len()).flat_map(|other| (0..other).map(move |one| [one, other])) {
+                let Some(row) = self.row(sides, column, at, pair) else { continue };
+                let [Some(one), Some(other)] = pair.map(|side| cells[side].value()) else {
+                    continue;
+                };
+                let [first, second] = pair.map(|side| &sides[side].points[at].1);
+                let seeds = first.keys().filter(|seed| second.contains_key(seed)).count();
+                let pairs = row.pairs.values.len() + row.pairs.censored() as usize;
+                if pairs < seeds.min(ENOUGH_PAIRS) && effect::size(metric, [one, other]) >= LARGE {
+                    return Some(Unproven { column, at, sides: pair, pairs, seeds });
+                }
+            }
+        }
+        None
     }
 
     /// The fewest runs that a column needs, if none has enough pairs or one lacks nothing but seeds.
@@ -255,11 +309,19 @@ impl Ranking {
         open.filter_map(|row| Some(row.found.as_ref().err()?.need as u64)).min()
     }
 
-    /// The paired differences of a side from the base.
-    fn row(&self, sides: &[Side], column: usize, [point, side]: [usize; 2]) -> Option<&Row> {
+    /// The paired differences of two sides.
+    fn row(
+        &self,
+        sides: &[Side],
+        column: usize,
+        point: usize,
+        [one, other]: [usize; 2],
+    ) -> Option<&Row> {
+        let (base, side) = (&sides[one.min(other)], one.max(other));
         self.rows.iter().find(|row| {
             row.metric == self.columns[column].column.metric
-                && row.point == sides[self.base].points[point].0
+                && row.point == base.points[point].0
+                && row.base == base.label
                 && row.other == sides[side].label
                 && row.is_comparable
         })
@@ -270,14 +332,14 @@ impl Ranking {
         self.rows.iter().any(|row| row.metric == self.columns[column].column.metric)
     }
 
-    /// The columns in which `better` beats `worse` anywhere; one of them is the base.
+    /// The columns in which `better` beats `worse` anywhere.
     pub(crate) fn wins(&self, sides: &[Side], better: usize, worse: usize) -> Vec<Win> {
-        let wanted = if worse == self.base { Meaning::Better } else { Meaning::Worse };
+        let wanted = if worse < better { Meaning::Better } else { Meaning::Worse };
         let mut wins = Vec::new();
         for (column, measured) in self.columns.iter().enumerate() {
             let (metric, mut own) = (measured.column.metric, Vec::new());
             for (at, cells) in measured.cells.iter().enumerate() {
-                let Some(row) = self.row(sides, column, [at, better.max(worse)]) else { continue };
+                let Some(row) = self.row(sides, column, at, [better, worse]) else { continue };
                 // A side that mostly stalls does little work, which is no gain.
                 let runs = &sides[better].points[at].1;
                 let stalled = runs.values().filter(|run| run.verdict == Verdict::Stalled.word());
@@ -287,7 +349,7 @@ impl Ranking {
                 let (one, other) = (&cells[better], &cells[worse]);
                 let is_significant = *other == OVERLOADED
                     || row.meaning == wanted
-                    || is_sooner(row, better == self.base, self.rows.len());
+                    || is_sooner(row, better < worse, self.rows.len());
                 if !is_significant || one == other || *one == OVERLOADED || *other == NO_OUTAGE {
                     continue;
                 }

@@ -159,7 +159,7 @@ fn by_name(reference: &str) -> Option<Found> {
 /// What [`Found::shown`] begins with where a protocol was named.
 pub const PROTOCOL: &str = "protocol:";
 
-/// The name that means the role in every command, although a protocol has it too.
+/// The name that means the role, although a protocol has it too, unless it stands beside other protocols.
 #[cfg(feature = "command-line")]
 const ROLE: &str = "consensus-builder";
 
@@ -174,6 +174,20 @@ pub(crate) fn is_built_in(name: &str) -> bool {
 pub(crate) enum Prefer {
     Scenario,
     Protocol,
+    /// The protocol, even for the name of a role, whose faults the other protocols would not have.
+    Peer,
+}
+
+#[cfg(feature = "command-line")]
+impl Prefer {
+    /// The preference of a command that prefers protocols, and was given these names.
+    pub(crate) fn among(names: &[impl AsRef<str>]) -> Self {
+        let is_protocol = |name: &str| {
+            name.starts_with(PROTOCOL) || registry::entries().iter().any(|entry| entry.name == name)
+        };
+        let protocols = names.iter().filter(|name| is_protocol(name.as_ref())).count();
+        if protocols > 1 { Self::Peer } else { Self::Protocol }
+    }
 }
 
 /// The reference that a typed name stands for. Where the name has two meanings, the note says which was taken
@@ -184,10 +198,10 @@ pub(crate) fn resolve(name: &str, prefer: Prefer) -> (String, Option<String>) {
     let scenario = if is_protocol && !Path::new(name).is_file() { by_name(name) } else { None };
     let Some(Found { shown: scenario, .. }) = scenario else { return (name.to_owned(), None) };
     let protocol = format!("{PROTOCOL}{name}");
-    if name == ROLE {
+    if name == ROLE && prefer != Prefer::Peer {
         return (name.to_owned(), None);
     }
-    if prefer == Prefer::Protocol {
+    if prefer != Prefer::Scenario {
         let note = format!("{name} is the protocol; for the built-in scenario, write {scenario}");
         return (protocol, Some(note));
     }

@@ -51,7 +51,12 @@ fn contrast(rows: &[Row], measure: &Measure) -> Option<Contrast> {
     let beside = known().filter(|(at, _)| is_beside(*at) && !values[*at].is_censored);
     let beside = beside.min_by(by_value).filter(|(at, _)| rows[*at].series == rows[low].series);
     let of_series = beside.and_then(|(low, _)| of([low, high]));
-    of_series.or_else(|| of([at_end(low), at_end(high)])).or_else(|| of([low, high]))
+    let whole = of([at_end(low), at_end(high)]).or_else(|| of([low, high]));
+    // A small step between series must not hide a large one along the axis.
+    let is_main = |it: &Contrast| {
+        whole.as_ref().is_none_or(|all| it.size * it.size >= all.size || all.size.is_infinite())
+    };
+    of_series.filter(is_main).or(whole)
 }
 
 /// The settings that exactly these rows have, such as `defences=none`, if there are such.
@@ -162,10 +167,13 @@ pub(super) fn set(summary: &mut Summary) {
         None => !measure.is_violation,
     };
     let mut best: Option<(usize, Contrast)> = None;
+    // The table of several series has only the first measure.
+    let has_series = summary.rows.iter().any(|row| row.series != summary.rows[0].series);
+    let tabled = summary.measures.iter().position(is_drawn).filter(|_| has_series);
     let weight = |at: usize, contrast: &Contrast| {
         let measure = &summary.measures[at];
         // A share and its complement have one size, but for rounding.
-        (is_harm(measure), !is_cost(measure), (contrast.size * 1e6).round())
+        (is_harm(measure), tabled == Some(at), !is_cost(measure), (contrast.size * 1e6).round())
     };
     for (at, measure) in summary.measures.iter().enumerate().filter(|(_, it)| is_drawn(it)) {
         if let Some(own) = contrast(&summary.rows, measure)

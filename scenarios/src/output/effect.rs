@@ -8,7 +8,7 @@ use sim_core::places::of_place;
 use super::screen::table;
 use crate::findings::columns::{Cell, NO_OUTAGE, RIGHT, UNDECIDED};
 use crate::findings::compared::Compared;
-use crate::findings::ranking::{Measured, OVERLOADED, Win};
+use crate::findings::ranking::{Measured, OVERLOADED, Win, unequal_length};
 use crate::numbers::{amount, observed};
 
 /// The smallest factor that a sentence states beside the values.
@@ -57,6 +57,15 @@ fn factor(metric: &str, own: &Cell, others: &[&Cell]) -> String {
     let (bound, decimals) =
         (if others.len() > 1 { "up to " } else { "" }, usize::from(largest < 9.95));
     format!(" ({bound}{largest:.decimals$}×)")
+}
+
+/// Which totals are not ranked and why, without a full stop.
+pub(crate) fn unequal_totals(compared: &Compared<'_>) -> Option<String> {
+    let (key, ranking) = (unequal_length(compared.sides)?, &compared.ranking);
+    let names: Vec<String> =
+        ranking.unequal_totals.iter().map(|at| noun(&ranking.columns[*at].column)).collect();
+    (!names.is_empty())
+        .then(|| format!("{} not ranked: the runs differ in length (workload.{key})", and(&names)))
 }
 
 /// A win without a full stop. If the sentence before was about the side `known`, the win is one over that side.

@@ -219,6 +219,13 @@ pub(super) fn statistic(column: &Column) -> Stat {
     if columns::is_mean(column) { Stat::Mean } else { Stat::P50 }
 }
 
+/// A part of the set-up without the place of the words that the rows have: `partition for 3 s`.
+fn without_ellipsis(part: &str) -> String {
+    let Some((start, end)) = part.split_once(" …") else { return part.to_owned() };
+    let end = if end.starts_with(" for ") { end } else { "" };
+    format!("{}{end}", start.trim_end_matches(" for"))
+}
+
 /// Gives a chart these measures, and the title and subtitle that go with them.
 pub(super) fn fill(
     summary: &mut Summary,
@@ -236,12 +243,13 @@ pub(super) fn fill(
             .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
         written.into_iter().for_each(|name| measure.name.clone_from(name));
     }
+    let setup = setup.split(" · ").map(without_ellipsis).collect::<Vec<_>>().join(" · ");
     let mut statistics: Vec<&str> =
         measures.iter().filter(|it| !it.is_violation).map(|it| it.statistic.as_str()).collect();
     statistics.dedup();
     summary.subtitle = match statistics[..] {
         [statistic] if !statistic.is_empty() => format!("{setup} · {statistic}"),
-        _ => setup.to_owned(),
+        _ => setup,
     };
     let has = |metric: &&str| measures.iter().any(|measure| measure.metric == *metric);
     let cost = ["price_units", "tokens_count"].into_iter().find(has).filter(|_| has(&RIGHT));
@@ -260,13 +268,17 @@ pub(super) fn shows(measure: &Measure, metric: &str) -> bool {
     measure.metric == metric || general == Some(metric)
 }
 
-/// Leaves out the measures that are absent everywhere, such as an outage that never occurs.
-fn without_absent(mut measures: Vec<Measure>) -> Vec<Measure> {
+/// Leaves out the measures that are absent everywhere, such as an outage that never occurs, and times that few runs have.
+fn without_absent(mut measures: Vec<Measure>, rows: &[Row]) -> Vec<Measure> {
     let is_outage =
         |measure: &Measure| measure.metric == UNAVAILABLE || outage::is_of_region(&measure.metric);
     let occurs = |measure: &Measure| {
         measure.values.iter().any(|it| it.value.is_some_and(|value| value > 0.0))
     };
+    measures.retain(|measure| {
+        let is_usual = |(value, row): (&Value, &Row)| 4 * value.runs >= row.runs;
+        !measure.metric.ends_with("_ms") || measure.values.iter().zip(rows).any(is_usual)
+    });
     let has_outage = measures.iter().any(|measure| is_outage(measure) && occurs(measure));
     measures.retain(|measure| {
         occurs(measure) || !measure.metric.ends_with("_ms") || is_outage(measure) && has_outage
@@ -317,11 +329,8 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     // Stalls that the scenario allows are the price of a setting, and belong beside its gains.
     summary.is_about_measures =
         findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
-    fill(
-        &mut summary,
-        without_absent(all),
-        (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
-    );
+    let all = without_absent(all, &summary.rows);
+    fill(&mut summary, all, (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)));
     summary
 }
 
@@ -370,7 +379,7 @@ pub(crate) fn of_comparison(
         ));
     }
     if named.is_empty() {
-        all = without_absent(all);
+        all = without_absent(all, &summary.rows);
     } else {
         all.retain(|measure| named.iter().any(|metric| shows(measure, metric)));
     }
@@ -383,6 +392,9 @@ pub(crate) fn of_comparison(
     };
     summary.is_about_measures = true;
     fill(&mut summary, all, (&setup, plan));
+    if let Some(unranked) = effect::unequal_totals(compared) {
+        summary.subtitle += &format!(" · {unranked}");
+    }
     // The title of a comparison is a tested effect, where that of a sweep only compares intervals.
     let metric = |column: usize| ranking.columns[column].column.metric;
     let is_drawn = |column: usize| match &summary.trade_off {

@@ -286,12 +286,29 @@ fn order_of_sides_does_not_change_the_largest_effect() {
 }
 
 #[test]
+fn answer_names_the_best_side_and_what_cannot_be_ranked() {
+    let desk = Desk::new("best-side");
+    for (words, part) in [
+        ("anti-entropy exchange=full,digest,merkle", "→ exchange=digest beats "),
+        ("anti-entropy exchange=merkle,full,digest", "→ exchange=digest beats "),
+        ("pbft tendermint hotstuff nodes=7", "But tendermint beats it in latency p50"),
+        ("lease protocol.lease=1s,5s crash=n2", "only 5 of 12 seeds have a value on both sides"),
+        ("gossip plumtree nodes=30", "! Messages/node not ranked: the runs differ in length"),
+        ("voting consensus-builder", "5 nodes · no faults"),
+        ("voting catalog:roles/consensus-builder", "5 nodes · faults differ"),
+    ] {
+        let text = flat(&screen(&desk, &format!("{words} seeds=0..12")));
+        assert!(text.contains(part) && !text.contains("No significant"), "{text}");
+    }
+}
+
+#[test]
 fn unequal_guarantees_are_named() {
     let desk = Desk::new("unequal-guarantees");
     for (sides, part) in [
         ("raft-kv quorum-store", "! quorum-store does not guarantee linearizability. raft-kv"),
         ("abd quorum-store", "! quorum-store does not guarantee linearizability. abd tolerates 2"),
-        ("voting ben-or", "voting tolerates crashes, but does not decide after too many"),
+        ("voting ben-or", "voting tolerates crashes (no decision after too many)"),
         ("oral_messages ben-or", "oral_messages is safe only with bounded message delays"),
     ] {
         let text = flat(&screen(&desk, &format!("{sides} seeds=0..2")));

@@ -31,7 +31,7 @@ fn ambiguous_names_follow_one_rule() {
             // A long note goes on in an indented line.
             let unwrapped = said.err.replace("\n  ", " ");
             let first = unwrapped.lines().next().unwrap_or_default();
-            if name == "consensus-builder" {
+            if name == "consensus-builder" && !line.starts_with("compare") {
                 // The role runs the protocol of its name, so there is nothing to tell apart.
                 assert!(!first.contains(" is the "), "{line}: {first}");
             } else if is_protocol {

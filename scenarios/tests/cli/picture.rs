@@ -49,7 +49,10 @@ fn each_family_has_its_lane_of_progress() {
         ("raft nodes=50 crash=leader rate=10/s", &["· down ·", "n40"]),
         ("raft churn=all rate=5/s", &["down"]),
         ("raft crash=3", &["failing seed", "✗", "3 nodes"]),
-        ("gossip nodes=50 partition=half for=1s", &["/ cut off /", "informed", "50 of 50"]),
+        (
+            "gossip nodes=50 partition=half for=1s",
+            &["/ cut off, side A /", "side B", "informed", "50 of 50"],
+        ),
         ("heartbeat pause=1 for=5s", &["evicted", " by 4 of 4"]),
         ("crdt partition=1 for=2s", &["replicated", " none "]),
         ("voting crash=1 at=0s", &["decided", "4 of 5"]),
@@ -116,6 +119,15 @@ fn trace_draws_any_run() {
     let desk = Desk::new("picture-trace");
     desk.says("trace gossip nodes=50 --chart run.svg", 0, "run.svg");
     assert!(desk.text("run.svg").contains("50 of 50 nodes informed"));
+    for (words, part) in [
+        ("hotstuff nodes=4 crash=n1", " outages of up to "),
+        ("swim crash=1", "1 crashed node evicted within "),
+        ("bracha nodes=4 crash=n1 --seed 1", "3 of 3 correct nodes delivered 4 broadcasts"),
+        ("consensus-builder", "5 of 5: rework"),
+    ] {
+        desk.says(&format!("trace {words} --chart run.svg"), 0, "run.svg");
+        assert!(desk.text("run.svg").contains(part), "{words}");
+    }
     desk.says("trace raft crash=leader --to 2s --chart early.svg", 0, "early.svg");
     assert!(!desk.text("early.svg").contains("n0: down"));
     desk.says("trace raft --from 100s --chart late.svg", 2, "nothing to draw");

@@ -1,6 +1,6 @@
 //! Measures over a numeric setting: a panel for each, with a line for each series.
 
-use super::{Band, Form, Measure, Summary, axis_name, listed};
+use super::{Band, Form, Measure, Summary, axis_name};
 use crate::plot::curves::Panel;
 use crate::plot::label;
 use crate::plot::legend::Legend;
@@ -23,8 +23,8 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
     places.sort_by(f64::total_cmp);
     places.dedup();
     let series = summary.series();
-    let (measures, zero): (Vec<&Measure>, Vec<&Measure>) =
-        summary.plain().iter().partition(|it| it.extent().any(|value| value > 0.0));
+    let mut measures = summary.plain();
+    measures.retain(|it| !it.is_zero());
     let is_line =
         |name: &&String| summary.rows.iter().filter(|row| row.series == **name).count() > 1;
     if places.len() < 3
@@ -59,13 +59,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             Ok(())
         }));
     }
-    let mut caption = "Whiskers: 95 % confidence intervals, where the runs differ.".to_owned();
-    if !zero.is_empty() {
-        caption += &format!(
-            " Zero everywhere: {}.",
-            listed(&zero.iter().map(|it| &it.name).collect::<Vec<_>>())
-        );
-    }
+    let caption = "Whiskers: 95 % confidence intervals, where the runs differ.".to_owned();
     Some(Form { title: format!("{} by {}", Summary::names(&measures), summary.by), caption, bands })
 }
 
@@ -91,8 +85,9 @@ fn paint(
     );
     sheet.text((room.left, room.top + 9.0), &heading, 13.0, INK, Anchor::Start)?;
     let rect = Rect { left: room.left + y.room(), top: room.top + HEAD, ..room };
+    let by = summary.by.replace('_', " ");
     let mut panel =
-        Panel::new(sheet, rect, (x, Some(&axis_name(x, &summary.by, &summary.x_unit))), (&y, ""))?;
+        Panel::new(sheet, rect, (x, Some(&axis_name(x, &by, &summary.x_unit))), (&y, ""))?;
     for (place, name) in summary.series().into_iter().enumerate() {
         let own = summary.rows.iter().zip(&measure.values).filter(|(row, _)| row.series == *name);
         let mut own: Vec<_> = own.filter_map(|(row, value)| Some((row.x?, value))).collect();

@@ -226,7 +226,7 @@ pub(super) fn folder(args: &CompareArgs, reference: &str) -> Option<PathBuf> {
 pub(super) fn meant(args: &CompareArgs) -> Vec<String> {
     let resolve = |side: &String| {
         let is_plain = args.faults.is_some() || Path::new(side).exists();
-        if is_plain { side.clone() } else { catalog::resolve(side, Prefer::Protocol).0 }
+        if is_plain { side.clone() } else { catalog::resolve(side, Prefer::among(&args.sides)).0 }
     };
     args.sides.iter().map(resolve).collect()
 }

@@ -211,8 +211,14 @@ fn affected<'a>(injected: &Injected<'a>, count: u32) -> Vec<(NodeSet, State, &'a
         Injected::Pause(nodes) => vec![(nodes.clone(), State::Paused, "paused")],
         Injected::Byzantine(nodes) => vec![(nodes.clone(), State::Byzantine, "Byzantine")],
         Injected::Partition(sides) => {
-            let minorities = sides.iter().filter(|side| is_minority(side));
-            minorities.map(|side| (side.clone(), State::CutOff, "cut off")).collect()
+            const SIDES: [&str; 4] =
+                ["cut off, side A", "cut off, side B", "cut off, side C", "cut off, side D"];
+            let minorities: Vec<&NodeSet> = sides.iter().filter(|side| is_minority(side)).collect();
+            // With one label for several sides, each node would seem to be alone.
+            let is_split = minorities.len() > 1 && minorities.iter().any(|side| size(side) > 1);
+            let labels = SIDES.into_iter().filter(|_| is_split).chain(std::iter::repeat("cut off"));
+            let labelled = minorities.into_iter().zip(labels);
+            labelled.map(|(side, label)| (side.clone(), State::CutOff, label)).collect()
         }
         Injected::Reach(reach) => {
             let mut all = Vec::new();

@@ -12,7 +12,9 @@ use super::period::Period;
 use crate::debug::event::{Event, Report};
 use crate::debug::incident::attacks;
 use crate::diagnostic::{clean, clipped};
+use crate::findings::outcome::option_name;
 use crate::numbers::spoken;
+use crate::point::Point;
 use crate::terminal::plural;
 
 /// Progress over a whole run. Times are in nanoseconds.
@@ -50,6 +52,8 @@ pub(super) struct ProgressLog {
     reached: BTreeMap<NodeId, u64>,
     /// When honest nodes delivered a broadcast.
     deliveries: Vec<u64>,
+    /// The honest nodes that delivered each broadcast.
+    broadcasts: BTreeMap<String, NodeSet>,
     /// The first rumour, the decided values, or the jobs that are done, each with its first time.
     values: BTreeMap<String, u64>,
     /// By writer or key, and by replica: when it first showed each version.
@@ -94,13 +98,14 @@ impl ProgressLog {
             values,
             shown,
             deliveries: Vec::new(),
+            broadcasts: BTreeMap::new(),
             beliefs: Vec::new(),
         }
     }
 
     /// Whether it needs the descriptions of indications.
     pub(super) const fn reads_reports(&self) -> bool {
-        !matches!(self.measured, Measured::Answers | Measured::Attacks | Measured::Delivered)
+        !matches!(self.measured, Measured::Answers | Measured::Attacks)
     }
 
     pub(super) fn take(&mut self, at: u64, node: NodeId, event: &Event<'_>) {
@@ -120,6 +125,9 @@ impl ProgressLog {
                 self.reached.entry(node).or_insert(at);
                 self.values.entry(rumour.to_owned()).or_insert(at);
             }
+            Report::Delivered { sender, instance } => {
+                self.broadcasts.entry(format!("{sender} {instance}")).or_default().insert(node);
+            }
             Report::JobDone { job } => _ = self.values.entry(job.to_owned()).or_insert(at),
             Report::Belief { member, is_dead } => self.beliefs.push((at, node, member, is_dead)),
             Report::Shows(versions) => {
@@ -137,19 +145,19 @@ impl ProgressLog {
 
     pub(super) fn finish(
         self,
-        outcome: &Outcome,
+        (point, outcome): (&Point, &Outcome),
         nodes: &NodeStates,
-        (end, is_service): (u64, bool),
+        end: u64,
     ) -> Progress {
         match self.measured {
             Measured::Replicated if !self.shown.is_empty() => self.replicated(nodes, end),
-            Measured::Informed => self.reach("informed", outcome, nodes, end),
-            Measured::Decided => self.reach("decided", outcome, nodes, end),
-            Measured::Delivered if !self.deliveries.is_empty() => self.delivered(end),
+            Measured::Informed => self.reach("informed", (point, outcome), nodes, end),
+            Measured::Decided => self.reach("decided", (point, outcome), nodes, end),
+            Measured::Delivered if !self.deliveries.is_empty() => self.delivered(nodes, end),
             Measured::Evicted => self.evicted(nodes, end),
             Measured::Jobs => self.jobs(end),
             Measured::Attacks if !nodes.byzantine.is_empty() => successful_attacks(outcome, end),
-            _ => answers(outcome, end, is_service),
+            _ => answers(outcome, end, point.entry.about.is_service),
         }
     }
 
@@ -157,7 +165,7 @@ impl ProgressLog {
     fn reach(
         &self,
         name: &'static str,
-        outcome: &Outcome,
+        (point, outcome): (&Point, &Outcome),
         nodes: &NodeStates,
         end: u64,
     ) -> Progress {
@@ -188,8 +196,10 @@ impl ProgressLog {
             && self.measured == Measured::Decided
             && !self.values.is_empty()
         {
-            let values: Vec<String> = self.values.keys().map(|value| clean(value)).collect();
-            *label += &format!(": {}", clipped(&values.join(" and "), 16));
+            let named =
+                |value: &String| clean(&option_name(value, point).unwrap_or_else(|| value.clone()));
+            let values: Vec<String> = self.values.keys().map(named).collect();
+            *label += &format!(": {}", clipped(&values.join(" and "), 24));
             if values.len() > 1 {
                 *state = State::Harm(percent(times.len(), honest));
             }
@@ -209,17 +219,23 @@ impl ProgressLog {
         let mut changes = vec![(0, State::Progress(0), "none".to_owned())];
         // The members that were evicted: after a crash, alive by any node, and alive by a majority.
         let [mut crashed, mut alive, mut expelled] = [(); 3].map(|()| BTreeSet::new());
-        let is_down = |member: NodeId, at: u64| {
-            let mut periods = nodes.periods.get(member.index()).into_iter().flatten();
-            periods.any(|it| it.state == State::Down && it.from <= at)
+        let down_for = |member: NodeId, at: u64| {
+            let periods = nodes.periods.get(member.index()).into_iter().flatten();
+            periods
+                .filter(|it| it.state == State::Down)
+                .filter_map(|it| at.checked_sub(it.from))
+                .min()
         };
+        let is_down = |member: NodeId, at: u64| down_for(member, at).is_some();
+        let mut detection = 0;
         for &(at, observer, member, is_dead) in &self.beliefs {
             let own = observers.entry(member).or_default();
             let is_change = if is_dead { own.insert(observer) } else { own.remove(observer) };
             if !is_change {
                 continue;
             }
-            if is_dead && is_down(member, at) {
+            if is_dead && let Some(waited) = down_for(member, at) {
+                detection = detection.max(waited);
                 crashed.insert(member);
             } else if is_dead {
                 alive.insert(member);
@@ -249,7 +265,7 @@ impl ProgressLog {
         } else if !alive.is_empty() {
             evicted(&alive, "live") + " by a minority"
         } else if !crashed.is_empty() {
-            evicted(&crashed, "crashed")
+            format!("{} within {}", evicted(&crashed, "crashed"), time(detection))
         } else {
             "No node evicted".to_owned()
         };
@@ -258,13 +274,22 @@ impl ProgressLog {
         Progress { name: "evicted", periods: steps(changes), moments, end, finding }
     }
 
-    fn delivered(&self, end: u64) -> Progress {
+    fn delivered(&self, nodes: &NodeStates, end: u64) -> Progress {
         let (times, last) = (&self.deliveries, self.deliveries.last().copied().unwrap_or(0));
         let mut periods = counted(times, State::Progress);
         if let Some(period) = periods.last_mut() {
             period.label += " in all";
         }
-        let finding = format!("Deliveries at honest nodes: {} after {}", times.len(), time(last));
+        let mut correct: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
+        correct.retain(|node| !nodes.gone.contains(*node) && !nodes.byzantine.contains(*node));
+        let has_all = |node: &&NodeId| self.broadcasts.values().all(|at| at.contains(**node));
+        let (complete, count) = (correct.iter().filter(has_all).count(), self.broadcasts.len());
+        let finding = format!(
+            "{complete} of {} correct nodes delivered {count} broadcast{} after {}",
+            correct.len(),
+            plural(count as u64),
+            time(last)
+        );
         let moments = times.first().copied().into_iter().chain([last]).collect();
         Progress { name: "deliveries", periods, moments, end: end + end / 2, finding }
     }
@@ -346,11 +371,19 @@ fn longest(gaps: &[[u64; 2]]) -> Option<[u64; 2]> {
     gaps.iter().copied().max_by_key(|[from, to]| to - from)
 }
 
+/// The gaps that are drawn. Those that are much shorter than the longest would hide it.
+fn notable(mut gaps: Vec<[u64; 2]>) -> Vec<[u64; 2]> {
+    let least = longest(&gaps).map_or(0, |[from, to]| (to - from) / 4);
+    gaps.retain(|[from, to]| to - from >= least);
+    gaps
+}
+
 /// The lane of a stream of requests: full while they are answered, and half where some are late or never answered.
 fn flow(name: &'static str, requests: &Requests, end: u64) -> Progress {
     let (mut periods, gaps) = (Vec::new(), requests.gaps());
     let worst = longest(&gaps);
     let outage = worst.map_or(0, |[from, to]| to - from);
+    let gaps = notable(gaps);
     let first = requests.first().unwrap_or(0);
     let last_answer = requests.answered.iter().map(|times| times[1]).max();
     if let Some(answered) = last_answer {
@@ -358,6 +391,7 @@ fn flow(name: &'static str, requests: &Requests, end: u64) -> Progress {
         let unanswered = requests.unanswered.iter().map(|times| times[0]).collect();
         for (mut starts, label) in [(requests.late.clone(), "some late"), (unanswered, "only some")]
         {
+            starts.retain(|at| !gaps.iter().any(|[from, to]| (from..=to).contains(&at)));
             starts.sort_unstable();
             for near in starts.chunk_by(|one, next| next - one <= (answered - first) / 10) {
                 let times = [near[0], near[near.len() - 1].min(answered)];
@@ -368,9 +402,7 @@ fn flow(name: &'static str, requests: &Requests, end: u64) -> Progress {
             }
         }
     }
-    // Gaps that are much shorter than the longest would hide it.
-    let least = outage / 4;
-    for [from, to] in gaps.into_iter().filter(|[from, to]| to - from >= least) {
+    for [from, to] in gaps {
         periods.push(Period::new(
             [from, if to >= end { u64::MAX } else { to }],
             State::Stalled,
@@ -384,13 +416,15 @@ fn flow(name: &'static str, requests: &Requests, end: u64) -> Progress {
 fn answers(outcome: &Outcome, end: u64, is_service: bool) -> Progress {
     let requests = Requests::of(outcome);
     let mut progress = flow("answers", &requests, end);
+    let outages = |length: String| match notable(requests.gaps()).len() {
+        1 => format!("No answers for {length}"),
+        count => format!("{count} outages of up to {length}"),
+    };
     progress.finding = match (longest(&requests.gaps()), outcome.metrics.unavailable_ms) {
         (Some([from, to]), _) if to >= end => format!("No answers after {}", time(from)),
         // The metric is the figure that the screen has.
-        (Some(_), Measure::Value(millis)) if is_service => {
-            format!("No answers for {}", spoken(millis))
-        }
-        (Some([from, to]), _) => format!("No answers for {}", time(to - from)),
+        (Some(_), Measure::Value(millis)) if is_service => outages(spoken(millis)),
+        (Some([from, to]), _) => outages(time(to - from)),
         (None, _) if requests.answered.is_empty() => "No answers".to_owned(),
         (None, _) if !requests.unanswered.is_empty() => "Some requests got no answer".to_owned(),
         (None, _) if !requests.late.is_empty() => "Some answers were late".to_owned(),

@@ -7,7 +7,8 @@ use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
 use crate::findings::compared::{Compared, rate};
 use crate::findings::effect::NEGLIGIBLE;
-use crate::findings::ranking::Win;
+use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win};
+use crate::numbers::capitalised;
 use crate::output::{caveat, effect};
 
 /// A mark and its sentence.
@@ -96,6 +97,27 @@ fn pass(compared: &Compared<'_>, conclusions: &[Concluded]) -> Marked {
     (if is_harmless { "✓" } else { "○" }, "PASS on every side.".to_owned())
 }
 
+/// A large difference that could not be tested, and the seeds that would test it.
+fn too_few(compared: &Compared<'_>, unproven: &Unproven) -> String {
+    let Unproven { column, at, sides, pairs, seeds } = *unproven;
+    let measured = &compared.ranking.columns[column];
+    let [one, other] = sides.map(|side| {
+        let value = effect::value(&measured.column, &measured.cells[at][side]);
+        format!("{value} with {}", compared.names[side])
+    });
+    let place = if compared.labels.len() > 1 {
+        format!(" at {}", compared.labels[at])
+    } else {
+        String::new()
+    };
+    format!(
+        "Too few runs to rank the sides in {}{place}: {one}, {other}, but only {pairs} of {seeds} seeds have a \
+         value on both sides. Try seeds=0..{}.",
+        effect::noun(&measured.column),
+        (ENOUGH_PAIRS * seeds).div_ceil(pairs).next_multiple_of(10),
+    )
+}
+
 /// The largest effect and its price, or why there is none.
 fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     let is_safe = |side: &usize| !compared.standings[*side].is_unsafe;
@@ -116,6 +138,7 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     if !compared.named.is_empty() && !is_won && safe[0] == 0 {
         all.push(("→", difference::sentence(compared, headline)));
     }
+    let unproven = compared.unproven();
     if let Some(largest) = effects.first() {
         let mut text = effect::sentence(compared, largest, None) + ".";
         if let Some(price) = effects.iter().find(|win| win.worse == largest.better) {
@@ -124,16 +147,22 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
         all.push(("→", text));
     } else if let Some(needed) = compared.ranking.needed(compared.sides[0].points[0].1.len()) {
         all.push(("?", format!("Too few runs to rank the sides: at least {needed} are needed.")));
-    } else if all.is_empty() && !has_stalled {
+    } else if all.is_empty() && !has_stalled && unproven.is_empty() {
         let above = if compared.wins.is_empty() {
             String::new()
         } else {
             format!(" above {:.0} %", (NEGLIGIBLE - 1.0) * 100.0)
         };
-        let others: Vec<&str> = safe[1..].iter().map(|at| compared.names[*at].as_str()).collect();
-        let (base, others) = (&compared.names[safe[0]], others.join(" or "));
-        all.push(("→", format!("No significant difference{above} between {base} and {others}.")));
+        let names: Vec<&str> = safe.iter().map(|at| compared.names[*at].as_str()).collect();
+        all.push((
+            "→",
+            format!("No significant difference{above} between {}.", effect::and(&names)),
+        ));
     }
+    if all.iter().all(|(mark, _)| *mark != "?") {
+        all.extend(unproven.first().map(|it| ("?", too_few(compared, it))));
+    }
+    all.extend(effect::unequal_totals(compared).map(|text| ("!", capitalised(&text) + ".")));
     all
 }
 

@@ -114,16 +114,14 @@ pub(super) fn add(compared: &Compared<'_>, is_whole: bool, screen: &mut Screen) 
     // Values that look different must not be taken for an effect. Without any effect, the answer says so.
     shown.retain(|at| {
         compared.ranking.is_tested(*at)
+            && compared.ranking.unproven(compared.sides, *at).is_none()
             && compared.wins.iter().all(|win| win.column != *at)
             && all[*at].cells.iter().flatten().all(has_value)
             && all[*at].spread().is_none_or(|spread| spread > NEGLIGIBLE)
     });
     let mut notes = Vec::new();
     if !shown.is_empty() && !effects.is_empty() {
-        let base = &compared.names[compared.ranking.base];
-        let against =
-            if compared.sides.len() > 2 { format!(" against {base}") } else { String::new() };
-        notes.push(format!("Not significant{against}: {}.", names(&shown)));
+        notes.push(format!("Not significant: {}.", names(&shown)));
     }
     notes.extend(alike(&folded.iter().map(|at| &all[*at]).collect::<Vec<_>>()));
     if !omitted.is_empty() {

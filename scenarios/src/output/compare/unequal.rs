@@ -29,9 +29,7 @@ fn first_few(items: &[String]) -> String {
 fn tolerated(guarantees: &Guarantees) -> Option<String> {
     let Tolerance { crashed, byzantine } = guarantees.tolerance?;
     let crashes = match crashed {
-        u32::MAX if guarantees.may_give_up => {
-            "crashes, but does not decide after too many".to_owned()
-        }
+        u32::MAX if guarantees.may_give_up => "crashes (no decision after too many)".to_owned(),
         u32::MAX => "any number of crashes".to_owned(),
         0 => "no crash".to_owned(),
         1 => "1 crash".to_owned(),

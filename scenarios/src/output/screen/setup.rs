@@ -1,5 +1,7 @@
 //! The line that opens a first screen: what ran.
 
+use std::collections::BTreeSet;
+
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
@@ -149,7 +151,15 @@ fn system(points: &[Point], link: &str) -> String {
         |mut values: Vec<String>| values.pop().filter(|it| values.is_empty() && !it.is_empty());
     parts.extend(shared(distinct(points, regions)));
     parts.extend(given(points));
-    parts.extend(common(distinct(points, faults)));
+    // A sweep over faults may have points without any, but a side without any must not seem to have them.
+    let side = |point: &Point| (point.scenario.clone(), point.entry.name);
+    let has_faults = |point: &&Point| !point.simulation.setup().faults.is_empty();
+    let faulty: BTreeSet<_> = points.iter().filter(has_faults).map(side).collect();
+    if faulty.is_empty() || points.iter().all(|point| faulty.contains(&side(point))) {
+        parts.extend(common(distinct(points, faults)));
+    } else {
+        parts.push("faults differ".to_owned());
+    }
     parts.extend(shared(distinct(points, loss)));
     parts.join(" · ")
 }
