@@ -126,13 +126,29 @@ impl Described {
         Better::Less,
         "lost writes",
     );
+    /// The price of [model calls](crate::model_calls::ModelCalls).
+    pub const PRICE: Self = Self::new(
+        Metric {
+            name: "price_units",
+            summary: "sum of the prices of all model calls",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "cost of model calls",
+    );
 
-    /// Whether a metric is one of the four above. A problem may list them after those of its gauge, and the
+    /// Whether a metric is one of the five above. A problem may list them after those of its gauge, and the
     /// kernel measures them.
     pub fn is_of_kernel(metric: &Metric) -> bool {
-        [Self::USUAL_LATENCY, Self::WORST_FAILOVER, Self::LEADER_CHANGES, Self::LOST_WRITES]
-            .iter()
-            .any(|own| own.metric == *metric)
+        [
+            Self::USUAL_LATENCY,
+            Self::WORST_FAILOVER,
+            Self::LEADER_CHANGES,
+            Self::LOST_WRITES,
+            Self::PRICE,
+        ]
+        .iter()
+        .any(|own| own.metric == *metric)
     }
 
     /// A metric of runs.

@@ -5,6 +5,7 @@ pub mod coverage;
 pub mod rising;
 pub mod message;
 pub mod workload;
+pub mod model_calls;
 pub mod problem;
 pub(crate) mod premises;
 pub(crate) mod quorum_group;

@@ -1,9 +1,12 @@
 //! Clients of a run: next requests, pending operations and timeouts.
 
+mod calls;
 mod measuring;
 
 pub(crate) use measuring::{Measured, Served};
 
+use self::calls::Calls;
+use crate::interface::model_calls::ModelCalls;
 use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload, nearest};
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::{Pack, PackedVec, Packer, Unpacker};
@@ -112,6 +115,8 @@ pub(crate) struct Clients {
     have_one_question: bool,
     /// How long each client thinks, if the problem says so in place of `ready_after`.
     thinking: Vec<DurationRange>,
+    /// The model calls that precede requests, if the scenario has any.
+    pub(crate) calls: Option<Calls>,
     /// The agents whose open requests no metric counts.
     left_out: NodeSet,
 }
@@ -181,6 +186,7 @@ impl Clients {
             are_agents: false,
             have_one_question: false,
             thinking: Vec::new(),
+            calls: None,
             left_out: NodeSet::EMPTY,
         }
     }
@@ -192,6 +198,32 @@ impl Clients {
         self.are_agents = self.are_tied();
         self.have_one_question = decide && thinks && rate.is_none() && !self.are_given;
         self.thinking = thinking;
+    }
+
+    pub(crate) fn call_models(&mut self, settings: ModelCalls) {
+        self.calls = Calls::new(settings, self.callers.len());
+    }
+
+    fn call_time(&self, client: ClientId) -> Option<DurationRange> {
+        self.calls.as_ref()?.thinking(client)
+    }
+
+    /// Whether the next request of a closed loop is that of a thinking agent whose node is down.
+    pub(crate) fn is_absent(&self, client: ClientId, up: &NodeSet) -> bool {
+        let Some(calls) = &self.calls else { return false };
+        // A single request waits for its node, as that of any client does.
+        let is_loop = self.workload.rate.is_none()
+            && !self.are_given
+            && self.workload.requests.is_none_or(|most| most > self.workload.clients);
+        let node = NodeId((calls.agent(client) % self.cluster.n as usize) as u32);
+        is_loop && calls.thinking(client).is_some() && !up.contains(node)
+    }
+
+    /// Leaves out the request of an absent agent. Returns when the next one is due.
+    pub(crate) fn skip_turn(&mut self, client: ClientId, now: Time) -> Option<Time> {
+        self.calls.as_mut()?.pass_turn(client);
+        let next = self.next_closed(client, now)?.max(now.checked_add(self.workload.timeout)?);
+        (next < self.until && !self.is_exhausted(now)).then_some(next)
     }
 
     /// When clients begin.
@@ -214,7 +246,7 @@ impl Clients {
         if self.are_given {
             return self.given_due(client, 0);
         }
-        let own = self.thinking.get(client.0 as usize).copied();
+        let own = self.thinking.get(client.0 as usize).copied().or(self.call_time(client));
         let thinks = |range| self.callers[client.0 as usize].arrivals.between(range);
         let ready = own.or(self.workload.ready_after).map_or(Duration::ZERO, thinks);
         let start = Time::ZERO + self.workload.start.saturating_add(ready);
@@ -283,6 +315,9 @@ impl Clients {
         let caller = &mut self.callers[client.0 as usize];
         caller.operations.push(operation);
         caller.waiting += 1;
+        if let Some(calls) = &mut self.calls {
+            calls.charge(client);
+        }
         self.made += 1;
         self.waiting += 1;
         Some(op)
@@ -568,11 +603,15 @@ impl Clients {
     }
 
     /// When a client of a closed loop asks again after an answer.
-    pub(crate) fn next_closed(&self, now: Time) -> Option<Time> {
+    pub(crate) fn next_closed(&mut self, client: ClientId, now: Time) -> Option<Time> {
         if self.are_given || self.workload.rate.is_some() {
             return None;
         }
-        now.checked_add(self.workload.think).filter(|next| *next < self.until)
+        let mut pause = self.workload.think;
+        if let Some(range) = self.call_time(client) {
+            pause = pause.max(self.callers[client.0 as usize].arrivals.between(range));
+        }
+        now.checked_add(pause).filter(|next| *next < self.until)
     }
 
     /// Whether no request will be made any more.

@@ -50,8 +50,8 @@ impl Extras {
         Self { seed, ..self.clone() }
     }
 
-    /// Returns the seed in the methods of a [`Problem`](crate::problem::Problem) that prepare a run, so that
-    /// it can select a recorded case. Elsewhere it is 0.
+    /// Returns the seed in the methods of a [`Problem`](crate::problem::Problem) that prepare a run, and in the
+    /// handlers of a seeded run, so that they can select a recorded case. Elsewhere it is 0.
     pub const fn seed(&self) -> u64 {
         self.seed
     }

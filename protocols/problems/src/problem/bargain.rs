@@ -15,9 +15,11 @@ use std::borrow::Cow;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::extras::ExtraKeys;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::{ChaCha, Key, Random as _};
 use sim_core::workload::Workload;
@@ -33,6 +35,9 @@ pub const AGREEMENT: &str = "agreement";
 pub const INDIVIDUAL_RATIONALITY: &str = "individual_rationality";
 /// Every party that was asked ends, with an agreement or without.
 pub const TERMINATION: &str = "termination";
+
+/// The metric that tells on which outcome the parties agreed.
+pub const AGREED_OUTCOME: &str = "agreed_outcome_index";
 
 /// The request: the party at this node is to bargain over this.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
@@ -198,6 +203,7 @@ impl Problem for Bargaining {
         ])
     }
 
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

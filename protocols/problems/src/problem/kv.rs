@@ -21,10 +21,12 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
+use sim_core::extras::ExtraKeys;
 use sim_core::gauge::Metric;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::meaning::{About, Column, Meaning, meanings, metrics};
+use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{PackedVec, Packing};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
@@ -260,6 +262,7 @@ impl Problem for Kv {
         Column::OF_LEADERS[0],
         Column::OF_LEADERS[1],
     ];
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = &metrics::<{ gauge::ALL.len() }>(gauge::ALL);
     const MEANINGS: &'static [Meaning] = &meanings::<{ gauge::ALL.len() }>(gauge::ALL);
     const ABOUT: About = About {

@@ -13,9 +13,11 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Class::{Liveness, Safety};
 use sim_core::checker::Property;
 use sim_core::checker_set::Chain;
+use sim_core::extras::ExtraKeys;
 use sim_core::gauge::Metric;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::{About, Column, Described, Meaning, meanings, metrics};
+use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
 use sim_core::rng::ChaCha;
@@ -88,8 +90,12 @@ pub enum Indication {
 #[serde(deny_unknown_fields)]
 pub struct Load {}
 
-const MEASURED: &[Described] =
-    &[Described::USUAL_LATENCY, Described::WORST_FAILOVER, Described::LEADER_CHANGES];
+const MEASURED: &[Described] = &[
+    Described::USUAL_LATENCY,
+    Described::WORST_FAILOVER,
+    Described::LEADER_CHANGES,
+    Described::PRICE,
+];
 
 /// The problem of the replicated log.
 #[derive(Clone, Copy, Debug, Default)]
@@ -107,6 +113,7 @@ impl Problem for Log {
         Column::OF_LEADERS[0],
         Column::OF_LEADERS[1],
     ];
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
     const MEANINGS: &'static [Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
     const ABOUT: About = About {

@@ -26,9 +26,11 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::{Checker, Class, Property};
+use sim_core::extras::ExtraKeys;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -411,6 +413,7 @@ impl Problem for Register {
         promise.checked_by(all)
     }
 
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

@@ -31,11 +31,13 @@ use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::digest::Digest;
 use sim_core::edition::Edition;
+use sim_core::extras::ExtraKeys;
 use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, ReportInput, Span};
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
@@ -391,6 +393,7 @@ impl Problem for ReplicatedData {
         ])
     }
 
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

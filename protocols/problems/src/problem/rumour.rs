@@ -13,10 +13,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::Property;
 use sim_core::edition::Edition;
+use sim_core::extras::ExtraKeys;
 use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::workload::Workload;
@@ -118,6 +120,7 @@ impl Problem for Rumour {
         ])
     }
 
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

@@ -72,7 +72,7 @@ impl ConsensusBuilder {
         for node in ctx.cluster().nodes().filter(|node| !chair.has_answered(*node)) {
             ctx.send(node, message.clone());
         }
-        ctx.set_timer(Timer::Resend, ctx.config().resend);
+        self.arm_resend(ctx);
     }
 
     pub(super) fn lose_patience(&mut self, ctx: &mut Context<'_, Self>) {

@@ -20,6 +20,7 @@ mod config;
 mod evaluation;
 mod marks;
 mod chair;
+mod thinking;
 mod minutes;
 mod message;
 mod monitor;
@@ -53,6 +54,7 @@ pub use crate::renamed::consensus_builder::*;
 use crate::support::awaited::answer_all;
 use chair::Chair;
 use marks::{BLIND, NO_AGREEMENT};
+use thinking::ModelCall;
 
 /// One agent; each is the facilitator in its turn.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
@@ -68,6 +70,8 @@ pub struct ConsensusBuilder {
     ended: Option<Ending>,
     /// Requests that wait for the outcome; more than one only if several clients ask one agent.
     unanswered: Vec<OpId>,
+    /// Its latest model call after the first.
+    call: Option<ModelCall>,
 }
 
 /// How it ended for one agent.
@@ -86,7 +90,7 @@ pub enum Timer {
     TakeOver,
     /// When the facilitator stops waiting for everybody.
     Patience,
-    /// When the facilitator repeats itself.
+    /// When the facilitator repeats itself, or a model call ends.
     Resend,
 }
 
@@ -201,6 +205,8 @@ impl Protocol for ConsensusBuilder {
             return;
         }
         match message {
+            // An answer without an opinion would be an abstention. The facilitator asks again.
+            Message::Call { .. } | Message::Minutes { .. } if self.is_forming_opinion(ctx) => {}
             Message::Call { view } if self.heeds(from, view, ctx) => {
                 self.follow(view, ctx);
                 let proposal = self.asked.filter(|asked| !asked.opinion.abstains());
@@ -231,7 +237,10 @@ impl Protocol for ConsensusBuilder {
                 }
             }
             Timer::Patience => self.lose_patience(ctx),
-            Timer::Resend => self.say(ctx),
+            Timer::Resend => {
+                self.say(ctx);
+                self.resume_ballot(ctx);
+            }
         }
     }
 
@@ -329,6 +338,9 @@ impl ConsensusBuilder {
         }
         if vote.is_some() {
             ctx.announce(ProtocolEvent::Round { round: rounds as u64 + 1 });
+            if self.is_thinking_about(rounds, ctx) {
+                return;
+            }
         }
         ctx.send(from, Message::Ballot { view, rounds: rounds as u32, vote });
     }

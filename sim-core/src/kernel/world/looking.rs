@@ -146,11 +146,18 @@ impl World<'_> {
                 *tokens = tokens.saturating_add(calls);
             }
         }
+        let calls = self.clients.calls.as_ref();
+        if let Some(spent) = calls.and_then(|calls| calls.tokens) {
+            let tokens = self.ledger.counts.tokens.get_or_insert(0);
+            *tokens = tokens.saturating_add(spent);
+        }
+        let price = calls.and_then(|calls| calls.price).map_or(Measure::None, Measure::Value);
         let reading = self.protocol.application().measure(self.ledger.traffic(), &end);
         // The kernel's own come last in a problem's list, and get their values when the run concludes.
         let mut measures = reading.measures.into_iter();
         let own = self.facts.metrics.iter().map_while(move |metric| {
-            let open = Described::is_of_kernel(metric).then_some(Measure::None);
+            let value = if *metric == Described::PRICE.metric { price } else { Measure::None };
+            let open = Described::is_of_kernel(metric).then_some(value);
             Some((metric, measures.next().or(open)?))
         });
         let (books, served) = self.books(&end);

@@ -18,6 +18,12 @@ impl World<'_> {
     #[inline(never)]
     pub(super) fn due(&mut self, client: ClientId) {
         self.note(InstanceId(client.0), 5, 0);
+        if self.clients.is_absent(client, &self.up) {
+            if let Some(next) = self.clients.skip_turn(client, self.now) {
+                self.later(next, Occurrence::Due { client });
+            }
+            return;
+        }
         let Some((op, next)) = self.clients.ask(client, self.now) else { return };
         self.protocol.application().ask(client);
         if let Some(next) = next {
@@ -149,7 +155,7 @@ impl World<'_> {
             Reply::New
         };
         self.ledger.settled(self.now, start, reply, waiting);
-        if let Some(next) = self.clients.next_closed(self.now) {
+        if let Some(next) = self.clients.next_closed(op.client, self.now) {
             self.later(next, Occurrence::Due { client: op.client });
         }
     }

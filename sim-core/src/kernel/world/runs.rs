@@ -27,6 +27,7 @@ fn with_world(
 ) -> Vec<Section> {
     let (setup, workload, contract) = experiment.parts();
     let keeps_history = matches!(keep, Keep::Trace | Keep::History) && sink.is_none();
+    let extras = &extras.for_seed(seed);
     experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
         let mut world = World::new(host, (setup, extras), workload, &contract, seed, keep);
         world.recording.sink = sink.as_mut().map(|sink| &mut **sink as &mut dyn StepSink);

@@ -4,7 +4,7 @@ use sim_core::checker::End;
 use sim_core::gauge::{Curve, Gauge, Measure, Metric, Reading};
 use sim_core::history::{Entry, Event};
 use sim_core::id::NodeSet;
-use sim_core::meaning::Better::{Less, More};
+use sim_core::meaning::Better::{Less, More, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
 use sim_core::order::Order as _;
 
@@ -56,6 +56,13 @@ const ALL: &[Described] = &[
         "distance from Kalai and Smorodinsky's solution",
         "distance of the outcome from Kalai and Smorodinsky's solution, by worths",
     ),
+    amount(
+        super::AGREED_OUTCOME,
+        Neither("it names an outcome"),
+        "agreed outcome",
+        "place among the outcomes, from 0, of that on which all parties agreed",
+    ),
+    Described::PRICE,
 ];
 
 /// The metrics.
@@ -141,6 +148,7 @@ impl Bargain {
             of(&|outcome| Some(self.least(outcome))),
             of(&|outcome| self.distance(outcome, Solution::Nash)),
             of(&|outcome| self.distance(outcome, Solution::KalaiSmorodinsky)),
+            of(&|outcome| Some(outcome? as f64)),
         ]
         .map(measure)
         .to_vec()
@@ -207,7 +215,7 @@ mod tests {
         let agreed = |outcome| Ending::Agreed { outcome, rounds: 3 };
         let nash = after(&[agreed(1); 2]);
         assert_eq!(nash[..3], [Some(0.0), Some(0.0), Some(1.0)]);
-        assert_eq!(nash[3..], [Some(0.55), Some(0.5), Some(0.0), Some(0.0)]);
+        assert_eq!(nash[3..], [Some(0.55), Some(0.5), Some(0.0), Some(0.0), Some(1.0)]);
         let greedy = after(&[agreed(0), Ending::BrokenDown]);
         assert_eq!(greedy[..5], [0.0, 1.0, 0.0, 0.0, 0.0].map(Some), "nobody closed it alone");
         let greedy = after(&[agreed(0), agreed(0)]);
@@ -220,6 +228,6 @@ mod tests {
     fn a_breakdown_is_worth_what_the_parties_have_without_an_agreement() {
         let broken = after(&[Ending::BrokenDown; 2]);
         assert_eq!(broken[..5], [1.0, 0.0, 0.0, 0.0, 0.0].map(Some));
-        assert_eq!(after(&[]), [None; 7]);
+        assert_eq!(after(&[]), [None; 8]);
     }
 }

@@ -1,5 +1,7 @@
 //! Metrics of decisions: whether the decision was correct, and its worth to the agents.
 
+use std::collections::BTreeSet;
+
 use sim_core::checker::End;
 use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Totals};
@@ -93,7 +95,7 @@ const ALL: &[Described] = &[
         "right answers of the best agent",
         "1 if the honest agent with the highest competence, or the most right answers in `answers`, was right, else 0",
     ),
-    amount("price_units", Less, "cost of model calls", "sum of the prices of all model calls"),
+    Described::PRICE,
 ];
 
 /// The metrics.
@@ -140,8 +142,8 @@ pub(super) struct Worth {
     valued: u8,
     edition: Edition,
     panel: Panel,
-    /// By node: the rounds for which it called its model; one if it is not listed.
-    rounds: SortedMap<NodeId, u64>,
+    /// By node: the rounds after the first for which it called its model.
+    rounds: SortedMap<NodeId, BTreeSet<u64>>,
     /// When the question was put.
     start: Time,
     corrupt: NodeSet,
@@ -189,7 +191,7 @@ impl Worth {
     /// How often a node's agent called its model. The first call is made when the question is put, and is paid
     /// for even if its answer comes too late.
     fn calls(&self, node: u32) -> u64 {
-        self.rounds.get(&NodeId(node)).copied().unwrap_or(1)
+        1 + self.rounds.get(&NodeId(node)).map_or(0, |rounds| rounds.len() as u64)
     }
 
     /// The metrics that came with the fourth edition, from the decided option on.
@@ -335,7 +337,9 @@ impl Gauge<Propose, Conclusion> for Worth {
     }
 
     fn record_round(&mut self, node: NodeId, round: u64) {
-        self.rounds.insert(node, round.max(self.calls(node.0)));
+        let mut rounds = self.rounds.get(&node).cloned().unwrap_or_default();
+        rounds.extend((round > 1).then_some(round));
+        self.rounds.insert(node, rounds);
     }
 
     fn tokens(&self) -> Option<u64> {

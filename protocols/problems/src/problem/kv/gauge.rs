@@ -11,8 +11,13 @@ use super::super::measures::{STALE_READS, measure};
 use super::super::operation::{PerOp, place};
 use super::{Indication, Request, Response};
 
-pub(super) const ALL: &[Described] =
-    &[STALE_READS, Described::USUAL_LATENCY, Described::WORST_FAILOVER, Described::LEADER_CHANGES];
+pub(super) const ALL: &[Described] = &[
+    STALE_READS,
+    Described::USUAL_LATENCY,
+    Described::WORST_FAILOVER,
+    Described::LEADER_CHANGES,
+    Described::PRICE,
+];
 
 /// Counts the reads whose value was overwritten: by a write that began after that value was acknowledged, and was
 /// itself acknowledged before the read began.

@@ -38,7 +38,7 @@ macro_rules! metrics {
                 concat!("write latency at level ", $level),
                 concat!("median time from the first request of a write at level ", $level, " to its answer"),
             ),
-        )* Described::USUAL_LATENCY, Described::LOST_WRITES]
+        )* Described::USUAL_LATENCY, Described::LOST_WRITES, Described::PRICE]
     };
 }
 

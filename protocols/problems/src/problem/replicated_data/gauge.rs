@@ -71,6 +71,7 @@ const ALL: &[Described] = &[
         "longest lag of a replica",
         "longest time from an update until a replica first showed it, without replicas that crashed permanently",
     ),
+    Described::PRICE,
 ];
 
 /// The metrics.

@@ -123,6 +123,7 @@ const ALL: &[Described] = &[
         "longest time, over all rumours, from the start until the last node learned it",
     ),
     MESSAGES_PER_NODE,
+    Described::PRICE,
 ];
 
 /// The metrics.

@@ -213,6 +213,7 @@ const ALL: &[Described] = &[
         "corrupt identities in a jury's pool",
         "mean number of a corrupt agent's identities that a jury was drawn from",
     ),
+    Described::PRICE,
 ];
 
 /// The metrics.

@@ -1,0 +1,74 @@
+//! The time of model calls. The first call gives an agent its proposal and its first ballot, and ends before the
+//! agent is asked. Each further round takes another call, and the ballot waits for it.
+
+use std::sync::Arc;
+
+use sim_core::problem::Problem as _;
+use sim_core::protocol::Context;
+use sim_core::rng::Random as _;
+use sim_core::time::{Duration, DurationRange, Time};
+
+use super::{Config, ConsensusBuilder, Timer};
+use crate::problem::decision::Decision;
+
+/// A model call about the minutes of so many rounds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
+pub(super) struct ModelCall {
+    rounds: usize,
+    /// `None` once the ballot is cast.
+    ends: Option<Time>,
+}
+
+fn call_time(ctx: &Context<'_, ConsensusBuilder>) -> Option<DurationRange> {
+    Decision::thinking(ctx.cluster(), ctx.extras()).get(ctx.me().index()).copied()
+}
+
+impl ConsensusBuilder {
+    /// Whether its first call has not ended.
+    pub(super) fn is_forming_opinion(&self, ctx: &Context<'_, Self>) -> bool {
+        self.asked.is_none() && call_time(ctx).is_some()
+    }
+
+    /// Whether the ballot after so many rounds has to wait for a call. Begins that call, unless it has begun.
+    pub(super) fn is_thinking_about(&mut self, rounds: usize, ctx: &mut Context<'_, Self>) -> bool {
+        if rounds == 0 {
+            return false;
+        }
+        if self.call.is_none_or(|call| call.rounds != rounds) {
+            let Some(range) = call_time(ctx) else { return false };
+            let takes = ctx.random().between(range);
+            self.call = Some(ModelCall { rounds, ends: ctx.elapsed().checked_add(takes) });
+        }
+        if self.time_left(ctx).is_some_and(|left| !left.is_zero()) {
+            self.arm_resend(ctx);
+            return true;
+        }
+        self.call = Some(ModelCall { rounds, ends: None });
+        false
+    }
+
+    fn time_left(&self, ctx: &Context<'_, Self>) -> Option<Duration> {
+        let (ends, now) = (self.call?.ends?, ctx.elapsed());
+        Some(ends.max(now).since(now))
+    }
+
+    /// Sets the timer for the next repetition of a facilitator or the end of a call, whichever comes first.
+    pub(super) fn arm_resend(&self, ctx: &mut Context<'_, Self>) {
+        let resend = self.chair.as_ref().map(|_| ctx.config().resend);
+        let left = self.time_left(ctx).filter(|left| !left.is_zero());
+        if let Some(after) = resend.into_iter().chain(left).min() {
+            ctx.set_timer(Timer::Resend, after);
+        }
+    }
+
+    /// Casts the ballot that waited for a call, if the call has ended and the minutes are still the present ones.
+    pub(super) fn resume_ballot(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.time_left(ctx).is_some()
+            && let Some((view, minutes)) = &self.kept
+            && *view == self.view
+        {
+            let (view, minutes) = (*view, Arc::clone(minutes));
+            self.keep(Config::facilitator(view, ctx.cluster()), view, minutes, ctx);
+        }
+    }
+}
