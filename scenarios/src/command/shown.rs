@@ -206,7 +206,10 @@ impl Shown<'_> {
         crate::output::caveat::stamps(self.point)
             .iter()
             .try_for_each(|stamp| terminal.line(stamp))?;
-        self.text(steps, &mut |line| terminal.line(line).map(|()| !terminal.is_closed()))?;
+        let names = &self.point.derived.names;
+        self.text(steps, &mut |line| {
+            terminal.line(&names.shown(line)).map(|()| !terminal.is_closed())
+        })?;
         terminal.line(&format!("ended at {} s: {}", outcome.ended, verdict(outcome)))
     }
 }

@@ -149,7 +149,7 @@ fn record(
         stamps: &crate::output::caveat::stamps(point),
         outcome: &outcome,
     };
-    write(&page::record(&page, &sections), file, terminal).map(|()| 0)
+    write(&point.derived.names.shown(&page::record(&page, &sections)), file, terminal).map(|()| 0)
 }
 
 /// Keeps a run in a file, and says how large it is.

@@ -51,7 +51,15 @@ impl Recorder {
         let violation = outcome.first_violation().or(outcome.breaches.first());
         let violation = violation.map(|it| (it.at.as_nanos(), it.property));
         let has_failed = !matches!(outcome.verdict, Verdict::Pass | Verdict::Inconclusive);
-        Course { nodes, progress, violation, has_failed, is_service, deadline }
+        Course {
+            nodes,
+            progress,
+            violation,
+            has_failed,
+            is_service,
+            deadline,
+            names: point.derived.names.clone(),
+        }
     }
 }
 
@@ -89,6 +97,7 @@ pub(crate) struct Course {
     pub(crate) has_failed: bool,
     is_service: bool,
     deadline: String,
+    names: crate::load::names::Names,
 }
 
 impl Course {
@@ -136,12 +145,17 @@ impl Course {
             _ => self.progress.finding.clone(),
         };
         let violation = self.violation.filter(|(at, _)| (grid.from..=grid.to).contains(at));
+        let mut nodes = grid.node_lanes(&self.nodes.periods, most);
+        for lane in &mut nodes {
+            lane.name = self.names.shown(&lane.name);
+            lane.spans.iter_mut().for_each(|span| span.label = self.names.shown(&span.label));
+        }
         Lanes {
             run: run.to_owned(),
             finding,
             window: [grid.from, grid.to].map(seconds),
             cells: grid.cells,
-            nodes: grid.node_lanes(&self.nodes.periods, most),
+            nodes,
             progress: grid.progress_lane(self.progress.name, &self.progress.periods),
             violation: violation.map(|(at, property)| (seconds(at), property.to_owned())),
             is_service: self.is_service,

@@ -6,6 +6,7 @@ use sim_core::time::DurationRange;
 use super::WIDTH;
 use crate::derived::Assumed;
 use crate::findings::defaults::spoken;
+use crate::findings::sentences::thinking;
 use crate::point::Point;
 use crate::terminal::{SHOWN, plural, wrapped};
 
@@ -78,6 +79,9 @@ fn load(point: &Point) -> Option<String> {
         (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
         _ if point.derived.assumed.iter().any(is_named) => None,
         _ if workload.requests.is_some_and(|count| count <= workload.clients) => None,
+        (_, None) if thinking(point).is_some() => {
+            Some(format!("a model call before each request of {clients}{span}"))
+        }
         (_, Some(rate)) => Some(format!("load {rate} from {clients}{span}")),
         _ if workload.think.is_zero() => Some(format!("closed loop of {clients}")),
         _ => Some(format!("closed loop of {clients}, think {}", spoken(&json!(workload.think)))),

@@ -203,5 +203,6 @@ pub(crate) fn screen(
     );
     screen.block(aligned(&figures.collect::<Vec<_>>()));
     screen.assume([point].into_iter());
+    screen.name_agents(&findings.plan.points);
     screen
 }

@@ -127,6 +127,16 @@ pub(super) fn of_run(point: &Point, seed: u64) -> String {
     format!("{} · seed {seed}", system(std::slice::from_ref(point), ""))
 }
 
+/// The agents, if all points have the same named ones.
+fn team(points: &[Point]) -> Option<String> {
+    let agents = points.first().map(|point| point.derived.names.agents(point.entry))?;
+    let is_shared = points.iter().all(|point| point.derived.names.agents(point.entry) == agents);
+    let count = agents.len();
+    (is_shared && count > 0).then(|| {
+        format!("{count} agent{} ({})", plural(count as u64), clipped(&agents.join(", "), 40))
+    })
+}
+
 fn system(points: &[Point], link: &str) -> String {
     let protocols = distinct(points, protocol_name);
     let mut parts = vec![if protocols.len() > 2 * NAMED {
@@ -140,6 +150,8 @@ fn system(points: &[Point], link: &str) -> String {
     if let Some(answers) = recorded {
         let agents = answers.table().agents.len();
         parts.push(format!("{agents} recorded agent{}", plural(agents as u64)));
+    } else if let Some(team) = team(points) {
+        parts.push(team);
     } else if nodes.len() <= 2 * NAMED {
         parts.push(format!("{} node{}", nodes.join(", "), if nodes == ["1"] { "" } else { "s" }));
     }
@@ -161,5 +173,9 @@ fn system(points: &[Point], link: &str) -> String {
         parts.push("faults differ".to_owned());
     }
     parts.extend(shared(distinct(points, loss)));
-    parts.join(" · ")
+    let line = parts.join(" · ");
+    match points.first().map(|point| &point.derived.names) {
+        Some(names) if points.iter().all(|it| it.derived.names == *names) => names.shown(&line),
+        _ => line,
+    }
 }

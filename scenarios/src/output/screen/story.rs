@@ -78,10 +78,14 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, steps: &[Step]) -> (Screen,
         }
     }
     lines.sort_by_key(|line| line.at);
+    // Before they are wrapped.
+    lines.iter_mut().for_each(|line| line.text = point.derived.names.shown(&line.text));
     screen.block(laid_out(point, &lines));
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Stalled) {
         stall::add(&Stall::of(point, outcome.seed, steps, breach.at), &mut screen);
     }
+
+    screen.name_agents(std::slice::from_ref(point));
 
     let millis = |place: &usize| steps[*place].at.as_nanos() / 1_000_000;
     let fault = places.iter().find(|place| steps[**place].kind == StepKind::Fault);

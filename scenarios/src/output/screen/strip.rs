@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::WIDTH;
 use crate::debug::course::{Course, Grid};
+use crate::diagnostic::clipped;
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::pictured;
@@ -51,7 +52,9 @@ fn lines(run: &str, course: &Course) -> Vec<String> {
     for lane in lanes.nodes.iter().filter(is_eventful).chain([&lanes.progress]) {
         rows.push((&lane.name, row(lane, grid.cells)));
     }
-    let line = |(name, cells)| format!("  {name:<names$}  {cells}").trim_end().to_owned();
+    let line = |(name, cells)| {
+        format!("  {:<names$}  {cells}", clipped(name, names)).trim_end().to_owned()
+    };
     rows.into_iter().map(line).collect()
 }
 

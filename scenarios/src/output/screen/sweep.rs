@@ -55,6 +55,7 @@ pub(crate) fn screen(
         screen.say(" ", &legend);
     }
     screen.assume(findings.plan.points.iter());
+    screen.name_agents(&findings.plan.points);
     (screen, table)
 }
 
@@ -62,6 +63,7 @@ pub(crate) fn screen(
 pub(crate) fn of_test(findings: &Findings<'_>, summary: &Summary) -> Screen {
     let (mut screen, _) = opening(findings, summary, None, None);
     screen.caveats(other_caveats(summary).collect());
+    screen.name_agents(&findings.plan.points);
     screen
 }
 
