@@ -8,6 +8,7 @@ mod units;
 mod word;
 mod values;
 mod inherited;
+mod template;
 mod repair;
 mod suggestion;
 
@@ -39,7 +40,7 @@ use crate::setting_names::LISTS;
 const STRATEGY: &str = "adversary.strategy";
 
 /// Lists of names, which stay text even where they look like numbers.
-const NAMES: [&str; 3] = ["workload.panel", "workload.options", "workload.opinions"];
+const NAMES: [&str; 4] = ["team", "workload.panel", "workload.options", "workload.opinions"];
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
 
@@ -139,11 +140,16 @@ pub(crate) fn write_out(
     // Other commands look for failures, or work on the one that there is.
     let is_judged = ["sweep", "run", "test"].contains(&chosen.get_name());
     let flagged = if is_judged { flagged_paths(words) } else { Vec::new() };
-    if !has_words && notes.is_empty() && flagged.is_empty() {
+    let has_flags = words.iter().any(|it| it.to_str().is_some_and(is_setting_flag));
+    let is_changed = !meant.is_empty() || has_flags;
+    let template = if is_changed { only_template(&references) } else { None };
+    if !has_words && notes.is_empty() && flagged.is_empty() && template.is_none() {
         return Ok(None);
     }
     let is_changed = !(meant.is_empty() && flagged.is_empty());
     let scenario = if is_changed { references.first().and_then(|it| unchanged(it)) } else { None };
+    let has_key = |key: &str| vocabulary.section(key).is_some();
+    let unused = scenario.as_ref().and_then(|it| template::drop_unused(&mut meant, it, has_key));
     let kinds = meant.iter().find_map(|word| match word {
         Word::Setting { path, value } if path == "protocol.kind" => Some(value.clone()),
         _ => None,
@@ -161,7 +167,13 @@ pub(crate) fn write_out(
     if !has_strategy && !meant.iter().any(is_strategy) {
         meant.iter_mut().for_each(Word::arm);
     }
-    let mut inherited = Inherited::of(scenario.as_ref(), references.len());
+    let is_own_case = template.is_some_and(|it| template::is_changed(&it, &meant, words));
+    // The words refer to the faults that the scenario has without its example.
+    let is_asked = |word: &Word| word.to_string() == "example false";
+    let is_adapted =
+        is_own_case || meant.iter().any(is_asked) || words.contains(&template::SETTING.into());
+    let adapted = references.first().filter(|_| is_adapted).and_then(|it| without_example(it));
+    let mut inherited = Inherited::of(adapted.as_ref().or(scenario.as_ref()), references.len());
     let long = meant.iter().map(Word::written_out).collect::<Result<Vec<_>, _>>()?;
     for (written, words) in long.iter().zip(&spans) {
         let generated = written.iter().flat_map(Word::generated);
@@ -170,9 +182,15 @@ pub(crate) fn write_out(
     let mut overrides = options(&long.concat(), &mut inherited);
     let paths = overrides.set.iter().chain(&overrides.over).map(|it| key_of(it).to_owned());
     let paths: Vec<String> = paths.chain(flagged).collect();
+    if is_own_case {
+        overrides.set.push(template::SETTING.to_owned());
+        inherited.notes.push(template::NOTE.to_owned());
+    }
     inherited.lift(&paths, &mut overrides);
     let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
-    if asks_for_rule || meant.iter().any(Word::is_byzantine) {
+    // The file of a team may say what its agents think.
+    let has_team_file = overrides.set.iter().any(|it| it.starts_with("team=\""));
+    if !has_team_file && (asks_for_rule || meant.iter().any(Word::is_byzantine)) {
         overrides.set.extend(disagreement(&references, &paths, asks_for_rule));
     }
     // Seeds that are named are all run.
@@ -200,6 +218,7 @@ pub(crate) fn write_out(
     for (flag, values) in [("--over", &over), ("--set", &set)] {
         long.extend(values.iter().flat_map(|value| [flag.into(), value.into()]));
     }
+    meant.retain(|word| *word != Word::Unused);
     let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
     let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
     let clashes = scenario
@@ -209,8 +228,13 @@ pub(crate) fn write_out(
     // That a name means a scenario is a surprise, and that it means the protocol is none.
     let (meanings, surprises) =
         if prefers_protocol { (notes, Vec::new()) } else { (Vec::new(), notes) };
-    let notes =
-        surprises.into_iter().chain(values.notes).chain(clashes).chain(inherited.notes).collect();
+    let notes = surprises
+        .into_iter()
+        .chain(unused)
+        .chain(values.notes)
+        .chain(clashes)
+        .chain(inherited.notes)
+        .collect();
     let is_override = |word: &OsString| {
         ["--set", "--over", "--profile", "--resume"]
             .iter()
@@ -295,10 +319,31 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
 
 /// A scenario before the command line changes it. Its errors are reported when it is run.
 fn unchanged(reference: &str) -> Option<Scenario> {
+    load(reference, &Overrides::default())
+}
+
+fn without_example(reference: &str) -> Option<Scenario> {
+    load(reference, &Overrides { set: vec![template::SETTING.to_owned()], ..Overrides::default() })
+}
+
+fn load(reference: &str, overrides: &Overrides) -> Option<Scenario> {
     if reference == "-" {
         return None;
     }
-    scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?.0.pop()
+    scenario::load(&[reference.to_owned()], overrides, false).ok()?.0.pop()
+}
+
+/// The first template among scenarios that are all built in.
+fn only_template(references: &[String]) -> Option<Scenario> {
+    let is_built_in = |it: &String| it != "-" && !Path::new(it).is_file();
+    if !references.iter().all(is_built_in) {
+        return None;
+    }
+    references.iter().filter_map(|it| unchanged(it)).find(template::is_template)
+}
+
+fn is_setting_flag(word: &str) -> bool {
+    matches!(word.split('=').next(), Some("--set" | "--over"))
 }
 
 /// Whether all protocols have a leader: those of the scenarios, or the `kinds` that replace them. A comparison has
@@ -394,7 +439,7 @@ fn options(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
                 if is_axis { &mut overrides.over } else { &mut overrides.set }
                     .push(format!("{path}={value}"));
             }
-            Word::Key { .. } => {}
+            Word::Key { .. } | Word::Unused => {}
             Word::Expectation { name, phrase } => {
                 overrides.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
             }

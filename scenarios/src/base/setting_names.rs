@@ -157,7 +157,7 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 39] = [
+pub(crate) const KEYS: [&str; 42] = [
     "adversary",
     "allow_unsafe",
     "answer",
@@ -174,6 +174,7 @@ pub(crate) const KEYS: [&str; 39] = [
     "disk",
     "edition",
     "etcd",
+    "example",
     "expect",
     "expect_failure",
     "extends",
@@ -194,6 +195,8 @@ pub(crate) const KEYS: [&str; 39] = [
     "protocol",
     "recovery",
     "sweep",
+    "team",
+    "template",
     "timing",
     "title",
     "workload",
@@ -211,7 +214,8 @@ pub(crate) fn is_reserved(word: &str) -> bool {
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
 #[cfg(feature = "command-line")]
-pub(crate) const LISTS: [&str; 15] = [
+pub(crate) const LISTS: [&str; 16] = [
+    "team",
     "workload.truth.competence",
     "workload.values",
     "workload.panel",

@@ -86,6 +86,17 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         let column = Column::occasional("since the fault", "failover_ms").as_mean();
         columns.insert(takeover + 1, column);
     }
+    // Votes and jobs have columns of their own for model calls.
+    if !["decision", "work"].contains(&point.entry.problem) {
+        let load = serde_json::to_value(point.simulation.load()).unwrap_or_default();
+        for (key, label, metric) in
+            [("price", "cost", "price_units"), ("tokens", "tokens", "tokens_count")]
+        {
+            if load[key].is_array() && columns.iter().all(|column| column.metric != metric) {
+                columns.insert(columns.len().min(1), Column::occasional(label, metric).as_mean());
+            }
+        }
+    }
     if point.simulation.setup().cost.tokens.is_some() {
         columns.push(Column::occasional("tokens", "tokens_count"));
     }

@@ -1,11 +1,14 @@
 //! Overload: a backlog of requests that keeps growing while the service answers.
 
 use sim_core::fault::FaultKind;
+use sim_core::latency::Latency;
 use sim_core::outcome::{Metrics, Verdict};
 
 use crate::aggregate::Aggregate;
 use crate::capacity::{is_carried, is_loaded, requests};
+use crate::pace::work_key;
 use crate::point::Point;
+use crate::registry::services;
 
 /// The parts into which the last two thirds of the load are divided.
 const PARTS: usize = 4;
@@ -34,6 +37,9 @@ impl Part {
 /// Whether a point keeps up with its load. `Some(None)` if the load is too short to tell, and `None` if missing
 /// answers may have another cause.
 pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bool>> {
+    if exceeds_workers(point) {
+        return Some(Some(false));
+    }
     let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
     let setup = point.simulation.setup();
     let loses = |kind| matches!(kind, FaultKind::Loss | FaultKind::BurstLoss);
@@ -65,6 +71,23 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
 /// Whether requests pile up at a point.
 pub(crate) fn is_overloaded(point: &Point, aggregate: &Aggregate) -> bool {
     keeps_up(point, aggregate) == Some(Some(false))
+}
+
+/// Whether jobs arrive at least as fast as the workers can execute them. Their submissions are answered all the
+/// same, and the waits that a run shows only reflect its length.
+fn exceeds_workers(point: &Point) -> bool {
+    const QUANTILES: u64 = 100;
+    let Some(rate) = point.simulation.workload().rate else { return false };
+    let Some(key) = work_key(point.entry) else { return false };
+    let mut config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
+    let Ok(work) = serde_json::from_value::<Latency>(config[key].take()) else { return false };
+    let mut mean = 0.0;
+    for step in 0..QUANTILES {
+        let bits = u64::MAX / (2 * QUANTILES) * (2 * step + 1);
+        mean += work.sample(bits).as_millis_f64() / QUANTILES as f64;
+    }
+    let workers = point.simulation.setup().nodes.saturating_sub(services(point.entry));
+    config["lock"] != true && mean.round() >= rate.interval(workers).as_millis_f64()
 }
 
 /// Whether requests come faster than a node can handle one message from each node.

@@ -1,17 +1,22 @@
 //! The sentences of a scenario's `answer`, filled in with what its runs showed.
 
+use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use reports::stats::Observation;
 use sim_core::fault::Fault;
 use sim_core::meaning::Column;
+use sim_core::outcome::Metrics;
+use sim_core::time::DurationRange;
 
 use super::columns::{self, Cell, NO_OUTAGE, RIGHT, UNDECIDED, has_default, has_truth};
+use super::experience::in_runs;
 use super::judged::size;
 use super::panels::Gain;
 use super::sweep::Findings;
 use super::table::cell;
 use crate::diagnostic::{clean, clipped};
 use crate::load::template::{self, Part, Template};
-use crate::numbers::{amount, observed};
+use crate::numbers::{amount, capitalised, observed, spoken_range};
 use crate::point::Point;
 use crate::registry::services;
 use crate::terminal::plural;
@@ -23,6 +28,9 @@ const MOST: usize = 8;
 const MOST_POINTS: usize = 500;
 /// The most options that a sentence names.
 const OPTIONS: usize = 4;
+
+const DECIDED_NODES: &str = "decided_nodes_count";
+const WELFARE: [&str; 2] = ["welfare_mean_ratio", "welfare_min_ratio"];
 
 /// All sentences.
 pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
@@ -53,6 +61,7 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
         for part in &template.0 {
             match part {
                 Part::Metric(name) | Part::Property(name) => told.push(*name),
+                Part::Informed | Part::Step => told.extend(part.metric()),
                 Part::Outcome => told.extend([AGREEMENT, UNDECIDED, "wrong_ratio"]),
                 _ => {}
             }
@@ -96,14 +105,16 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
             continue;
         }
         // "All know it after more than 11 s" would be false. The outage of a service reads right either way.
-        let is_unfinished = |metric| matches!(measured(findings, at, metric), Cell::Value { middle, .. } if middle.censored);
+        let is_unfinished = |metric| sample(findings, at, metric).iter().any(|seen| seen.censored);
         if !point.entry.about.is_service && template.metrics().any(is_unfinished) {
             continue;
         }
         let settings: Vec<Option<String>> =
             template.0.iter().map(|part| setting(point, part)).collect();
         // Different decisions of two configurations would read as chance.
-        let is_apart = template.0.contains(&Part::Outcome) && !has_truth(point);
+        let is_apart = template.0.contains(&Part::Outcome)
+            && point.entry.problem == "decision"
+            && !has_truth(point);
         match groups.iter_mut().find(|(known, _)| *known == settings && !is_apart) {
             Some((_, points)) => points.push(at),
             None => groups.push((settings, vec![at])),
@@ -120,7 +131,9 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
                 Some(format!("{hits} of {runs} runs"))
             }
             Part::Outcome => outcome(findings, &points),
-            Part::Agents | Part::Byzantine | Part::Setting(_) => setting,
+            Part::Informed => informed(findings, &points),
+            Part::Step => Some(setting? + &range(findings, &points, Metrics::LATENCY)?),
+            Part::Agents | Part::Byzantine | Part::Remaining | Part::Setting(_) => setting,
         });
         let size = template.0.iter().find_map(|part| match part {
             Part::Metric(metric) => {
@@ -136,6 +149,10 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
             _ => None,
         });
         let mut sentence = words.collect::<Option<String>>()?;
+        if matches!(&template.0[..], [Part::Text(text), Part::Informed | Part::Remaining, ..] if text.is_empty())
+        {
+            sentence = capitalised(&sentence);
+        }
         if is_ambiguous {
             sentence =
                 format!("{}{}.", sentence.trim_end_matches('.'), findings.labels.at(points[0]));
@@ -148,7 +165,15 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
 fn setting(point: &Point, part: &Part) -> Option<String> {
     let setup = point.simulation.setup();
     match part {
-        Part::Agents => Some(setup.nodes.saturating_sub(services(point.entry)).to_string()),
+        Part::Remaining if loses_agents(point) => Some("the remaining agents".to_owned()),
+        Part::Remaining => Some(format!("all {} agents", setting(point, &Part::Agents)?)),
+        Part::Step => Some(
+            thinking(point)
+                .map_or_else(String::new, |it| format!("{} of thinking and ", spoken_range(it))),
+        ),
+        Part::Agents | Part::Informed => {
+            Some(setup.nodes.saturating_sub(services(point.entry)).to_string())
+        }
         Part::Byzantine => {
             let counts = setup.faults.iter().map(|spec| match &spec.fault {
                 Fault::Corrupt { target, .. } => size(target, point),
@@ -165,6 +190,46 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             }),
         _ => None,
     }
+}
+
+/// Whether a fault may take an agent out permanently.
+fn loses_agents(point: &Point) -> bool {
+    point.simulation.setup().faults.iter().any(|spec| match spec.fault {
+        Fault::Crash { .. } => spec.lasts.is_none(),
+        Fault::Corrupt { .. } => true,
+        _ => false,
+    })
+}
+
+/// The shortest and the longest model call of a point.
+pub(crate) fn thinking(point: &Point) -> Option<DurationRange> {
+    let all: Vec<DurationRange> =
+        serde_json::from_value(point.resolved()["workload"]["thinking"].take()).ok()?;
+    let (min, max) = (all.iter().map(|it| it.min).min()?, all.iter().map(|it| it.max).max()?);
+    (!max.is_zero()).then_some(DurationRange { min, max })
+}
+
+/// The values of a metric in the runs of a point.
+fn sample<'a>(findings: &'a Findings<'_>, at: usize, metric: &str) -> &'a [Observation] {
+    findings.aggregates[at].samples.get(metric).map_or(&[], Vec::as_slice)
+}
+
+/// How many agents learned the rumour, from the worst run to the best.
+fn informed(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
+    let nodes = findings.plan.points[points[0]].simulation.setup().nodes;
+    let mut counts = Vec::new();
+    for at in points {
+        let residues = sample(findings, *at, "residue_ratio");
+        counts
+            .extend(residues.iter().map(|it| ((1.0 - it.value) * f64::from(nodes)).round() as u32));
+        // A rumour that was lost has no residue.
+        counts.extend((findings.aggregates[*at].runs > residues.len() as u64).then_some(0));
+    }
+    Some(match (*counts.iter().min()?, *counts.iter().max()?) {
+        (fewest, _) if fewest == nodes => format!("all {nodes}"),
+        (fewest, most) if fewest == most => format!("{most} of {nodes}"),
+        (fewest, most) => format!("{fewest} to {most} of {nodes}"),
+    })
 }
 
 fn measured(findings: &Findings<'_>, at: usize, metric: &'static str) -> Cell {
@@ -198,13 +263,26 @@ fn violations(findings: &Findings<'_>, points: &[usize], property: &str) -> Opti
 
 /// What the agents decide, as the predicate of a sentence.
 fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
+    let point = &findings.plan.points[points[0]];
     if let Some((hits @ 1.., runs)) = violations(findings, points, AGREEMENT) {
         return Some(format!("disagree in {hits} of {runs} runs"));
     }
-    let point = &findings.plan.points[points[0]];
+    if point.entry.problem == "bargain" {
+        return compromise(findings, points);
+    }
     if has_truth(point) {
         return rightness(findings, points);
     }
+    let left_out = left_out(findings, points);
+    let but = match left_out {
+        Some([0, ..]) | None => String::new(),
+        Some([hits, fewest, most]) => {
+            let runs: u64 = points.iter().map(|at| findings.aggregates[*at].runs).sum();
+            let bound = if fewest < most { "up to " } else { "" };
+            let ending = if most == 1 { "s" } else { "" };
+            format!(", but {bound}{most} of them never decide{ending}{}", in_runs(hits, runs))
+        }
+    };
     let mut shares: Vec<(String, f64)> = Vec::new();
     for at in points {
         let Cell::Options(options) = measured(findings, *at, DECIDED_OPTION) else { continue };
@@ -231,23 +309,77 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     shares.extend((open > 0.0 && by_default.is_empty()).then(|| ("nothing".to_owned(), open)));
     Some(match &shares[..] {
         [_] if open == 1.0 && by_default.is_empty() => "reach no decision".to_owned(),
-        [(name, _)] if is_unanimous(findings, points) => format!("all decide {name}"),
-        [(name, _)] => format!("decide {name}{by_default}"),
+        [(name, _)] if open == 0.0 && matches!(left_out, Some([0, ..])) => {
+            format!("all decide {name}")
+        }
+        [(name, _)] => format!("decide {name}{by_default}{but}"),
         all => {
             let mut each: Vec<String> =
                 all.iter().map(|(name, share)| format!("{name} in {}", percent(*share))).collect();
             *each.first_mut()? += " of the runs";
-            format!("decide {}{by_default}", each.join(", "))
+            format!("decide {}{by_default}{but}", each.join(", "))
         }
     })
 }
 
-/// Whether no agent ended without the decision.
-fn is_unanimous(findings: &Findings<'_>, points: &[usize]) -> bool {
-    points.iter().all(|at| {
-        let sample = findings.aggregates[*at].samples.get("undecided_nodes_count");
-        sample.is_some_and(|all| all.iter().all(|seen| seen.value == 0.0))
-    })
+/// The runs in which only some honest agents decided, and the fewest and the most that did not. Those that crashed
+/// before they decided are among them.
+fn left_out(findings: &Findings<'_>, points: &[usize]) -> Option<[u64; 3]> {
+    let mut counts = Vec::new();
+    for at in points {
+        let point = &findings.plan.points[*at];
+        let byzantine: u64 = setting(point, &Part::Byzantine)?.parse().ok()?;
+        let honest = u64::from(point.simulation.setup().nodes).saturating_sub(byzantine);
+        let decided =
+            findings.aggregates[*at].samples.get(DECIDED_NODES)?.iter().map(|it| it.value as u64);
+        counts.extend(decided.filter(|count| (1..honest).contains(count)).map(|it| honest - it));
+    }
+    let [fewest, most] =
+        [counts.iter().min(), counts.iter().max()].map(|it| it.copied().unwrap_or(0));
+    Some([counts.len() as u64, fewest, most])
+}
+
+/// What two parties agree on, as the predicate of a sentence about it. Outcomes that each run draws have no name.
+fn compromise(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
+    let mut agreed: Vec<(String, u64)> = Vec::new();
+    for at in points {
+        let resolved = findings.plan.points[*at].resolved();
+        let load = &resolved["workload"];
+        for place in sample(findings, *at, AGREED_OUTCOME).iter().map(|it| it.value as u64) {
+            let worths = match (load["pie"].as_u64(), load["outcomes"][place as usize].as_array()) {
+                (Some(pieces), _) => format!("{}, {place}", pieces - place),
+                (_, Some(worths)) => worths.iter().map(text).collect::<Vec<_>>().join(", "),
+                _ => {
+                    let [mean, least] = WELFARE.map(|metric| range(findings, points, metric));
+                    return Some(format!(
+                        "is worth {} to the average party and {} to the one that gains less",
+                        mean?, least?
+                    ));
+                }
+            };
+            match agreed.iter_mut().find(|(known, _)| *known == worths) {
+                Some((_, count)) => *count += 1,
+                None => agreed.push((worths, 1)),
+            }
+        }
+    }
+    agreed.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+    let runs: u64 = points.iter().map(|at| findings.aggregates[*at].runs).sum();
+    let each: Vec<String> = agreed
+        .iter()
+        .take(OPTIONS)
+        .map(|(worths, count)| format!("({worths}){}", in_runs(*count, runs)))
+        .collect();
+    (!each.is_empty()).then(|| format!("is {}", each.join(", ")))
+}
+
+/// The metrics whose values the outcome of a point needs.
+pub(super) fn needed(point: &Point) -> &'static [&'static str] {
+    match point.entry.problem {
+        "decision" => &[DECIDED_NODES],
+        "bargain" => &[AGREED_OUTCOME, WELFARE[0], WELFARE[1]],
+        _ => &[],
+    }
 }
 
 fn percent(share: f64) -> String {

@@ -57,7 +57,7 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     let named: Vec<&str> =
         point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
-    let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
+    let of_vote = super::sentences::needed(point).iter().copied();
     let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote);
     all.chain(of_load).chain(super::tail::needed(point)).chain(super::experience::needed(point))

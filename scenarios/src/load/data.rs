@@ -25,6 +25,7 @@ pub(crate) mod delays;
 mod answers;
 mod election;
 mod network;
+mod team;
 
 pub use measured::numbers;
 
@@ -66,8 +67,15 @@ pub(crate) fn read_later(
     sources: &mut Sources,
 ) -> Result<(), Vec<Diagnostic>> {
     // A stored sweep keeps its copies in this order.
-    let readers =
-        [answers::read, election::read, read_operations, network::read, read_faults, read_values];
+    let readers = [
+        answers::read,
+        election::read,
+        read_operations,
+        network::read,
+        read_faults,
+        read_values,
+        team::read,
+    ];
     let mut files = Files { folder, find, sources };
     readers.iter().try_for_each(|read| read(root, &mut files)).map_err(|error| vec![error])
 }

@@ -45,6 +45,8 @@ pub(crate) struct Derived {
     pub(crate) timing: Option<Timing>,
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
+    /// The names of its nodes.
+    pub(crate) names: crate::load::names::Names,
     /// What the user gave instead. All points of a scenario share it.
     pub(crate) given: std::sync::Arc<Vec<crate::load::given::Given>>,
 }
@@ -67,6 +69,8 @@ pub(crate) const OPINIONS: [&str; 9] = [
     "always",
     "ballots",
 ];
+/// The problems in which an agent makes a single request.
+const ASKED_ONCE: [&str; 3] = ["decision", "bargain", "rumour"];
 /// The reason of values that follow from nothing in the scenario.
 const USUAL: &str = "assumed";
 
@@ -113,6 +117,12 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
 /// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
 fn times(time: Duration, factor: u64) -> Duration {
     Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
+}
+
+/// The longest time of a model call that a document sets; zero if it sets none.
+pub(crate) fn slowest_call(root: &Settings) -> Duration {
+    let all = root.at("workload.thinking").and_then(|it| it.read::<Vec<DurationRange>>().ok());
+    all.into_iter().flatten().map(|range| range.max).max().unwrap_or_default()
 }
 
 /// The usual number of nodes of a protocol with default settings.
@@ -258,8 +268,22 @@ impl Derivation<'_> {
         }
     }
 
-    /// Timeouts follow from `ready_after`, so it spans the times that single agents think.
+    /// Agents that make requests one after the other make one model call at a time. Where each makes one request,
+    /// timeouts follow from `ready_after`, so it spans the times that single agents think.
     fn thinking(&mut self) {
+        let trial = self.has("workload.thinking").then(|| self.trial(SIZES[0] + 1)).flatten();
+        if let Some(workload) = trial.as_ref().map(|it| it.workload())
+            && !ASKED_ONCE.contains(&self.entry.problem)
+        {
+            let is_open = !self.has("workload.rate") && !self.has("workload.operations");
+            if is_open && !slowest_call(self.root).is_zero() {
+                // An agent without a time of its own keeps the usual pace.
+                let pause =
+                    workload.rate.map_or(workload.think, |it| it.interval(workload.clients));
+                self.assume("workload.think", json!(pause), "", "from the usual rate");
+            }
+            return;
+        }
         let recorded = || {
             let nanos = self.read::<Answers>("workload.answers")?.table().nanos.clone();
             Some(
@@ -269,8 +293,12 @@ impl Derivation<'_> {
                     .collect(),
             )
         };
-        let all: Vec<DurationRange> =
+        let mut all: Vec<DurationRange> =
             self.read("workload.thinking").or_else(recorded).unwrap_or_default();
+        if self.entry.problem == "rumour" {
+            // Only the agent that has the news thinks.
+            all.truncate(1);
+        }
         let span = |one: DurationRange, other: DurationRange| DurationRange {
             min: one.min.min(other.min),
             max: one.max.max(other.max),
@@ -345,10 +373,50 @@ impl Derivation<'_> {
         [pace::slowest_round_trip(&network), sync]
     }
 
+    /// Each round of the consensus builder takes a model call, which is added to its waits. A common factor would
+    /// leave the agents without a facilitator for five calls.
+    fn rounds_of_calls(&mut self, exchange: Duration) {
+        let ready: Option<DurationRange> = self.read("workload.ready_after");
+        let has_calls = self.has("workload.thinking") || self.has("workload.answers");
+        let Some(call) = ready.map(|it| it.max).filter(|_| has_calls) else { return };
+        if self.entry.name != "consensus-builder" {
+            return;
+        }
+        // A lost message may delay the start of a call, and its ballot, by a repetition each.
+        let resend = Duration::from_millis(call.as_nanos() / 50_000_000);
+        for time in pace::fitted(self.entry, exchange, Duration::ZERO, |_| false) {
+            let value = match time.key.as_str() {
+                "resend" => time.range.max.max(resend),
+                _ => time.range.max.saturating_add(call).saturating_add(times(resend, 5)),
+            };
+            let words = format!("{} {}", time.key, spoken(value.as_millis_f64()));
+            let path = format!("protocol.{}", time.key);
+            self.assume(&path, json!(value), &words, "from the slowest model call");
+        }
+    }
+
+    /// A period that reaches the usual timeout of heartbeats moves that timeout, in their usual ratio.
+    fn outlast_period(&mut self) {
+        let usual = protocols::membership::heartbeat::Config::default();
+        if self.entry.name == "heartbeat"
+            && let Some(period) = self.read::<Duration>("protocol.period")
+            && period >= usual.timeout
+        {
+            let timeout = times(period, usual.timeout.as_nanos() / usual.period.as_nanos());
+            let words = format!("timeout {}", spoken(timeout.as_millis_f64()));
+            self.assume("protocol.timeout", json!(timeout), &words, "from the period");
+        }
+    }
+
     fn timeouts(&mut self) {
         let [trip, sync] = self.exchange();
         let ready: Option<DurationRange> = self.read("workload.ready_after");
         let apart = ready.map_or(Duration::ZERO, |range| range.max.saturating_sub(range.min));
+        // Nobody waits for news.
+        let is_awaited = self.entry.problem != "rumour" || !self.has("workload.thinking");
+        let apart = if is_awaited { apart } else { Duration::ZERO };
+        self.rounds_of_calls(trip.saturating_add(sync));
+        self.outlast_period();
         let is_set = |key: &str| self.has(&format!("protocol.{key}"));
         let (what, slowest) = [("a round trip", trip), ("a sync", sync), ("thinking", apart)]
             .into_iter()

@@ -8,6 +8,8 @@ pub(crate) mod scenario;
 pub(crate) mod point;
 pub(crate) mod panel;
 mod voters;
+pub(crate) mod team;
+pub(crate) mod example;
 
 use sim_core::settings::{Origin, Settings};
 
@@ -27,8 +29,11 @@ const FILE: &[fn(&mut Draft<file::Context<'_>>) -> Step] = &[
 
 /// The passes over the merged files.
 const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
+    example::open_template,
     scenario::merge_profile,
     scenario::merge_command_line,
+    example::drop_example,
+    team::replace_size,
     scenario::restore_earlier_default_scenario,
     scenario::expand_each_region,
     scenario::expand_limits,
@@ -42,6 +47,8 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     point::assign_regions,
     point::expand_faults,
     point::find_protocol,
+    team::seat_team,
+    example::fit_example,
     panel::seat_panel,
     voters::read_voters,
     point::apply_preset,

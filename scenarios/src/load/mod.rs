@@ -16,6 +16,7 @@ pub(crate) mod flags;
 pub(crate) mod preset_rules;
 pub(crate) mod presets;
 pub(crate) mod pace;
+pub(crate) mod names;
 pub mod tolerance;
 pub(crate) mod derived;
 pub(crate) mod draft;

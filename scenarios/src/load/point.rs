@@ -183,7 +183,11 @@ impl Point {
 
     /// Everything that is run, with all defaults. It is worked out anew each time.
     pub fn resolved(&self) -> Json {
-        resolve(self.entry, self.simulation.as_ref(), self.allow_unsafe)
+        let mut resolved = resolve(self.entry, self.simulation.as_ref(), self.allow_unsafe);
+        if let agents @ [_, ..] = self.derived.names.agents(self.entry) {
+            resolved["team"] = json!(agents);
+        }
+        resolved
     }
 
     /// The swept settings as people write them: `network.loss=1% protocol.nodes=5`.

@@ -21,6 +21,7 @@ use crate::diagnostic::{Diagnostic, draw, nearest};
 use crate::document::{table, take, text_of};
 use crate::draft::panel;
 use crate::draft::scenario::{Context, prepare};
+use crate::draft::team::TEAM;
 use crate::draw::MOST_DRAWS;
 use crate::error::Error;
 use crate::exclude::{self, Exclusion};
@@ -371,6 +372,7 @@ fn read(
         path == axis.path
             || ends_parts && path.starts_with("fault") && part.is_some()
             || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
+            || (path == TEAM && ["protocol.nodes", grid::TOLERATES].contains(&axis.path.as_str()))
     };
     let is_fixed = |axis: &Axis| {
         let mut set = overrides.set.iter().filter(|it| !it.contains(form::EACH_REGION));
@@ -442,6 +444,8 @@ fn read(
         if lacks_points && settings.get("where").is_some() {
             continue;
         }
+        // What is left of an example may speak of a row that the user's case does not have.
+        let written = if settings.origin == Origin(0) { &[] } else { written };
         match expect::read(settings, index, (written, &points), &root) {
             Ok(expectation) if settings.get("metric").and_then(text_of) == Some(phrase::OUTAGE) => {
                 expectations.extend(expectation.of_all_outages(&points));

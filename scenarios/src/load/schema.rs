@@ -312,7 +312,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "answer": {
             "type": ["string", "array"],
             "items": { "type": "string" },
-            "description": "Sentences that answer the title, with metrics, properties, settings, {agents}, {byzantine} or {outcome} in braces.",
+            "description": "Sentences that answer the title, with metrics, properties, settings, {agents}, {byzantine}, {remaining}, {informed}, {step} or {outcome} in braces.",
         },
         "title": { "type": "string", "description": "Title of the scenario, in one line." },
         "name": { "type": "string", "description": "Name; the name of the file by default." },
@@ -422,6 +422,19 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "description": "Settings applied by --profile NAME; `seeds` means `sweep.seeds`.",
             "additionalProperties": { "type": "object" },
         },
+    });
+    let agent = generator.subschema_for::<crate::draft::team::Agent>().to_value();
+    keys["team"] = json!({
+        "description": "The agents: their names, a table for each, or a file with [[agent]] tables.",
+        "anyOf": [{ "type": "string" }, { "type": "array", "items": { "anyOf": [{ "type": "string" }, agent] } }],
+    });
+    keys["example"] = json!({
+        "type": "boolean",
+        "description": "With false, a built-in use case loses its title, expectations and duration, and is fitted to the team.",
+    });
+    keys["template"] = json!({
+        "type": "object",
+        "description": "Settings of a built-in use case that hold with `example = false`.",
     });
     keys["etcd"] =
         section(generator.subschema_for::<Etcd>(), "Flags of etcd; they imply like = \"etcd\".");

@@ -15,6 +15,12 @@ pub(crate) enum Part {
     Agents,
     /// The number of Byzantine nodes.
     Byzantine,
+    /// "all 5 agents", or "the remaining agents" if some are lost.
+    Remaining,
+    /// The number of agents that learned a rumour: "all 12" or "9 of 12".
+    Informed,
+    /// The latency of a request, with the model call before it.
+    Step,
     /// What the agents decide, as a predicate: "all decide React".
     Outcome,
     /// The value of the setting with this path.
@@ -36,13 +42,16 @@ fn part(name: &str) -> Result<Part, String> {
     let known = match name {
         "agents" => Some(Part::Agents),
         "byzantine" => Some(Part::Byzantine),
+        "remaining" => Some(Part::Remaining),
+        "informed" => Some(Part::Informed),
+        "step" => Some(Part::Step),
         "outcome" => Some(Part::Outcome),
         _ => phrase::metric(name).map(Part::Metric).or(setting),
     };
     known.or_else(|| properties().find(|it| *it == name).map(Part::Property)).ok_or_else(|| {
         let names: Vec<&str> = registry::metrics().iter().map(|(it, _)| phrase::short_name(it.name)).collect();
         let near = nearest(name, &names).map(|it| format!("; did you mean `{it}`?")).unwrap_or_default();
-        format!("`{}` is no metric, property or path of a setting, nor agents, byzantine or outcome{near}", clean(name))
+        format!("`{}` is no metric, property or path of a setting, nor agents, byzantine, remaining, informed, step or outcome{near}", clean(name))
     })
 }
 
@@ -61,9 +70,20 @@ impl Template {
     /// The metrics that it names.
     #[cfg(feature = "command-line")]
     pub(crate) fn metrics(&self) -> impl Iterator<Item = &'static str> {
-        self.0
-            .iter()
-            .filter_map(|part| if let Part::Metric(metric) = part { Some(*metric) } else { None })
+        self.0.iter().filter_map(Part::metric)
+    }
+}
+
+impl Part {
+    /// The metric that it shows.
+    #[cfg(feature = "command-line")]
+    pub(crate) const fn metric(&self) -> Option<&'static str> {
+        match self {
+            Self::Metric(metric) => Some(metric),
+            Self::Informed => Some("residue_ratio"),
+            Self::Step => Some(sim_core::outcome::Metrics::LATENCY),
+            _ => None,
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use sim_core::time::Duration;
 
 use crate::defaults::{Defaults, NEWEST};
 use crate::document::items;
+use crate::draft::team::is_open;
 use crate::grid::Axis;
 use crate::guard::shielded;
 use crate::load::need::{NEEDS, Need, PACE_NEEDS, SECTIONS};
@@ -45,7 +46,7 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], points: &[Point]) -> Vec<Str
         for (section, key, schema) in keys_with_needs(entry) {
             let Some(need) = Need::of(&schema) else { continue };
             let path = format!("{section}.{key}");
-            let is_shared = root.at(&path).is_some() || axes.iter().any(|axis| axis.path == path);
+            let is_shared = !is_open(root, &path) || axes.iter().any(|axis| axis.path == path);
             let own = points.iter().filter(|point| point.entry.name == entry.name);
             let mut written =
                 own.filter(|it| is_shared || is_in_table(it, section, &key)).peekable();

@@ -16,7 +16,7 @@ pub(crate) const AGENTS: &str = "agents";
 
 /// Terms that screens print or that the field uses, with what they stand for. Of several rows with one term, the
 /// first that the protocol has applies.
-const SYNONYMS: [(&str, &str); 23] = [
+const SYNONYMS: [(&str, &str); 24] = [
     ("byzantine liars traitors malicious", "lie"),
     ("crashes", "crash"),
     ("freeze", "pause"),
@@ -38,6 +38,7 @@ const SYNONYMS: [(&str, &str); 23] = [
     ("f", "tolerates"),
     ("leader", "protocol.first_leader"),
     ("accuracy", "workload.truth.competence"),
+    ("thinking", "protocol.takes"),
     ("runs", "seeds"),
     ("preset", "like"),
 ];

@@ -44,9 +44,10 @@ impl<'a> Inherited<'a> {
     ) -> Vec<usize> {
         let typed: Vec<Json> = typed.iter().map(|keys| json!(keys)).collect();
         let is_replaced = |own: &Json| {
-            self.is_built_in
-                && kind_of(own).is_some()
-                && typed.iter().any(|it| kind_of(it) == kind_of(own))
+            // In a file of the user, only a fault of no node replaces anything.
+            let replaces = |it: &Json| self.is_built_in || it["target"] == 0;
+            kind_of(own).is_some()
+                && typed.iter().any(|it| kind_of(it) == kind_of(own) && replaces(it))
         };
         let axis = self.scenario.and_then(|it| it.axes.iter().find(|axis| axis.path == "fault"));
         let ends_axis = axis.is_some_and(|axis| {
@@ -96,7 +97,7 @@ impl<'a> Inherited<'a> {
             self.notes.push("the scenario's `budget` is lifted".to_owned());
         }
         let is_changed =
-            sets_faults || sets(&|path| ["protocol.nodes", "tolerates"].contains(&path));
+            sets_faults || sets(&|path| ["protocol.nodes", "team", "tolerates"].contains(&path));
         let expects_failure = scenario.expectations.iter().any(|it| it.claim.is_failure());
         if self.is_built_in
             && is_changed

@@ -3,8 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::units;
-use super::word::{Word, agent_names};
-use crate::diagnostic::clean;
+use super::word::{NONE, Word, agent_names};
 use crate::draft::panel::PANEL;
 use crate::form;
 use crate::load::vocabulary::{AGENTS, Vocabulary};
@@ -15,7 +14,7 @@ use crate::setting_names::short_setting;
 const TARGETS: [&str; 4] = ["target", "from", "to", "groups"];
 
 /// The settings that name nodes.
-const NODES: [&str; 2] = ["protocol.voters.veto", "protocol.roster"];
+const NODES: [&str; 3] = ["team", "protocol.voters.veto", "protocol.roster"];
 
 /// The settings that take the number of a node.
 const NODE_NUMBERS: [&str; 2] = ["protocol.first_leader", "protocol.collector"];
@@ -39,6 +38,7 @@ impl<'a> Values<'a> {
         let answers = first.and_then(|point| point.answers.as_ref());
         let mut inherited = first.map(|point| form::regions(&point.document())).unwrap_or_default();
         inherited.extend(answers.iter().flat_map(|it| it.table().agents.clone()));
+        inherited.extend(first.iter().flat_map(|point| point.derived.names.all().to_vec()));
         let mut values = Self {
             vocabulary,
             agents: Vec::new(),
@@ -58,11 +58,6 @@ impl<'a> Values<'a> {
                 _ => {}
             }
         }
-        if !values.agents.is_empty() {
-            let seats = values.agents.iter().enumerate();
-            let seats: Vec<_> = seats.map(|(at, it)| format!("{} is n{at}", clean(it))).collect();
-            values.notes.push(seats.join(", "));
-        }
         values
     }
 
@@ -77,7 +72,7 @@ impl<'a> Values<'a> {
                     *values = each_item(values, |item| self.fault_item(key, item));
                 }
             }
-            Word::Key { .. } | Word::Expectation { .. } => {}
+            Word::Key { .. } | Word::Expectation { .. } | Word::Unused => {}
         }
     }
 
@@ -99,7 +94,7 @@ impl<'a> Values<'a> {
             "protocol.criteria" if self.vocabulary.takes_tables(path) => {
                 inline(&value.split(',').map(|name| json!({ "name": name, "weight": 1 })).collect())
             }
-            path if NODES.contains(&path) => each_item(value, |item| self.agent(item)),
+            path if NODES.contains(&path) => return,
             path if NODE_NUMBERS.contains(&path) => each_item(value, |item| self.number(item)),
             _ => each_item(value, |item| self.quantity(item)),
         };
@@ -109,7 +104,9 @@ impl<'a> Values<'a> {
         match value {
             Json::Array(items) => items.iter_mut().for_each(|item| self.fault_value(key, item)),
             Json::String(text) => {
-                if let Some(rewritten) = self.fault_item(key, text) {
+                if key == "target" && text == NONE {
+                    *value = json!(0);
+                } else if let Some(rewritten) = self.fault_item(key, text) {
                     *text = rewritten;
                 }
             }
@@ -121,10 +118,10 @@ impl<'a> Values<'a> {
         if !TARGETS.contains(&key) {
             return self.quantity(item);
         }
-        if self.regions.iter().chain(&self.inherited).any(|name| name == item) {
+        if self.regions.iter().chain(&self.inherited).chain(&self.agents).any(|name| name == item) {
             return None;
         }
-        self.agent(item).or_else(|| match item {
+        match item {
             "primary" => Some("leader".to_owned()),
             "follower" | "backup" => {
                 self.note(format!(
@@ -132,8 +129,9 @@ impl<'a> Values<'a> {
                 ));
                 Some("last".to_owned())
             }
+            NONE if key == "target" => Some("0".to_owned()),
             _ => None,
-        })
+        }
     }
 
     fn quantity(&mut self, item: &str) -> Option<String> {
@@ -144,14 +142,9 @@ impl<'a> Values<'a> {
         Some(rate)
     }
 
-    fn agent(&self, name: &str) -> Option<String> {
-        self.agents.iter().position(|it| it == name).map(|node| format!("n{node}"))
-    }
-
-    /// The number of a node, of an agent, or of the first node of a region.
+    /// The number of a node, or of the first node of a region.
     fn number(&self, name: &str) -> Option<String> {
-        let place = |names: &[String]| names.iter().position(|it| it == name);
-        let node = place(&self.agents).or_else(|| place(&self.regions));
+        let node = self.regions.iter().position(|it| it == name);
         node.or_else(|| name.strip_prefix('n')?.parse().ok()).map(|node| node.to_string())
     }
 

@@ -10,6 +10,7 @@ use super::fault_defaults::{defaults, names_leader, without_leader};
 use crate::base::typed::Generated;
 use crate::diagnostic::clean;
 use crate::draft::panel::PANEL;
+use crate::draft::team::TEAM;
 use crate::error::Error;
 use crate::form::{LIE, TIMES, is_fault_key, kind, main_key};
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
@@ -20,6 +21,9 @@ use crate::setting_names::{first_step, short_setting, stored};
 
 /// The values of `for` that take the default end from a fault. The first is also a word of its own.
 const FOREVER: [&str; 2] = ["permanently", "forever"];
+
+/// The target that removes the faults of a kind: `crash=none`.
+pub(super) const NONE: &str = "none";
 
 /// What a word means that is no scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +37,8 @@ pub(super) enum Word {
         key: String,
         value: String,
     },
+    /// A description of agents that the protocol has no key for.
+    Unused,
     Expectation {
         name: String,
         phrase: String,
@@ -79,7 +85,8 @@ pub(super) fn read(
         return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();
     };
     // The names of agents, such as `meta/llama3:8b`, are keys of their weights.
-    let head = key.split_once("weights.").map_or(key, |(head, _)| head);
+    let head =
+        ["weights.", "always."].iter().find_map(|it| key.split_once(it)).map_or(key, |it| it.0);
     if key.is_empty() || !head.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
         return false;
     }
@@ -89,6 +96,11 @@ pub(super) fn read(
     let key = translated.as_deref().unwrap_or(key);
     let value = &with_quoted_items(value);
     let key = if key == "protocol" && !value.starts_with('{') { "protocol.kind" } else { key };
+    let key = if key == TEAM && !value.starts_with(['[', '"']) { AGENTS } else { key };
+    if ["fault", "faults"].contains(&key) && value == NONE {
+        before.push(Word::Setting { path: "fault".to_owned(), value: "[]".to_owned() });
+        return true;
+    }
     let is_setting = KEYS.contains(&first_step(key)) || key == crate::grid::TOLERATES;
     if !is_setting && is_limit {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
@@ -154,7 +166,7 @@ fn unknown(key: &str, protocol: &str) -> Error {
 /// The names in the value of `agents`; none if it is a number, or several.
 pub(super) fn agent_names(value: &str) -> Vec<&str> {
     let names: Vec<&str> = value.split(',').map(str::trim).collect();
-    let are_names = names.len() > 1 && names.iter().all(|it| it.starts_with(char::is_alphabetic));
+    let are_names = names.len() > 1 && names.iter().any(|it| it.contains(char::is_alphabetic));
     if are_names { names } else { Vec::new() }
 }
 
@@ -212,7 +224,12 @@ impl Word {
                 *self = Self::Setting { path: PANEL.to_owned(), value: value.clone() };
                 return Ok(());
             }
-            let value = if names > 0 { names.to_string() } else { value.clone() };
+            if value.contains(char::is_alphabetic) {
+                // A single name is that of a file.
+                let value = if names > 0 { value.clone() } else { inline(&json!(value)) };
+                *self = Self::Setting { path: TEAM.to_owned(), value };
+                return Ok(());
+            }
             let services = first.map_or(0, |point| services(point.entry));
             let nodes = |count: &str| {
                 count
@@ -319,7 +336,7 @@ impl Word {
     pub(super) fn generated(&self) -> Vec<Generated> {
         match self {
             Self::Setting { path, .. } => vec![Generated::Path(path.clone())],
-            Self::Key { .. } => Vec::new(),
+            Self::Key { .. } | Self::Unused => Vec::new(),
             Self::Expectation { name, phrase } => {
                 vec![Generated::Table(inline(&json!({ name: phrase })))]
             }
@@ -353,6 +370,7 @@ impl fmt::Display for Word {
         match self {
             Self::Setting { path, value } => write!(f, "{} {}", short_setting(path), clean(value)),
             Self::Key { key, value } => write!(f, "{} {}", clean(key), clean(value)),
+            Self::Unused => Ok(()),
             Self::Expectation { name, phrase } => write!(f, "expect {name} {}", clean(phrase)),
             Self::Fault { keys, varied } => {
                 let value = |key: &str| match (varied.iter().find(|it| it.0 == key), keys.get(key)?)

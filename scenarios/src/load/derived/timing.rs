@@ -16,7 +16,7 @@ use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::Workload;
 
 use super::rounds::Rounds;
-use super::{Derivation, spoken, spoken_range, times};
+use super::{Derivation, slowest_call, spoken, spoken_range, times};
 use crate::document::{items, text_of};
 use crate::pace;
 use crate::program::PROGRAM;
@@ -54,6 +54,9 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// Round trips that a client waits: the nine message delays of HotStuff, and a redirect.
 const CLIENT_TRIPS: u64 = 6;
+
+/// The model calls that an agent has the time for after the faults.
+const CALLS_AFTER_FAULTS: u64 = 4;
 
 /// The requests of a run of a queue. It begins empty, and at 95 % utilisation needs some thousands to settle.
 const QUEUED_REQUESTS: u64 = 20_000;
@@ -160,16 +163,18 @@ impl Derivation<'_> {
         let faults_end = self.end_of_faults(nodes, moment.max);
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
+        let call = slowest_call(self.root);
+        let after = after.max(times(call, CALLS_AFTER_FAULTS));
         let is_queue = self.entry.problem == Service::NAME;
         let after = if is_queue { after.max(times(gap, QUEUED_REQUESTS)) } else { after };
-        let ready = workload.start + workload.ready_after.map_or(Duration::ZERO, |it| it.max);
+        let ready = workload.start + workload.ready_after.map_or(call, |it| it.max);
         let given = workload.operations.iter().map(|it| it.at).max();
         let counted = workload.requests.map(|count| match workload.rate {
             Some(_) => ready + times(gap, 2 * u64::from(count)),
             None => {
                 ready
                     + times(
-                        gap + client,
+                        gap.max(call) + client,
                         u64::from(count.saturating_sub(1) / workload.clients.max(1)),
                     )
             }
@@ -349,12 +354,14 @@ impl Derivation<'_> {
         timeout: Duration,
         horizon: Option<Duration>,
     ) -> DurationRange {
-        if workload.rate.is_none() && workload.requests.is_some() {
+        let is_loop = self.has("workload.thinking") && workload.ready_after.is_none();
+        if workload.rate.is_none() && workload.requests.is_some() && !is_loop {
             let span = rounded_up(self.exchange()[0], Duration::from_millis(2));
             let min = workload.start + workload.ready_after.map_or(Duration::ZERO, |it| it.min);
             return DurationRange { min, max: min + Duration::from_nanos(span.as_nanos() / 2) };
         }
-        let period = rounds.period();
+        // The load has its period too, if agents think before each request.
+        let period = rounds.period().max(slowest_call(self.root));
         let settled =
             rounded_up(workload.start + times(timeout.max(period).max(SECOND), 2), SECOND);
         let counted = workload.rate.zip(workload.requests).map(|(rate, count)| {

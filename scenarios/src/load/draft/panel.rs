@@ -150,7 +150,7 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
 }
 
 /// The values of a table by name. A path splits a name such as `gpt-4.1` at its dots, so this joins them again.
-fn by_name(table: &Settings) -> BTreeMap<String, Settings> {
+pub(super) fn by_name(table: &Settings) -> BTreeMap<String, Settings> {
     let Value::Table(fields) = &table.value else { return BTreeMap::new() };
     let mut named = BTreeMap::new();
     for (key, field) in fields {

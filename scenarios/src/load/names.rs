@@ -1,0 +1,130 @@
+//! The names of the nodes of a team. Runs know only `n0`, `n1` and so on: names become these before a run, and
+//! replace them again in text for people.
+
+use std::sync::Arc;
+
+use sim_core::id::NodeId;
+use sim_core::simulation::Entry;
+use sim_core::target::Target;
+
+/// The longest name, in characters.
+const LONGEST: usize = 64;
+
+/// Words for targets that `Target` does not know.
+const RESERVED: [&str; 6] = ["last", "none", "each", "f", "copies", "zone"];
+
+/// The nodes that serve the agents of a problem: those before the agents, and those after them.
+pub(crate) fn services(entry: &Entry) -> [&'static [&'static str]; 2] {
+    match entry.problem {
+        "work" => [&["keeper"], &[]],
+        "secure_messaging" => [&[], &["authority", "keeper", "broker"]],
+        _ => [&[], &[]],
+    }
+}
+
+fn is_of_name(c: char) -> bool {
+    c.is_alphanumeric() || "_-.:/@".contains(c)
+}
+
+/// Why a text cannot be the name of an agent.
+pub(crate) fn flaw(name: &str) -> Option<String> {
+    if !name.chars().all(is_of_name) || name.chars().count() > LONGEST {
+        return Some(format!("a name has up to {LONGEST} letters, digits and any of _ - . : / @"));
+    }
+    if !name.chars().any(char::is_alphabetic) {
+        return Some("a name needs a letter".to_owned());
+    }
+    let is_target = name.parse::<Target>().is_ok() || RESERVED.contains(&name);
+    is_target.then(|| format!("`{name}` already has a meaning as a target: choose another name"))
+}
+
+/// Replaces those words of a text that `replace` knows. A word is a longest run of characters that are `is_of_word`.
+fn with_words(
+    text: &str,
+    is_of_word: fn(char) -> bool,
+    replace: impl Fn(&str) -> Option<String>,
+) -> String {
+    let mut replaced = String::with_capacity(text.len());
+    for piece in text.split_inclusive(|c| !is_of_word(c)) {
+        let word = piece.trim_end_matches(|c| !is_of_word(c));
+        replaced += replace(word).as_deref().unwrap_or(word);
+        replaced += &piece[word.len()..];
+    }
+    replaced
+}
+
+/// The name of each node; none if the scenario names no agents.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Names(Arc<[String]>);
+
+impl Names {
+    /// The names of these agents and of the nodes that serve them.
+    pub(crate) fn of(agents: &[String], entry: &Entry) -> Self {
+        let [before, after] = services(entry).map(|all| all.iter().map(|it| (*it).to_owned()));
+        Self(before.chain(agents.iter().cloned()).chain(after).collect())
+    }
+
+    pub(crate) fn all(&self) -> &[String] {
+        &self.0
+    }
+
+    /// The names without those of the services.
+    pub(crate) fn agents(&self, entry: &Entry) -> &[String] {
+        let [before, after] = services(entry).map(<[_]>::len);
+        self.0.get(before..self.0.len().saturating_sub(after)).unwrap_or_default()
+    }
+
+    pub(crate) fn node(&self, name: &str) -> Option<NodeId> {
+        self.0.iter().position(|known| known == name).map(|place| NodeId(place as u32))
+    }
+
+    /// A setting such as `choose(2, planner, coder)` with nodes for its names.
+    pub(crate) fn to_nodes(&self, text: &str) -> String {
+        with_words(text, is_of_name, |word| Some(self.node(word)?.to_string()))
+    }
+
+    /// A text for people with names for its nodes.
+    pub(crate) fn shown(&self, text: &str) -> String {
+        if self.0.is_empty() {
+            return text.to_owned();
+        }
+        with_words(text, is_of_name, |word| {
+            // A full stop or a colon may end the sentence, and not the word.
+            let bare = word.trim_end_matches(['.', ':']);
+            let node = bare.parse::<NodeId>().ok().filter(|node| node.to_string() == bare)?;
+            Some(format!("{}{}", self.0.get(node.index())?, &word[bare.len()..]))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn only_whole_words_are_replaced() {
+        let names = Names(["gpt-4.1", "gpt-4", "gpt-n1"].map(str::to_owned).into());
+        assert_eq!(names.to_nodes("choose(2, gpt-4,gpt-4.1) & gpt"), "choose(2, n1,n0) & gpt");
+        assert_eq!(
+            names.shown("crash {n0, n2}: n1. Not n10, n01, ann1 or gpt-n1."),
+            "crash {gpt-4.1, gpt-n1}: gpt-4. Not n10, n01, ann1 or gpt-n1."
+        );
+    }
+
+    proptest! {
+        #![proptest_config(crate::input::seeded())]
+
+        #[test]
+        fn a_valid_name_returns_from_its_node(name in "[a-z0-9.:/@é -]{0,6}", any in ".{0,20}") {
+            let names = Names([name.clone()].into());
+            if flaw(&name).is_none() {
+                let text = format!("majority({name}, n7)");
+                prop_assert_eq!(names.to_nodes(&text), "majority(n0, n7)");
+                prop_assert_eq!(names.shown(&names.to_nodes(&text)), text);
+            }
+            prop_assert_eq!(Names::default().to_nodes(&any), any);
+        }
+    }
+}
