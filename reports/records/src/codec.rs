@@ -579,7 +579,12 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
         &["node_msgs_per_s"],
         &["replica_lag_ms"],
     ];
+    /// What came with the model calls of all problems. Votes had their price before.
+    const WITH_MODEL_CALLS: [&str; 2] = ["agreed_outcome_index", "price_units"];
     let mut own: Vec<&Metric> = metrics.iter().collect();
+    if count < own.len() && metrics.iter().all(|metric| metric.name != "decided_option_index") {
+        own.retain(|metric| !WITH_MODEL_CALLS.contains(&metric.name));
+    }
     if count < own.len() {
         let names: Vec<&str> = metrics.iter().map(|metric| metric.name).collect();
         let is_listed = |added: &&[&str]| names.windows(added.len()).any(|it| it == *added);

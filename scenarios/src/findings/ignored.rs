@@ -25,8 +25,9 @@ const SIMULATED: [&str; 9] = [
     "horizon",
     "gst",
 ];
-/// What is simulated, and not a setting to be left out.
-const SUBJECTS: [&str; 3] = ["protocol.kind", "protocol.nodes", "protocol.mutant"];
+/// What is simulated, or only names it, and is no setting to be left out.
+const SUBJECTS: [&str; 4] =
+    ["workload.options", "protocol.kind", "protocol.nodes", "protocol.mutant"];
 
 /// The fewest seeds that are repeated. Short runs get more, up to this cost: a setting may matter in few of them.
 const SEEDS: u64 = 3;

@@ -192,11 +192,10 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
     }
 }
 
-/// Whether a fault may take an agent out permanently.
+/// Whether an agent may crash permanently.
 fn loses_agents(point: &Point) -> bool {
     point.simulation.setup().faults.iter().any(|spec| match spec.fault {
         Fault::Crash { .. } => spec.lasts.is_none(),
-        Fault::Corrupt { .. } => true,
         _ => false,
     })
 }
@@ -214,21 +213,31 @@ fn sample<'a>(findings: &'a Findings<'_>, at: usize, metric: &str) -> &'a [Obser
     findings.aggregates[at].samples.get(metric).map_or(&[], Vec::as_slice)
 }
 
-/// How many agents learned the rumour, from the worst run to the best.
+/// How many agents learned the rumour, from the worst run to the best. Those that crashed permanently are not
+/// measured, and their number may differ between runs.
 fn informed(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
-    let nodes = findings.plan.points[points[0]].simulation.setup().nodes;
-    let mut counts = Vec::new();
+    let point = &findings.plan.points[points[0]];
+    let mut shares = Vec::new();
     for at in points {
         let residues = sample(findings, *at, "residue_ratio");
-        counts
-            .extend(residues.iter().map(|it| ((1.0 - it.value) * f64::from(nodes)).round() as u32));
+        shares.extend(residues.iter().map(|it| 1.0 - it.value));
         // A rumour that was lost has no residue.
-        counts.extend((findings.aggregates[*at].runs > residues.len() as u64).then_some(0));
+        shares.extend((findings.aggregates[*at].runs > residues.len() as u64).then_some(0.0));
     }
-    Some(match (*counts.iter().min()?, *counts.iter().max()?) {
-        (fewest, _) if fewest == nodes => format!("all {nodes}"),
-        (fewest, most) if fewest == most => format!("{most} of {nodes}"),
-        (fewest, most) => format!("{fewest} to {most} of {nodes}"),
+    shares.sort_by(f64::total_cmp);
+    let (ends, nodes) = ([*shares.first()?, *shares.last()?], point.simulation.setup().nodes);
+    let ([fewest, most], all, whole) = if loses_agents(point) {
+        (ends.map(percent), "all remaining".to_owned(), "the remaining".to_owned())
+    } else {
+        let count = |share: f64| (share * f64::from(nodes)).round().to_string();
+        (ends.map(count), format!("all {nodes}"), nodes.to_string())
+    };
+    Some(if ends[0] == 1.0 {
+        all
+    } else if fewest == most {
+        format!("{most} of {whole}")
+    } else {
+        format!("{fewest} to {most} of {whole}")
     })
 }
 

@@ -339,6 +339,9 @@ impl Derivation<'_> {
             "replicated_data" => {
                 named.push(("elements", format!("{} different elements", load["elements"])));
             }
+            "rumour" if said("thinking") => {
+                named.push(("start", "the rumour starts after one model call".to_owned()));
+            }
             "rumour" => named.push((
                 "start",
                 format!("first rumour at {}", spoken(trial.workload().start.as_millis_f64())),
@@ -412,8 +415,10 @@ impl Derivation<'_> {
         let [trip, sync] = self.exchange();
         let ready: Option<DurationRange> = self.read("workload.ready_after");
         let apart = ready.map_or(Duration::ZERO, |range| range.max.saturating_sub(range.min));
-        // Nobody waits for news.
-        let is_awaited = self.entry.problem != "rumour" || !self.has("workload.thinking");
+        // Nobody waits for news, and a party with a deadline of its own must repeat its offers well within it.
+        let has_deadline = self.entry.problem == "bargain" && self.has("protocol.deadline");
+        let is_awaited =
+            !self.has("workload.thinking") || self.entry.problem != "rumour" && !has_deadline;
         let apart = if is_awaited { apart } else { Duration::ZERO };
         self.rounds_of_calls(trip.saturating_add(sync));
         self.outlast_period();

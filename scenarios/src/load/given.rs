@@ -51,7 +51,7 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
     while let Some((path, value)) = written.get(at).cloned() {
         let typed = sources.find(value.origin).and_then(|(source, span)| source.text.get(span));
         match &value.value {
-            Value::Table(fields) if typed.is_some_and(|it| it.starts_with(&path)) => {
+            Value::Table(fields) if typed.is_none_or(|it| it.starts_with(&path)) => {
                 written.remove(at);
                 written
                     .extend(fields.iter().map(|(key, it)| (format!("{path}.{key}"), &it.settings)));

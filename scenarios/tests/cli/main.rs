@@ -61,6 +61,7 @@ mod values;
 mod verbs;
 mod versions;
 mod systems;
+mod teams;
 mod weather;
 mod words;
 mod work;

@@ -403,7 +403,8 @@ impl Derivation<'_> {
                     .is_some_and(|it| it.contains("leader") || it == "followers");
                 let at = if lies && !has_role { json!("0s") } else { json!(moment) };
                 // Whether a fault comes before or after a ballot decides a vote.
-                let words = if self.entry.problem == "decision" && at != "0s" {
+                let strikes = at != "0s" && !crate::form::has_no_target(fault);
+                let words = if self.entry.problem == "decision" && strikes {
                     format!("faults begin at {} (at=0s: before any ballot)", spoken_range(moment))
                 } else {
                     String::new()

@@ -220,8 +220,12 @@ impl Case<'_> {
         let factor = call.as_nanos().saturating_mul(CALLS).div_ceil(end.as_nanos().max(1));
         let mut paths = vec!["workload.until".to_owned()];
         for place in 0..self.0.get("fault").map_or(0, |it| items(it).len()) {
-            let keys = ["at", "for", "restart_after", "every", "until"];
-            paths.extend(keys.map(|key| format!("fault[{place}].{key}")));
+            let mut keys = vec!["at", "every", "until"];
+            // A single fault must last until the next call ends. Of many short ones, some meet a request.
+            if self.0.at(&format!("fault[{place}].every")).is_none() {
+                keys.extend(["for", "restart_after"]);
+            }
+            paths.extend(keys.iter().map(|key| format!("fault[{place}].{key}")));
         }
         let longer = |time: Duration| {
             Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)

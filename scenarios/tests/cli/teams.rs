@@ -1,0 +1,383 @@
+//! The user's own team in every use case of the manual.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+use records::numbers::{amount, spoken};
+use serde_json::Value as Json;
+use sim_core::rng::{ChaCha, Random as _, Stream, Streams};
+
+use crate::driver::Desk;
+
+/// A line of `runs.csv`.
+struct Run(BTreeMap<String, String>);
+
+impl Run {
+    fn number(&self, column: &str) -> Option<f64> {
+        self.0.get(column)?.parse().ok()
+    }
+
+    #[track_caller]
+    fn get(&self, column: &str) -> f64 {
+        self.number(column).unwrap_or_else(|| panic!("no {column} in {:?}", self.0))
+    }
+
+    fn violates(&self, property: &str) -> bool {
+        self.0["violations"].split([';', ' ', ',', '|']).any(|it| it == property)
+    }
+}
+
+/// The sentences of a command and its runs. It must not be refused, fail or stay undecided.
+fn sweep(desk: &Desk, line: &str) -> (String, Vec<Run>) {
+    let flags = ["--no-figures", "--format", "json"];
+    let said = desk.synod(&Vec::from_iter(line.split_whitespace().chain(flags)));
+    assert!(said.code == 0 && !said.err.contains("catalog:"), "{line}\n{said:?}");
+    let document: Json = serde_json::from_str(&said.out).expect("JSON");
+    assert_ne!(document["conclusion"]["kind"], "undecided", "{line}");
+    let sentences = document["conclusion"]["outcome"].as_array().expect("sentences");
+    let mut table = csv::Reader::from_path(desk.path("results/latest/runs.csv")).expect("runs.csv");
+    let runs = table.deserialize().map(|row| Run(row.expect("a run"))).collect();
+    (Vec::from_iter(sentences.iter().filter_map(Json::as_str)).join(" "), runs)
+}
+
+/// The names in the first table of the manual, and those without faults below it.
+fn use_cases() -> Vec<&'static str> {
+    let page = include_str!("../../../docs/agents.md");
+    let table = page.lines().skip_while(|it| !it.starts_with("| use case")).skip(2);
+    let commands = table.take_while(|it| it.starts_with('|')).filter_map(|it| it.split('`').nth(1));
+    let mut names: Vec<&str> = commands.filter(|it| !it.contains([' ', '.'])).collect();
+    names.extend(["consensus-voting", "consensus-raft", "consensus-gossip", "consensus-quorum"]);
+    assert_eq!(names.len(), 30);
+    names
+}
+
+struct Team {
+    names: Vec<String>,
+    /// In milliseconds.
+    thinking: Vec<u64>,
+    tokens: u64,
+    options: Vec<&'static str>,
+    /// Places among the options; none for a team that has a competence instead.
+    opinions: Vec<usize>,
+}
+
+impl Team {
+    fn draw(random: &mut ChaCha, use_case: &str) -> Self {
+        const STEMS: [&str; 4] = ["planner", "gpt-4.", "meta/llama3:", "prüfer_"];
+        let size = if use_case == "negotiation" { 2 } else { 3 + random.below(23) };
+        let name = |place| format!("{}{place}", STEMS[random.below(4) as usize]);
+        let names = (0..size).map(name).collect();
+        let slowest = [0, 300, 20_000, 120_000][random.below(4) as usize];
+        let thinking = (0..size).map(|_| slowest / (1 + random.below(3))).collect();
+        let options = ["Postgres", "Mongo", "SQLite"][..2 + random.below(2) as usize].to_vec();
+        let voters = if random.below(4) == 0 { 0 } else { size };
+        // Mostly the first option, so that many votes are decided.
+        let opinion = |_| (random.below(12) as usize).saturating_sub(12 - options.len());
+        let opinions = (0..voters).map(opinion).collect();
+        Self { names, thinking, tokens: 1 + random.below(999), options, opinions }
+    }
+
+    fn words(&self) -> String {
+        let thinking = Vec::from_iter(self.thinking.iter().map(|it| format!("{it}ms"))).join(",");
+        let opinions = Vec::from_iter(self.opinions.iter().map(|it| self.options[*it])).join(",");
+        let views = if opinions.is_empty() {
+            "competence=80%".to_owned()
+        } else {
+            format!("opinions={opinions}")
+        };
+        format!(
+            "agents={} thinking={thinking} tokens={} price=0.5 {views}",
+            self.names.join(","),
+            self.tokens
+        )
+    }
+
+    fn file(&self) -> String {
+        let mut text = String::new();
+        for (place, name) in self.names.iter().enumerate() {
+            let (thinking, tokens) = (self.thinking[place], self.tokens);
+            text += &format!("[[agent]]\nname = \"{name}\"\nthinking = \"{thinking}ms\"\n");
+            text += &format!("tokens = {tokens}\nprice = 0.5\nweight = 1\n");
+            text += &match self.opinions.get(place) {
+                Some(opinion) => format!("opinion = \"{}\"\n", self.options[*opinion]),
+                None => "competence = \"80%\"\n".to_owned(),
+            };
+        }
+        text
+    }
+}
+
+/// What the sentence about one run of a vote must say.
+fn of_vote(run: &Run, team: &Team, byzantine: usize) -> String {
+    let missing = (team.names.len() - byzantine) as f64 - run.get("decided_nodes_count");
+    let option = run.number("decided_option_index").map(|it| team.options[it as usize]);
+    match option {
+        _ if run.violates("agreement") => "disagree in 1 of 1 runs".to_owned(),
+        _ if team.opinions.is_empty() => {
+            format!("in {} of the runs", amount("right_ratio", run.get("right_ratio")))
+        }
+        None => "reach no decision".to_owned(),
+        Some(option) if run.get("undecided_ratio") == 1.0 => {
+            format!("decide {option}, by default in 100 %")
+        }
+        Some(option) if missing == 0.0 => format!("all decide {option}"),
+        Some(option) => format!("decide {option}, but {missing} of them never decide"),
+    }
+}
+
+/// The parts that the sentences must have, from the runs alone. Each configuration has one run.
+fn expected(use_case: &str, team: &Team, runs: &[Run]) -> Vec<String> {
+    let (size, first) = (team.names.len(), &runs[0]);
+    let count = |property: &str| {
+        format!(
+            "in {} of {} runs",
+            runs.iter().filter(|it| it.violates(property)).count(),
+            runs.len()
+        )
+    };
+    let highest = |column: &str| {
+        amount(column, runs.iter().filter_map(|it| it.number(column)).fold(0.0, f64::max))
+    };
+    let latency = || spoken(first.get("decide_p50_ms"));
+    match use_case {
+        "byzantine-coordinator" => {
+            Vec::from_iter(runs.iter().zip((size - 1) / 3..).flat_map(|(run, liars)| {
+                [format!("With {liars} of {size} agents Byzantine"), of_vote(run, team, liars)]
+            }))
+        }
+        "code-review" if team.opinions.is_empty() => {
+            vec![format!("in {} of the runs", highest("right_ratio"))]
+        }
+        "code-review" => vec![of_vote(first, team, 0)],
+        "consensus-builder" => vec![
+            format!("The {size} agents "),
+            of_vote(first, team, 0),
+            format!("in round {}, for {} tokens", highest("rounds_count"), highest("tokens_count")),
+        ],
+        "approval-with-veto" | "m-of-n-approval" | "feature-flag" | "consensus-voting" => {
+            vec![of_vote(first, team, 0)]
+        }
+        "critical-decisions" => {
+            vec![format!("With {} of {size} agents", (size - 1) / 3), count("agreement")]
+        }
+        "raft-manager" => vec![format!("With {size} agents"), latency()],
+        "configuration-management" => vec![count("linearizability"), latency()],
+        "sequential-work" => {
+            vec![
+                format!("{} of {} steps", first.get("ops_ok_count"), first.get("ops_count")),
+                latency(),
+            ]
+        }
+        "gossip-coordinator" => {
+            assert_eq!(first.get("residue_ratio"), 0.0);
+            let (round, time) =
+                (first.get("rounds_all_count"), spoken(first.get("informed_all_ms")));
+            vec![format!("All {size} agents know it by round {round}, after {time}.")]
+        }
+        "crdt-synchronizer" => vec![
+            format!("all {size} agents"),
+            highest("convergence_ms"),
+            format!(
+                "discards {} of {}",
+                highest("updates_discarded_count"),
+                amount("updates_count", runs[1].get("updates_count"))
+            ),
+        ],
+        "quorum-manager" => Vec::from_iter(runs.iter().filter_map(|run| {
+            let stale = amount("stale_reads_ratio", run.number("stale_reads_ratio")?);
+            Some(format!(
+                "of {size}: {stale} stale reads, {}",
+                amount("in_time_ratio", run.get("in_time_ratio"))
+            ))
+        })),
+        "security-manager" => vec![
+            format!("defences = all, 0 % of the attacks on {size} agents"),
+            format!("{} of the attacks", highest("attack_success_ratio")),
+        ],
+        "negotiation" => vec![
+            format!("fail to agree in {}", highest("broken_down_ratio")),
+            highest("welfare_min_ratio"),
+        ],
+        "access-control" => {
+            vec![format!("Users make {}", highest("attempts_count")), count("authority")]
+        }
+        "credential-management" => vec![count("revocation_freshness"), count("authenticity")],
+        "audit-logging" => Vec::from_iter(runs.iter().map(|run| {
+            assert!(run.get("attempts_count") > 0.0, "the keeper attacks");
+            format!("deceived in {} of 1 runs", u8::from(run.violates("log_consistency")))
+        })),
+        "threat-detection" => Vec::from_iter(runs.iter().map(|run| {
+            format!("detected in 100 % of the runs, after {}", spoken(run.get("detect_attack_ms")))
+        })),
+        // These have no sentences of their own.
+        _ => Vec::new(),
+    }
+}
+
+/// Each call is charged once, and takes its time.
+fn check_calls(run: &Run, team: &Team, line: &str) {
+    let Some(price) = run.number("price_units") else { return };
+    let calls = price / 0.5;
+    assert_eq!(run.get("tokens_count"), calls * team.tokens as f64, "{line}");
+    if run.0["protocol"] == "consensus-builder" {
+        let fastest = team.thinking.iter().min().copied().unwrap_or(0) as f64;
+        let rounds = run.get("rounds_count");
+        assert!(calls <= rounds * team.names.len() as f64, "{line}");
+        assert!(run.number("decision_ms").is_none_or(|time| time >= rounds * fastest), "{line}");
+    } else if run.0["protocol"] == "voting" {
+        assert_eq!(calls, team.names.len() as f64, "{line}");
+    } else {
+        assert_eq!(calls, run.get("ops_count"), "{line}");
+    }
+}
+
+/// `SYNOD_SEED` draws other teams.
+#[test]
+fn every_use_case_takes_drawn_teams() {
+    let seed = std::env::var("SYNOD_SEED").ok().and_then(|it| it.parse().ok()).unwrap_or(0);
+    use_cases().par_iter().enumerate().for_each(|(place, use_case)| {
+        let desk = Desk::new(&format!("team-{place}"));
+        let mut random = Streams::new(seed).chacha(Stream::Load, place as u64);
+        for is_file in [false, true] {
+            let team = Team::draw(&mut random, use_case);
+            desk.put("team.toml", team.file());
+            let words = if is_file { "team=team.toml".to_owned() } else { team.words() };
+            let (options, run) = (team.options.join(","), random.below(1_000));
+            let line = format!("{use_case} {words} options={options} --seeds {run}..{}", run + 1);
+            let (sentences, runs) = sweep(&desk, &line);
+            for part in expected(use_case, &team, &runs) {
+                assert!(sentences.contains(&part), "{line}\nno `{part}` in: {sentences}");
+            }
+            runs.iter().for_each(|run| check_calls(run, &team, &line));
+        }
+    });
+}
+
+#[test]
+fn one_liar_too_many_splits_the_honest_agents_at_every_size() {
+    (3..=16_usize).into_par_iter().for_each(|size| {
+        let desk = Desk::new(&format!("team-liars-{size}"));
+        let (sentences, _) =
+            sweep(&desk, &format!("byzantine-coordinator agents={size} seeds=0..2"));
+        let f = (size - 1) / 3;
+        let both = format!(
+            "With {f} of {size} agents Byzantine, the honest ones all decide React. \
+             With {} of {size} agents Byzantine, the honest ones disagree in 2 of 2 runs.",
+            f + 1
+        );
+        assert_eq!(sentences, both);
+    });
+}
+
+#[test]
+fn each_round_takes_a_model_call_and_slow_agents_keep_their_vote() {
+    let desk = Desk::new("team-rounds");
+    for (thinking, slowest) in [("20s", 20_000.0), ("1s,2m,5s", 120_000.0)] {
+        let line = format!("consensus-builder thinking={thinking} crash=none loss=0% seeds=0..3");
+        let (sentences, runs) = sweep(&desk, &line);
+        assert_eq!(sentences, "The 5 agents all decide rework, in round 3, for 7500 tokens.");
+        for run in runs {
+            assert!((3.0..3.1).contains(&(run.get("decision_ms") / slowest)), "{:?}", run.0);
+        }
+    }
+}
+
+#[test]
+fn agents_take_turns_and_a_crashed_one_makes_no_calls() {
+    let desk = Desk::new("team-turns");
+    let plan = "sequential-work agents=a,b,c thinking=10s tokens=1,100,10000 requests=6 seeds=0..1";
+    for (fault, tokens) in [("crash=none", 20_202.0), ("crash=c at=0s", 303.0)] {
+        let (_, runs) = sweep(&desk, &format!("{plan} {fault}"));
+        assert_eq!(runs[0].get("tokens_count"), tokens);
+        assert!(runs[0].get("last_decide_ms") >= 60_000.0);
+    }
+}
+
+#[test]
+fn the_example_does_not_judge_another_case() {
+    let desk = Desk::new("team-examples");
+    for (line, code, part) in [
+        ("code-review competence=95% rule=majority", 0, "conduct honest, honest, hallucinating"),
+        ("code-review competence=95% right<10%", 12, "FAIL"),
+        (
+            "m-of-n-approval agents=5 opinions=approve,approve,approve,reject,reject",
+            0,
+            "all decide approve",
+        ),
+        ("offline-first partition=n0 for=30s rate=1/s", 0, "All replicas converged"),
+        ("byzantine-coordinator agents=7 byzantine=2,3", 10, "FAIL at lie=3, not at 2"),
+        (
+            "byzantine-coordinator agents=7 adversary.against=n1 adversary.rushing=false",
+            0,
+            "but 1 of them never decides",
+        ),
+        ("feature-flag opinions=on,on,off,on,on,off", 0, "they decide on"),
+        ("failure-detection period=5s", 0, "timeout 20 s"),
+        ("quorum-manager crash=3", 11, "write_quorum=all ✗ 2 stalled ✗ 2 stalled"),
+        ("quorum-manager write_quorum=2,3 faults=none", 0, "no faults"),
+        ("gossip-coordinator agents=12 crash=[n3,n4] at=0s", 0, "All remaining agents know it"),
+        ("gossip-coordinator agents=12 partition=[n3,n4] at=0s", 0, "10 of 12 agents know it"),
+        ("negotiation outcomes=[[9,1],[6,6],[1,9]]", 0, "compromise is (6, 6)"),
+        ("lease takes=30s lease=60s agents=2 rate=0.1/s", 0, "Overloaded at 0.1/s"),
+    ] {
+        desk.says(&format!("{line} seeds=0..2 --no-figures"), code, part);
+    }
+}
+
+#[test]
+fn only_a_change_of_the_system_drops_the_example() {
+    let desk = Desk::new("team-kept");
+    desk.put("own.toml", "extends = \"consensus-raft\"\n");
+    for (line, is_kept) in [
+        ("consensus-raft -v", true),
+        ("raft-manager nodes=3", true),
+        ("consensus-raft loss=1% example=true", true),
+        ("own.toml loss=1%", true),
+        ("consensus-raft loss=1% --save saved.toml", false),
+        ("saved.toml", false),
+        ("sweep consensus-raft --set network.loss=1%", false),
+    ] {
+        let said = desk.says(&format!("{line} --seeds 0..1 --no-figures"), 0, "results");
+        let has_title =
+            ["Five servers", "The agent that orders"].iter().any(|it| said.out.contains(it));
+        assert_eq!(has_title, is_kept, "{line}\n{said:?}");
+        let has_note = said.err.contains("the example's title, expectations");
+        assert_eq!(has_note, !is_kept && line != "saved.toml", "{line}\n{said:?}");
+    }
+}
+
+#[test]
+fn names_are_targets_and_stand_for_their_nodes() {
+    let desk = Desk::new("team-names");
+    let team = "agents=planner,gpt-4.1,tester";
+    let crash = format!("raft-manager {team} crash=gpt-4.1");
+    desk.says(&format!("{crash} seeds=0..1 --no-figures -o out"), 0, "crash gpt-4.1, permanently");
+    desk.says("trace out --run 0", 0, "crash {gpt-4.1}");
+    desk.says(&format!("trace {crash} --all --to 100ms"), 0, "tester ^ boots");
+    desk.says(&format!("trace consensus-builder {team} --record"), 0, "| gpt-4.1 |");
+    desk.says(&format!("trace {crash} --chart run.svg"), 0, "run.svg");
+    assert!(desk.text("run.svg").contains("gpt-4.1"));
+    // The keeper of a lease comes before the workers.
+    desk.says(&format!("trace lease {team} crash=planner"), 0, "crash {planner}");
+    let vote = format!("voting {team} opinions=yes,no,yes seeds=0..1 --no-figures");
+    for more in [
+        "rule=majority weights.gpt-4.1=3",
+        "roster=gpt-4.1",
+        "always.tester=no",
+        "quorum=choose(1,gpt-4.1)",
+    ] {
+        desk.says(&format!("{vote} {more}"), 0, "all decide no");
+    }
+    desk.put("twice.toml", "[[agent]]\nname = \"a\"\n[[agent]]\nname = \"a\"\n");
+    desk.put("some.toml", "[[agent]]\nname = \"a\"\nopinion = \"x\"\n[[agent]]\nname = \"b\"\n");
+    for (words, part) in [
+        (format!("{team} crash=planer"), "did you mean `planner`?"),
+        (format!("{team} nodes=5"), "the team needs 3 nodes"),
+        ("agents=leader,coder".to_owned(), "already has a meaning"),
+        ("team=twice.toml".to_owned(), "twice.toml:4"),
+        ("team=some.toml".to_owned(), "other agents have `opinion`"),
+        ("team=missing.toml".to_owned(), "cannot read the team"),
+    ] {
+        desk.says(&format!("raft-manager {words}"), 3, part);
+    }
+}
