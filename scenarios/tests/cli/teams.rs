@@ -206,9 +206,12 @@ fn expected(use_case: &str, team: &Team, runs: &[Run]) -> Vec<String> {
             assert!(run.get("attempts_count") > 0.0, "the keeper attacks");
             format!("deceived in {} of 1 runs", u8::from(run.violates("log_consistency")))
         })),
-        "threat-detection" => Vec::from_iter(runs.iter().map(|run| {
-            format!("detected in 100 % of the runs, after {}", spoken(run.get("detect_attack_ms")))
-        })),
+        "threat-detection" => {
+            Vec::from_iter(runs.iter().zip([5, 10, 20]).map(|(run, threshold)| {
+                let share = amount("detected_ratio", run.get("detected_ratio"));
+                format!("threshold = {threshold}, the attacker is detected in {share} of the runs")
+            }))
+        }
         // These have no sentences of their own.
         _ => Vec::new(),
     }

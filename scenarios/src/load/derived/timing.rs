@@ -174,7 +174,8 @@ impl Derivation<'_> {
             None => {
                 ready
                     + times(
-                        gap.max(call) + client,
+                        // The turn of an agent that is down takes its time too.
+                        gap.max(times(call, 2)) + client,
                         u64::from(count.saturating_sub(1) / workload.clients.max(1)),
                     )
             }
