@@ -92,7 +92,10 @@ pub(super) fn save(
     }
     let mut root = plain(&root);
     root["append"] = plain(&added);
-    seeds.into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
+    // A file does not get the further seeds that a command may get.
+    let derived =
+        Some(&first.seeds).filter(|it| names.is_some() && **it != scenario::DEFAULT_SEEDS);
+    seeds.or(derived).into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
     let mut text = text(&root);
     for (place, axis) in laid
         .over

@@ -6,7 +6,7 @@ mod answers;
 mod progress;
 mod grid;
 
-use reports::lanes::Lanes;
+use reports::lanes::{Lanes, State};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 
@@ -98,6 +98,12 @@ impl Course {
         moments.extend(self.nodes.faults.iter().chain(&self.progress.moments));
         moments.extend(self.nodes.successor);
         moments
+    }
+
+    /// How many outages of a service the picture has, in the whole run.
+    pub(crate) fn outages(&self) -> usize {
+        let periods = self.progress.periods.iter();
+        periods.filter(|it| self.is_service && it.state == State::Stalled).count()
     }
 
     /// The time until which there is something to see.

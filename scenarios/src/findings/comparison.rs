@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 
 use reports::stats::{
-    Compared, Difference, Interval, Observation, TooFew, holm, is_share, paired_difference,
+    Compared, Difference, Interval, Observation, PAIRED_RESAMPLES, TooFew, holm, is_share,
+    paired_difference,
 };
 use serde_json::Value as Json;
 use sim_core::meaning::Better;
@@ -273,14 +274,36 @@ pub const fn compared(stat: Stat) -> Option<Compared> {
     }
 }
 
+/// The two-sided p-value of the sign test, where the side that won more often won so many of `all` pairs.
+pub(super) fn sign_test(wins: u64, all: u64) -> f64 {
+    let factorial = |count: u64| libm::lgamma(count as f64 + 1.0);
+    let ways = |hits: u64| factorial(all) - factorial(hits) - factorial(all - hits);
+    let chance = |hits: u64| libm::exp(ways(hits) - all as f64 * std::f64::consts::LN_2);
+    2.0 * (wins..=all).map(chance).sum::<f64>()
+}
+
+/// The p-value of a row among so many tests. That of the bootstrap has a floor, which a correction for more than a
+/// hundred tests lifts above the risk. The sign test has none, and takes its place there.
+fn p_value(row: &Row, found: &Difference, tests: usize) -> f64 {
+    let floor = 2.0 / (PAIRED_RESAMPLES + 1) as f64;
+    let is_quantile = matches!(compared(row.stat), Some(Compared::Quantile(_)));
+    if !is_quantile || found.p > floor || floor * (tests as f64) <= 1.0 - reports::stats::LEVEL {
+        return found.p;
+    }
+    let signs = row.pairs.values.iter().map(|(base, other)| (other - base) * found.absolute.0);
+    let wins = signs.clone().filter(|sign| *sign > 0.0).count() as u64;
+    let losses = signs.filter(|sign| *sign < 0.0).count() as u64;
+    found.p.min(sign_test(wins, wins + losses))
+}
+
 /// Corrects the p-values, and says what each row means. The rows of the answer are corrected for their
 /// number, the others for theirs: how much else is shown does not weaken what was asked.
 pub(super) fn correct(rows: &mut [Row]) {
     for is_asked in [true, false] {
         let mut family: Vec<&mut Row> =
             rows.iter_mut().filter(|row| row.is_asked == is_asked && row.found.is_ok()).collect();
-        let p_values: Vec<f64> =
-            family.iter().filter_map(|row| Some(row.found.as_ref().ok()?.p)).collect();
+        let of_row = |row: &&mut Row| Some(p_value(row, row.found.as_ref().ok()?, family.len()));
+        let p_values: Vec<f64> = family.iter().filter_map(of_row).collect();
         for (row, p) in family.iter_mut().zip(holm(&p_values)) {
             row.corrected = Some(p);
             if let Ok(found) = row.found {
@@ -427,6 +450,28 @@ mod tests {
         let mut rows = rows(&[base, other], &["failover_ms", "ops_count"].map(wanted));
         assert_eq!(rows.len(), 1, "what nobody measured is no row");
         rows.remove(0)
+    }
+
+    #[test]
+    fn a_clear_difference_of_medians_survives_many_tests() {
+        let sides = [side("a", times(0.0)), side("b", times(30.0))];
+        let median = [Wanted { stat: Stat::P50, ..wanted("failover_ms") }];
+        let one = rows(&sides, &median).remove(0);
+        let copy = |_| Row {
+            point: String::new(),
+            base: String::new(),
+            other: String::new(),
+            metric: one.metric.clone(),
+            pairs: Pairs::of(
+                (&sides[0], &sides[0].points[0].1),
+                (&sides[1], &sides[1].points[0].1),
+                &one.metric,
+            ),
+            ..one
+        };
+        let mut many: Vec<Row> = (0..300).map(copy).collect();
+        correct(&mut many);
+        assert!(many.iter().all(|row| row.meaning == Meaning::Worse));
     }
 
     fn times(shift: f64) -> impl Iterator<Item = (f64, bool)> {

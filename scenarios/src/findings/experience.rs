@@ -9,7 +9,6 @@ use super::sweep::Findings;
 use super::table::cell;
 use super::wording::{self, Count, Figure, Harm};
 use crate::numbers::{amount, capitalised, observed};
-use crate::point::Point;
 
 /// The most harms that are named.
 const NAMED: usize = 2;
@@ -41,12 +40,6 @@ struct Amount {
     of: u64,
     /// The mean of a share, or else the share of the runs.
     size: f64,
-}
-
-/// The metrics whose values the experience of a point needs.
-pub(super) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<> {
-    let words = wording::of(point.entry.problem);
-    words.harms.iter().filter_map(Harm::metric).chain(words.figures.iter().map(|it| it.0))
 }
 
 /// `None` where the harm does not apply, or its values were not kept.
@@ -107,10 +100,11 @@ fn unserved(findings: &Findings<'_>, at: usize) -> Option<String> {
             if requests.refused * 40 > requests.answered { "were refused" } else { "piled up" };
         return Some(format!("Overloaded{}: requests {what}", rate.unwrap_or_default()));
     }
-    if !point.entry.about.is_service {
+    // A vote without a decision leaves its requests unanswered, and has words of its own.
+    if requests.undecided_runs > 0 && !point.entry.about.is_service {
         return None;
     }
-    if requests.silent_runs > 0 {
+    if requests.silent_runs > 0 && point.entry.about.is_service {
         return Some(format!(
             "No request was answered{}",
             in_runs(requests.silent_runs, aggregate.runs)

@@ -34,11 +34,11 @@ pub(crate) mod sweep;
 #[cfg(feature = "command-line")]
 pub(crate) mod wording;
 #[cfg(feature = "command-line")]
-pub(crate) mod experience;
-#[cfg(feature = "command-line")]
 pub(crate) mod pictured;
 #[cfg(feature = "command-line")]
 pub(crate) mod table;
+#[cfg(feature = "command-line")]
+pub(crate) mod experience;
 #[cfg(feature = "command-line")]
 pub(crate) mod panels;
 #[cfg(feature = "command-line")]

@@ -33,23 +33,13 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
     lines
 }
 
-/// The name that the scenario gives the option with this letter.
-pub(crate) fn option_name(letter: &str, point: &Point) -> Option<String> {
-    let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
-    // The letters of recorded answers differ from question to question.
-    if point.answers.is_some() {
-        return None;
-    }
-    point.resolved()["workload"]["options"][usize::from(letter - b'A')].as_str().map(str::to_owned)
-}
-
 /// The witness with the names that the scenario gives its options: who "decided B" decided "B (Vue)".
 pub(crate) fn with_options(witness: &str, point: &Point) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
     let mut before = "";
     let words = witness.split(' ').map(|word| {
         let letter = word.trim_end_matches([',', ';', '.']);
-        let name = if BEFORE.contains(&before) { option_name(letter, point) } else { None };
+        let name = if BEFORE.contains(&before) { point.option_name(letter) } else { None };
         before = word;
         match name {
             Some(name) => format!("{letter} ({name}){}", &word[letter.len()..]),

@@ -6,7 +6,7 @@ use sim_core::meaning::{Better, Column};
 use sim_core::outcome::Verdict;
 
 use super::columns::{self, Cell, NO_OUTAGE};
-use super::comparison::{Meaning, Row, Side, Wanted, correct, is_comparable, rows};
+use super::comparison::{Meaning, Row, Side, Wanted, correct, is_comparable, rows, sign_test};
 use super::effect::{self, NEGLIGIBLE};
 use crate::expect::Stat;
 use crate::point::Point;
@@ -87,17 +87,8 @@ fn is_sooner(Row { pairs, metric, .. }: &Row, is_base: bool, tests: usize) -> bo
     if pairs.censored() == 0 || !metric.ends_with("_ms") || 2 * wins <= all {
         return false;
     }
-    // A two-sided sign test, with Bonferroni's correction.
-    let factorial = |count: u64| libm::lgamma(count as f64 + 1.0);
-    let chance = |hits: u64| {
-        libm::exp(
-            factorial(all)
-                - factorial(hits)
-                - factorial(all - hits)
-                - all as f64 * std::f64::consts::LN_2,
-        )
-    };
-    2.0 * (wins..=all).map(chance).sum::<f64>() * (tests as f64) < 1.0 - reports::stats::LEVEL
+    // Bonferroni's correction.
+    sign_test(wins, all) * (tests as f64) < 1.0 - reports::stats::LEVEL
 }
 
 pub(crate) fn sample(side: &Side, point: usize, metric: &str) -> Vec<Observation> {

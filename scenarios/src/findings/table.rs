@@ -60,7 +60,9 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     let of_vote = (point.entry.problem == "decision").then_some("undecided_nodes_count");
     let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_vote);
-    all.chain(of_load).chain(super::tail::needed(point)).chain(super::experience::needed(point))
+    all.chain(of_load)
+        .chain(super::tail::needed(point))
+        .chain(super::wording::needed(point.entry.problem))
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.

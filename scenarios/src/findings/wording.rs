@@ -87,7 +87,7 @@ const LOST_WRITES: Harm =
 const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale");
 
 const fn unconverged(metric: &'static str) -> Harm {
-    Harm::new(Count::Unfinished(metric), "The replicas did not converge")
+    Harm::new(Count::Unfinished(metric), "The replicas ended in different states")
         .or("All replicas converged", "")
 }
 
@@ -196,7 +196,8 @@ const BARGAIN: Wording = Wording {
     harms: &[
         violated(&["agreement"], "The parties accepted different outcomes"),
         runs("one_sided_ratio", "One party agreed and another gave up"),
-        runs("broken_down_ratio", "The parties did not agree").or("The parties agreed", ""),
+        runs("broken_down_ratio", "The parties ended without agreement")
+            .or("The parties agreed", ""),
     ],
     figures: &[("nash_product_ratio", "They got {} of the best joint gain")],
 };
@@ -235,6 +236,12 @@ pub(super) fn of(problem: &str) -> Wording {
         "service" => QUEUE,
         _ => Wording { harms: &[], figures: &[] },
     }
+}
+
+/// The metrics whose values the wording of a problem needs.
+pub(super) fn needed(problem: &str) -> impl Iterator<Item = &'static str> + use<> {
+    let words = of(problem);
+    words.harms.iter().filter_map(Harm::metric).chain(words.figures.iter().map(|it| it.0))
 }
 
 #[cfg(test)]

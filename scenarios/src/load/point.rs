@@ -138,6 +138,19 @@ fn resolved_of(document: &Document) -> Json {
 }
 
 impl Point {
+    /// The name that the scenario gives the option with this letter.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn option_name(&self, letter: &str) -> Option<String> {
+        let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
+        // The letters of recorded answers differ from question to question.
+        if self.answers.is_some() {
+            return None;
+        }
+        self.resolved()["workload"]["options"][usize::from(letter - b'A')]
+            .as_str()
+            .map(str::to_owned)
+    }
+
     /// Whether its runs follow the rules of an earlier release.
     pub(crate) fn has_earlier_rules(&self) -> bool {
         let setup = self.simulation.setup();

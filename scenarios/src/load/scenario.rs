@@ -84,7 +84,24 @@ pub struct Scenario {
 }
 
 /// The seeds of a scenario that names none.
-const DEFAULT_SEEDS: Seeds = Seeds::Range(0, 100);
+pub(crate) const DEFAULT_SEEDS: Seeds = Seeds::Range(0, 100);
+
+/// The seeds of a command that asks how often few agents decide rightly. A run gives only one such sample, and these
+/// give the share to ±2 points.
+const SEEDS_OF_SHARES: Seeds = Seeds::Range(0, 2_000);
+
+/// Whether the runs are cheap enough for [`SEEDS_OF_SHARES`], and measure such a share.
+fn asks_for_shares(root: &Settings, points: &[Point]) -> bool {
+    const MOST_PAIRS: u64 = 400;
+    let has_truth = |point: &Point| {
+        point.answers.is_none()
+            && point.document().get("workload").is_some_and(|it| it.get("truth").is_some())
+    };
+    let pairs = points.iter().map(|point| u64::from(point.simulation.setup().nodes).pow(2));
+    root.get("sweep").is_none_or(|sweep| sweep.get("seeds").is_none())
+        && points.iter().all(has_truth)
+        && pairs.sum::<u64>() <= MOST_PAIRS
+}
 
 /// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
 const QUICK: &str = "ci";
@@ -358,7 +375,6 @@ fn read(
     let (title, failure) = (read_text("title"), read_text("known"));
     errors.extend(unknown_keys(&root));
     let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
-    let seeds = if is_quick { seeds.tenth() } else { seeds };
     let draws = draws(&root, &mut errors);
     if edition(&root).is_none_or(|edition| edition >= Edition::V4) {
         add_to_fault_axis(&mut axes, &overrides.set, sources);
@@ -416,6 +432,9 @@ fn read(
     for point in &mut points {
         point.derived.given = given.clone();
     }
+    let is_command = shown.starts_with(catalog::PROTOCOL);
+    let seeds = if is_command && asks_for_shares(&root, &points) { SEEDS_OF_SHARES } else { seeds };
+    let seeds = if is_quick { seeds.tenth() } else { seeds };
     // What speaks of points that could not be built is not wrong for that.
     let lacks_points = errors.len() > known;
     // The command line may choose among the values that are spoken of.

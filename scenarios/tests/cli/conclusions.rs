@@ -175,7 +175,24 @@ fn small_samples_are_marked() {
     let flags = "--no-figures --no-extra-runs";
     desk.says(&format!("raft crash=1 seeds=0..10 {flags}"), 0, "failover is that of only");
     let votes = "voting agents=1,3,5,7 truth.competence=[70%]";
-    desk.says(&format!("{votes} {flags}"), 0, "points with 95 % confidence");
+    desk.says(&format!("{votes} seeds=0..100 {flags}"), 0, "points with 95 % confidence");
+}
+
+/// The binomial values are 70, 78.4, 83.7 and 87.4 %.
+#[test]
+fn cheap_shares_get_more_seeds() {
+    let desk = Desk::new("more-seeds");
+    let votes = "voting agents=1,3,5,7 truth.competence=[70%] --no-figures --save v.toml";
+    let said = desk.says(votes, 0, "2000 seeds");
+    for (nodes, exact) in [(1, 70.0), (3, 78.4), (5, 83.7), (7, 87.4)] {
+        let row =
+            said.out.lines().find(|it| it.trim_start().starts_with(&format!("nodes={nodes}")));
+        let right =
+            row.and_then(|row| row.split_whitespace().find_map(|it| it.parse::<f64>().ok()));
+        assert!((right.expect("a share") - exact).abs() < 2.5, "{}", said.out);
+    }
+    assert!(desk.text("v.toml").contains("0..2000"));
+    desk.says("voting agents=31 truth.competence=[70%] --dry-run", 0, "100 seeds");
 }
 
 #[test]

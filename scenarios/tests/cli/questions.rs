@@ -75,7 +75,10 @@ fn three_regions_survive_the_loss_of_one_and_two_do_not() {
     );
     has(&ask(&desk, "trace").exits(0).out, &["(stalled)", "crash {n0, n2, n4}"]);
 
-    has(&ask(&desk, "cluster.toml regions=a,b,c").exits(3).err, &["location of `a` is not known", "round_trip"]);
+    has(
+        &ask(&desk, "cluster.toml regions=a,b,c").exits(3).err,
+        &["location of `a` is not known", "round_trip"],
+    );
     ask(&desk, "cluster.toml regions=a,b,c round_trip=2ms --quick --no-figures").exits(0);
 }
 

@@ -299,8 +299,9 @@ fn harm_comes_first_and_never_beside_a_check_mark() {
         ("raft wipe=n4", 10, "  No acknowledged write was lost."),
         ("raft crash=3", 11, "✗ 7"),
         ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
+        ("server rate=10/s crash=all", 0, "○ "),
         ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
-        ("crdt nodes=3 partition", 0, "○ The replicas did not converge in all 3 runs."),
+        ("crdt nodes=3 partition", 0, "○ The replicas ended in different states in all 3 runs."),
         ("secure-messaging clock-step=all by=-1h", 0, "○ "),
         ("gossip-coordinator agents=20 partition at=0s", 0, "○ "),
     ] {
@@ -309,6 +310,14 @@ fn harm_comes_first_and_never_beside_a_check_mark() {
         assert!(lines.nth(1).is_some_and(|it| it.starts_with(start)), "{line}\n{}", said.out);
         assert!(!said.out.contains("All 20 agents know"), "{}", said.out);
     }
+}
+
+#[test]
+fn repeated_outages_are_not_told_as_one() {
+    let desk = Desk::new("recur");
+    desk.says("hotstuff crash=1 seeds=0..2 --no-figures", 0, "Outages recur: ");
+    let once = desk.says("raft crash=leader seeds=0..2 --no-figures", 0, "No answers for");
+    assert!(!once.out.contains("recur"), "{}", once.out);
 }
 
 #[test]

@@ -2,6 +2,12 @@
 
 use sim_core::outcome::Outcome;
 
+/// A gap is at least so many times as long as what is usual.
+const FACTOR: u64 = 5;
+
+/// More gaps than this may be the ordinary variation of the latency.
+const MANY: usize = 20;
+
 /// Requests with their times in nanoseconds.
 #[derive(Default)]
 pub(super) struct Requests {
@@ -35,7 +41,6 @@ impl Requests {
     /// The periods without an answer that are much longer than an answer usually takes. As in the outage of a
     /// run, a request that a later one has overtaken does not count as waiting.
     pub(super) fn gaps(&self) -> Vec<[u64; 2]> {
-        const FACTOR: u64 = 5;
         let mut latencies: Vec<u64> = self.answered.iter().map(|[from, to]| to - from).collect();
         latencies.sort_unstable();
         // The lower quartile is a usual latency even if a fault has delayed most requests.
@@ -55,6 +60,12 @@ impl Requests {
             }
             previous = end;
             waiting = waiting.max(starts.partition_point(|other| *other <= start));
+        }
+        // A latency with a long tail makes many gaps that barely count. An outage has to stand out from them.
+        let mut lengths: Vec<u64> = gaps.iter().map(|[from, to]| to - from).collect();
+        lengths.sort_unstable();
+        if lengths.len() > MANY && lengths[lengths.len() / 2] < 2 * least {
+            gaps.retain(|[from, to]| to - from > FACTOR * lengths[lengths.len() / 2]);
         }
         gaps
     }
@@ -78,6 +89,14 @@ mod tests {
         let requests =
             Requests { answered: steady(0..9), unanswered: vec![[799, 5_000]], late: Vec::new() };
         assert_eq!(requests.gaps(), [[0; 2]; 0]);
+    }
+
+    #[test]
+    fn long_tail_of_the_latency_is_no_gap() {
+        let slow = |at: u64| [at * 100, at * 100 + 11 + at % 8];
+        let answered = [steady(0..99), (99..130).map(slow).collect(), vec![[13_000, 13_500]]];
+        let requests = Requests { answered: answered.concat(), ..Requests::default() };
+        assert_eq!(requests.gaps(), [[13_000, 13_500]]);
     }
 
     #[test]

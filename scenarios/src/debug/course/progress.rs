@@ -12,7 +12,6 @@ use super::period::Period;
 use crate::debug::event::{Event, Report};
 use crate::debug::incident::attacks;
 use crate::diagnostic::{clean, clipped};
-use crate::findings::outcome::option_name;
 use crate::numbers::spoken;
 use crate::point::Point;
 use crate::terminal::plural;
@@ -197,7 +196,7 @@ impl ProgressLog {
             && !self.values.is_empty()
         {
             let named =
-                |value: &String| clean(&option_name(value, point).unwrap_or_else(|| value.clone()));
+                |value: &String| clean(&point.option_name(value).unwrap_or_else(|| value.clone()));
             let values: Vec<String> = self.values.keys().map(named).collect();
             *label += &format!(": {}", clipped(&values.join(" and "), 24));
             if values.len() > 1 {

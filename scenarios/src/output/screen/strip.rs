@@ -22,6 +22,9 @@ pub(crate) struct Strip {
     pub(crate) lines: Vec<String>,
     #[cfg(feature = "charts")]
     pub(crate) chart: Option<Lanes>,
+    /// A sentence for the outcome, which has only the longest outage, if the run has several.
+    #[serde(skip)]
+    pub(crate) recurrence: Option<String>,
 }
 
 /// The strip of the run that `cause` names, or else of a typical one. Only a sweep of one configuration with a fault
@@ -32,7 +35,9 @@ pub(crate) fn of(
     budget: Option<Budget>,
 ) -> Option<Strip> {
     let (run, course) = pictured::run(findings, cause, budget?)?;
+    let outages = course.outages();
     Some(Strip {
+        recurrence: (outages > 1).then(|| format!("Outages recur: {outages} in {run}.")),
         lines: lines(&run, &course),
         #[cfg(feature = "charts")]
         chart: Some(course.chart(&run, course.overview())),

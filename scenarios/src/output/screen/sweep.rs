@@ -77,14 +77,15 @@ fn opening(
         scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
     }
     screen.add(Block::Setup(setup(&plan.points, ", ", plan.seeds.len())));
-    lead::add(findings, summary, &mut screen);
+    let strip = strip::of(findings, cause, budget);
+    lead::add(findings, summary, strip.as_ref().and_then(|it| it.recurrence.clone()), &mut screen);
     checks(findings, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();
         screen.add(Block::Table { rows, kept: 1 });
     }
     screen.gap();
-    if let Some(strip) = strip::of(findings, cause, budget) {
+    if let Some(strip) = strip {
         screen.add(Block::Strip(strip));
         screen.gap();
     }

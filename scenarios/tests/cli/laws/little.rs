@@ -10,10 +10,11 @@ use super::{Case, check, load, rate, value};
 /// Requests of a run: enough that its beginning and its end weigh little.
 const REQUESTS: u64 = 200;
 
-/// Runs a load from the beginning to the end of a run. Requests at `until` may still be answered.
+/// Runs a load from the beginning of a run. The last request may wait a period, and the mean needs its answer.
 fn run(case: &Case, millis: u64, lines: &str) -> (Outcome, String) {
+    let end = millis + 2 * case.period.unwrap_or(0);
     let text = case.text(&format!(
-        "duration = \"{millis}ms\"\nworkload.start = \"0s\"\nworkload.until = \"{millis}ms\"\n{lines}"
+        "duration = \"{end}ms\"\nworkload.start = \"0s\"\nworkload.until = \"{millis}ms\"\n{lines}"
     ));
     (load(&text).simulation.run(case.seed), text)
 }

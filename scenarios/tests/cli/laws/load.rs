@@ -6,7 +6,7 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 use sim_core::trace::StepKind;
 
-use super::{check, load, rate, value};
+use super::{Case, check, load, rate, value};
 use crate::driver::Desk;
 
 /// The faults whose default target is the leader, with one whose default is not. Disk faults are left out, since
@@ -18,10 +18,16 @@ fn last_request(outcome: &Outcome) -> Time {
     outcome.latencies.iter().map(|(start, _)| *start).max().unwrap_or(Time::ZERO)
 }
 
+/// Whether answers show how long the load lasts. `secure-messaging` refuses what is older than its `status_age` of
+/// 2 s, which is a security policy and does not follow the network.
+fn answers_a_steady_load(case: &Case) -> bool {
+    case.has_steady_load() && (case.entry.name != "secure-messaging" || case.delay < 2_000)
+}
+
 #[test]
 fn the_load_follows_the_duration() {
     check(1, |case| {
-        if !case.has_steady_load() {
+        if !answers_a_steady_load(case) {
             return Ok(());
         }
         let gap = case.gap().max(300);
@@ -55,7 +61,7 @@ fn the_load_lasts_for_a_number_of_requests() {
 #[test]
 fn a_default_time_meets_a_steady_load() {
     check(2, |case| {
-        if !case.has_steady_load() {
+        if !answers_a_steady_load(case) {
             return Ok(());
         }
         let limit = if case.seed % 2 == 0 {
@@ -126,10 +132,12 @@ fn a_default_target_exists() {
         let name = format!("protocol:{}", case.entry.name);
         let first = case.random.below(WORDS.len() as u64) as usize;
         for word in [WORDS[0], WORDS[first.max(1)]] {
-            // `server` is one node, without links. A minority of two parties is nobody.
+            // `server` is one node, without links. A minority of two parties is nobody. `one-way` cuts links between
+            // nodes, and those of `abd` talk only to clients.
             let nodes = case.usual.simulation.setup().nodes;
             if case.entry.name == "server" && !["crash", "pause"].contains(&word)
                 || nodes < 3 && word == "partition"
+                || case.entry.name == "abd" && word == "one-way"
             {
                 continue;
             }
