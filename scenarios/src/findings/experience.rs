@@ -78,10 +78,14 @@ pub(crate) fn in_runs(hits: u64, runs: u64) -> String {
     }
 }
 
-/// The first violated property that nobody guaranteed, for harm that the wording has no words for.
+/// The first violated property that the wording has no words for. A wording leaves those guarantees that clients do not
+/// notice to the verdict.
 fn given_up(findings: &Findings<'_>, at: usize) -> Option<&'static str> {
+    let has_no_words = wording::of(findings.plan.points[at].entry.problem).harms.is_empty();
     let mut properties = findings.aggregates[at].properties.iter();
-    properties.find(|(_, it)| !it.promised && it.broken > 0).map(|(name, _)| *name)
+    properties
+        .find(|(_, it)| (has_no_words || !it.promised) && it.broken > 0)
+        .map(|(name, _)| *name)
 }
 
 /// What keeps the clients of a point from their answers, if anything does.
@@ -138,7 +142,9 @@ impl Experience {
             let mut points: Vec<usize> = (0..findings.aggregates.len()).collect();
             points.retain(|at| findings.plan.points[*at].entry.problem == *problem);
             for harm in wording::of(problem).harms {
-                experience.add_harm(findings, &points, harm);
+                if !harm.is_fallback || experience.harms.is_empty() {
+                    experience.add_harm(findings, &points, harm);
+                }
             }
         }
         let points: Vec<usize> = (0..findings.aggregates.len()).collect();

@@ -132,6 +132,9 @@ fn question(findings: &Findings<'_>) -> Option<&'static str> {
     Some(if records::outage::is_part(metric) || metric == OUTAGE { UNAVAILABLE } else { metric })
 }
 
+/// A column whose values differ by this factor sets the configurations apart.
+const LARGE: f64 = 2.0;
+
 /// A key by which columns are ordered, since a terminal leaves out the last ones that do not fit. What a service shows
 /// only when it happened comes first, and what the protocol sends last.
 fn importance(column: &Column, is_service: bool) -> u8 {
@@ -257,8 +260,21 @@ impl Table {
             let is_asked = Some(column.metric) == asked
                 || asked == Some(UNAVAILABLE) && Some(column.metric) == worst_region
                 || kind(column.metric).is_some() && kind(column.metric) == asked.and_then(kind);
-            (!is_asked, !is_limited, importance(column, is_service))
+            (!is_asked, (!is_limited).then(|| importance(column, is_service)))
         });
+        // Of the rest, what sets the configurations apart must not be left out for what they share.
+        let is_fixed = |it: &Column| limited.contains(&it.metric);
+        let fixed = columns.iter().take_while(|it| is_fixed(it)).count().max(1).min(columns.len());
+        let is_alike = |column: &Column| {
+            let values =
+                points.iter().filter_map(|at| cell(column, of_point(*at), is_limited).value());
+            let (least, most) =
+                (values.clone().fold(f64::INFINITY, f64::min), values.fold(0.0, f64::max));
+            importance(column, is_service) > 1 || least <= 0.0 || most < LARGE * least
+        };
+        if is_service && !columns.iter().any(|it| of_place(it.metric).is_some()) {
+            columns[fixed..].sort_by_key(|it| importance(it, is_service) > 0 && is_alike(it));
+        }
         let baseline = budget
             .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));
         Self {

@@ -40,6 +40,8 @@ pub(super) struct Harm {
     pub(super) none: &'static str,
     /// The words if no run could tell.
     pub(super) unchecked: &'static str,
+    /// Whether it is told only if no earlier harm is, which would say the same.
+    pub(super) is_fallback: bool,
 }
 
 /// A metric, and words with `{}` for its value.
@@ -53,7 +55,7 @@ pub(super) struct Wording {
 
 impl Harm {
     const fn new(count: Count, some: &'static str) -> Self {
-        Self { count, some, none: "", unchecked: "" }
+        Self { count, some, none: "", unchecked: "", is_fallback: false }
     }
 
     const fn or(self, none: &'static str, unchecked: &'static str) -> Self {
@@ -138,8 +140,12 @@ const BROADCAST: Wording = Wording {
 };
 
 const RUMOUR: Wording = Wording {
-    harms: &[share("residue_ratio", "{} of the nodes never learned the rumour")
-        .or("Every correct node learned the rumour", "The rumour was lost at its source")],
+    harms: &[
+        share("residue_ratio", "{} of the nodes never learned the rumour")
+            .or("Every correct node learned the rumour", "The rumour was lost at its source"),
+        // The share is that of the first rumour only.
+        Harm { is_fallback: true, ..violated(&["coverage"], "Some nodes missed a rumour") },
+    ],
     figures: &[("informed_99_ms", "Reaching 99 % took {}")],
 };
 

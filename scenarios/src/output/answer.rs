@@ -15,7 +15,7 @@ use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
 use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
-use crate::findings::{sentences, yearly};
+use crate::findings::{columns, sentences, yearly};
 use crate::label::with_protocol;
 pub use crate::label::{label, protocol_name};
 pub use crate::numbers::capitalised;
@@ -286,6 +286,11 @@ fn headline(findings: &Findings<'_>) -> Option<String> {
     let Estimate { metric, point, middle: median, is_mean, worst, count, .. } = findings.headline?;
     let what = if outage::is_of_region(metric) {
         format!("Longest {}", check::name(metric))
+    } else if plain_words(metric) == metric {
+        // The registry has no words for the problems of programs, but their columns do.
+        let declared = columns::declared(&findings.plan.points[point]);
+        let column = declared.iter().find(|column| column.metric == metric);
+        column.map_or(metric.to_owned(), |column| capitalised(column.label))
     } else {
         capitalised(plain_words(metric))
     };
