@@ -40,6 +40,8 @@ pub(super) struct Harm {
     pub(super) none: &'static str,
     /// The words if no run could tell.
     pub(super) unchecked: &'static str,
+    /// Whether it is told only if no earlier harm is, which would say the same.
+    pub(super) is_fallback: bool,
 }
 
 /// A metric, and words with `{}` for its value.
@@ -53,7 +55,7 @@ pub(super) struct Wording {
 
 impl Harm {
     const fn new(count: Count, some: &'static str) -> Self {
-        Self { count, some, none: "", unchecked: "" }
+        Self { count, some, none: "", unchecked: "", is_fallback: false }
     }
 
     const fn or(self, none: &'static str, unchecked: &'static str) -> Self {
@@ -87,7 +89,7 @@ const LOST_WRITES: Harm =
 const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale");
 
 const fn unconverged(metric: &'static str) -> Harm {
-    Harm::new(Count::Unfinished(metric), "The replicas did not converge")
+    Harm::new(Count::Unfinished(metric), "The replicas ended in different states")
         .or("All replicas converged", "")
 }
 
@@ -138,8 +140,12 @@ const BROADCAST: Wording = Wording {
 };
 
 const RUMOUR: Wording = Wording {
-    harms: &[share("residue_ratio", "{} of the nodes never learned the rumour")
-        .or("Every correct node learned the rumour", "The rumour was lost at its source")],
+    harms: &[
+        share("residue_ratio", "{} of the nodes never learned the rumour")
+            .or("Every correct node learned the rumour", "The rumour was lost at its source"),
+        // The share is that of the first rumour only.
+        Harm { is_fallback: true, ..violated(&["coverage"], "Some nodes missed a rumour") },
+    ],
     figures: &[("informed_99_ms", "Reaching 99 % took {}")],
 };
 
@@ -196,7 +202,8 @@ const BARGAIN: Wording = Wording {
     harms: &[
         violated(&["agreement"], "The parties accepted different outcomes"),
         runs("one_sided_ratio", "One party agreed and another gave up"),
-        runs("broken_down_ratio", "The parties did not agree").or("The parties agreed", ""),
+        runs("broken_down_ratio", "The parties ended without agreement")
+            .or("The parties agreed", ""),
     ],
     figures: &[("nash_product_ratio", "They got {} of the best joint gain")],
 };
@@ -235,6 +242,12 @@ pub(super) fn of(problem: &str) -> Wording {
         "service" => QUEUE,
         _ => Wording { harms: &[], figures: &[] },
     }
+}
+
+/// The metrics whose values the wording of a problem needs.
+pub(super) fn needed(problem: &str) -> impl Iterator<Item = &'static str> + use<> {
+    let words = of(problem);
+    words.harms.iter().filter_map(Harm::metric).chain(words.figures.iter().map(|it| it.0))
 }
 
 #[cfg(test)]
