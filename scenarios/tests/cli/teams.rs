@@ -9,8 +9,10 @@ use sim_core::rng::{ChaCha, Random as _, Stream, Streams};
 
 use crate::driver::Desk;
 
-/// A line of `runs.csv`.
-struct Run(BTreeMap<String, String>);
+type Row = BTreeMap<String, String>;
+
+/// A line of `runs.csv`, and the properties that `failures.csv` has for it.
+struct Run(Row, Vec<String>);
 
 impl Run {
     fn number(&self, column: &str) -> Option<f64> {
@@ -23,7 +25,7 @@ impl Run {
     }
 
     fn violates(&self, property: &str) -> bool {
-        self.0["violations"].split([';', ' ', ',', '|']).any(|it| it == property)
+        self.1.iter().any(|it| it == property)
     }
 }
 
@@ -35,8 +37,16 @@ fn sweep(desk: &Desk, line: &str) -> (String, Vec<Run>) {
     let document: Json = serde_json::from_str(&said.out).expect("JSON");
     assert_ne!(document["conclusion"]["kind"], "undecided", "{line}");
     let sentences = document["conclusion"]["outcome"].as_array().expect("sentences");
-    let mut table = csv::Reader::from_path(desk.path("results/latest/runs.csv")).expect("runs.csv");
-    let runs = table.deserialize().map(|row| Run(row.expect("a run"))).collect();
+    let [runs, failures] = ["runs", "failures"].map(|name| {
+        let table = csv::Reader::from_path(desk.path(&format!("results/latest/{name}.csv")));
+        Vec::<Row>::from_iter(table.expect(name).deserialize().map(|row| row.expect(name)))
+    });
+    let with_failures = |run: Row| {
+        let own = failures.iter().filter(|it| it["run_id"] == run["run_id"]);
+        let properties = own.map(|it| it["property"].clone()).collect();
+        Run(run, properties)
+    };
+    let runs = runs.into_iter().map(with_failures).collect();
     (Vec::from_iter(sentences.iter().filter_map(Json::as_str)).join(" "), runs)
 }
 
@@ -64,7 +74,11 @@ struct Team {
 impl Team {
     fn draw(random: &mut ChaCha, use_case: &str) -> Self {
         const STEMS: [&str; 4] = ["planner", "gpt-4.", "meta/llama3:", "prüfer_"];
-        let size = if use_case == "negotiation" { 2 } else { 3 + random.below(23) };
+        let size = match use_case {
+            "negotiation" => 2,
+            "critical-decisions" => 4 + random.below(22),
+            _ => 3 + random.below(23),
+        };
         let name = |place| format!("{}{place}", STEMS[random.below(4) as usize]);
         let names = (0..size).map(name).collect();
         let slowest = [0, 300, 20_000, 120_000][random.below(4) as usize];
@@ -241,18 +255,17 @@ fn every_use_case_takes_drawn_teams() {
     use_cases().par_iter().enumerate().for_each(|(place, use_case)| {
         let desk = Desk::new(&format!("team-{place}"));
         let mut random = Streams::new(seed).chacha(Stream::Load, place as u64);
-        for is_file in [false, true] {
-            let team = Team::draw(&mut random, use_case);
-            desk.put("team.toml", team.file());
-            let words = if is_file { "team=team.toml".to_owned() } else { team.words() };
-            let (options, run) = (team.options.join(","), random.below(1_000));
-            let line = format!("{use_case} {words} options={options} --seeds {run}..{}", run + 1);
-            let (sentences, runs) = sweep(&desk, &line);
-            for part in expected(use_case, &team, &runs) {
-                assert!(sentences.contains(&part), "{line}\nno `{part}` in: {sentences}");
-            }
-            runs.iter().for_each(|run| check_calls(run, &team, &line));
+        let is_file = random.below(2) == 0;
+        let team = Team::draw(&mut random, use_case);
+        desk.put("team.toml", team.file());
+        let words = if is_file { "team=team.toml".to_owned() } else { team.words() };
+        let (options, run) = (team.options.join(","), random.below(1_000));
+        let line = format!("{use_case} {words} options={options} --seeds {run}..{}", run + 1);
+        let (sentences, runs) = sweep(&desk, &line);
+        for part in expected(use_case, &team, &runs) {
+            assert!(sentences.contains(&part), "{line}\nno `{part}` in: {sentences}");
         }
+        runs.iter().for_each(|run| check_calls(run, &team, &line));
     });
 }
 

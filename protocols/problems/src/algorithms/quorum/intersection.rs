@@ -56,10 +56,27 @@ pub fn overlap(a: &System, b: &System) -> Result<Overlap, Refusal> {
         let common = (few + many).saturating_sub(nodes.len());
         return Ok(Overlap { nodes: common, pair: [left, right] });
     }
-    let (left, right) = (a.minimal_words()?, b.minimal_words()?);
+    let left = match (a.minimal_words(), a.separate_parts().filter(|_| a == b)) {
+        // The quorums of several teams multiply, but their overlaps only add up.
+        (Err(_), Some(parts)) => return overlap_of_parts(&parts),
+        (words, _) => words?,
+    };
+    let right = b.minimal_words()?;
     let pairs = left.iter().flat_map(|one| right.iter().map(move |other| (*one, *other)));
     let (one, other) = first_least(pairs).expect("every system has a quorum");
     Ok(Overlap { nodes: (one & other).count_ones(), pair: [set(one), set(other)] })
+}
+
+fn overlap_of_parts(parts: &[System]) -> Result<Overlap, Refusal> {
+    let mut sum = Overlap { nodes: 0, pair: [NodeSet::EMPTY, NodeSet::EMPTY] };
+    for part in parts {
+        let Overlap { nodes, pair } = overlap(part, part)?;
+        sum.nodes += nodes;
+        for (all, own) in sum.pair.iter_mut().zip(pair) {
+            all.extend(own.iter());
+        }
+    }
+    Ok(sum)
 }
 
 /// The first pair with the fewest nodes in common; stops at one that has none.

@@ -68,6 +68,22 @@ impl System {
         nodes
     }
 
+    /// If a quorum consists of one from each of several plain systems that share no node: these systems.
+    pub(super) fn separate_parts(&self) -> Option<Vec<Self>> {
+        let Gate::Weigh { needed, members } = &self.gate else { return None };
+        let parts: Vec<Self> =
+            members.iter().map(|(_, gate)| Self { gate: gate.clone() }).collect();
+        let mut seen = NodeSet::EMPTY;
+        for part in &parts {
+            if !part.plain()?.1.iter().all(|node| seen.insert(node)) {
+                return None;
+            }
+        }
+        let needs_all =
+            *needed == parts.len() as u64 && members.iter().all(|(weight, _)| *weight == 1);
+        needs_all.then_some(parts)
+    }
+
     /// If any `k` of some nodes are a quorum, and nothing else is: `k` and those nodes.
     pub(super) fn plain(&self) -> Option<(u32, NodeSet)> {
         match &self.gate {

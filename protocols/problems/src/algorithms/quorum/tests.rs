@@ -281,3 +281,13 @@ fn a_rule_is_a_number_or_an_expression() {
     assert_eq!(Rule::Count(3).system(cluster), Rule::default().system(cluster));
     assert!(Rule::Count(6).system(cluster).is_err());
 }
+
+#[test]
+fn overlaps_of_large_teams_add_up() {
+    let team =
+        |nodes: std::ops::Range<u32>| Vec::from_iter(nodes.map(|it| format!("n{it}"))).join(", ");
+    let both = system(&format!("majority({}) & majority({})", team(0..13), team(13..25)), 25);
+    let Overlap { nodes, pair: [one, other] } = overlap(&both, &both).expect("two plain parts");
+    assert_eq!((nodes, one.len(), other.len()), (1 + 2, 7 + 7, 7 + 7));
+    assert_eq!(one.iter().filter(|node| other.contains(*node)).count(), 3);
+}
