@@ -153,13 +153,18 @@ pub(crate) fn write_out(
     for word in &mut meant {
         word.fill_in(|| all_have_leaders(&references, kinds.as_deref()));
         word.find_section(first, &vocabulary)?;
+        if let (Some(point), 1, None) = (first, references.len(), &kinds) {
+            word.settle_clash(point, &vocabulary);
+        }
         values.rewrite(word);
     }
     let is_strategy = |word: &Word| matches!(word, Word::Setting { path, .. } if path == STRATEGY);
     let has_strategy =
         references.len() == 1 && first.is_some_and(|point| point.document().at(STRATEGY).is_some());
     if !has_strategy && !meant.iter().any(is_strategy) {
-        meant.iter_mut().for_each(Word::arm);
+        // The attacks on secure messaging are those of its own program.
+        let attacks = first.is_some_and(|point| point.entry.problem == "secure_messaging");
+        meant.iter_mut().for_each(|word| word.arm(if attacks { "program" } else { "equivocate" }));
     }
     let mut inherited = Inherited::of(scenario.as_ref(), references.len());
     let long = meant.iter().map(Word::written_out).collect::<Result<Vec<_>, _>>()?;

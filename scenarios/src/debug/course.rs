@@ -139,6 +139,10 @@ impl Course {
         let seconds = |nanos: u64| nanos as f64 / 1e9;
         let finding = match self.violation {
             Some((_, property)) if self.has_failed => format!("Violation of {property}"),
+            // The lane of jobs does not show this harm, as those of other problems do.
+            Some((_, property)) if self.progress.name == "jobs done" => {
+                format!("Violation of {property}, which is not guaranteed")
+            }
             _ => self.progress.finding.clone(),
         };
         let violation = self.violation.filter(|(at, _)| (grid.from..=grid.to).contains(at));

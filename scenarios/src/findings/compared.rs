@@ -62,8 +62,10 @@ impl Observed {
 
 /// What qualifies the figures of a side.
 pub(crate) struct Standing {
-    /// It violated a safety property that it guarantees, and so is not ranked.
+    /// It violated a safety property that it guarantees.
     pub(crate) is_unsafe: bool,
+    /// It is not unsafe, and was tested if another side was.
+    pub(crate) is_ranked: bool,
     pub(crate) observed: Observed,
     /// The harm that some run shows, whether or not its contract permits it.
     pub(crate) harms: Vec<&'static str>,
@@ -139,6 +141,11 @@ impl<'a> Compared<'a> {
         (named, observed): (&[&Wanted], &[Option<Observed>]),
     ) -> Self {
         let firsts: Vec<Option<Point>> = sides.iter().map(first_point).collect();
+        // A side that no fault has reached would win against those that it has.
+        let is_tested = |side: &Side| {
+            let unchecked = rate(side, Verdict::Inconclusive);
+            unchecked.hits < unchecked.total
+        };
         let mut standings = Vec::new();
         for (at, side) in sides.iter().enumerate() {
             let guarantees = firsts[at].as_ref().map(|own| {
@@ -147,8 +154,10 @@ impl<'a> Compared<'a> {
                 let is_alike = |other: &&Point| kind_of_answer(other.entry.problem) == kind;
                 Guarantees::of(own, &firsts.iter().flatten().filter(is_alike).collect::<Vec<_>>())
             });
+            let is_unsafe = rate(side, Verdict::Unsafe).hits > 0;
             standings.push(Standing {
-                is_unsafe: rate(side, Verdict::Unsafe).hits > 0,
+                is_unsafe,
+                is_ranked: !is_unsafe && (is_tested(side) || !sides.iter().any(is_tested)),
                 observed: observed[at].clone().unwrap_or_default(),
                 harms: harms(side),
                 guarantees: guarantees.unwrap_or_default(),
@@ -159,7 +168,7 @@ impl<'a> Compared<'a> {
             let known = place.and_then(|place| observed[place].as_ref());
             known.map_or_else(|| is_overloaded(side, point), |known| known.overloaded[point])
         };
-        let safe: Vec<usize> = (0..sides.len()).filter(|at| !standings[*at].is_unsafe).collect();
+        let safe: Vec<usize> = (0..sides.len()).filter(|at| standings[*at].is_ranked).collect();
         let ranking = Ranking::of(sides, &firsts, (named, &safe), &is_overloaded);
         let mut wins = Vec::new();
         for &better in &safe {

@@ -35,12 +35,19 @@ pub(super) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
     point.entry.about.is_service && aggregate.unjudged.contains_key("cut_off")
 }
 
-/// Why a metric only measures the length of the run at this point, if it does.
+/// Why a metric only measures the length of the run at this point, or a default that nobody meant, if it does.
 pub(super) fn meaningless(
     metric: &str,
     point: &Point,
     aggregate: &Aggregate,
 ) -> Option<&'static str> {
+    let is_written = |key: &str| point.derived.given.iter().any(|it| it.path.starts_with(key));
+    if metric == "truth_error_units"
+        && is_written("workload.values")
+        && !is_written("workload.truth")
+    {
+        return Some("no truth");
+    }
     // After the last request, only clients that are cut off still wait.
     let has_regions = !point.simulation.setup().network.regions.is_empty();
     let is_global = metric == UNAVAILABLE || metric == OUTAGE && !has_regions;

@@ -1,7 +1,7 @@
 //! What clients or agents experienced, whatever the protocol guarantees: the harm that they suffered, and their waits.
 
-use records::outage::UNAVAILABLE;
-use reports::stats::Observation;
+use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY, is_ordinary};
+use reports::stats::{CensoredSample, Observation};
 use sim_core::outcome::Metrics;
 
 use super::columns::{self, Cell, NO_OUTAGE, UNDECIDED, has_default};
@@ -104,8 +104,8 @@ fn unserved(findings: &Findings<'_>, at: usize) -> Option<String> {
             if requests.refused * 40 > requests.answered { "were refused" } else { "piled up" };
         return Some(format!("Overloaded{}: requests {what}", rate.unwrap_or_default()));
     }
-    // A vote without a decision leaves its requests unanswered, and has words of its own.
-    if requests.undecided_runs > 0 && !point.entry.about.is_service {
+    // Other problems have words of their own, and need not answer at a node that is faulty.
+    if !point.entry.about.is_service && !wording::of(point.entry.problem).harms.is_empty() {
         return None;
     }
     if requests.silent_runs > 0 && point.entry.about.is_service {
@@ -208,7 +208,16 @@ impl Experience {
             _ if checked == runs || harm.none.is_empty() => harm.none.to_owned(),
             _ => format!("{} in the {checked} of {runs} runs that could tell", harm.none),
         };
-        self.spared.extend((!words.is_empty()).then_some(words));
+        let is_unguaranteed = |at: &usize| {
+            let properties = &findings.aggregates[*at].properties;
+            harm.excluded_by.iter().filter_map(|name| properties.get(name)).any(|it| !it.promised)
+        };
+        let luck = if checked > 0 && points.iter().any(is_unguaranteed) {
+            ", though that is not guaranteed"
+        } else {
+            ""
+        };
+        self.spared.extend((!words.is_empty()).then(|| words + luck));
     }
 
     fn add_figures(&mut self, findings: &Findings<'_>, mut figures: &[Figure]) {
@@ -225,7 +234,7 @@ impl Experience {
                 self.figures.push(format!("No answers for the last {length} of the run{at}"));
                 return;
             }
-            if let Some(outage) = figure(findings, UNAVAILABLE) {
+            if let Some(outage) = rare_outage(findings).or_else(|| figure(findings, UNAVAILABLE)) {
                 self.figures.push(format!("No answers for {outage}"));
                 return;
             }
@@ -241,9 +250,33 @@ impl Experience {
             if self.harms.iter().any(|harm| harm.names.contains(metric)) {
                 continue;
             }
-            self.figures.extend(figure(findings, metric).map(|value| words.replace("{}", &value)));
+            // Beside a harm, a time that did not end would only be the length of the run.
+            let value = figure(findings, metric)
+                .filter(|it| self.harms.is_empty() || !it.starts_with("more than"));
+            self.figures.extend(value.map(|value| words.replace("{}", &value)));
         }
     }
+}
+
+/// The longest outage and the runs that have one, where the median run of every configuration has none. The median
+/// is then an ordinary latency.
+fn rare_outage(findings: &Findings<'_>) -> Option<String> {
+    let (mut longest, mut hits) = (0.0_f64, 0);
+    for (at, aggregate) in findings.aggregates.iter().enumerate() {
+        let Cell::Value { middle, .. } = cell_of(findings, at, UNAVAILABLE) else { continue };
+        let usual = aggregate.samples.get(USUAL_LATENCY)?;
+        if !is_ordinary(&[middle], usual) {
+            return None;
+        }
+        let usual = [CensoredSample::new(usual.iter().copied()).median()?];
+        for wait in aggregate.samples.get(OUTAGE)?.iter().filter(|it| !is_ordinary(&[**it], &usual))
+        {
+            (longest, hits) = (longest.max(wait.value), hits + 1);
+        }
+    }
+    let runs = in_runs(hits, findings.runs());
+    (hits > 0)
+        .then(|| format!("up to {}{runs}; the others had no outage", amount(UNAVAILABLE, longest)))
 }
 
 fn amounts(points: &[usize], of: impl Fn(usize) -> Option<Amount>) -> Vec<(usize, Amount)> {

@@ -12,6 +12,7 @@ use crate::plan::Plan;
 use crate::point::{Point, plain};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::terminal::SHOWN;
+use crate::values::at;
 
 /// The beginnings of the paths of settings that are simulated. The others select, check or limit runs.
 const SIMULATED: [&str; 9] = [
@@ -41,6 +42,9 @@ pub(crate) struct Ignored {
     /// As it is typed: `think=1s`.
     pub(crate) setting: String,
     pub(crate) runs: u64,
+    /// Without it, the protocol derives a value, which may be the same.
+    #[serde(skip)]
+    pub(crate) is_derived: bool,
 }
 
 /// The settings that made no difference. `overrides` has those of each scenario of the plan.
@@ -70,7 +74,10 @@ pub(crate) fn find(plan: &Plan, overrides: &[Overrides], budget: &mut Budget) ->
         if let (1.., Some((_, value))) = (runs, argument.split_once('=')) {
             let key = crate::label::key(&plan.points[pairs[0].0], key_of(argument));
             let setting = format!("{key}={}", clipped(&clean(value), 40));
-            ignored.push(Ignored { setting, runs });
+            let (path, twin) = (key_of(argument), pairs[0].1.resolved());
+            let is_derived =
+                path.starts_with("protocol.") && at(&twin, path).is_none_or(|it| it.is_null());
+            ignored.push(Ignored { setting, runs, is_derived });
         }
     }
     ignored

@@ -26,6 +26,9 @@ const CONFIRMED: u64 = 10;
 /// The factor by which a deciding default moves the figure at least.
 const FACTOR: f64 = 1.25;
 
+/// A default that leaves less than this share of a lead is named.
+const NARROWED: f64 = 0.6;
+
 /// The most defaults that are named.
 const NAMED: usize = 2;
 
@@ -60,7 +63,7 @@ pub(crate) struct Sensitivity {
     pub(crate) untried: Vec<String>,
     /// The seeds of `deciding`, and the figures with all defaults on them.
     pub(crate) confirmed: (u64, Vec<f64>),
-    /// The settings that move the figure most, or reverse the ranking, with only the changes that do so.
+    /// The settings that move the figure most, or reverse or narrow a lead, with only the changes that do so.
     pub(crate) deciding: Vec<Varied>,
     /// The figure of the sweep on all its seeds.
     whole: Option<f64>,
@@ -124,13 +127,19 @@ impl Sensitivity {
         self.whole.is_some_and(|whole| (self.confirmed.1[0] - whole).abs() <= 0.05 * whole)
     }
 
-    /// That of the first notable win of a comparison, all of whose sides are the scenarios of `plan`.
+    /// Whether the changes of `deciding` reverse a ranking, and do not only narrow the lead.
+    pub(crate) fn reverses(&self) -> bool {
+        let mut changes = self.deciding.iter().flat_map(|it| &it.changes);
+        changes.any(|it| it.figures.as_ref().is_ok_and(|it| score(self.metric, it) < 0.0))
+    }
+
+    /// That of the leading effect of a comparison, all of whose sides are the scenarios of `plan`.
     pub(crate) fn of_ranking(
         compared: &Compared<'_>,
         plan: &Plan,
         budget: &mut Budget,
     ) -> Option<Self> {
-        let win = compared.wins.iter().find(|win| !win.is_negligible)?;
+        let win = compared.effects().into_iter().find(|win| !win.is_negligible)?;
         let (measured, sides) = (&compared.ranking.columns[win.column], [win.better, win.worse]);
         let has_values = sides.iter().all(|side| measured.cells[win.at][*side].value().is_some());
         if !has_values || !matches!(measured.stat, Stat::Mean | Stat::P50) {
@@ -208,17 +217,28 @@ fn measure(
     order.sort_by(|one, other| size(other).total_cmp(&size(one)));
     let varied = order.iter().map(|at| experiment.varied(&tried[*at..at + 2], count)).collect();
     let mut deciding = Vec::new();
-    for at in order {
-        let mut changes = Vec::new();
-        for at in [at, at + 1] {
-            let has_room = budget.room(seed_cost) >= confirmed - count;
-            if deciding.len() < NAMED && has_room && experiment.decides(&tried[at], count) {
-                experiment.extend(&mut tried[at..=at], confirmed, budget);
-                changes.extend(experiment.decides(&tried[at], confirmed).then_some(at));
+    // A narrower lead is named only if nothing reverses the ranking.
+    let remainders: &[f64] = if sides > 1 { &[0.0, NARROWED] } else { &[0.0] };
+    for &remainder in remainders {
+        for &at in &order {
+            let mut changes = Vec::new();
+            for at in [at, at + 1] {
+                let has_room = budget.room(seed_cost) >= confirmed - count;
+                if deciding.len() < NAMED
+                    && has_room
+                    && experiment.decides(&tried[at], count, remainder)
+                {
+                    experiment.extend(&mut tried[at..=at], confirmed, budget);
+                    changes
+                        .extend(experiment.decides(&tried[at], confirmed, remainder).then_some(at));
+                }
+            }
+            if let (Some(first), Some(last)) = (changes.first(), changes.last()) {
+                deciding.push(experiment.varied(&tried[*first..=*last], confirmed));
             }
         }
-        if let (Some(first), Some(last)) = (changes.first(), changes.last()) {
-            deciding.push(experiment.varied(&tried[*first..=*last], confirmed));
+        if !deciding.is_empty() {
+            break;
         }
     }
     let declared = columns::declared(experiment.points[0]);
@@ -372,19 +392,24 @@ impl Experiment<'_> {
         self.scores(trial, count).map_or(0.0, |[unchanged, changed]| (changed - unchanged).abs())
     }
 
-    /// Whether a change moves the figure by [`FACTOR`] or reverses the ranking, with nine seeds of ten agreeing.
-    fn decides(&self, trial: &Trial, count: u64) -> bool {
+    /// Whether a change moves the figure by [`FACTOR`] or leaves less than `remainder` of the lead in a ranking, with
+    /// nine seeds of ten agreeing.
+    fn decides(&self, trial: &Trial, count: u64, remainder: f64) -> bool {
         let Some([unchanged, changed]) = self.scores(trial, count) else { return false };
         let before = self.values(&self.reference, count).unwrap_or_default();
         let after = self.runs(trial).and_then(|runs| self.values(&runs, count)).unwrap_or_default();
         let is_ranking = self.points.len() > 1;
         let agrees = |(before, after): &(&Vec<f64>, &Vec<f64>)| {
             let [before, after] = [before, after].map(|values| score(self.metric, values));
-            if is_ranking { after < 0.0 } else { (after - before) * (changed - unchanged) > 0.0 }
+            if is_ranking && remainder == 0.0 {
+                after < 0.0
+            } else {
+                (after - before) * (changed - unchanged) > 0.0
+            }
         };
         let agreeing = before.iter().zip(&after).filter(agrees).count() as u64;
         let is_large = if is_ranking {
-            unchanged > 0.0 && changed < 0.0
+            unchanged > 0.0 && changed < remainder * unchanged
         } else {
             changed.max(unchanged) > FACTOR * changed.min(unchanged)
         };

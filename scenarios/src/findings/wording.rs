@@ -42,6 +42,8 @@ pub(super) struct Harm {
     pub(super) unchecked: &'static str,
     /// Whether it is told only if no earlier harm is, which would say the same.
     pub(super) is_fallback: bool,
+    /// The properties that rule it out, where they are guaranteed.
+    pub(super) excluded_by: &'static [&'static str],
 }
 
 /// A metric, and words with `{}` for its value.
@@ -55,7 +57,12 @@ pub(super) struct Wording {
 
 impl Harm {
     const fn new(count: Count, some: &'static str) -> Self {
-        Self { count, some, none: "", unchecked: "", is_fallback: false }
+        let excluded_by = if let Count::Violations(names) = count { names } else { &[] };
+        Self { count, some, none: "", unchecked: "", is_fallback: false, excluded_by }
+    }
+
+    const fn fallback(self) -> Self {
+        Self { is_fallback: true, ..self }
     }
 
     const fn or(self, none: &'static str, unchecked: &'static str) -> Self {
@@ -86,7 +93,10 @@ const fn share(metric: &'static str, some: &'static str) -> Harm {
 const LOST_WRITES: Harm =
     violated(&["durability", "no_lost_update"], "Acknowledged writes were lost")
         .or("No acknowledged write was lost", "Loss of writes was not checked");
-const STALE_READS: Harm = share("stale_reads_ratio", "{} of the reads were stale");
+const STALE_READS: Harm = Harm {
+    excluded_by: &["regularity"],
+    ..share("stale_reads_ratio", "{} of the reads were stale")
+};
 
 const fn unconverged(metric: &'static str) -> Harm {
     Harm::new(Count::Unfinished(metric), "The replicas ended in different states")
@@ -112,7 +122,11 @@ const KV: Wording = Wording {
 };
 
 const REGISTER: Wording = Wording {
-    harms: &[LOST_WRITES, STALE_READS.or("No read was stale", "")],
+    harms: &[
+        LOST_WRITES,
+        STALE_READS.or("No read was stale", ""),
+        violated(&["validity"], "A read returned a value that nobody wrote"),
+    ],
     figures: &[
         ("read_latency_p50_ms", "Reads took {}"),
         ("write_latency_p50_ms", "Writes took {}"),
@@ -126,6 +140,12 @@ const DECISION: Wording = Wording {
         violated(&["durability"], "A decision was lost"),
         runs("undecided_ratio", "The agents ended without a decision"),
         share("wrong_ratio", "The decision was wrong in {} of the runs"),
+        violated(
+            &["validity", "unanimity", "commander_validity"],
+            "The decision was not a valid one",
+        )
+        .fallback(),
+        runs("undecided_nodes_count", "Some agents ended without the decision").fallback(),
     ],
     figures: &[("decide_p50_ms", "It took {}")],
 };
@@ -133,6 +153,7 @@ const DECISION: Wording = Wording {
 const BROADCAST: Wording = Wording {
     harms: &[
         violated(&["consistency"], "Correct nodes delivered different values"),
+        violated(&["integrity"], "A correct node delivered a value that its sender did not send"),
         share("missed_ratio", "{} of the correct nodes missed a broadcast")
             .or("No correct node missed a broadcast", "No broadcast was delivered"),
     ],
@@ -144,7 +165,8 @@ const RUMOUR: Wording = Wording {
         share("residue_ratio", "{} of the nodes never learned the rumour")
             .or("Every correct node learned the rumour", "The rumour was lost at its source"),
         // The share is that of the first rumour only.
-        Harm { is_fallback: true, ..violated(&["coverage"], "Some nodes missed a rumour") },
+        violated(&["coverage"], "Some nodes missed a rumour").fallback(),
+        violated(&["validity"], "Nodes learned a rumour that nobody started"),
     ],
     figures: &[("informed_99_ms", "Reaching 99 % took {}")],
 };
@@ -161,6 +183,7 @@ const MEMBERSHIP: Wording = Wording {
 const WORK: Wording = Wording {
     harms: &[
         violated(&["no_job_lost"], "A job was lost"),
+        violated(&["token_order"], "The resource accepted a write of a stale holder"),
         violated(&["one_result"], "A job had two results"),
         violated(&["one_holder"], "Two workers held one job or lock")
             .or("No job or lock had two holders", ""),
@@ -172,8 +195,10 @@ const WORK: Wording = Wording {
 
 const SECURITY: Wording = Wording {
     harms: &[
-        share("attack_success_ratio", "{} of the attacks succeeded")
-            .or("No attack succeeded", "No attack was made"),
+        share("attack_success_ratio", "{} of the attacks succeeded").or(
+            "No attack succeeded",
+            "No attack was made; an attacker is a Byzantine node with strategy=program",
+        ),
         share("refused_wrongly_ratio", "{} of the permitted requests were refused"),
         share("false_alarm_ratio", "{} of the honest agents were accused"),
     ],
@@ -183,6 +208,10 @@ const SECURITY: Wording = Wording {
 const REPLICATED_DATA: Wording = Wording {
     harms: &[
         violated(&["strong_convergence"], "Replicas with the same updates differed"),
+        violated(
+            &["meaning", "causality", "list_order"],
+            "A replica showed a state that the updates do not explain",
+        ),
         unconverged("convergence_ms"),
         runs("updates_lost_count", "Updates were lost"),
         runs("updates_discarded_count", "Concurrent writes were discarded"),
@@ -194,6 +223,7 @@ const DIRECTORY: Wording = Wording {
     harms: &[
         unconverged("directory_convergence_ms"),
         violated(&["no_resurrection"], "Deleted entries returned"),
+        violated(&["validity"], "A replica showed a value that nobody wrote"),
     ],
     figures: &[("directory_convergence_ms", "Convergence took {}")],
 };

@@ -152,5 +152,13 @@ pub(crate) fn assumed(
             named.push(Assumed { path, words, reason: "default" });
         }
     }
+    // The name of a topology does not say how many neighbours a node has.
+    let (path, protocol) = ("protocol.degree".to_owned(), &resolved["protocol"]);
+    if let (Some(degree), None) = (protocol["degree"].as_u64(), root.at(&path))
+        && root.at("protocol.topology").is_some()
+        && protocol["topology"] != "complete"
+    {
+        named.push(Assumed { path, words: format!("degree {degree}"), reason: "default" });
+    }
     named
 }

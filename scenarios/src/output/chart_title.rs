@@ -81,13 +81,15 @@ pub(super) fn violation(rows: &[Row]) -> Option<String> {
     let failed: Vec<usize> = (0..rows.len()).filter(|at| count(*at, verdict) > 0).collect();
     let hits: u64 = failed.iter().map(|at| count(*at, verdict)).sum();
     let runs: u64 = failed.iter().map(|at| rows[*at].runs).sum();
+    // Runs that checked nothing do not show that a configuration is free of it.
+    let only = if (0..rows.len()).any(|at| count(at, "inconclusive") > 0) { "" } else { "only " };
     let place = match shared(rows, |at| failed.contains(&at)) {
         _ if rows.len() == 1 => String::new(),
         _ if failed.len() == rows.len() => " in every configuration".to_owned(),
-        Some(settings) => format!(" only with {settings}"),
+        Some(settings) => format!(" {only}with {settings}"),
         None if failed.len() <= NAMED => {
             let labels: Vec<&String> = failed.iter().map(|at| &rows[*at].label).collect();
-            format!(" only with {}", and(&labels))
+            format!(" {only}with {}", and(&labels))
         }
         None if rows.len() - failed.len() <= NAMED => {
             let others = (0..rows.len()).filter(|at| !failed.contains(at));

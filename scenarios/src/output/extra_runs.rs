@@ -29,8 +29,9 @@ fn figure(found: &Sensitivity) -> String {
 impl Checked {
     /// A sentence for each setting that made no difference.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.ignored.iter().map(|Ignored { setting, runs }| {
-            format!("{setting} made no difference in {runs} run{}.", plural(*runs))
+        self.ignored.iter().map(|Ignored { setting, runs, is_derived }| {
+            let end = if *is_derived { " It may equal the default, which is derived." } else { "" };
+            format!("{setting} made no difference in {runs} run{}.{end}", plural(*runs))
         })
     }
 
@@ -60,10 +61,11 @@ impl Checked {
                 format!("{what} follows {name} ({default}): {changes}{paired}.")
             } else {
                 let what = figure(found);
-                format!(
-                    "The ranking in {what} reverses with {name} ({default}): {changes}, on {seeds} \
-                     seeds."
-                )
+                let claim = match found.reverses() {
+                    true => format!("The ranking in {what} reverses with"),
+                    false => format!("The lead in {what} depends on"),
+                };
+                format!("{claim} {name} ({default}): {changes}, on {seeds} seeds.")
             }
         };
         found.deciding.iter().map(sentence).collect()
@@ -124,8 +126,10 @@ impl Checked {
         if let [first, second] = &found.sides[..] {
             chart.title = if names.is_empty() {
                 format!("The lead of {first} under other defaults")
-            } else {
+            } else if found.reverses() {
                 format!("The ranking reverses with {names}")
+            } else {
+                format!("The lead of {first} depends on {names}")
             };
             chart.subtitle = format!("Lead of {first} over {second} in {what}, {of_seeds}.");
             chart.zero = Some("tie".to_owned());

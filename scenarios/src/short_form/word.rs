@@ -260,6 +260,21 @@ impl Word {
         })
     }
 
+    /// Makes such a name mean the key of the protocol, where the other setting cannot take its value or has no effect:
+    /// `patience` is a time, and nobody retries the requests of a failure detector.
+    pub(super) fn settle_clash(&mut self, point: &Point, vocabulary: &Vocabulary) {
+        if self.clash(point, vocabulary).is_none() {
+            return;
+        }
+        let Self::Setting { path, value } = self else { return };
+        let name = short_setting(path).to_owned();
+        if name == "patience" && value.contains(['[', '%'])
+            || name == "timeout" && point.entry.problem == "membership"
+        {
+            *path = format!("protocol.{name}");
+        }
+    }
+
     /// Whether it is a fault that makes nodes Byzantine.
     pub(super) fn is_byzantine(&self) -> bool {
         let Self::Fault { keys, .. } = self else { return false };
@@ -270,11 +285,11 @@ impl Word {
     }
 
     /// Gives liars a strategy if they have none of their own. A strategy on a fault overrides all of `[adversary]`.
-    pub(super) fn arm(&mut self) {
+    pub(super) fn arm(&mut self, strategy: &str) {
         if self.is_byzantine()
             && let Self::Fault { keys, .. } = self
         {
-            keys.entry("strategy").or_insert(json!("equivocate"));
+            keys.entry("strategy").or_insert(json!(strategy));
         }
     }
 

@@ -261,6 +261,7 @@ impl ProgressLog {
         };
         let finding = if !expelled.is_empty() {
             evicted(&expelled, "live")
+                + if alive.len() > expelled.len() { " by a majority" } else { "" }
         } else if !alive.is_empty() {
             evicted(&alive, "live") + " by a minority"
         } else if !crashed.is_empty() {
@@ -296,7 +297,8 @@ impl ProgressLog {
     fn jobs(&self, end: u64) -> Progress {
         let mut times: Vec<u64> = self.values.values().copied().collect();
         times.sort_unstable();
-        let finding = format!("{} job{} done", times.len(), plural(times.len() as u64));
+        let finding =
+            format!("{} job{} done in the whole run", times.len(), plural(times.len() as u64));
         let periods = counted(&times, State::Progress);
         Progress {
             name: "jobs done",
@@ -333,7 +335,7 @@ impl ProgressLog {
         }
         let mut progress = flow("replicated", &updates, end);
         progress.finding = match longest(&updates.gaps()) {
-            Some([from, to]) => format!("No update reached all replicas for {}", time(to - from)),
+            Some([from, to]) => format!("Replicas differed for {}", time(to - from)),
             None if updates.unanswered.is_empty() => {
                 "Updates kept reaching all replicas".to_owned()
             }

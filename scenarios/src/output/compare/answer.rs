@@ -7,7 +7,7 @@ use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
 use crate::findings::compared::{Compared, rate};
 use crate::findings::effect::NEGLIGIBLE;
-use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win};
+use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
 use crate::numbers::capitalised;
 use crate::output::{caveat, effect};
 
@@ -118,9 +118,31 @@ fn too_few(compared: &Compared<'_>, unproven: &Unproven) -> String {
     )
 }
 
+/// The sides whose leader a fault hits, if its target is a fixed node and so does not say that.
+fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
+    let faults = compared.sides[0].about.as_ref()?.settings["fault"].as_array()?;
+    let is_node =
+        |target: &&str| target.strip_prefix('n').is_some_and(|it| it.parse::<u32>().is_ok());
+    let [fault] = &faults[..] else { return None };
+    let node = fault["target"].as_str().filter(is_node)?;
+    let mut names = Vec::new();
+    for (side, name) in compared.sides.iter().zip(&compared.names) {
+        if sample(side, 0, "failover_ms").len() == side.points[0].1.len() {
+            names.push(name);
+        }
+    }
+    let is_unequal = !names.is_empty() && names.len() < compared.sides.len();
+    is_unequal.then(|| {
+        format!(
+            "{node} is the leader of {}; another target may rank the sides otherwise.",
+            effect::and(&names)
+        )
+    })
+}
+
 /// The largest effect and its price, or why there is none.
 fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
-    let is_safe = |side: &usize| !compared.standings[*side].is_unsafe;
+    let is_safe = |side: &usize| compared.standings[*side].is_ranked;
     let safe: Vec<usize> = (0..compared.sides.len()).filter(is_safe).collect();
     if safe.len() < 2 {
         return Vec::new();
@@ -141,7 +163,10 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     let unproven = compared.unproven();
     if let Some(largest) = effects.first() {
         let mut text = effect::sentence(compared, largest, None) + ".";
-        if let Some(price) = effects.iter().find(|win| win.worse == largest.better) {
+        // A few per cent are no price for a multiple.
+        let is_price =
+            |win: &&Win| win.worse == largest.better && (win.size >= 1.25 || largest.size < 2.0);
+        if let Some(price) = effects.iter().find(is_price) {
             text += &format!(" But {}.", effect::sentence(compared, price, Some(largest.better)));
         }
         all.push(("→", text));
@@ -162,6 +187,7 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     if all.iter().all(|(mark, _)| *mark != "?") {
         all.extend(unproven.first().map(|it| ("?", too_few(compared, it))));
     }
+    all.extend(lost_leaders(compared).map(|text| ("!", text)));
     all.extend(effect::unequal_totals(compared).map(|text| ("!", capitalised(&text) + ".")));
     all
 }

@@ -117,10 +117,11 @@ pub(super) fn settings(sides: &[Side]) -> Vec<String> {
             let values: Vec<&str> =
                 values.iter().map(|it| it.map_or("unset", String::as_str)).collect();
             let key = path.rsplit_once('.').map_or(path.as_str(), |(_, key)| key);
-            items.push((path != "workload.rate", format!("{key} ({})", values.join(", "))));
+            let is_major = path == "workload.rate" || key.ends_with("quorum");
+            items.push((!is_major, format!("{key} ({})", values.join(", "))));
         }
     }
-    // An unequal load matters most.
+    // An unequal load or quorum matters most.
     items.sort_by_key(|(is_minor, _)| *is_minor);
     let items: Vec<String> = items.into_iter().map(|(_, item)| item).collect();
     let mut lines = Vec::new();

@@ -67,16 +67,16 @@ pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
     }
 }
 
-/// Adds the outcome, with what a single run adds to it, and the verdict. The mark stands at the outcome, unless only
+/// Adds the outcome, with what extra runs add to it, and the verdict. The mark stands at the outcome, unless only
 /// the verdict explains it.
 pub(super) fn add(
     findings: &Findings<'_>,
     summary: &Summary,
-    of_run: Option<String>,
+    remarks: Vec<String>,
     screen: &mut Screen,
 ) {
     let mut outcome = outcome(findings, summary);
-    outcome.extend(of_run);
+    outcome.extend(remarks);
     let is_harmful = !summary.experience.harms.is_empty();
     let is_at_outcome = match summary.mark {
         "✓" => true,

@@ -136,7 +136,7 @@ pub(crate) fn screen(
     if is_implied && !has_passed {
         screen.say(" ", &lead::outcome(findings, summary).join(" "));
     } else {
-        lead::add(findings, summary, None, &mut screen);
+        lead::add(findings, summary, Vec::new(), &mut screen);
     }
     if !has_passed {
         add_verdict(point, outcome, &mut screen);

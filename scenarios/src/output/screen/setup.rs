@@ -37,6 +37,11 @@ pub(crate) fn fault(spec: &FaultSpec, stays: bool) -> String {
     let words =
         clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
     let words = clipped(words.strip_suffix(" | rest").unwrap_or(&words), 56);
+    // The kernel's words for a fault of a clock leave out its size.
+    let words = match serde_json::json!(spec)["by"].as_str() {
+        Some(by) if words.starts_with("clock") && !words.contains(by) => format!("{words} by {by}"),
+        _ => words,
+    };
     match spec.lasts {
         Some(lasts) => format!("{words} for {}", spoken_range(lasts)),
         None if can_stay && stays && spec.every.is_none() && spec.rate.is_none() => {
@@ -128,7 +133,14 @@ pub(super) fn of_run(point: &Point, seed: u64) -> String {
 }
 
 fn system(points: &[Point], link: &str) -> String {
-    let protocols = distinct(points, protocol_name);
+    let mut protocols = distinct(points, protocol_name);
+    // Systems that share a protocol are told apart by their names.
+    let systems = distinct(points, |point| {
+        point.derived.system.map_or(protocol_name(point), |it| it.name.to_owned())
+    });
+    if systems.len() > protocols.len() {
+        protocols = systems;
+    }
     let mut parts = vec![if protocols.len() > 2 * NAMED {
         "several protocols".to_owned()
     } else {

@@ -78,7 +78,10 @@ fn opening(
     }
     screen.add(Block::Setup(setup(&plan.points, ", ", plan.seeds.len())));
     let strip = strip::of(findings, cause, budget);
-    lead::add(findings, summary, strip.as_ref().and_then(|it| it.recurrence.clone()), &mut screen);
+    let table = table::of(findings, budget);
+    let recurrence = strip.as_ref().and_then(|it| it.recurrence.clone());
+    let remarks = recurrence.into_iter().chain(table::harm_without_fault(&table));
+    lead::add(findings, summary, remarks.collect(), &mut screen);
     checks(findings, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();
@@ -89,7 +92,7 @@ fn opening(
         screen.add(Block::Strip(strip));
         screen.gap();
     }
-    let table = table::add(findings, budget, &mut screen);
+    table::add(findings, &table, &mut screen);
     (screen, table)
 }
 

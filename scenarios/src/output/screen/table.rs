@@ -13,6 +13,7 @@ use crate::findings::columns::{Cell, is_mean};
 use crate::findings::experience::is_harmed;
 use crate::findings::sweep::Findings;
 use crate::findings::table::{Baseline, Table};
+use crate::findings::wording::HARMS;
 use crate::numbers::{amount, observed, short};
 use crate::output::answer::PERMITTED;
 use crate::output::check::name;
@@ -179,16 +180,37 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
     rows
 }
 
-/// Adds a row for each point; returns the table behind them.
-pub(super) fn add(findings: &Findings<'_>, budget: Option<Budget>, screen: &mut Screen) -> Table {
+/// The table of a first screen.
+pub(super) fn of(findings: &Findings<'_>, budget: Option<Budget>) -> Table {
+    Table::of(
+        findings,
+        &shown(findings, ROWS),
+        (findings.aggregates.len() <= REGIONAL_ROWS, budget),
+    )
+}
+
+/// A sentence for the outcome, if the runs without the fault have at least half of a harm.
+pub(super) fn harm_without_fault(table: &Table) -> Option<String> {
+    let (Baseline { cells, paired, .. }, (_, own)) =
+        (table.baseline.as_ref()?, table.rows.first()?);
+    let harm = |at: usize| {
+        let (_, name) = HARMS.iter().find(|(metric, _)| *metric == table.columns[at].metric)?;
+        let (without, with) = (cells[at].value()?, paired.as_ref().unwrap_or(own)[at].value()?);
+        (with > 0.0 && 2.0 * without >= with).then_some(*name)
+    };
+    let names: Vec<&str> = (0..table.columns.len()).filter_map(harm).collect();
+    (!names.is_empty()).then(|| format!("There are {} without the fault too.", names.join(" and ")))
+}
+
+/// Adds a row for each point.
+pub(super) fn add(findings: &Findings<'_>, table: &Table, screen: &mut Screen) {
     let count = findings.aggregates.len();
-    let table = Table::of(findings, &shown(findings, ROWS), (count <= REGIONAL_ROWS, budget));
-    let list = Block::Table { rows: rows(findings, &table), kept: if count == 1 { 1 } else { 2 } };
-    let (_, keys) = labels(findings, &table);
+    let list = Block::Table { rows: rows(findings, table), kept: if count == 1 { 1 } else { 2 } };
+    let (_, keys) = labels(findings, table);
     let keys =
         (!keys.is_empty()).then(|| clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3));
     let list = [list].into_iter().chain(keys.map(Block::Note));
-    if let Some(rows) = super::grid::rows(findings, &table) {
+    if let Some(rows) = super::grid::rows(findings, table) {
         screen.add(Block::Table { kept: rows[0].len(), rows });
         [Block::Gap].into_iter().chain(list).for_each(|block| screen.detail(block));
     } else {
@@ -200,7 +222,6 @@ pub(super) fn add(findings: &Findings<'_>, budget: Option<Budget>, screen: &mut 
     if count > ROWS {
         screen.add(Block::Note(format!("with -v and in points.csv: {} more rows", count - ROWS)));
     }
-    table
 }
 
 /// The table with a column for each region, however wide; empty where there are none.
