@@ -219,7 +219,10 @@ fn rare_tail_is_reported() {
 /// In a stored run the metrics of regions follow those of the problem, by position.
 #[test]
 fn added_metrics_shift_no_stored_ones() {
-    for (kind, added) in [("raft", 3), ("raft-kv", 4), ("abd", 2), ("swim", 1), ("crdt", 1)] {
+    let without_price =
+        [("raft", 1), ("raft-kv", 1), ("abd", 1), ("crdt", 1), ("gossip", 1), ("concession", 2)];
+    let older = [("raft", 4), ("raft-kv", 5), ("abd", 3), ("swim", 1), ("crdt", 2), ("gossip", 2)];
+    for (kind, added) in without_price.into_iter().chain(older) {
         let text = format!("protocol = \"{kind}\"\nregions = [\"eu\", \"us\"]\nduration = \"4s\"");
         let point = of_text("stored", &text).expect("a scenario").points.remove(0);
         let (setup, metrics) = (point.simulation.setup(), point.entry.metrics);

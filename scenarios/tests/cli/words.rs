@@ -114,7 +114,10 @@ fn other_words_mean_the_same() {
             "quorum-store like=cassandra copies=5 read_quorum=4 write_quorum=2",
         ),
         ("etcd kill=primary n=3", "raft like=etcd kill=leader nodes=3"),
-        ("voting agents=planner,coder,tester crash=coder", "voting team=[planner,coder,tester] crash=n1"),
+        (
+            "voting agents=planner,coder,tester crash=coder",
+            "voting team=[planner,coder,tester] crash=n1",
+        ),
         ("voting accuracy=90%,70%", "voting truth.competence=[90%,70%]"),
         ("voting rule=plurality veto=n4", "voting rule=plurality voters.veto=n4"),
         (
