@@ -213,6 +213,8 @@ impl Case<'_> {
             return;
         }
         self.remove("workload.rate");
+        // Among so few requests, each one that a lost message delays would count as an outage.
+        self.remove("network.loss");
         if let Some(requests) = self.inherited::<u64>("workload.requests") {
             self.set("workload.requests", &json!(requests.min(MOST_CALLS)));
         }
