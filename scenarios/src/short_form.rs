@@ -164,7 +164,7 @@ pub(crate) fn write_out(
     if !has_strategy && !meant.iter().any(is_strategy) {
         // The attacks on secure messaging are those of its own program.
         let attacks = first.is_some_and(|point| point.entry.problem == "secure_messaging");
-        meant.iter_mut().for_each(|word| word.arm(if attacks { "program" } else { "equivocate" }));
+        meant.iter_mut().for_each(|word| word.arm(attacks));
     }
     let mut inherited = Inherited::of(scenario.as_ref(), references.len());
     let long = meant.iter().map(Word::written_out).collect::<Result<Vec<_>, _>>()?;

@@ -65,7 +65,7 @@ pub(crate) struct Standing {
     /// It violated a safety property that it guarantees.
     pub(crate) is_unsafe: bool,
     /// It is not unsafe, and was tested if another side was.
-    pub(crate) is_ranked: bool,
+    pub(crate) can_win: bool,
     pub(crate) observed: Observed,
     /// The harm that some run shows, whether or not its contract permits it.
     pub(crate) harms: Vec<&'static str>,
@@ -157,7 +157,7 @@ impl<'a> Compared<'a> {
             let is_unsafe = rate(side, Verdict::Unsafe).hits > 0;
             standings.push(Standing {
                 is_unsafe,
-                is_ranked: !is_unsafe && (is_tested(side) || !sides.iter().any(is_tested)),
+                can_win: !is_unsafe && (is_tested(side) || !sides.iter().any(is_tested)),
                 observed: observed[at].clone().unwrap_or_default(),
                 harms: harms(side),
                 guarantees: guarantees.unwrap_or_default(),
@@ -168,10 +168,10 @@ impl<'a> Compared<'a> {
             let known = place.and_then(|place| observed[place].as_ref());
             known.map_or_else(|| is_overloaded(side, point), |known| known.overloaded[point])
         };
-        let safe: Vec<usize> = (0..sides.len()).filter(|at| standings[*at].is_ranked).collect();
+        let safe: Vec<usize> = (0..sides.len()).filter(|at| !standings[*at].is_unsafe).collect();
         let ranking = Ranking::of(sides, &firsts, (named, &safe), &is_overloaded);
         let mut wins = Vec::new();
-        for &better in &safe {
+        for better in (0..sides.len()).filter(|at| standings[*at].can_win) {
             for &worse in safe.iter().filter(|side| **side != better) {
                 wins.extend(ranking.wins(sides, better, worse));
             }

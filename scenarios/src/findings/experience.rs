@@ -54,12 +54,19 @@ fn measure(findings: &Findings<'_>, at: usize, count: Count) -> Option<Amount> {
         }
         // The default of a vote is its decision.
         Count::Runs(UNDECIDED) if has_default(&findings.plan.points[at]) => return None,
-        Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => metric,
+        Count::Runs(metric)
+        | Count::Above(metric, _)
+        | Count::Unfinished(metric)
+        | Count::Share(metric) => metric,
     };
     let sample = aggregate.samples.get(metric)?;
+    let limit = match count {
+        Count::Above(_, key) => findings.plan.points[at].resolved()["workload"][key].as_f64()?,
+        _ => 0.0,
+    };
     let is_hit = |seen: &&Observation| match count {
         Count::Unfinished(_) => seen.censored,
-        _ => seen.value > 0.0,
+        _ => seen.value > limit,
     };
     let hits = sample.iter().filter(is_hit).count() as u64;
     let mut amount = of_runs(hits, sample.len() as u64);
@@ -194,7 +201,10 @@ impl Experience {
             };
             let names = match harm.count {
                 Count::Violations(names) => names.to_vec(),
-                Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => {
+                Count::Runs(metric)
+                | Count::Above(metric, _)
+                | Count::Unfinished(metric)
+                | Count::Share(metric) => {
                     vec![metric]
                 }
             };

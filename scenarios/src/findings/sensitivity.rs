@@ -3,6 +3,7 @@
 //! All changes get a few seeds. With so many of them some move a figure by chance, so the largest are confirmed on
 //! further seeds before they are named.
 
+use records::outage::{OUTAGE, USUAL_LATENCY, is_ordinary};
 use reports::stats::{CensoredSample, Observation};
 use serde_json::Value as Json;
 use sim_core::meaning::Better;
@@ -116,6 +117,12 @@ impl Sensitivity {
     /// That of the headline of a sweep.
     pub(crate) fn of_sweep(findings: &Findings<'_>, budget: &mut Budget) -> Option<Self> {
         let (headline, plan) = (findings.headline?, findings.plan);
+        // Where the median run has no outage, its longest wait is a latency, and follows other defaults.
+        let usual = findings.aggregates[headline.point].samples.get(USUAL_LATENCY);
+        if headline.metric == OUTAGE && usual.is_some_and(|it| is_ordinary(&[headline.middle], it))
+        {
+            return None;
+        }
         let points = vec![&plan.points[headline.point]];
         let found = measure((points, &plan.seeds), (headline.metric, headline.is_mean), budget)?;
         let whole = Some(headline.middle.value);

@@ -25,6 +25,8 @@ pub(super) enum Count {
     Violations(&'static [&'static str]),
     /// The runs in which a metric is above zero.
     Runs(&'static str),
+    /// The runs in which a metric is above this key of the workload.
+    Above(&'static str, &'static str),
     /// The runs that ended before a time did.
     Unfinished(&'static str),
     /// The mean of a share, which the words have in the place of `{}`.
@@ -73,7 +75,10 @@ impl Harm {
     pub(super) const fn metric(&self) -> Option<&'static str> {
         match self.count {
             Count::Violations(_) => None,
-            Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => Some(metric),
+            Count::Runs(metric)
+            | Count::Above(metric, _)
+            | Count::Unfinished(metric)
+            | Count::Share(metric) => Some(metric),
         }
     }
 }
@@ -197,7 +202,7 @@ const SECURITY: Wording = Wording {
     harms: &[
         share("attack_success_ratio", "{} of the attacks succeeded").or(
             "No attack succeeded",
-            "No attack was made; an attacker is a Byzantine node with strategy=program",
+            "No attack was made; an attacker is a Byzantine agent with strategy=program",
         ),
         share("refused_wrongly_ratio", "{} of the permitted requests were refused"),
         share("false_alarm_ratio", "{} of the honest agents were accused"),
@@ -243,6 +248,12 @@ const ESTIMATE: Wording = Wording {
         violated(&["hull"], "An estimate left the range of the honest ones"),
         violated(&["epsilon_agreement"], "The estimates ended too far apart"),
         violated(&["termination"], "Some agents reached no estimate"),
+        // Agreement is not checked where it is not guaranteed.
+        Harm::new(
+            Count::Above("final_spread_units", "epsilon"),
+            "The estimates ended further apart than epsilon",
+        )
+        .fallback(),
     ],
     figures: &[
         ("final_spread_units", "The final estimates are {} apart"),
@@ -309,9 +320,10 @@ mod tests {
                     Count::Violations(names) => {
                         names.iter().any(|it| entry.properties.contains(it))
                     }
-                    Count::Runs(metric) | Count::Unfinished(metric) | Count::Share(metric) => {
-                        has(metric)
-                    }
+                    Count::Runs(metric)
+                    | Count::Above(metric, _)
+                    | Count::Unfinished(metric)
+                    | Count::Share(metric) => has(metric),
                 };
                 assert!(is_known, "{}: {}", entry.name, harm.some);
             }

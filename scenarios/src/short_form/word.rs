@@ -263,14 +263,11 @@ impl Word {
     /// Makes such a name mean the key of the protocol, where the other setting cannot take its value or has no effect:
     /// `patience` is a time, and nobody retries the requests of a failure detector.
     pub(super) fn settle_clash(&mut self, point: &Point, vocabulary: &Vocabulary) {
-        if self.clash(point, vocabulary).is_none() {
-            return;
-        }
         let Self::Setting { path, value } = self else { return };
         let name = short_setting(path).to_owned();
-        if name == "patience" && value.contains(['[', '%'])
-            || name == "timeout" && point.entry.problem == "membership"
-        {
+        let is_meant = name == "patience" && value.contains(['[', '%'])
+            || name == "timeout" && point.entry.problem == "membership";
+        if is_meant && vocabulary.section(&name) == Some("protocol") {
             *path = format!("protocol.{name}");
         }
     }
@@ -285,11 +282,15 @@ impl Word {
     }
 
     /// Gives liars a strategy if they have none of their own. A strategy on a fault overrides all of `[adversary]`.
-    pub(super) fn arm(&mut self, strategy: &str) {
-        if self.is_byzantine()
-            && let Self::Fault { keys, .. } = self
-        {
-            keys.entry("strategy").or_insert(json!(strategy));
+    pub(super) fn arm(&mut self, has_attacks: bool) {
+        if !self.is_byzantine() {
+            return;
+        }
+        let Self::Fault { keys, varied } = self else { return };
+        keys.entry("strategy").or_insert(json!(if has_attacks { "program" } else { "equivocate" }));
+        // Only agents attack, and the first nodes are services.
+        if has_attacks && varied.is_empty() && keys.get("target") == Some(&json!(1)) {
+            keys.insert("target".to_owned(), json!("last"));
         }
     }
 

@@ -39,6 +39,9 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
     let failures = sweeps.into_par_iter().with_max_len(1).map(|(name, flags)| {
         let out = format!("out/{name}");
         let words = ["sweep", name, "-q", "-j", "1", "-o", &out];
+        // Extra runs change no result, and are tried with the scenarios that are drawn.
+        let is_bare = flags.contains(&"--no-figures");
+        let words = [&words[..], if is_bare { &["--no-extra-runs"] } else { &[] }].concat();
         let few = desk.synod(&[&words[..], &["--profile", "ci"], &flags].concat());
         // Some drawn settings are beyond what a checker decides; what is unsafe still fails.
         let is_drawn = texts[name].contains("\ndraw = ");

@@ -91,8 +91,10 @@ fn seconds(quantiles: [f64; 3]) -> String {
 fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
     let desk = Desk::new(&format!("cluster_{}", series.name));
     let clients = if series.detection.is_some() { "" } else { &plan.clients };
-    let line =
-        format!("{} {} {clients} --seeds 0..200 --no-figures -j1", series.command, plan.network);
+    let line = format!(
+        "{} {} {clients} --seeds 0..200 --no-figures --no-extra-runs -j1",
+        series.command, plan.network
+    );
     desk.synod(&line.split_whitespace().collect::<Vec<_>>()).exits(0);
     let runs = desk.text("results/latest/runs.csv");
     let trials =

@@ -12,6 +12,7 @@ fn out(desk: &Desk, line: &str) -> String {
 fn strip(screen: &str) -> Vec<&str> {
     let is_axis = |line: &str| {
         ["  typical seed ", "  failing seed ", "  seed "].iter().any(|it| line.starts_with(it))
+            && line.contains('|')
     };
     screen.lines().skip_while(|line| !is_axis(line)).take_while(|line| !line.is_empty()).collect()
 }

@@ -233,9 +233,9 @@ fn other_spellings_ask_the_same() {
     );
     desk.says("raft regions=us-east-1,atlantis", 3, "round_trip");
     desk.says(
-        "heartbeat timeout=4s --seed 1",
+        "voting timeout=4s --seed 1",
         0,
-        "timeout sets workload.timeout; for that of heartbeat, write protocol.timeout=4s",
+        "timeout sets workload.timeout; for that of voting, write protocol.timeout=4s",
     );
     desk.says("compare raft like=paper,etcd --by like rate=5/s seeds=0..2", 0, "Settings differ: ");
     desk.synod(&["voting", "rule=quorum(1/2, plurality)", "--seed", "1"]).exits(0);
@@ -299,7 +299,7 @@ fn harm_comes_first_and_never_beside_a_check_mark() {
         ("raft wipe=n4", 10, "  No acknowledged write was lost."),
         ("raft crash=3", 11, "✗ 7"),
         ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
-        ("server rate=10/s crash=all", 0, "○ "),
+        ("server rate=10/s requests=50 crash=n0", 0, "○ "),
         ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
         ("crdt nodes=3 partition", 0, "○ The replicas ended in different states in all 3 runs."),
         ("secure-messaging clock-step=all by=-1h", 0, "○ "),
@@ -318,6 +318,35 @@ fn repeated_outages_are_not_told_as_one() {
     desk.says("hotstuff crash=1 seeds=0..2 --no-figures", 0, "Outages recur: ");
     let once = desk.says("raft crash=leader seeds=0..2 --no-figures", 0, "No answers for");
     assert!(!once.out.contains("recur"), "{}", once.out);
+}
+
+#[test]
+fn the_outcome_names_what_a_reader_would_miss() {
+    let desk = Desk::new("outcome-kinds");
+    for (line, part) in [
+        (
+            "quorum-store read_quorum=1 write_quorum=2",
+            "No read was stale, though that is not guaranteed",
+        ),
+        ("lease lock=true pause=leader for=6s fencing=none", "a write of a stale holder"),
+        ("degroot nodes=16 topology=ring", "further apart than epsilon"),
+        ("cassandra crash=1 for=2s", "There are lost writes without the fault too"),
+        ("raft nodes=7 crash=3 at=2s for=1s rate=20/s", "of 10 runs; the others had no outage"),
+        ("voting loss=40%", "Some agents ended without the decision"),
+        ("secure-messaging attack=tampering byzantine=1 defences=none", "of the attacks succeeded"),
+        ("gossip nodes=24 topology=ring", "degree 4"),
+        ("heartbeat timeout=1500ms loss=20% crash=1", "protocol.timeout=1500ms"),
+        ("alternating-offers patience=[95%,60%]", "The parties agreed"),
+        ("compare epaxos raft-kv crash=n0 rate=20/s", "n0 is the leader of raft-kv"),
+        ("compare gossip plumtree nodes=30", "depends on period"),
+    ] {
+        desk.says(&format!("{line} seeds=0..10 --no-figures"), 0, part);
+    }
+    let untested = "compare approximate-agreement delphi lie=n1 nodes=7 seeds=0..10 --no-figures";
+    assert!(!desk.says(untested, 0, "delphi: UNDECIDED").out.contains("beats"));
+    let own = desk.says("degroot nodes=3 values=[1,2,9] seeds=0..2 --no-figures", 0, "0 apart");
+    assert!(!own.out.contains("truth"), "{}", own.out);
+    desk.says("trace lease lock=true pause=leader for=6s --seed 0", 0, "○ PASS");
 }
 
 #[test]

@@ -154,7 +154,7 @@ fn the_form_of_the_chart_follows_the_data() {
         ("raft crash=all --chart failover.svg", 11, &["stalled in 6 of 6 runs", "lower bounds"]),
         ("raft nodes=3,5 --chart elections_count.svg", 0, &["Candidacies"]),
     ] {
-        let (text, _) = chart(&desk, &format!("{line} --seeds 0..6"), code);
+        let (text, _) = chart(&desk, &format!("{line} --seeds 0..6 --no-extra-runs"), code);
         for part in parts {
             assert!(text.contains(part), "{line}: no {part} in\n{text}");
         }

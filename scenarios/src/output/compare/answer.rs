@@ -124,7 +124,8 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
     let is_node =
         |target: &&str| target.strip_prefix('n').is_some_and(|it| it.parse::<u32>().is_ok());
     let [fault] = &faults[..] else { return None };
-    let node = fault["target"].as_str().filter(is_node)?;
+    let [target] = &fault["target"].as_array()?[..] else { return None };
+    let node = target.as_str().filter(is_node)?;
     let mut names = Vec::new();
     for (side, name) in compared.sides.iter().zip(&compared.names) {
         if sample(side, 0, "failover_ms").len() == side.points[0].1.len() {
@@ -142,9 +143,10 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
 
 /// The largest effect and its price, or why there is none.
 fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
-    let is_safe = |side: &usize| compared.standings[*side].is_ranked;
+    let is_safe = |side: &usize| !compared.standings[*side].is_unsafe;
     let safe: Vec<usize> = (0..compared.sides.len()).filter(is_safe).collect();
-    if safe.len() < 2 {
+    let tested = safe.iter().filter(|side| compared.standings[**side].can_win).count();
+    if tested < 2 && compared.wins.is_empty() {
         return Vec::new();
     }
     let Some(headline) = compared.headline.filter(|_| !compared.ranking.columns.is_empty()) else {

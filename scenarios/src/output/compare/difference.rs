@@ -19,7 +19,7 @@ const NAMED: usize = 3;
 /// How far the sides are from the first in one metric, where none is better.
 pub(super) fn sentence(compared: &Compared<'_>, first: &Row) -> String {
     let rows = compared.rows;
-    let safe = || (0..compared.sides.len()).filter(|side| compared.standings[*side].is_ranked);
+    let safe = || (0..compared.sides.len()).filter(|side| !compared.standings[*side].is_unsafe);
     let is_same = |row: &&Row| {
         (&row.metric, row.stat) == (&first.metric, first.stat)
             && safe().any(|side| compared.sides[side].label == row.other)

@@ -2,7 +2,7 @@
 
 use sim_core::fault::Fault;
 use sim_core::meaning::Described;
-use sim_core::outcome::{Measure, Outcome, Verdict};
+use sim_core::outcome::{Measure, Metric, Outcome, Verdict};
 
 use super::setup::of_run;
 use super::{Block, Screen, lead};
@@ -11,9 +11,10 @@ use crate::findings::caveat::Caveat;
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
 use crate::findings::sweep::{Conclusion, Findings};
+use crate::findings::wording::HARMS;
 use crate::label::protocol_name;
 use crate::numbers::{amount, spoken};
-use crate::output::answer::{Summary, capitalised};
+use crate::output::answer::{PERMITTED, Summary, capitalised};
 use crate::output::extra_runs::Checked;
 use crate::point::Point;
 use crate::question::{about, plain_words};
@@ -60,7 +61,13 @@ fn add_verdict(point: &Point, outcome: &Outcome, screen: &mut Screen) {
         }
         (verdict, _) => format!("FAIL: {name} {verdict}: {reason}."),
     };
-    screen.say(verdict_mark(outcome.verdict), &said);
+    let is_harm = |name: &str| HARMS.iter().any(|(harm, _)| *harm == name);
+    let has_harm = |(metric, measure): (&Metric, Measure)| {
+        is_harm(metric.name) && matches!(measure, Measure::Value(value) if value > 0.0)
+    };
+    let is_harmful = !outcome.breaches.is_empty() || outcome.measures().any(has_harm);
+    let is_permitted = is_harmful && outcome.verdict == Verdict::Pass;
+    screen.say(if is_permitted { PERMITTED } else { verdict_mark(outcome.verdict) }, &said);
     if breach.is_some_and(|it| !it.assumptions_held) {
         screen.say(" ", &beyond(blame(point, outcome.out_of_use), point));
     }

@@ -189,14 +189,14 @@ pub(super) fn of(findings: &Findings<'_>, budget: Option<Budget>) -> Table {
     )
 }
 
-/// A sentence for the outcome, if the runs without the fault have at least half of a harm.
+/// A sentence for the outcome, if the runs without the fault have at least a tenth of a harm.
 pub(super) fn harm_without_fault(table: &Table) -> Option<String> {
     let (Baseline { cells, paired, .. }, (_, own)) =
         (table.baseline.as_ref()?, table.rows.first()?);
     let harm = |at: usize| {
         let (_, name) = HARMS.iter().find(|(metric, _)| *metric == table.columns[at].metric)?;
         let (without, with) = (cells[at].value()?, paired.as_ref().unwrap_or(own)[at].value()?);
-        (with > 0.0 && 2.0 * without >= with).then_some(*name)
+        (with > 0.0 && 10.0 * without >= with).then_some(*name)
     };
     let names: Vec<&str> = (0..table.columns.len()).filter_map(harm).collect();
     (!names.is_empty()).then(|| format!("There are {} without the fault too.", names.join(" and ")))
