@@ -170,7 +170,7 @@ pub(crate) fn write_out(
     if !has_strategy && !meant.iter().any(is_strategy) {
         // The attacks on secure messaging are those of its own program.
         let attacks = first.is_some_and(|point| point.entry.problem == "secure_messaging");
-        meant.iter_mut().for_each(|word| word.arm(if attacks { "program" } else { "equivocate" }));
+        meant.iter_mut().for_each(|word| word.arm(attacks));
     }
     let is_own_case = template.is_some_and(|it| template::is_changed(&it, &meant, words));
     // The words refer to the faults that the scenario has without its example.
