@@ -133,7 +133,7 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
             lines.extend(meanings(meaning));
         }
         Some(meaning) => {
-            lines.push(format!("as the key of a word, it otherwise stands for `{meaning}`"))
+            lines.push(format!("as the key of a word, it otherwise stands for `{meaning}`"));
         }
         None => {}
     }

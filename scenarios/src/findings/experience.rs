@@ -10,6 +10,9 @@ use super::table::cell;
 use super::wording::{self, Count, Figure, Harm};
 use crate::numbers::{amount, capitalised, observed};
 
+/// What follows a harm that did not happen, but could have.
+const UNGUARANTEED: &str = ", though that is not guaranteed";
+
 /// The most harms that are named.
 const NAMED: usize = 2;
 
@@ -95,6 +98,23 @@ fn given_up(findings: &Findings<'_>, at: usize) -> Option<&'static str> {
         .map(|(name, _)| *name)
 }
 
+/// The first property that one configuration guarantees and another does not, which the figures do not show.
+fn weaker(findings: &Findings<'_>) -> Option<String> {
+    let all = findings.aggregates;
+    let is_promised =
+        |name: &str| all.iter().any(|it| it.properties.get(name).is_some_and(|it| it.promised));
+    for (at, aggregate) in all.iter().enumerate() {
+        let mut properties = aggregate.properties.iter();
+        if let Some((name, _)) = properties.find(|(name, it)| !it.promised && is_promised(name)) {
+            return Some(format!(
+                "The property {name} is not guaranteed{}",
+                findings.labels.at(at)
+            ));
+        }
+    }
+    None
+}
+
 /// What keeps the clients of a point from their answers, if anything does.
 fn unserved(findings: &Findings<'_>, at: usize) -> Option<String> {
     let (point, aggregate) = (&findings.plan.points[at], &findings.aggregates[at]);
@@ -173,6 +193,9 @@ impl Experience {
             let words = words + &findings.labels.at(at);
             experience.harms.push(Suffered { names: Vec::new(), words });
         }
+        if experience.spared.iter().all(|it| !it.ends_with(UNGUARANTEED)) {
+            experience.spared.extend(weaker(findings));
+        }
         // What holds for the points of one problem says nothing of the others.
         if let [problem] = problems[..] {
             experience.add_figures(findings, wording::of(problem).figures);
@@ -222,11 +245,8 @@ impl Experience {
             let properties = &findings.aggregates[*at].properties;
             harm.excluded_by.iter().filter_map(|name| properties.get(name)).any(|it| !it.promised)
         };
-        let luck = if checked > 0 && points.iter().any(is_unguaranteed) {
-            ", though that is not guaranteed"
-        } else {
-            ""
-        };
+        let luck =
+            if checked > 0 && points.iter().any(is_unguaranteed) { UNGUARANTEED } else { "" };
         self.spared.extend((!words.is_empty()).then(|| words + luck));
     }
 

@@ -74,7 +74,7 @@ pub(crate) fn with_short_times(witness: &str) -> String {
         let is_long = word.split_once('.').is_some_and(|(_, digits)| digits.len() > 3);
         match word.parse::<f64>() {
             Ok(seconds) if is_time && is_long && seconds >= 0.001 => {
-                short.push(format!("{seconds:.3}"))
+                short.push(format!("{seconds:.3}"));
             }
             _ => short.push((*word).to_owned()),
         }

@@ -122,6 +122,7 @@ const KV: Wording = Wording {
         STALE_READS,
         violated(&["linearizability"], "Clients saw stale or lost writes")
             .or("No client saw a stale or lost write", "Linearizability was not checked"),
+        violated(&["validity"], "A read returned a value that nobody wrote"),
     ],
     figures: &[],
 };
@@ -240,7 +241,7 @@ const BARGAIN: Wording = Wording {
         runs("broken_down_ratio", "The parties ended without agreement")
             .or("The parties agreed", ""),
     ],
-    figures: &[("nash_product_ratio", "They got {} of the best joint gain")],
+    figures: &[("nash_product_ratio", "The product of their gains is {} of the highest")],
 };
 
 const ESTIMATE: Wording = Wording {

@@ -17,12 +17,12 @@ pub(crate) mod preset_rules;
 pub(crate) mod presets;
 pub(crate) mod pace;
 pub mod tolerance;
+pub(crate) mod given;
 pub(crate) mod derived;
 pub(crate) mod draft;
 pub mod layers;
 pub(crate) mod template;
 pub(crate) mod need;
-pub(crate) mod given;
 pub mod point;
 #[cfg(feature = "command-line")]
 pub(crate) mod label;

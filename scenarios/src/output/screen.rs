@@ -1,7 +1,6 @@
 //! The first screen of a command: its answer, a few facts, what was assumed, and the next command.
 
 mod assumed;
-mod grid;
 mod lead;
 mod setup;
 pub(crate) mod run;
@@ -9,6 +8,7 @@ mod stall;
 pub(crate) mod story;
 pub(crate) mod strip;
 pub(crate) mod table;
+mod grid;
 pub(crate) mod sweep;
 pub(crate) mod suite;
 
@@ -55,11 +55,11 @@ pub(crate) enum Block {
     /// Lines that only the terminal shows.
     Lines(Vec<String>),
     /// The picture of a run.
-    Strip(strip::Strip),
+    Strip(Box<strip::Strip>),
     /// An empty line.
     Gap,
     /// A block that the terminal shows only with `-v`.
-    Detail(Box<Block>),
+    Detail(Box<Self>),
 }
 
 /// What is shown, from the top.

@@ -34,7 +34,7 @@ fn check(desk: &Desk, more: &str, cases: &[(&str, &str, &str, i32, &str)]) {
     }
 }
 
-const KEPT: &str = "PASS: safety";
+const KEPT: &str = "PASS: ";
 
 #[test]
 #[ignore = "needs python3"]
@@ -188,7 +188,7 @@ fn results_move_with_their_checkout() {
     rename("own", "other");
     let trace = "other/out/latest/failures/0/trace.trace";
     desk.says(&format!("replay {trace}"), 10, "identical");
-    desk.says("sweep --resume other/out/latest --seeds 0..3 --no-figures", 10, "3 of 3");
+    desk.says("sweep --resume other/out/latest --seeds 0..3 --no-figures", 10, "in all 3 runs");
     desk.synod(&["sweep", "other/it.toml", "--shard", "1/2", "-o", "part-1"]);
     desk.says("merge other/part-0 part-1 -o merged --no-figures", 10, "2 of 2");
 

@@ -230,7 +230,7 @@ fn go_runs_in_virtual_time_with_the_library_and_without() {
     };
     build(Command::new("go").arg("build"), Path::new("counter/main.go"));
     scenario(&desk, &["./node"], "g-counter", "");
-    desk.says("run own/it.toml", 0, "PASS: safety");
+    desk.says("run own/it.toml", 0, "PASS: liveness");
     desk.says("run own/it.toml protocol.environment=BUG=1", 11, "convergence");
     build(&mut Command::new(go.join("synod-go")), &desk.path("own/echo.go"));
     scenario(&desk, &["./node"], "echo", "[expect]\nlatency = 'p50 > 30ms'");

@@ -246,8 +246,8 @@ mod tests {
     #[test]
     fn nodes_with_the_same_fault_share_a_lane() {
         let mut periods = vec![Vec::new(); 50];
-        for node in 0..3 {
-            periods[node].push(Period::new([100 * node as u64, 500], State::Down, "down"));
+        for (node, own) in (0..3).zip(&mut periods) {
+            own.push(Period::new([100 * node, 500], State::Down, "down"));
         }
         periods[7].push(Period::new([600, u64::MAX], State::Leading, "leads"));
         let expected = ["3 nodes: 0 1 to 3 down; 5 up", "n7: 0 up; 6 leads", "46 others: 0 up"];

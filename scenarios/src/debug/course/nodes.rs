@@ -115,10 +115,10 @@ impl NodeLog {
                 // A deposed leader acts as one until it steps down.
                 node.leads.extend(node.lead.take().map(|lead| [lead.since, at]));
             }
-            Event::Candidate { term } | Event::ViewChanged { term } => {
-                if node.lead.is_some_and(|lead| lead.term < term) {
-                    node.stop_leading(at);
-                }
+            Event::Candidate { term } | Event::ViewChanged { term }
+                if node.lead.is_some_and(|lead| lead.term < term) =>
+            {
+                node.stop_leading(at);
             }
             _ if step.kind == StepKind::Deliver => node.arrival = Some(at),
             // A crash that waits for some sends is announced while its node still works.

@@ -327,7 +327,7 @@ impl ProgressLog {
                 };
                 match replicas.iter().map(arrival).collect::<Option<Vec<u64>>>() {
                     Some(times) => {
-                        updates.answered.push([start, times.into_iter().fold(start, u64::max)])
+                        updates.answered.push([start, times.into_iter().fold(start, u64::max)]);
                     }
                     None => updates.unanswered.push([start, end]),
                 }

@@ -121,7 +121,10 @@ pub(super) fn add(compared: &Compared<'_>, is_whole: bool, screen: &mut Screen) 
     });
     let mut notes = Vec::new();
     if !shown.is_empty() && !effects.is_empty() {
-        notes.push(format!("Not significant: {}.", names(&shown)));
+        let is_unchecked = compared.standings.iter().any(|it| !it.can_win && !it.is_unsafe);
+        let reason =
+            if is_unchecked { "Not ranked, as a side was not checked" } else { "Not significant" };
+        notes.push(format!("{reason}: {}.", names(&shown)));
     }
     notes.extend(alike(&folded.iter().map(|at| &all[*at]).collect::<Vec<_>>()));
     if !omitted.is_empty() {

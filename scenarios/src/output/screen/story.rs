@@ -151,10 +151,11 @@ fn turning_points(steps: &[Step]) -> BTreeSet<usize> {
                 places.insert(place);
             }
             // A restart that no step of a fault announces, as in churn.
-            Event::Boot if step.event > 0 => {
-                if places.last().is_none_or(|last| steps[*last].event != step.event) {
-                    places.insert(place);
-                }
+            Event::Boot
+                if step.event > 0
+                    && places.last().is_none_or(|last| steps[*last].event != step.event) =>
+            {
+                places.insert(place);
             }
             Event::Leader { .. } => {
                 leaders.push(place);
@@ -288,7 +289,7 @@ fn with_clients(point: &Point, text: &str) -> String {
         let node = word.starts_with('n').then(|| word.parse::<NodeId>().ok()).flatten();
         match node.and_then(|node| cluster.client_at(node)) {
             Some(client) if client.0 < clients => {
-                named += &format!("client {}{}", client.0, &piece[word.len()..])
+                named += &format!("client {}{}", client.0, &piece[word.len()..]);
             }
             _ => named += piece,
         }

@@ -180,7 +180,7 @@ fn axis(course: &Course, lanes: &Lanes, grid: Grid) -> String {
         let mut mark = '|';
         match &lanes.violation {
             Some(_) if place == 0 && course.has_failed => {
-                (mark, time) = ('✗', format!(" violation at {time} "))
+                (mark, time) = ('✗', format!(" violation at {time} "));
             }
             Some((_, property)) if place == 0 => time = format!("{time}: {property} violated"),
             _ => {}

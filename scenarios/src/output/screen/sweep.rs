@@ -4,7 +4,9 @@ use records::outage::{self, OUTAGE};
 use sim_core::outcome::Verdict;
 
 use super::run::{WITNESS, beyond};
-use super::{Block, Screen, lead, setup, strip, table, typed};
+use sim_core::settings::Origin;
+
+use super::{Block, Screen, grid, lead, setup, strip, table, typed};
 use crate::diagnostic::{clean, clipped};
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
@@ -20,6 +22,7 @@ use crate::findings::yearly;
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
+use crate::point::Point;
 use crate::scenario::Overrides;
 
 /// The most expectations that get a line.
@@ -89,10 +92,10 @@ fn opening(
     }
     screen.gap();
     if let Some(strip) = strip {
-        screen.add(Block::Strip(strip));
+        screen.add(Block::Strip(Box::new(strip)));
         screen.gap();
     }
-    table::add(findings, &table, &mut screen);
+    table::add(findings, &table, grid::rows(findings, &table), &mut screen);
     (screen, table)
 }
 
@@ -109,6 +112,13 @@ fn remark(findings: &Findings<'_>) -> Option<String> {
         return Some(format!(
             "The loss never ends, so {property} has no deadline that could be checked."
         ));
+    }
+    let is_short =
+        |point: &Point| point.document().get("horizon").is_some_and(|it| it.origin != Origin(0));
+    if let Conclusion::LivenessUndecided { property } = &findings.conclusion
+        && findings.plan.points.iter().all(is_short)
+    {
+        return Some(format!("The runs may end before {property} is due: try a longer duration."));
     }
     let worst = findings.headline.filter(|it| it.metric == OUTAGE || outage::is_part(it.metric))?;
     let point = &findings.plan.points[worst.point];

@@ -202,15 +202,20 @@ pub(super) fn harm_without_fault(table: &Table) -> Option<String> {
     (!names.is_empty()).then(|| format!("There are {} without the fault too.", names.join(" and ")))
 }
 
-/// Adds a row for each point.
-pub(super) fn add(findings: &Findings<'_>, table: &Table, screen: &mut Screen) {
+/// Adds a row for each point, or the rows of a grid, behind which the former are a detail.
+pub(super) fn add(
+    findings: &Findings<'_>,
+    table: &Table,
+    grid: Option<Vec<Vec<String>>>,
+    screen: &mut Screen,
+) {
     let count = findings.aggregates.len();
     let list = Block::Table { rows: rows(findings, table), kept: if count == 1 { 1 } else { 2 } };
     let (_, keys) = labels(findings, table);
     let keys =
         (!keys.is_empty()).then(|| clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3));
     let list = [list].into_iter().chain(keys.map(Block::Note));
-    if let Some(rows) = super::grid::rows(findings, table) {
+    if let Some(rows) = grid {
         screen.add(Block::Table { kept: rows[0].len(), rows });
         [Block::Gap].into_iter().chain(list).for_each(|block| screen.detail(block));
     } else {
