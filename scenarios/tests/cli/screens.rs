@@ -333,7 +333,7 @@ fn the_outcome_names_what_a_reader_would_miss() {
         ("cassandra crash=1 for=2s", "There are lost writes without the fault too"),
         ("raft nodes=7 crash=3 at=2s for=1s rate=20/s", "of 10 runs; the others had no outage"),
         ("abd write_back=true,false", "linearizability is not guaranteed (write_back=false)"),
-        ("raft crash=1 at=2s duration=6s rate=10/s", "try a longer duration"),
+        ("raft nodes=7 crash=3 at=2s duration=6s", "try a longer duration"),
         ("compare abd raft-kv crash=leader rate=20/s", "Not ranked, as a side was not checked"),
         ("voting loss=40%", "Some agents ended without the decision"),
         ("secure-messaging attack=tampering byzantine=1 defences=none", "of the attacks succeeded"),
