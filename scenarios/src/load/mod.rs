@@ -17,7 +17,6 @@ pub(crate) mod preset_rules;
 pub(crate) mod presets;
 pub(crate) mod pace;
 pub(crate) mod names;
-pub(crate) mod given;
 pub mod tolerance;
 pub(crate) mod given;
 pub(crate) mod derived;
