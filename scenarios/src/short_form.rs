@@ -6,6 +6,7 @@
 mod fault_defaults;
 mod units;
 mod word;
+mod tables;
 mod values;
 mod inherited;
 mod repair;
@@ -32,14 +33,15 @@ use crate::layers::key_of;
 use crate::load::systems;
 use crate::load::vocabulary::{Vocabulary, synonyms};
 use crate::point::{self, Point, inline};
-use crate::scenario::{self, Overrides, Scenario};
+use crate::scenario::{Overrides, Scenario};
 use crate::setting_names::LISTS;
 
 /// What liars do, unless their fault says it.
 const STRATEGY: &str = "adversary.strategy";
 
 /// Lists of names, which stay text even where they look like numbers.
-const NAMES: [&str; 3] = ["workload.panel", "workload.options", "workload.opinions"];
+const NAMES: [&str; 4] =
+    ["workload.panel", "workload.cascade", "workload.options", "workload.opinions"];
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
 
@@ -101,6 +103,14 @@ pub(crate) fn write_out(
             scenarios.push(text);
         }
     }
+    if !["test", "compare"].contains(&first)
+        && let Some(files) = tables::joined(&scenarios, &meant)
+    {
+        let others = scenarios.split_off(1);
+        taken.extend(places.iter().filter(|at| others.iter().any(|name| words[**at] == **name)));
+        meant.push(files);
+        spans.push(std::iter::once(0..typed.text.len()).collect());
+    }
     let missing = match first {
         "trace" => Some(LAST_SWEEP),
         "explain" => Some(crate::command::explain::OVERVIEW),
@@ -143,7 +153,8 @@ pub(crate) fn write_out(
         return Ok(None);
     }
     let is_changed = !(meant.is_empty() && flagged.is_empty());
-    let scenario = if is_changed { references.first().and_then(|it| unchanged(it)) } else { None };
+    let scenario =
+        references.first().filter(|_| is_changed).and_then(|it| tables::as_read(it, &meant));
     let kinds = meant.iter().find_map(|word| match word {
         Word::Setting { path, value } if path == "protocol.kind" => Some(value.clone()),
         _ => None,
@@ -241,6 +252,10 @@ fn is_word(text: &str) -> bool {
 
 /// The keys of the protocol of a scenario; none if that cannot be read.
 fn vocabulary_of(name: &str) -> Vocabulary {
+    // A table may be unreadable without the words that follow it.
+    if catalog::is_table(name) {
+        return point::entry("voting").map(Vocabulary::of).unwrap_or_default();
+    }
     let scenario = unchanged(&catalog::resolve(name, Prefer::Protocol).0);
     let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
     first.map(|point| Vocabulary::of(point.entry)).unwrap_or_default()
@@ -295,10 +310,7 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
 
 /// A scenario before the command line changes it. Its errors are reported when it is run.
 fn unchanged(reference: &str) -> Option<Scenario> {
-    if reference == "-" {
-        return None;
-    }
-    scenario::load(&[reference.to_owned()], &Overrides::default(), false).ok()?.0.pop()
+    tables::as_read(reference, &[])
 }
 
 /// Whether all protocols have a leader: those of the scenarios, or the `kinds` that replace them. A comparison has

@@ -211,10 +211,11 @@ pub(crate) fn is_reserved(word: &str) -> bool {
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
 #[cfg(feature = "command-line")]
-pub(crate) const LISTS: [&str; 15] = [
+pub(crate) const LISTS: [&str; 16] = [
     "workload.truth.competence",
     "workload.values",
     "workload.panel",
+    "workload.cascade",
     "workload.thinking",
     "workload.tokens",
     "workload.price",

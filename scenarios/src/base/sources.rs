@@ -34,6 +34,8 @@ pub struct Sources {
     pub(crate) notes: Vec<String>,
     /// Whether data files are read as they were before the correction `whole-files`.
     pub(crate) reads_as_stored: bool,
+    /// Whether recorded answers are copies that a release up to format 4 stored.
+    pub(crate) has_released_answers: bool,
 }
 
 impl Sources {
@@ -41,6 +43,11 @@ impl Sources {
     pub fn add(&mut self, name: impl Into<String>, text: impl Into<String>) -> usize {
         self.texts.push(Source { name: name.into(), text: text.into() });
         self.texts.len() - 1
+    }
+
+    /// The text to which [`Sources::add`] gave this number.
+    pub(crate) fn get(&self, source: usize) -> Option<&Source> {
+        self.texts.get(source)
     }
 
     /// The number of a place in a text.

@@ -11,7 +11,7 @@ use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::sweep::Findings;
-use crate::findings::{caveat, ignored};
+use crate::findings::{caveat, ignored, recorded};
 use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::output::answer::Summary;
 use crate::output::extra_runs::Checked;
@@ -126,6 +126,13 @@ pub fn conclude(
         if let Some(held_out) = held_out {
             document["held_out"] = json!(held_out);
         }
+        if let Some(agreement) = recorded::agreement(plan) {
+            document["agreement"] = json!(agreement);
+        }
+        let by_samples = pool(jobs)?.install(|| recorded::by_samples(plan));
+        if !by_samples.is_empty() {
+            document["by_samples"] = json!(by_samples);
+        }
         return Ok(Judged { code, document: Some(document), next: None, jobs, planned: None });
     }
     screen.show(&command, terminal)?;
@@ -149,6 +156,10 @@ pub fn conclude(
         if let Some(file) = failures::smallest(&kept) {
             terminal.exact(&format!("minimal  {}", file.display()))?;
         }
+    }
+    if plan.points.iter().any(|point| point.answers.is_some()) {
+        let file = folder.dir().join(crate::runs::decisions::FILE);
+        terminal.exact(&format!("table    {}", file.display()))?;
     }
     if terminal.is_verbose() || args.no_figures || !cfg!(feature = "charts") {
         terminal.exact(&format!("results  {}", folder.dir().display()))?;

@@ -74,6 +74,9 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
             point.simulation.workload().ready_after.is_some() || !answers.table().nanos.is_empty();
         columns.retain(|column| has_times || !column.metric.ends_with("_ms"));
         columns.retain(|column| !["msgs_count", "condorcet_ratio"].contains(&column.metric));
+        // The best of several samples is only the luckiest.
+        let has_samples = !answers.table().models.is_empty();
+        columns.retain(|column| !has_samples || column.metric != "best_agent_right_ratio");
     }
     if has_default(point) {
         let open = columns.iter_mut().filter(|column| column.metric == UNDECIDED);

@@ -42,6 +42,8 @@ pub(crate) mod experience;
 #[cfg(feature = "command-line")]
 pub(crate) mod panels;
 #[cfg(feature = "command-line")]
+pub(crate) mod recorded;
+#[cfg(feature = "command-line")]
 pub(crate) mod sentences;
 #[cfg(feature = "command-line")]
 pub(crate) mod effect;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use protocols::algorithms::election::Kind;
-use protocols::problem::decision::AnswerTable;
+use protocols::problem::decision::{AnswerTable, Answers};
 use rayon::prelude::*;
 use reports::stats::{Compared, Interval, paired_difference};
 use serde::Serialize;
@@ -47,6 +47,8 @@ pub(crate) enum Standing {
     Open { decided: f64, right_of_decided: Option<f64> },
     /// Against the agent that is most often right, at this point or else in its own column.
     Ranked { alone: Option<usize>, gain: Gain },
+    /// Its agents are samples, of which the best is only the luckiest. `single` is their mean accuracy.
+    Sampled { right: f64, single: f64 },
 }
 
 /// The best panel of one size, scored on the questions that had no part in its choice.
@@ -72,6 +74,11 @@ pub(crate) struct HeldOut {
 
 /// Whether the settings give every question an answer, as long as any agent has one.
 fn always_decides(point: &Point) -> bool {
+    has_default(point) || breaks_ties(point)
+}
+
+/// Whether the rule always has a winner, and the first of several is decided.
+fn breaks_ties(point: &Point) -> bool {
     let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
     let can_stay_open = matches!(
         config["rule"].as_str().and_then(|rule| rule.parse().ok()),
@@ -84,7 +91,33 @@ fn always_decides(point: &Point) -> bool {
                 | Kind::Veto(_)
         )
     );
-    has_default(point) || !can_stay_open && config["tie"] == "first"
+    !can_stay_open && config["tie"] == "first"
+}
+
+/// The mean accuracy of the agents of a point, if they are samples.
+fn mean_sample(findings: &Findings<'_>, point: &Point) -> Option<f64> {
+    let table = point.answers.as_ref().map(Answers::table).filter(|it| !it.models.is_empty())?;
+    let (seeds, agents) = (&findings.plan.seeds, &point.derived.seats.agents);
+    let (mut calls, mut right) = (0, 0);
+    for question in (0..seeds.len()).map(|at| seeds.get(at) as usize % table.questions.len()) {
+        if table.truths[question].is_some() {
+            calls += agents.len();
+            right += agents.iter().filter(|agent| table.is_right(question, **agent)).count();
+        }
+    }
+    Some(right as f64 / calls as f64)
+}
+
+/// The points at which the order of the agents decided questions, with how many.
+pub(crate) fn ties(findings: &Findings<'_>) -> Vec<(usize, u64)> {
+    let mut ties = Vec::new();
+    for (at, point) in findings.plan.points.iter().enumerate() {
+        let count = findings.aggregates[at].marks.get("tie").map_or(0, |mark| mark.runs);
+        if count > 0 && point.answers.is_some() && !point.is_alone() && breaks_ties(point) {
+            ties.push((at, count));
+        }
+    }
+    ties
 }
 
 /// The standing of each point that is a panel of recorded agents.
@@ -116,6 +149,9 @@ pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
                 at,
                 Standing::Open { decided: 1.0 - mean(at, UNDECIDED)?, right_of_decided },
             ));
+        }
+        if let Some(single) = mean_sample(findings, &points[at]) {
+            return Some((at, Standing::Sampled { right, single }));
         }
         let base = alone
             .map_or_else(|| values(at, "best_agent_right_ratio"), |alone| values(alone, RIGHT));
@@ -206,7 +242,11 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     let table = first.answers.as_ref()?.table();
     let is_open =
         plan.scenarios[0].axes.iter().any(|axis| axis.path == PANEL && axis.origin == Origin(0));
-    if !is_open || first.entry.name != "voting" || findings.runs() < plan.runs() {
+    if !is_open
+        || !table.models.is_empty()
+        || first.entry.name != "voting"
+        || findings.runs() < plan.runs()
+    {
         return None;
     }
     let asked = (0..plan.seeds.len())

@@ -1,243 +1,217 @@
-//! Recorded answers: a row for each call of an agent, or a row for each question with a column for each agent.
+//! Recorded answers: a row for each call of an agent, or a row for each question with a column for each agent, in
+//! one file or in one for each model.
 
-use std::collections::BTreeMap;
+mod json;
+mod options;
+mod equality;
+mod source;
+mod harness;
+mod layout;
+mod join;
 
-use csv::StringRecord;
-use protocols::algorithms::election::OPTIONS_MAX;
-use protocols::problem::decision::{AnswerTable, folded};
+use std::borrow::Cow;
+use std::path::Path;
 
-use super::input::{Input, MOST_LINES};
-use super::sheet::{Sheet, Wrong};
+use protocols::problem::decision::AnswerTable;
 
-/// The most agents of a table.
-const MOST_AGENTS: usize = 200;
-/// The columns of numbers, each with its largest value. The longest call takes a day.
-const AMOUNTS: [(&str, f64); 3] = [("seconds", 86_400.0), ("tokens", 1e12), ("cost", 1e12)];
+#[cfg(feature = "command-line")]
+pub(crate) use self::options::LISTS;
+pub(crate) use self::options::Options;
 
-/// Names in the order in which they first come.
-#[derive(Default)]
-struct Names {
-    all: Vec<String>,
-    places: BTreeMap<String, usize>,
+use self::harness::Harness;
+use self::join::{AMOUNTS, Call, Join};
+use self::layout::Layout;
+use self::source::{Column, Source};
+use super::input::{Input, at};
+use super::sheet::Wrong;
+
+/// The largest seconds, tokens and cost of a call. The longest call takes a day.
+const LARGEST: [f64; 3] = [86_400.0, 1e12, 1e12];
+
+/// A file whose columns are known.
+struct File<'a> {
+    source: Source<'a>,
+    harness: Harness,
+    layout: Layout,
+    /// The mark after which its texts state their answers.
+    after: Option<String>,
 }
 
-impl Names {
-    fn place(&mut self, key: String, shown: &str) -> usize {
-        *self.places.entry(key).or_insert_with(|| {
-            self.all.push(shown.to_owned());
-            self.all.len() - 1
-        })
+/// Reads files of answers, each with its name, into one table. Returns it with notes on how they were read.
+pub(crate) fn read(
+    inputs: &[(&str, Input<'_>)],
+    options: &Options,
+) -> Result<(AnswerTable, Vec<String>), String> {
+    let mut files = Vec::new();
+    for (shown, input) in inputs {
+        let file = File::open((shown, input), options, inputs.len() > 1);
+        files.push(file.map_err(|wrong| at(shown, wrong))?);
     }
+    let paths: Vec<&Path> = inputs.iter().map(|(shown, _)| Path::new(shown)).collect();
+    let mut tasks = files.iter().map(|file| &file.harness.task).filter(|task| !task.is_empty());
+    let has_tasks = tasks.next().is_some_and(|first| tasks.any(|task| task != first));
+    let mut join = Join::new(options);
+    for (place, (file, (shown, _))) in files.iter().zip(inputs).enumerate() {
+        join.files.push(shown);
+        let model = file.harness.model.clone().unwrap_or_else(|| model_name(paths[place], &paths));
+        // Each task numbers its questions anew.
+        let prefix = if has_tasks { format!("{}/", file.harness.task) } else { String::new() };
+        for row in 0..file.source.len() {
+            let added = file.add_row(row, (&model, &prefix), &mut join);
+            added.map_err(|reason| at(shown, (file.source.line(row), reason)))?;
+        }
+    }
+    let all = match inputs {
+        [(only, _)] => (*only).to_owned(),
+        _ => format!("{} files", inputs.len()),
+    };
+    let table = join.table().map_err(|reason| at(&all, (0, reason)))?;
+    let mut notes = inputs[0].1.notes(&all);
+    if inputs.iter().any(|(_, input)| input.notes(&all) != notes) {
+        notes = inputs.iter().flat_map(|(shown, input)| input.notes(shown)).collect();
+    }
+    notes.extend(join.notes.into_iter().map(|note| at(&all, (0, note))));
+    Ok((table, notes))
 }
 
-/// One call of an agent.
-struct Call {
-    line: usize,
-    answer: Option<u32>,
-    /// In the order of [`AMOUNTS`].
-    amounts: [Option<f64>; 3],
+/// The name of the model of a file that names none: that of the file, or of its folder if another file has the same.
+fn model_name(path: &Path, all: &[&Path]) -> String {
+    let is_shared = all.iter().filter(|other| other.file_stem() == path.file_stem()).count() > 1;
+    let folder = path.parent().and_then(Path::file_name).filter(|_| is_shared);
+    folder.or(path.file_stem()).unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// What was read so far.
-#[derive(Default)]
-struct Reading {
-    questions: Names,
-    agents: Names,
-    texts: Names,
-    /// By question: its truth, and the line that gave it.
-    truths: BTreeMap<usize, (u32, usize)>,
-    /// By question and agent.
-    calls: BTreeMap<(usize, usize), Call>,
-}
-
-impl Reading {
-    fn text(&mut self, cell: &str) -> Option<u32> {
-        (!cell.is_empty()).then(|| self.texts.place(folded(cell), cell) as u32)
-    }
-
-    fn question(&mut self, line: usize, name: &str, truth: &str) -> Result<usize, Wrong> {
-        if name.is_empty() {
-            return Err((line, "`question` is empty: each row must name its question".to_owned()));
-        }
-        let question = self.questions.place(name.to_owned(), name);
-        if let Some(text) = self.text(truth) {
-            let (known, first) = *self.truths.entry(question).or_insert((text, line));
-            if known != text {
-                let known = &self.texts.all[known as usize];
-                return Err((
-                    line,
-                    format!(
-                        "the truth of question `{name}` is `{truth}` here, but `{known}` on line {first}"
-                    ),
-                ));
-            }
-        }
-        Ok(question)
-    }
-
-    fn call(&mut self, question: usize, agent: &str, call: Call) -> Result<(), Wrong> {
-        let line = call.line;
-        if agent.is_empty() {
-            return Err((line, "`agent` is empty: each row must name its agent".to_owned()));
-        }
-        let place = self.agents.place(agent.to_owned(), agent);
-        if place == MOST_AGENTS {
-            return Err((
-                line,
-                format!("there are more than {MOST_AGENTS} agents; use a part of the file"),
-            ));
-        }
-        let Some(first) = self.calls.insert((question, place), call) else { return Ok(()) };
-        let name = &self.questions.all[question];
-        Err((
-            line,
-            format!(
-                "`{agent}` has answered question `{name}` already on line {}: remove one of them",
-                first.line
-            ),
-        ))
-    }
-
-    fn table(self, input: &Input<'_>) -> Result<AnswerTable, Wrong> {
-        let (questions, agents) = (self.questions.all.len(), self.agents.all.len());
-        if self.calls.values().all(|call| call.answer.is_none()) {
-            return Err((0, "there is no answer in it".to_owned()));
-        }
-        if questions * agents > MOST_LINES {
+impl<'a> File<'a> {
+    fn open(
+        (shown, input): (&str, &Input<'a>),
+        options: &Options,
+        is_joined: bool,
+    ) -> Result<Self, Wrong> {
+        if Path::new(shown).extension().is_some_and(|ending| ending == "eval") {
+            let command = "inspect log convert FILE --to json --output-dir DIR";
             return Err((
                 0,
-                format!(
-                    "{agents} agents on {questions} questions are more than {MOST_LINES} calls; use a part of the file"
-                ),
+                format!("this is a binary log of Inspect; convert it first: {command}"),
             ));
         }
-        let calls =
-            || (0..questions * agents).map(|at| self.calls.get(&(at / agents, at % agents)));
-        let missing = questions * agents - self.calls.len();
-        if missing > 0 {
-            input.note(
-                0,
-                &format!(
-                    "{missing} of {} calls have no row, and count as failed",
-                    questions * agents
-                ),
-            );
+        let is_question = |name: &str| layout::is_question(name, options);
+        let source = Source::read(input, &is_question, options.is_as_released)?;
+        let mut options = options.clone();
+        let harness = harness::recognise(&source, (shown, input), &mut options)?;
+        let layout = Layout::of(&source, &options, is_joined)?;
+        layout.describe(&source, harness.name, input);
+        Ok(Self { source, harness, layout, after: options.after })
+    }
+
+    fn cell(&self, row: usize, column: Option<&Column>) -> Cow<'_, str> {
+        column.map(|column| self.source.cell(row, column)).unwrap_or_default()
+    }
+
+    /// The answer that a cell states.
+    fn stated(&self, row: usize, column: Option<&Column>, compares_values: bool) -> Cow<'_, str> {
+        let mut cell = self.cell(row, column);
+        if let Some(mark) = &self.after
+            && let Some((_, rest)) = cell.rsplit_once(mark.as_str())
+        {
+            cell = rest.trim_start().lines().next().unwrap_or_default().trim().to_owned().into();
         }
-        let amounts = |kind: usize| -> Vec<f64> {
-            if self.calls.values().all(|call| call.amounts[kind].is_none()) {
-                return Vec::new();
-            }
-            for call in self
-                .calls
-                .values()
-                .filter(|call| call.answer.is_some() && call.amounts[kind].is_none())
-            {
-                input.note(call.line, &format!("`{}` is empty, and counts as 0", AMOUNTS[kind].0));
-            }
-            calls().map(|call| call.and_then(|call| call.amounts[kind]).unwrap_or(0.0)).collect()
-        };
-        let mut table = AnswerTable::default();
-        table.answers = calls().map(|call| call?.answer).collect();
-        table.nanos =
-            amounts(0).into_iter().map(|seconds| (seconds * 1e9).round() as u64).collect();
-        table.tokens = amounts(1).into_iter().map(|tokens| tokens.round() as u64).collect();
-        table.prices = amounts(2);
-        table.truths = (0..questions).map(|question| Some(self.truths.get(&question)?.0)).collect();
-        for answers in table.answers.chunks(agents).filter(|_| agents > OPTIONS_MAX) {
-            if answers.iter().flatten().collect::<std::collections::BTreeSet<_>>().len()
-                > OPTIONS_MAX
-            {
-                input.note(0, &format!("a question has more than {OPTIONS_MAX} different answers; the rarest count as failed calls"));
-            }
-        }
-        (table.questions, table.agents, table.texts) =
-            (self.questions.all, self.agents.all, self.texts.all);
-        Ok(table)
+        self.source.with_decimal_point(&cell).filter(|_| compares_values).map_or(cell, Cow::Owned)
     }
-}
 
-fn column(names: &StringRecord, name: &str) -> Option<usize> {
-    names.iter().position(|known| known.eq_ignore_ascii_case(name))
-}
-
-fn amount(
-    sheet: &Sheet,
-    line: usize,
-    cell: &str,
-    (name, most): (&str, f64),
-) -> Result<Option<f64>, Wrong> {
-    match sheet.number(cell) {
-        _ if cell.is_empty() => Ok(None),
-        Some(number) if (0.0..=most).contains(&number) => Ok(Some(number)),
-        _ => Err((line, format!("`{name}` is `{cell}`, but must be a number from 0 to {most}"))),
-    }
-}
-
-/// Reads a table of answers.
-pub(crate) fn read(input: &Input<'_>) -> Result<AnswerTable, Wrong> {
-    let Some(sheet) =
-        input.table(|names| names.len() > 1 && column(names, "question").is_some())?
-    else {
-        let expected = "recorded answers have the columns question, agent and answer, or question and one for each agent";
-        return Err((1, format!("there is no column `question`: {expected}")));
-    };
-    let [question, agent, answer, truth] =
-        ["question", "agent", "answer", "truth"].map(|it| column(&sheet.names, it));
-    if agent.is_some() != answer.is_some() {
-        let (has, lacks) = if agent.is_some() { ("agent", "answer") } else { ("answer", "agent") };
-        return Err((
-            sheet.line(),
-            format!(
-                "there is a column `{has}`, but no column `{lacks}`; that of the correct answer is `truth`"
-            ),
-        ));
-    }
-    let amounts = AMOUNTS.map(|(name, _)| column(&sheet.names, name));
-    let is_other = |(at, name): &(usize, &str)| {
-        !name.is_empty()
-            && ![question, agent, answer, truth].iter().chain(&amounts).any(|it| *it == Some(*at))
-    };
-    let others: Vec<(usize, &str)> = sheet.names.iter().enumerate().filter(is_other).collect();
-    if agent.is_some() {
-        input.unused("columns", others.iter().map(|(_, name)| name));
-    } else {
-        input.unused("columns", amounts.iter().flatten().map(|at| &sheet.names[*at]));
-    }
-    let mut reading = Reading::default();
-    for (line, row) in &sheet.rows {
-        let (line, cell) =
-            (*line, |column: Option<usize>| column.and_then(|at| row.get(at)).unwrap_or_default());
-        let number = reading.question(line, cell(question), cell(truth))?;
-        if agent.is_some() {
-            let [seconds, tokens, cost] =
-                [0, 1, 2].map(|kind| amount(&sheet, line, cell(amounts[kind]), AMOUNTS[kind]));
-            let call = Call {
-                line,
-                answer: reading.text(cell(answer)),
-                amounts: [seconds?, tokens?, cost?],
+    fn amounts(&self, row: usize) -> Result<[Option<f64>; 3], String> {
+        let mut amounts = [None; 3];
+        for (kind, column) in self.layout.amounts.iter().enumerate() {
+            let Some(column) = column else { continue };
+            let (cell, name) = (self.source.cell(row, column), &column.name);
+            let is_millis = AMOUNTS[kind] == "seconds" && name.to_lowercase().ends_with("ms");
+            let scale = if is_millis { 1e3 } else { 1.0 };
+            let most = LARGEST[kind] * scale;
+            amounts[kind] = match self.source.number(&cell) {
+                _ if cell.is_empty() => None,
+                Some(number) if (0.0..=most).contains(&number) => Some(number / scale),
+                _ => {
+                    return Err(format!(
+                        "`{name}` is `{cell}`, but must be a number from 0 to {most}"
+                    ));
+                }
             };
-            reading.call(number, cell(agent), call)?;
-            continue;
         }
-        for (at, name) in &others {
-            let call = Call { line, answer: reading.text(cell(Some(*at))), amounts: [None; 3] };
-            reading.call(number, name, call)?;
-        }
+        Ok(amounts)
     }
-    reading.table(input)
+
+    /// Adds the calls of a row. `model` made those that name no agent, and `prefix` stands before the question.
+    fn add_row(
+        &self,
+        row: usize,
+        (model, prefix): (&str, &str),
+        join: &mut Join<'_>,
+    ) -> Result<(), String> {
+        let Self { source, layout, .. } = self;
+        if layout.only.iter().any(|(column, value)| source.cell(row, column) != **value) {
+            return Ok(());
+        }
+        let filled = |column: &Column, role: &str| match source.cell(row, column) {
+            cell if cell.is_empty() => {
+                Err(format!("`{}` is empty: each row must name its {role}", column.name))
+            }
+            cell => Ok(cell),
+        };
+        let (line, compares_values) = (source.line(row), join.compares_values());
+        let mut truth = self.stated(row, layout.truth.as_ref(), compares_values);
+        let mut likeliest = None;
+        if self.harness.has_likelihoods {
+            let (answer, right) = harness::choices(&source.objects()[row].1, &truth);
+            (likeliest, truth) = (Some(answer), right.into());
+        }
+        let name = prefix.to_owned() + &filled(&layout.question, "question")?;
+        let question = join.question(line, &name, &truth)?;
+        let agent = layout.agent.as_ref().map(|column| filled(column, "agent")).transpose()?;
+        let (agent, sample) =
+            (agent.as_deref().unwrap_or(model), self.cell(row, layout.sample.as_ref()));
+        for (column, own) in &layout.answers {
+            let answer = self.stated(row, Some(column), compares_values);
+            let answer = likeliest.as_deref().unwrap_or(&answer);
+            let mut call =
+                Call { line, agent, sample: &sample, answer, is_correct: None, amounts: [None; 3] };
+            match own {
+                // The items of a list are samples of one model.
+                Some(index) if column.is_item(index) => call.sample = index,
+                Some(own) => call.agent = own,
+                None => {
+                    call.is_correct = verdict(&self.cell(row, layout.correct.as_ref()));
+                    call.amounts = self.amounts(row)?;
+                }
+            }
+            join.call(question, &call)?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether a score says that an answer is correct. `C` and `I` are the words of Inspect.
+fn verdict(score: &str) -> Option<bool> {
+    match score {
+        "C" | "true" | "True" | "TRUE" | "yes" | "1" | "1.0" => Some(true),
+        "I" | "false" | "False" | "FALSE" | "no" | "0" | "0.0" => Some(false),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use protocols::problem::decision::Answers;
+    use protocols::problem::decision::{Answers, folded};
     use serde_json::json;
 
     use super::*;
     use crate::input::seeded;
 
+    fn table(text: &str) -> Result<AnswerTable, String> {
+        read(&[("file", Input::new(text))], &Options::default()).map(|(table, _)| table)
+    }
+
     fn answers(text: &str) -> Vec<Option<String>> {
-        let table = read(&Input::new(text)).unwrap_or_else(|error| panic!("{error:?} in {text}"));
+        let table = table(text).unwrap_or_else(|error| panic!("{error:?} in {text}"));
         table.answers.iter().map(|it| it.map(|text| folded(&table.texts[text as usize]))).collect()
     }
 
@@ -268,17 +242,19 @@ mod tests {
                 lines += &format!("{{\"question\": {at}, \"z\": {}, \"a\": {}}}\n", json!(z), json!(a));
             }
             let expected: Vec<_> = rows.iter().flatten().map(|it| Some(folded(it)).filter(|it| !it.is_empty())).collect();
-            for text in [csv(long, separator), csv(wide, separator), lines] {
+            let list = format!("[{}]", lines.trim_end().replace('\n', ",\n"));
+            let document = format!("{{\"version\": 1, \"results\": {list}}}");
+            for text in [csv(long, separator), csv(wide, separator), lines, list, document] {
                 prop_assert_eq!(&answers(&text), &expected, "{}", text);
             }
         }
 
         #[test]
         fn any_text_is_an_error_or_a_whole_table(
-            head in prop::sample::select(vec!["question,agent,answer,truth,seconds\n", "question,a,b\n", "{\"question\":1,"]),
+            head in prop::sample::select(vec!["question,agent,answer,truth,seconds\n", "question,a,b\n", "{\"question\":1,", "[{\"doc_id\":1,\"filtered_resps\":"]),
             rest in "[ab1,,,\n\"{}:.e-]{0,40}",
         ) {
-            if let Ok(table) = read(&Input::new(&format!("{head}{rest}"))) {
+            if let Ok(table) = table(&format!("{head}{rest}")) {
                 prop_assert!(Answers::try_from(table).is_ok());
             }
         }

@@ -129,19 +129,6 @@ impl<'a> Input<'a> {
         Ok(sheets)
     }
 
-    /// Its table, whether that is written with separators or as JSON Lines.
-    pub(crate) fn table(
-        &self,
-        is_head: impl Fn(&StringRecord) -> bool,
-    ) -> Result<Option<Sheet>, Wrong> {
-        if !self.first().starts_with('{') {
-            return self.sheet(|names, _| is_head(names));
-        }
-        self.at_most(MOST_LINES)?;
-        let sheet = Sheet::of_json_lines(self.lines().filter(|(_, line)| !is_comment(line)))?;
-        Ok(is_head(&sheet.names).then_some(sheet))
-    }
-
     /// Notes that something on this line was not used, or was read by a convention. Line 0 is the whole file.
     pub(crate) fn note(&self, line: usize, what: &str) {
         let mut notes = self.notes.borrow_mut();

@@ -1,7 +1,6 @@
 //! Tables as people save them: with commas, semicolons or tabs between the cells, with a title above the
 //! names of the columns, with empty rows, comments and totals, and with decimal commas.
 
-mod json_lines;
 mod margins;
 
 use csv::StringRecord;

@@ -82,9 +82,14 @@ pub fn built_in() -> Vec<(String, &'static str)> {
 /// What the reference to a data file begins with.
 pub const DATA: &str = "data:";
 
+/// What follows [`DATA`] for recorded answers. It stays in the stem, so that a stored copy without it is known to be
+/// from a release that read such files by other rules.
+pub(crate) const ANSWERS: &str = "answers:";
+
 /// Reads a data file that a scenario names, from its folder.
 fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
-    let path = beside.map_or_else(|| PathBuf::from(name), |folder| folder.join(name));
+    let file = name.strip_prefix(ANSWERS).unwrap_or(name);
+    let path = beside.map_or_else(|| PathBuf::from(file), |folder| folder.join(file));
     let text = crate::text_file::read(&path)?;
     Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder: None })
 }
@@ -228,8 +233,12 @@ fn by_protocol(reference: &str) -> Option<Found> {
     Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
 }
 
-/// The endings of tables of recorded answers. Such a file stands for a vote on them.
-const TABLES: [&str; 4] = ["csv", "tsv", "jsonl", "ndjson"];
+/// Whether a file has the ending of recorded answers. Such a file stands for a vote on them.
+pub(crate) fn is_table(path: impl AsRef<Path>) -> bool {
+    const ENDINGS: [&str; 6] = ["csv", "tsv", "json", "jsonl", "ndjson", "eval"];
+    let ending = path.as_ref().extension().unwrap_or_default();
+    ENDINGS.iter().any(|known| ending.eq_ignore_ascii_case(known))
+}
 
 fn file(path: &Path) -> Result<Found, Error> {
     let shown = shown(path);
@@ -240,10 +249,7 @@ fn file(path: &Path) -> Result<Found, Error> {
         return Err(no_file(path, &metadata));
     }
     let stem = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-    let is_table = path
-        .extension()
-        .is_some_and(|it| TABLES.iter().any(|known| it.eq_ignore_ascii_case(known)));
-    let bytes = if is_table {
+    let bytes = if is_table(path) {
         let name =
             toml::Value::from(path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         format!("protocol = \"voting\"\nworkload.answers = {name}\n").into_bytes()

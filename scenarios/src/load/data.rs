@@ -22,7 +22,7 @@ pub(crate) use crate::values::settings_at;
 mod files;
 pub(crate) mod measured;
 pub(crate) mod delays;
-mod answers;
+pub(crate) mod answers;
 mod election;
 mod network;
 
@@ -67,7 +67,7 @@ pub(crate) fn read_later(
 ) -> Result<(), Vec<Diagnostic>> {
     // A stored sweep keeps its copies in this order.
     let readers =
-        [answers::read, election::read, read_operations, network::read, read_faults, read_values];
+        [answers::fetch, election::read, read_operations, network::read, read_faults, read_values];
     let mut files = Files { folder, find, sources };
     readers.iter().try_for_each(|read| read(root, &mut files)).map_err(|error| vec![error])
 }

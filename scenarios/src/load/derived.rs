@@ -7,7 +7,7 @@ mod rounds;
 mod timing;
 mod churn;
 
-use protocols::problem::decision::Answers;
+use protocols::problem::decision::{Answers, THEN};
 use serde_json::{Value as Json, json};
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
@@ -47,6 +47,18 @@ pub(crate) struct Derived {
     pub(crate) system: Option<&'static System>,
     /// What the user gave instead. All points of a scenario share it.
     pub(crate) given: std::sync::Arc<Vec<crate::load::given::Given>>,
+    pub(crate) seats: Seats,
+}
+
+/// Who votes on recorded answers; empty without them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Seats {
+    /// By node: its agent in the table.
+    pub(crate) agents: Vec<usize>,
+    /// By node: the answer that replaces the recorded ones.
+    pub(crate) always: Vec<Option<u32>>,
+    pub(crate) is_cascade: bool,
+    pub(crate) has_grades: bool,
 }
 
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
@@ -275,7 +287,12 @@ impl Derivation<'_> {
             min: one.min.min(other.min),
             max: one.max.max(other.max),
         };
-        if let Some(span) = all.into_iter().reduce(span) {
+        if let Some(mut span) = all.into_iter().reduce(span) {
+            // The last agent of a cascade begins when the others have answered.
+            let panel: Vec<String> = self.read("workload.panel").unwrap_or_default();
+            if panel.last().is_some_and(|name| name.starts_with(THEN)) {
+                span.max = span.max * 2;
+            }
             self.assume("workload.ready_after", json!(span), "", "from the times of the agents");
         }
     }

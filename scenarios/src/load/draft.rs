@@ -32,7 +32,7 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
     scenario::restore_earlier_default_scenario,
     scenario::expand_each_region,
     scenario::expand_limits,
-    panel::ask_each_question,
+    panel::read_answers,
 ];
 
 /// The passes over each point, which has the values of its axes.

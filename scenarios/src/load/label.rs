@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocols::problem::decision::THEN;
 use serde_json::Value as Json;
 use sim_core::fault::FaultKind;
 use sim_core::settings::{Settings, Value};
 
 use crate::defaults::schemas;
 use crate::diagnostic::{clean, clipped};
-use crate::document::text_of;
+use crate::document::{items, text_of};
 use crate::draft::panel;
 use crate::form;
 use crate::point::Point;
@@ -44,7 +45,11 @@ pub(crate) fn with_protocol(point: &Point, except: Option<&str>) -> String {
 }
 
 fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
-    let is_named = |path: &str| is_named(path) && !(point.is_alone() && panel::needs_several(path));
+    let is_ignored = |path: &str| {
+        point.is_alone() && panel::needs_several(path)
+            || point.derived.seats.is_cascade && path == panel::RULE
+    };
+    let is_named = |path: &str| is_named(path) && !is_ignored(path);
     let named = point.params.iter().filter(|(path, _)| is_named(path));
     named.filter_map(|(path, _)| setting(point, path)).collect()
 }
@@ -56,6 +61,10 @@ pub(crate) fn setting(point: &Point, path: &str) -> Option<String> {
     // Names of agents are long, and say what they are.
     Some(match path {
         panel::PANEL if value == "all" => format!("all {}", point.simulation.setup().nodes),
+        panel::PANEL if point.derived.seats.is_cascade => {
+            let names: Vec<&str> = items(written).iter().filter_map(text_of).collect();
+            clean(&names.join(",").replace(&format!(",{THEN}"), " then "))
+        }
         panel::PANEL => value,
         _ => format!("{}={value}", key(point, path)),
     })

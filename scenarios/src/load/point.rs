@@ -27,8 +27,8 @@ use crate::defaults::{Change, Defaults};
 use crate::derived::Derived;
 use crate::diagnostic::Diagnostic;
 use crate::document::splice;
-use crate::draft::Draft;
 use crate::draft::point::{Context, prepare};
+use crate::draft::{Draft, panel};
 use crate::grid::{Axis, combination};
 use crate::guard::shielded;
 use crate::load::need;
@@ -284,8 +284,14 @@ pub fn build(
     // The resolved faults have other places if one of no node was left out.
     let has_gap = list(root, "fault", &mut errors).iter().any(form::has_no_target);
     let document = Document::Whole(Arc::new(document));
-    let understand = |(path, _): &(String, Settings)| {
-        if has_gap && path.starts_with("fault[") { None } else { at(&resolved, path).cloned() }
+    let understand = |(path, written): &(String, Settings)| {
+        let is_median =
+            path == panel::RULE && crate::document::text_of(written) == Some(panel::MEDIAN);
+        if has_gap && path.starts_with("fault[") || is_median {
+            None
+        } else {
+            at(&resolved, path).cloned()
+        }
     };
     let understood = params.iter().map(understand).collect();
     Ok(Point {

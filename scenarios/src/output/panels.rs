@@ -2,7 +2,8 @@
 
 use crate::diagnostic::{clean, clipped};
 use crate::findings::columns::RIGHT;
-use crate::findings::panels::{Gain, HeldOut, Standing, standings};
+use crate::findings::panels::{Gain, HeldOut, Standing, standings, ties};
+use crate::findings::recorded::{self, Agreement, Sampled};
 use crate::findings::sweep::Findings;
 use crate::numbers::{amount, short};
 
@@ -29,7 +30,7 @@ fn interval(gain: Gain) -> String {
     }
 }
 
-/// A sentence for each panel.
+/// A sentence for each panel, and those on ties and agreement.
 pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
     let sentence = |(at, standing): (usize, Standing)| {
         let label = if findings.plan.points.len() > 1 {
@@ -38,6 +39,11 @@ pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
             "The panel".to_owned()
         };
         match standing {
+            Standing::Sampled { right, single } => format!(
+                "{label} is right in {} of the questions, and a single sample in {} on average.",
+                amount(RIGHT, right),
+                amount(RIGHT, single)
+            ),
             Standing::Open { right_of_decided: None, .. } => {
                 format!("{label} decides no question.")
             }
@@ -63,7 +69,74 @@ pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
             }
         }
     };
-    standings(findings).into_iter().take(MOST).map(sentence).collect()
+    let mut all: Vec<String> = standings(findings).into_iter().take(MOST).map(sentence).collect();
+    for (at, count) in ties(findings).into_iter().take(MOST) {
+        let has_grades = findings.plan.points[at].derived.seats.has_grades;
+        let how = if has_grades { "the lower middle grade" } else { "the earliest agent" };
+        let (runs, label) = (findings.aggregates[at].runs, findings.labels.at(at));
+        all.push(format!("A tie decided {count} of {runs} questions, for {how}{label}."));
+    }
+    all.extend(recorded::agreement(findings.plan).map(agreement));
+    all
+}
+
+fn agreement(Agreement { pairs, alpha_nominal, alpha_interval }: Agreement) -> String {
+    let alpha = match (alpha_nominal, alpha_interval) {
+        (Some(labels), Some(grades)) => {
+            format!("; Krippendorff's α is {grades:.2} as grades and {labels:.2} as labels")
+        }
+        (Some(labels), None) => format!("; Krippendorff's α is {labels:.2}"),
+        (None, _) => String::new(),
+    };
+    let scale = if alpha.is_empty() { "" } else { " (1 is full agreement, 0 chance)" };
+    format!(
+        "Two agents give the same answer in {} of the cases{alpha}{scale}.",
+        amount(RIGHT, pairs)
+    )
+}
+
+/// What else the recorded answers could be asked, unless a point does so.
+pub(crate) fn hints(findings: &Findings<'_>) -> Vec<String> {
+    /// The most different numbers that look like a scale of grades.
+    const GRADES: usize = 11;
+    let Some((table, _)) = recorded::asked(findings.plan) else { return Vec::new() };
+    let seats = || findings.plan.points.iter().map(|point| &point.derived.seats);
+    let mut hints = Vec::new();
+    let are_grades = table.texts.len() <= GRADES || table.truths.iter().all(Option::is_none);
+    if are_grades
+        && recorded::are_numbers(table)
+        && seats().any(|it| it.agents.len() > 1)
+        && !seats().any(|it| it.has_grades)
+    {
+        hints.push("The numbers count as labels. If they are grades, use rule=median.".to_owned());
+    }
+    if !seats().any(|it| it.is_cascade)
+        && seats().any(|it| it.agents.len() == 1)
+        && let Some(agents) = recorded::cascade(table)
+    {
+        let word = crate::terminal::quoted(&clean(&format!("cascade={}", agents.join(","))));
+        hints.push(format!("To ask the last agent only if the cheaper ones disagree, add {word}."));
+    }
+    hints
+}
+
+fn gained(gain: Option<Gain>, size: usize) -> String {
+    match gain {
+        Some(gain) => format!("{} ({})", points(gain.share), interval(gain)),
+        None if size == 1 => "baseline".to_owned(),
+        None => "too few".to_owned(),
+    }
+}
+
+/// The table of the accuracy by number of samples.
+pub(crate) fn sample_rows(all: &[Sampled]) -> Vec<Vec<String>> {
+    let mut rows =
+        vec![["model", "samples", "right", "points gained (95 %)"].map(str::to_owned).to_vec()];
+    for Sampled { model, samples, right, gain } in all {
+        let model = clipped(&clean(model), 32);
+        rows.push(vec![model, samples.to_string(), amount(RIGHT, *right), gained(*gain, *samples)]);
+    }
+    rows
 }
 
 /// The heading of the table of the best panels.
@@ -98,11 +171,7 @@ pub(crate) fn rows(held_out: &HeldOut) -> (Vec<Vec<String>>, String) {
             panel.right,
             amount(RIGHT, panel.right as f64 / held_out.scored_on as f64)
         );
-        let gain = match panel.gain {
-            Some(gain) => format!("{} ({})", points(gain.share), interval(gain)),
-            None if panel.agents.len() == 1 => "baseline".to_owned(),
-            None => "too few".to_owned(),
-        };
+        let gain = gained(panel.gain, panel.agents.len());
         rows.push(
             [numbers.join(" "), right, gain]
                 .into_iter()

@@ -22,4 +22,6 @@ pub mod run_file;
 #[cfg(feature = "command-line")]
 pub mod rerun;
 #[cfg(feature = "command-line")]
+pub(crate) mod decisions;
+#[cfg(feature = "command-line")]
 pub mod tables;

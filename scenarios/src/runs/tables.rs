@@ -4,6 +4,7 @@ use reports::cell::{number_cell, text_cell};
 use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
 
+use super::decisions;
 use crate::aggregate::Aggregate;
 use crate::error::Error;
 use crate::plan::Plan;
@@ -18,6 +19,8 @@ pub struct Tables<'a> {
     folder: &'a Folder,
     /// `plan.csv`, `runs.csv`, `failures.csv`, and `series.csv` if there are curves.
     grown: Vec<Lines>,
+    /// `decisions.csv` if there are recorded answers, and how its rows begin for each point, after the run.
+    decisions: Option<(Lines, Vec<Vec<u8>>)>,
 }
 
 /// The rows of one run, in the order of [`Tables::grown`]. Any thread can make them.
@@ -25,6 +28,8 @@ pub(crate) struct Rows {
     bytes: Vec<u8>,
     /// Where those of each table end.
     ends: [usize; 4],
+    /// The run and its point. The bytes after the last end are the rest of its row of `decisions.csv`.
+    place: (u64, usize),
 }
 
 impl Rows {
@@ -46,7 +51,12 @@ impl Rows {
         let of_failures = end(&mut csv)?;
         series_rows(*run, *point, plan, outcome).try_for_each(|row| csv.write_record(row))?;
         let ends = [of_plan, of_runs, of_failures, end(&mut csv)?];
-        Ok(Self { bytes: csv.into_inner().map_err(csv::IntoInnerError::into_error)?, ends })
+        if decisions::has_rows(plan, &plan.points[*point]) {
+            decisions::row(&plan.points[*point], outcome)
+                .map_or(Ok(()), |row| csv.write_record(row))?;
+        }
+        let bytes = csv.into_inner().map_err(csv::IntoInnerError::into_error)?;
+        Ok(Self { bytes, ends, place: (*run, *point) })
     }
 }
 
@@ -70,7 +80,12 @@ impl<'a> Tables<'a> {
         if !exact.is_empty() {
             folder.write("quorums.csv", &bytes(&QuorumRow::HEADER, exact))?;
         }
-        Ok(Self { folder, grown })
+        let mut decisions = None;
+        if plan.points.iter().any(|point| point.answers.is_some()) {
+            let table = folder.lines(decisions::FILE, &owned(&decisions::HEADER))?;
+            decisions = Some((table, decisions::starts(plan)));
+        }
+        Ok(Self { folder, grown, decisions })
     }
 
     /// Adds the next run.
@@ -81,11 +96,19 @@ impl<'a> Tables<'a> {
         self.append(&Rows::of(plan, made))
     }
 
-    pub(crate) fn append(&mut self, Rows { bytes, ends }: &Rows) -> Result<(), Error> {
+    pub(crate) fn append(
+        &mut self,
+        Rows { bytes, ends, place: (run, point) }: &Rows,
+    ) -> Result<(), Error> {
         let mut start = 0;
         for (table, end) in self.grown.iter_mut().zip(*ends) {
             table.add(&bytes[start..end])?;
             start = end;
+        }
+        if let Some((table, starts)) = self.decisions.as_mut().filter(|_| start < bytes.len()) {
+            for part in [format!("{run},").as_bytes(), &starts[*point], &bytes[start..]] {
+                table.add(part)?;
+            }
         }
         Ok(())
     }
@@ -95,7 +118,8 @@ impl<'a> Tables<'a> {
     /// # Errors
     /// When the disk does not take them.
     pub fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
-        let Self { folder, grown } = self;
+        let Self { folder, mut grown, decisions } = self;
+        grown.extend(decisions.map(|(table, _)| table));
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
             let mut table = folder.lines(file, &owned(header))?;
             let of = |index| lines(rows(&format!("p{index}"), &folds[index]));

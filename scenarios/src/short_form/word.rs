@@ -12,6 +12,7 @@ use crate::diagnostic::clean;
 use crate::draft::panel::PANEL;
 use crate::error::Error;
 use crate::form::{LIE, TIMES, is_fault_key, kind, main_key};
+use crate::formats::answers::LISTS;
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
 use crate::point::{Point, inline, text};
 use crate::registry::{self, services};
@@ -78,6 +79,10 @@ pub(super) fn read(
         let meant = schedule.or_else(|| Some(Word::fault(name, kind(name)?, None)));
         return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();
     };
+    if let Some(option) = answers_option(key, value) {
+        before.push(option);
+        return true;
+    }
     // The names of agents, such as `meta/llama3:8b`, are keys of their weights.
     let head = key.split_once("weights.").map_or(key, |(head, _)| head);
     if key.is_empty() || !head.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
@@ -106,6 +111,22 @@ pub(super) fn read(
         before.push(Word::Key { key: key.to_owned(), value: value.to_owned() });
     }
     true
+}
+
+/// What the paths of the options of recorded answers begin with.
+pub(super) const ANSWERS: &str = "workload.answers.";
+
+/// The setting of a word such as `answers.truth=gold`. Its value is a name, whatever it looks like.
+fn answers_option(key: &str, value: &str) -> Option<Word> {
+    let key = key.strip_prefix(ANSWERS).or_else(|| key.strip_prefix("answers."))?;
+    let value = if value == "[]" || value.starts_with(['"', '{']) || value.starts_with("[\"") {
+        value.to_owned()
+    } else if LISTS.contains(&key) {
+        inline(&value.split(',').map(str::trim).collect())
+    } else {
+        inline(&json!(value))
+    };
+    Some(Word::Setting { path: format!("{ANSWERS}{key}"), value })
 }
 
 /// The metric and the phrase of a limit on every run, such as `outage<2s`.

@@ -17,7 +17,7 @@ mod gauge;
 mod record;
 
 pub use agents::{Agent, Case, Truth};
-pub use answers::{AnswerTable, Answers, folded};
+pub use answers::{AnswerTable, Answers, THEN, folded};
 pub use behavior::AgentBehavior;
 pub use commander::COMMANDER;
 pub use deviants::Deviants;

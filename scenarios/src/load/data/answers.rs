@@ -1,26 +1,77 @@
-//! `workload.answers`: recorded answers of agents.
+//! `workload.answers`: recorded answers of agents. Their files are fetched with the scenario that names them, and
+//! read last, since the command line may say how.
 
 use protocols::problem::decision::Answers;
-use serde::Deserialize;
 use serde_json::json;
-use sim_core::settings::Settings;
+use sim_core::settings::{Settings, Value};
 
-use super::files::Files;
+use super::files::{Files, wrong};
 use super::settings_at;
-use crate::diagnostic::Diagnostic;
-use crate::document::entry_mut;
+use crate::catalog::{ANSWERS, DATA};
+use crate::diagnostic::{Diagnostic, clean};
+use crate::document::{entry_mut, items, table, take, text_of};
+use crate::formats::answers::Options;
+use crate::input::Input;
+use crate::sources::Sources;
 
-/// The file has no options.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Options {}
+/// The key that replaces `file` once it is fetched: the numbers of its texts among the sources.
+const FETCHED: &str = "fetched";
 
-pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
-    let setting = entry_mut(root, "workload").and_then(|it| entry_mut(it, "answers"));
-    let Some(setting) = setting.filter(|it| it.get("table").is_none()) else { return Ok(()) };
-    let (answers, _) = files.read("the answers", setting, |input, Options {}| {
-        Answers::try_from(crate::formats::answers::read(input)?).map_err(|reason| (0, reason))
-    })?;
-    *setting = settings_at(&json!(answers), setting.origin);
+const NO_FILE: &str = "the answers must name a file: \"name.csv\", or { file = \"name.csv\" }";
+
+fn setting(root: &mut Settings) -> Option<&mut Settings> {
+    entry_mut(entry_mut(root, "workload")?, "answers")
+}
+
+pub(super) fn fetch(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
+    let Some(setting) = setting(root) else { return Ok(()) };
+    if !matches!(setting.value, Value::Table(_)) {
+        *setting = table(setting.origin, [("file", setting.clone())]);
+    }
+    let Some(mut field) = take(setting, "file") else { return Ok(()) };
+    let named = &field.settings;
+    let names = if items(named).is_empty() { std::slice::from_ref(named) } else { items(named) };
+    let mut fetched = Vec::new();
+    for name in names {
+        let text = text_of(name).ok_or_else(|| wrong(NO_FILE, name.origin))?;
+        let found =
+            (files.find)(&format!("{DATA}{ANSWERS}{text}"), files.folder).map_err(|error| {
+                wrong(clean(&format!("cannot read the answers: {error}")), name.origin)
+            })?;
+        files.sources.has_released_answers |= !found.stem.starts_with(ANSWERS);
+        fetched.push(files.sources.add(found.shown, found.text));
+    }
+    field.settings = settings_at(&json!(fetched), named.origin);
+    if let Value::Table(fields) = &mut setting.value {
+        fields.insert(FETCHED.to_owned(), field);
+    }
+    Ok(())
+}
+
+/// Replaces the fetched files and their options by their table.
+pub(crate) fn read(root: &mut Settings, sources: &mut Sources) -> Result<(), Diagnostic> {
+    let Some(setting) = setting(root) else { return Ok(()) };
+    let Some(fetched) = take(setting, FETCHED).map(|field| field.settings) else {
+        return setting.get("table").map(|_| ()).ok_or_else(|| wrong(NO_FILE, setting.origin));
+    };
+    // A file replaces the table of a scenario that it extends.
+    take(setting, "table");
+    let mut options: Options =
+        setting.read().map_err(|error| Diagnostic::of_settings(&error, setting))?;
+    options.is_as_released = sources.has_released_answers;
+    let mut inputs = Vec::new();
+    for number in fetched.read::<Vec<usize>>().unwrap_or_default() {
+        let source = sources.get(number).ok_or_else(|| wrong(NO_FILE, fetched.origin))?;
+        let mut input = Input::new(&source.text);
+        input.is_whole = !sources.reads_as_stored;
+        inputs.push((source.name.as_str(), input));
+    }
+    if inputs.is_empty() {
+        return Err(wrong(NO_FILE, fetched.origin));
+    }
+    let refuse = |reason: String| wrong(reason, fetched.origin);
+    let (table, notes) = crate::formats::answers::read(&inputs, &options).map_err(refuse)?;
+    sources.notes.extend(notes);
+    *setting = settings_at(&json!(Answers::try_from(table).map_err(refuse)?), fetched.origin);
     Ok(())
 }

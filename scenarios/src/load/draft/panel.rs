@@ -2,19 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use protocols::problem::decision::Answers;
+use protocols::problem::decision::{AnswerTable, Answers, THEN};
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 
 use super::{Draft, Step, point, scenario};
-use crate::derived::Assumed;
-use crate::document::{entry_mut, items, items_mut, take, text_of, word};
+use crate::derived::{Assumed, Seats};
+use crate::diagnostic::Diagnostic;
+use crate::document::{entry_mut, items, items_mut, splice, take, text_of, word};
 use crate::grid::Axis;
 use crate::values::settings_at;
 
 /// The setting that names the agents of a vote.
 pub(crate) const PANEL: &str = "workload.panel";
-const RULE: &str = "protocol.rule";
+pub(crate) const RULE: &str = "protocol.rule";
+const CASCADE: &str = "workload.cascade";
+/// The rule that takes the middle one of the grades.
+pub(crate) const MEDIAN: &str = "median";
+/// What follows the name of a model in a panel of all its samples.
+const SAMPLES: &str = "#*";
 /// The panel of all agents.
 const ALL: &str = "all";
 /// What needs several agents, and so is left out of the row of one alone.
@@ -27,10 +33,15 @@ fn answers(root: &Settings) -> Option<Answers> {
     root.at("workload.answers")?.read().ok()
 }
 
-/// Whether a document asks one agent of several.
-pub(crate) fn is_alone(root: &Settings) -> bool {
-    root.at(PANEL)
-        .is_some_and(|panel| items(panel).len() == 1 || text_of(panel).is_some_and(|it| it != ALL))
+/// Whether an axis changes nothing for the panel of a document, which therefore has one row for all its values.
+pub(crate) fn ignores(root: &Settings, path: &str) -> bool {
+    let Some(panel) = root.at(PANEL).filter(|it| text_of(it) != Some(ALL)) else { return false };
+    let names = if text_of(panel).is_some() { std::slice::from_ref(panel) } else { items(panel) };
+    match names.iter().filter_map(text_of).collect::<Vec<_>>()[..] {
+        [only] => !only.ends_with(SAMPLES) && needs_several(path),
+        [.., last] => last.starts_with(THEN) && path == RULE,
+        [] => false,
+    }
 }
 
 /// Whether an axis changes nothing for an agent alone, which therefore has one row for all its values.
@@ -43,11 +54,11 @@ pub(crate) fn needs_several(path: &str) -> bool {
         || OF_SEVERAL.iter().any(is_of_several)
 }
 
-/// Adds the axes that a scenario with recorded answers leaves open: all agents together and each alone, by
-/// majority and by plurality.
+/// Adds the axes that a scenario with recorded answers leaves open: all agents together and each model alone, by
+/// majority and by plurality. Cascades become further panels.
 pub(crate) fn add_axes(root: &Settings, axes: &mut Vec<Axis>) {
     let Some(answers) = answers(root) else { return };
-    let agents = &answers.table().agents;
+    let AnswerTable { agents, models, .. } = answers.table();
     let is_open = |path: &str| root.at(path).is_none() && axes.iter().all(|axis| axis.path != path);
     let axis = |path: &str, values: Vec<Json>| Axis {
         path: path.to_owned(),
@@ -59,14 +70,47 @@ pub(crate) fn add_axes(root: &Settings, axes: &mut Vec<Axis>) {
     let rules = (is_vote && is_open(RULE) && is_open("protocol.quorum"))
         .then(|| axis(RULE, vec![json!("majority(all)"), json!("plurality")]));
     if is_open(PANEL) && agents.len() > 1 {
-        let alone = agents.iter().map(|agent| json!([agent]));
-        axes.insert(0, axis(PANEL, std::iter::once(json!(ALL)).chain(alone).collect()));
+        let mut panels: Vec<Json> =
+            models.iter().map(|it| json!([format!("{it}{SAMPLES}")])).collect();
+        panels.dedup();
+        if models.is_empty() {
+            panels.extend(agents.iter().map(|agent| json!([agent])));
+        }
+        if panels.len() > 1 {
+            panels.insert(0, json!(ALL));
+        }
+        axes.insert(0, axis(PANEL, panels));
     }
     axes.extend(rules);
+    add_cascades(root, axes);
 }
 
-/// Each recorded question is one seed.
-pub(super) fn ask_each_question(draft: &mut Draft<scenario::Context<'_>>) -> Step {
+fn add_cascades(root: &Settings, axes: &mut Vec<Axis>) {
+    let mut cascades = match axes.iter().position(|axis| axis.path == CASCADE) {
+        Some(place) => axes.remove(place).values,
+        None => root.at(CASCADE).cloned().into_iter().collect(),
+    };
+    let Some(origin) = cascades.first().map(|cascade| cascade.origin) else { return };
+    for cascade in &mut cascades {
+        if text_of(cascade).is_some() {
+            cascade.value = Value::List(vec![cascade.clone()]);
+        }
+        if let Some(Settings { value: Value::Text(last), .. }) = items_mut(cascade).last_mut() {
+            last.insert_str(0, THEN);
+        }
+    }
+    if let Some(panels) = axes.iter_mut().find(|axis| axis.path == PANEL) {
+        panels.values.extend(cascades);
+    } else {
+        let values = root.at(PANEL).cloned().into_iter().chain(cascades).collect();
+        axes.insert(0, Axis { path: PANEL.to_owned(), origin, values });
+    }
+}
+
+/// Reads the answers. Each question is one seed.
+pub(super) fn read_answers(draft: &mut Draft<scenario::Context<'_>>) -> Step {
+    crate::data::answers::read(&mut draft.root, draft.context.sources)
+        .map_err(|error| vec![error])?;
     if let Some(answers) = answers(&draft.root) {
         draft.set_default("sweep.seeds", &json!(format!("0..{}", answers.table().questions.len())));
     }
@@ -89,9 +133,7 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
     }
     let Some(answers) = answers(&draft.root) else { return Ok(()) };
     let agents = &answers.table().agents;
-    let panel: Vec<String> = draft.root.at(PANEL).and_then(|it| it.read().ok()).unwrap_or_default();
-    let panel = if panel.is_empty() { agents.clone() } else { panel };
-    draft.set_default(PANEL, &json!(panel));
+    let panel = seat(draft, answers.table())?;
     draft.set_default("protocol.nodes", &json!(panel.len()));
     if panel.len() == 1 && agents.len() > 1 {
         leave_alone(draft);
@@ -140,13 +182,83 @@ pub(super) fn seat_panel(draft: &mut Draft<point::Context>) -> Step {
             }
         }
     }
+    translate_rule(draft);
     if draft.root.at(RULE).is_some()
         && draft.root.at("protocol.kind").and_then(text_of) == Some("voting")
     {
-        draft.assume("protocol.tie", &json!("first"), "a tie goes to the earliest agent");
+        let words = if draft.context.derived.seats.has_grades {
+            "of two middle grades the lower one counts"
+        } else {
+            "a tie goes to the earliest agent"
+        };
+        draft.assume("protocol.tie", &json!("first"), words);
     }
     draft.context.answers = Some(answers);
     Ok(())
+}
+
+/// Writes out the names of the panel, and returns those of its agents.
+fn seat(
+    draft: &mut Draft<point::Context>,
+    table: &AnswerTable,
+) -> Result<Vec<String>, Vec<Diagnostic>> {
+    entry_mut(&mut draft.root, "workload").and_then(|workload| take(workload, "cascade"));
+    let origin = draft.root.at(PANEL).map_or(Origin(0), |panel| panel.origin);
+    let written = draft.root.at(PANEL).map_or(Ok(Vec::new()), Settings::read::<Vec<String>>);
+    // What is no list of names is refused with the other keys of the workload.
+    let Ok(written) = written else { return Ok(table.agents.clone()) };
+    let mut panel = if written.is_empty() { table.agents.clone() } else { Vec::new() };
+    for name in written {
+        let model = name.strip_suffix(SAMPLES).unwrap_or(&name);
+        let samples = table.agents.iter().zip(&table.models).filter(|(_, it)| *it == model);
+        let samples: Vec<String> = samples.map(|(agent, _)| agent.clone()).collect();
+        panel.extend(if samples.is_empty() { vec![name] } else { samples });
+    }
+    if draft.root.at(PANEL).is_none_or(|it| it.read::<Vec<String>>().ok().as_ref() != Some(&panel))
+    {
+        let _ = splice(&mut draft.root, PANEL, origin, settings_at(&json!(panel), origin));
+    }
+    let last = panel.last_mut().filter(|name| name.starts_with(THEN));
+    let is_cascade = last.map(|name| name.replace_range(..THEN.len(), "")).is_some();
+    if is_cascade && panel.len() < 3 {
+        let title =
+            "a cascade needs at least three agents: two that can disagree, and one to ask then";
+        return Err(vec![Diagnostic::new("E0104", title, origin).label("write cascade=A,B,C")]);
+    }
+    let always = draft.root.at("workload.always").map(by_name).unwrap_or_default();
+    let mut seats = Seats { is_cascade, ..Seats::default() };
+    for name in &panel {
+        seats.agents.extend(table.agents.iter().position(|known| known == name));
+        seats.always.push(always.get(name).and_then(text_of).and_then(|it| table.find(it)));
+    }
+    draft.context.derived.seats = seats;
+    Ok(panel)
+}
+
+/// Writes a cascade and a median as the rules of `voting` that give their results.
+fn translate_rule(draft: &mut Draft<point::Context>) {
+    let seats = &mut draft.context.derived.seats;
+    let mut settings = Vec::new();
+    let rule = draft.root.at(RULE).and_then(text_of);
+    if seats.is_cascade {
+        // The last agent outweighs all others. If its call fails, their plurality decides.
+        let mut weights = vec![1; seats.always.len() - 1];
+        weights.push(weights.len() + 1);
+        settings.extend([(RULE, json!("plurality")), ("protocol.voters.weights", json!(weights))]);
+    } else if rule == Some(MEDIAN) {
+        settings.extend([(RULE, json!("minimax")), ("workload.grades", json!(true))]);
+    }
+    for (path, value) in settings {
+        // A section that is no table is reported where it is read.
+        let _ = splice(&mut draft.root, path, Origin(0), settings_at(&value, Origin(0)));
+    }
+    seats.has_grades =
+        draft.root.at("workload.grades").is_some_and(|it| it.value == Value::Bool(true));
+    if seats.is_cascade && draft.root.get("fault").is_some_and(|faults| !items(faults).is_empty()) {
+        let words = "a cascade escalates on the recorded answers, whatever the faults".to_owned();
+        let assumed = Assumed { path: CASCADE.to_owned(), words, reason: "a limit of the model" };
+        draft.context.derived.assumed.push(assumed);
+    }
 }
 
 /// The values of a table by name. A path splits a name such as `gpt-4.1` at its dots, so this joins them again.

@@ -89,10 +89,10 @@ impl Grid<'_> {
         let (document, params, misplaced) = self.document(index, sources, &mut wrong);
         let covered: Vec<bool> =
             self.exclusions.iter().map(|it| it.covers(&document, &params)).collect();
-        let is_repeated = panel::is_alone(&document)
-            && self.axes.iter().zip(grid::combination(self.axes, index)).any(|(axis, value)| {
-                panel::needs_several(&axis.path) && !std::ptr::eq(value, &axis.values[0])
-            });
+        let mut values = self.axes.iter().zip(grid::combination(self.axes, index));
+        let is_repeated = values.any(|(axis, value)| {
+            !std::ptr::eq(value, &axis.values[0]) && panel::ignores(&document, &axis.path)
+        });
         if covered.contains(&true) || is_repeated {
             return Combination { points, covered, wrong };
         }

@@ -16,7 +16,7 @@ use crate::findings::outcome::{with_options, with_short_times};
 use crate::findings::panels::HeldOut;
 use crate::findings::sweep::{Check, Conclusion, Findings};
 use crate::findings::table::Table;
-use crate::findings::yearly;
+use crate::findings::{recorded, yearly};
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
@@ -54,6 +54,16 @@ pub(crate) fn screen(
         screen.add(Block::Table { rows, kept: 1 });
         screen.say(" ", &legend);
     }
+    let by_samples = recorded::by_samples(findings.plan);
+    if !by_samples.is_empty() {
+        screen.gap();
+        screen.say(
+            " ",
+            "Plurality by number of samples, without faults: the mean over all starting samples.",
+        );
+        screen.add(Block::Table { rows: panels::sample_rows(&by_samples), kept: 2 });
+    }
+    screen.notes(panels::hints(findings));
     screen.assume(findings.plan.points.iter());
     (screen, table)
 }

@@ -67,8 +67,10 @@ pub(crate) fn text(column: &Column, cell: &Cell) -> String {
                 name if options.len() == 1 && *share == 1.0 => name,
                 name => format!("{name} {} %", short(share * 100.0)),
             };
-            let more = if options.len() > 3 { ", …" } else { "" };
-            options.iter().take(3).map(option).collect::<Vec<_>>().join(", ") + more
+            // Grades are short, so a whole scale fits.
+            let most = if options.iter().all(|(name, _)| name.len() == 1) { 5 } else { 3 };
+            let more = if options.len() > most { ", …" } else { "" };
+            options.iter().take(most).map(option).collect::<Vec<_>>().join(", ") + more
         }
     }
 }

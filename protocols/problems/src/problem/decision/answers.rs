@@ -30,7 +30,13 @@ pub struct AnswerTable {
     pub tokens: Vec<u64>,
     /// By call: its price; empty if none was recorded.
     pub prices: Vec<f64>,
+    /// By agent: the model of which it is one sample; empty if no model has several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub models: Vec<String>,
 }
+
+/// What the last name of a panel begins with to make it a cascade: `["small", "medium", "then:large"]`.
+pub const THEN: &str = "then:";
 
 /// The form in which two answers are compared: trimmed and case-folded.
 pub fn folded(text: &str) -> String {
@@ -53,10 +59,53 @@ impl AnswerTable {
         self.truths[question].is_some() && self.answer(question, agent) == self.truths[question]
     }
 
-    /// Returns the place of an answer in `texts`.
+    /// Returns the place of an answer in `texts`, or else that of an equal number.
     pub fn find(&self, text: &str) -> Option<u32> {
+        let mut places = 0..self.texts.len() as u32;
         let wanted = folded(text);
-        self.texts.iter().position(|known| folded(known) == wanted).map(|place| place as u32)
+        let same = places.clone().find(|place| folded(&self.texts[*place as usize]) == wanted);
+        same.or_else(|| {
+            let number: f64 = wanted.parse().ok()?;
+            places.find(|place| self.grade(*place) == Some(number))
+        })
+    }
+
+    /// Returns the value of an answer that is a number.
+    pub fn grade(&self, text: u32) -> Option<f64> {
+        self.texts[text as usize].parse().ok().filter(|number: &f64| number.is_finite())
+    }
+
+    /// Returns whether a cascade asks its last agent, given the answers of the others: if one of their calls
+    /// failed, or two answers differ.
+    pub fn escalates(first: &[Option<u32>]) -> bool {
+        first.iter().any(|answer| answer.is_none() || *answer != first[0])
+    }
+
+    /// Orders answers by their values.
+    pub(super) fn order_grades(&self, texts: &mut [u32]) {
+        // The bits of a float order like its value once the negative ones are inverted.
+        texts.order_by_key(|text| {
+            let bits = self.grade(*text).unwrap_or_default().to_bits() as i64;
+            if bits < 0 { bits ^ i64::MAX } else { bits }
+        });
+    }
+
+    /// Limits the grades to those that fit into a vote. An outer grade becomes the nearest one that is kept,
+    /// which leaves the median as it is.
+    pub(super) fn clamp_grades(&self, given: &mut [Option<u32>]) {
+        let mut grades: Vec<u32> = given.iter().flatten().copied().collect();
+        if grades.len() <= OPTIONS_MAX {
+            return;
+        }
+        self.order_grades(&mut grades);
+        let median = grades[(grades.len() - 1) / 2];
+        grades.dedup();
+        let rank = |text: u32| grades.iter().position(|it| *it == text).unwrap_or_default();
+        let most = grades.len().saturating_sub(OPTIONS_MAX);
+        let lowest = rank(median).saturating_sub(OPTIONS_MAX / 2).min(most);
+        for text in given.iter_mut().flatten() {
+            *text = grades[rank(*text).clamp(lowest, lowest + OPTIONS_MAX - 1)];
+        }
     }
 
     /// The answers that a vote on a question chooses between. Those that are `given` come first and in their
@@ -97,6 +146,7 @@ impl AnswerTable {
             && [self.nanos.len(), self.tokens.len(), self.prices.len()]
                 .iter()
                 .all(|len| [0, calls].contains(len))
+            && [0, self.agents.len()].contains(&self.models.len())
             && places.all(|place| (*place as usize) < self.texts.len())
     }
 }

@@ -10,7 +10,7 @@ use sim_core::rng::Key;
 use sim_core::time::{Duration, DurationRange};
 
 use super::agents::{Given, by_node};
-use super::{AgentBehavior, AnswerTable, Answers, Case, Choice, Load, Opinion, WORTH_MAX};
+use super::{AgentBehavior, AnswerTable, Answers, Case, Choice, Load, Opinion, THEN, WORTH_MAX};
 
 /// The keys of `[workload]` that came after [`Load`] was released.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -19,12 +19,19 @@ pub(super) struct ExtraLoad {
     /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
     /// the outcome.
     default: Option<String>,
-    /// File of recorded answers, CSV or JSON Lines: the columns `question`, `agent` and `answer`, and optionally
-    /// `truth`, `seconds`, `tokens` and `cost`; or one column for each agent. Each question is one run.
+    /// Recorded answers: a file of CSV, JSON or JSON Lines, or a table with `file` (one or several) and the names
+    /// of its columns. Each question is one run.
     answers: Option<Answers>,
     /// Agents of `answers` that vote, by name; all by default. With `tie = "first"` a tie goes to the earliest.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     panel: Vec<String>,
+    /// Agents of `answers`, of which the last is asked only if the others disagree. It adds a panel, which is
+    /// stored as `["small", "medium", "then:large"]`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    cascade: Vec<String>,
+    /// Whether `answers` are grades, so that agents prefer those near their own; `rule = "median"` implies it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    grades: bool,
     /// Agents that always give one answer, such as `{ n2 = "approve" }`; those of `answers` by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     always: BTreeMap<String, String>,
@@ -41,6 +48,9 @@ pub(super) struct ExtraLoad {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     price: Vec<f64>,
 }
+
+/// How much less a grade is worth to an agent for each step away from its own.
+const GRADE_STEP: u8 = 6;
 
 /// A recorded question before a panel.
 struct Question<'a> {
@@ -80,8 +90,9 @@ fn repeated<T: Copy>(list: &[T], cluster: Cluster, question: Option<&Question<'_
 }
 
 impl ExtraLoad {
-    pub(super) const KEYS: &[&str] =
-        &["default", "answers", "panel", "always", "thinking", "tokens", "price"];
+    pub(super) const KEYS: &[&str] = &[
+        "default", "answers", "panel", "cascade", "grades", "always", "thinking", "tokens", "price",
+    ];
 
     /// Whether decisions can be right or wrong.
     pub(super) fn has_truth(&self, load: &Load) -> bool {
@@ -91,10 +102,34 @@ impl ExtraLoad {
 
     fn question(&self, seed: u64) -> Option<Question<'_>> {
         let table = self.answers.as_ref()?.table();
-        let place = |name: &String| table.agents.iter().position(|known| known == name);
-        let names = if self.panel.is_empty() { &table.agents } else { &self.panel };
-        let number = (seed % table.questions.len() as u64) as usize;
-        Some(Question { table, number, agents: names.iter().filter_map(place).collect() })
+        let place = |name: &str| table.agents.iter().position(|known| known == name);
+        let agents = if self.panel.is_empty() {
+            (0..table.agents.len()).collect()
+        } else {
+            self.members().into_iter().filter_map(place).collect()
+        };
+        Some(Question { table, number: (seed % table.questions.len() as u64) as usize, agents })
+    }
+
+    /// The agent that a cascade asks last.
+    fn last_resort(&self) -> Option<&str> {
+        self.panel.get(1..)?.last()?.strip_prefix(THEN)
+    }
+
+    /// The names of the agents of the panel.
+    fn members(&self) -> Vec<&str> {
+        let mut names: Vec<&str> = self.panel.iter().map(String::as_str).collect();
+        if let Some(name) = self.last_resort() {
+            names[self.panel.len() - 1] = name;
+        }
+        names
+    }
+
+    /// The node that a cascade does not ask, because the answers of the others agree.
+    fn spared(&self, given: &[Option<u32>]) -> Option<usize> {
+        self.last_resort()?;
+        let (_, first) = given.split_last()?;
+        (!AnswerTable::escalates(first)).then_some(first.len())
     }
 
     /// The number of an option by its name.
@@ -136,7 +171,16 @@ impl ExtraLoad {
         for (answer, fixed) in given.iter_mut().zip(self.fixed(load, cluster, Some(question))) {
             *answer = fixed.or(*answer);
         }
-        let options = question.table.options(question.number, &given);
+        if let Some(node) = self.spared(&given) {
+            given[node] = None;
+        }
+        if self.grades {
+            question.table.clamp_grades(&mut given);
+        }
+        let mut options = question.table.options(question.number, &given);
+        if self.grades {
+            question.table.order_grades(&mut options);
+        }
         (given, options)
     }
 
@@ -160,6 +204,12 @@ impl ExtraLoad {
                 return Some(Opinion::valuing(&worth).withheld());
             };
             worth[place] = WORTH_MAX;
+            if self.grades {
+                // With single-peaked preferences no option beats the median: the median voter theorem.
+                for (other, worth) in worth.iter_mut().enumerate() {
+                    *worth = WORTH_MAX - GRADE_STEP * other.abs_diff(place) as u8;
+                }
+            }
             Some(Opinion::valuing(&worth))
         };
         let truth = place(question.table.truths[question.number]);
@@ -177,13 +227,25 @@ impl ExtraLoad {
     pub(super) fn thinking(&self, cluster: Cluster, seed: u64) -> Vec<DurationRange> {
         let question = self.question(seed);
         let recorded = question.as_ref().and_then(|it| it.by_node(&it.table.nanos));
-        match recorded.filter(|_| self.thinking.is_empty()) {
+        let mut times = match recorded.filter(|_| self.thinking.is_empty()) {
             Some(nanos) => nanos
                 .into_iter()
                 .map(|it| DurationRange::exactly(Duration::from_nanos(it)))
                 .collect(),
             None => repeated(&self.thinking, cluster, question.as_ref()),
+        };
+        if self.last_resort().is_some()
+            && let (Some(question), Some((last, first))) = (&question, times.split_last_mut())
+        {
+            // The last agent begins when all others have answered. If it is spared, its blank ballot ends the vote.
+            let (given, _) = self.answered(&Load::default(), cluster, question);
+            if self.spared(&given).is_some() {
+                *last = DurationRange::exactly(Duration::ZERO);
+            }
+            last.min = last.min + first.iter().map(|time| time.min).max().unwrap_or_default();
+            last.max = last.max + first.iter().map(|time| time.max).max().unwrap_or_default();
         }
+        times
     }
 
     /// The panel of a run whose load was drawn. What the scenario sets replaces what was recorded.
@@ -203,7 +265,8 @@ impl ExtraLoad {
             ..Panel::default()
         };
         if let (Some(question), Some(answers)) = (&question, &self.answers) {
-            panel.options = self.answered(load, cluster, question).1;
+            let (given, options) = self.answered(load, cluster, question);
+            panel.options = options;
             panel.truth = question.table.truths[question.number];
             panel.best =
                 candidates.min_by_key(|node| Reverse(answers.right(question.agents[node.index()])));
@@ -212,6 +275,10 @@ impl ExtraLoad {
             }
             if panel.prices.is_empty() {
                 panel.prices = question.by_node(&question.table.prices).unwrap_or_default();
+            }
+            if let Some(node) = self.spared(&given) {
+                panel.tokens.truncate(node);
+                panel.prices.truncate(node);
             }
         } else if let Some(truth) = &load.truth {
             let competence =
@@ -254,10 +321,15 @@ impl ExtraLoad {
             return Some(("price", format!("price has {price}, but must be 0 or more")));
         }
         let Some(table) = table else {
-            if !self.panel.is_empty() {
+            let keys = [
+                ("panel", !self.panel.is_empty()),
+                ("cascade", !self.cascade.is_empty()),
+                ("grades", self.grades),
+            ];
+            if let Some((key, _)) = keys.into_iter().find(|(_, is_set)| *is_set) {
                 return Some((
-                    "panel",
-                    "panel names agents of recorded answers: add answers = \"FILE\"".to_owned(),
+                    key,
+                    format!("{key} needs recorded answers: add answers = \"FILE\""),
                 ));
             }
             let is_node = |name: &&String| {
@@ -270,9 +342,10 @@ impl ExtraLoad {
                 format!("always names `{stray}`, but the agents are n0 to n{}", cluster.n - 1),
             ));
         };
-        let named = self.panel.iter().map(|name| ("panel", name));
-        for (key, name) in named.chain(self.always.keys().map(|name| ("always", name))) {
-            if !table.agents.contains(name) {
+        let members = self.members();
+        let named = members.iter().map(|name| ("panel", *name));
+        for (key, name) in named.chain(self.always.keys().map(|name| ("always", name.as_str()))) {
+            if !table.agents.iter().any(|known| known == name) {
                 return Some((
                     key,
                     format!("{key} names `{name}`, but the agents are {}", listed(&table.agents)),
@@ -280,9 +353,19 @@ impl ExtraLoad {
             }
         }
         if let Some((_, twice)) =
-            self.panel.iter().enumerate().find(|(at, name)| self.panel[..*at].contains(name))
+            members.iter().enumerate().find(|(at, name)| members[..*at].contains(name))
         {
             return Some(("panel", format!("panel names `{twice}` twice")));
+        }
+        if self.grades
+            && let Some(text) =
+                table.answers.iter().flatten().find(|it| table.grade(**it).is_none())
+        {
+            let text: String = table.texts[*text as usize].chars().take(40).collect();
+            let reason = format!(
+                "a median needs numbers, but one answer is `{text}`: if that is a failed call, list it in answers.failed"
+            );
+            return Some(("answers", reason));
         }
         if load.truth.is_some()
             || load.impartial

@@ -1,0 +1,358 @@
+//! Joins the calls of all files into one table, by question and agent.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocols::algorithms::election::OPTIONS_MAX;
+use protocols::problem::decision::{AnswerTable, folded};
+
+use super::equality::{key_and_spelling, normalized};
+use super::options::{Comparison, IN_ORDER, Options};
+use crate::diagnostic::clipped;
+use crate::input::{MOST_LINES, listed};
+
+/// The most agents of a table. Each sample of a model is one.
+const MOST_AGENTS: usize = 200;
+
+/// What tools write for a failed call, in lower case.
+const FAILED: [&str; 9] =
+    ["n/a", "#n/a", "nan", "null", "error", "[error]", "timeout", "failed", "[invalid]"];
+
+/// The names of the amounts of a call.
+pub(super) const AMOUNTS: [&str; 3] = ["seconds", "tokens", "cost"];
+
+/// The longest text that a message quotes.
+const QUOTED: usize = 40;
+
+/// Names in the order in which they first come.
+#[derive(Default)]
+struct Names {
+    all: Vec<String>,
+    by_key: BTreeMap<String, usize>,
+    /// Most cells repeat an earlier one, and need no key.
+    by_spelling: BTreeMap<String, usize>,
+}
+
+impl Names {
+    /// `key` gives the key of a new spelling, and the form in which it is shown.
+    fn place(&mut self, spelling: &str, key: impl FnOnce(&str) -> (String, String)) -> usize {
+        if let Some(place) = self.by_spelling.get(spelling) {
+            return *place;
+        }
+        let (key, shown) = key(spelling);
+        let place = *self.by_key.entry(key).or_insert(self.all.len());
+        if place == self.all.len() {
+            self.all.push(shown);
+        }
+        self.by_spelling.insert(spelling.to_owned(), place);
+        place
+    }
+}
+
+/// One call of an agent, as a file has it.
+pub(super) struct Call<'a> {
+    pub(super) line: usize,
+    pub(super) agent: &'a str,
+    pub(super) sample: &'a str,
+    pub(super) answer: &'a str,
+    /// What a scorer said of the answer.
+    pub(super) is_correct: Option<bool>,
+    pub(super) amounts: [Option<f64>; 3],
+}
+
+struct Entry {
+    /// The file and the line.
+    place: (usize, usize),
+    answer: Option<u32>,
+    is_correct: Option<bool>,
+    amounts: [Option<f64>; 3],
+}
+
+/// What was read so far.
+pub(super) struct Join<'a> {
+    options: &'a Options,
+    /// The names of the files, of which the last is being read.
+    pub(super) files: Vec<&'a str>,
+    questions: Names,
+    models: Names,
+    samples: Names,
+    texts: Names,
+    /// By question: its truth, and the file and line that gave it.
+    truths: BTreeMap<usize, (u32, (usize, usize))>,
+    /// By model and sample, and then by question.
+    calls: BTreeMap<(usize, usize), Vec<Option<Entry>>>,
+    /// How the table differs from what the files say.
+    pub(super) notes: Vec<String>,
+}
+
+impl<'a> Join<'a> {
+    pub(super) fn new(options: &'a Options) -> Self {
+        let [questions, models, samples, texts] = Default::default();
+        let (files, truths, calls, notes) = Default::default();
+        Self { options, files, questions, models, samples, texts, truths, calls, notes }
+    }
+
+    pub(super) fn compares_values(&self) -> bool {
+        self.options.compare == Comparison::Value && !self.options.is_as_released
+    }
+
+    fn text(&mut self, cell: &str) -> Option<u32> {
+        let key: fn(&str) -> _ = if self.compares_values() {
+            key_and_spelling
+        } else {
+            |it| (folded(it), it.to_owned())
+        };
+        (!cell.is_empty()).then(|| self.texts.place(cell, key) as u32)
+    }
+
+    /// The key of the name of a question or an agent.
+    fn name_key(&self) -> fn(&str) -> (String, String) {
+        if self.options.is_as_released {
+            |name| (name.to_owned(), name.to_owned())
+        } else {
+            |name| (normalized(name), name.to_owned())
+        }
+    }
+
+    fn describe(&self, (file, line): (usize, usize)) -> String {
+        if file + 1 == self.files.len() {
+            return format!("on line {line}");
+        }
+        format!("in {}:{line}", self.files[file])
+    }
+
+    /// Adds a question, and returns its number.
+    pub(super) fn question(
+        &mut self,
+        line: usize,
+        name: &str,
+        truth: &str,
+    ) -> Result<usize, String> {
+        let question = self.questions.place(name, self.name_key());
+        let Some(text) = self.text(truth) else { return Ok(question) };
+        let (known, first) =
+            *self.truths.entry(question).or_insert((text, (self.files.len() - 1, line)));
+        if known == text {
+            return Ok(question);
+        }
+        let [name, truth, known] =
+            [name, truth, &self.texts.all[known as usize]].map(|it| clipped(it, QUOTED));
+        Err(format!(
+            "the truth of question `{name}` is `{truth}` here, but `{known}` {}; if these are two questions, name \
+             a column that tells them apart with answers.question=NAME",
+            self.describe(first)
+        ))
+    }
+
+    pub(super) fn call(&mut self, question: usize, call: &Call<'_>) -> Result<(), String> {
+        let Call { line, agent, is_correct, amounts, .. } = *call;
+        let key = self.name_key();
+        let model = self.models.place(agent, key);
+        let mut sample = self.samples.place(call.sample, key);
+        let earlier = |calls: &BTreeMap<_, Vec<Option<Entry>>>, sample: usize| {
+            Some(calls.get(&(model, sample))?.get(question)?.as_ref()?.place)
+        };
+        if self.options.sample.as_deref() == Some(IN_ORDER) {
+            sample = (0..).take_while(|it| earlier(&self.calls, *it).is_some()).count();
+        }
+        if let Some(first) = earlier(&self.calls, sample) {
+            return Err(format!(
+                "`{agent}` has answered question `{}` already {}: for repeated samples, add \
+                 answers.sample={IN_ORDER}; for two questions, answers.question=NAME",
+                clipped(&self.questions.all[question], QUOTED),
+                self.describe(first)
+            ));
+        }
+        let (place, answer) = ((self.files.len() - 1, line), self.text(call.answer));
+        let calls = self.calls.entry((model, sample)).or_default();
+        if calls.len() <= question {
+            calls.resize_with(question + 1, || None);
+        }
+        calls[question] = Some(Entry { place, answer, is_correct, amounts });
+        if self.calls.len() > MOST_AGENTS {
+            return Err(format!(
+                "there are more than {MOST_AGENTS} agents or samples; use a part of the file"
+            ));
+        }
+        if self.calls.len() * self.questions.all.len() > MOST_LINES {
+            return Err(format!("there are more than {MOST_LINES} calls; use a part of the file"));
+        }
+        Ok(())
+    }
+
+    fn entries(&mut self) -> impl Iterator<Item = (usize, &mut Entry)> {
+        let all = self.calls.values_mut().flat_map(|calls| calls.iter_mut().enumerate());
+        all.filter_map(|(question, entry)| Some((question, entry.as_mut()?)))
+    }
+
+    /// Empties the answers that stand for a failed call. A usual mark that is some question's truth is an answer.
+    fn drop_failed(&mut self) {
+        let truths: BTreeSet<u32> = self.truths.values().map(|(text, _)| *text).collect();
+        let is_failed = |(place, text): (u32, &String)| match &self.options.failed {
+            Some(marks) => marks.iter().any(|mark| folded(mark) == folded(text)),
+            None if self.options.is_as_released || truths.contains(&place) => false,
+            None => {
+                FAILED.contains(&&*text.to_lowercase()) || text.to_lowercase().starts_with("error:")
+            }
+        };
+        let is_failed: Vec<bool> = (0..).zip(&self.texts.all).map(is_failed).collect();
+        let (mut marks, mut count) = (BTreeSet::new(), 0);
+        for (_, entry) in self.entries() {
+            marks.extend(entry.answer.take_if(|text| is_failed[*text as usize]));
+            count += usize::from(entry.answer.is_none());
+        }
+        let marked =
+            listed(marks.iter().map(|text| clipped(&self.texts.all[*text as usize], QUOTED)));
+        if !marks.is_empty() {
+            self.notes.push(format!(
+                "failed calls: {count}, which are empty or {marked}; 'answers.failed=[]' makes these words answers"
+            ));
+        } else if count > 0 {
+            self.notes.push(format!("failed calls: {count}, which are empty"));
+        }
+    }
+
+    /// Makes the truth of each answer that a scorer accepted, so that each agent alone has the scorer's accuracy.
+    fn follow_scorer(&mut self) {
+        let truths = self.truths.clone();
+        let (mut accepted, mut rejected) = (0, 0);
+        for (question, entry) in self.entries() {
+            let Some((truth, _)) = truths.get(&question) else { continue };
+            let is_equal = entry.answer == Some(*truth);
+            if entry.is_correct == Some(true) && !is_equal {
+                entry.answer = Some(*truth);
+                accepted += 1;
+            }
+            rejected += usize::from(entry.is_correct == Some(false) && is_equal);
+        }
+        if accepted > 0 {
+            self.notes.push(format!(
+                "answers that differ from the truth but were scored as correct: {accepted}; they count as the truth, \
+                 which favours votes, since wrong answers are not merged"
+            ));
+        }
+        if rejected > 0 {
+            self.notes.push(format!(
+                "answers that equal the truth but were scored as wrong: {rejected}; they count as right"
+            ));
+        }
+    }
+
+    /// Notes the spellings that differ in more than case, and count as one answer.
+    fn note_merged(&mut self) {
+        const SHOWN: usize = 3;
+        let mut first: BTreeMap<usize, &String> = BTreeMap::new();
+        let mut merged = Vec::new();
+        for (spelling, place) in &self.texts.by_spelling {
+            let known = *first.entry(*place).or_insert(spelling);
+            if known != spelling && folded(known) != folded(spelling) {
+                merged.push(format!(
+                    "`{}` = `{}`",
+                    clipped(known, QUOTED),
+                    clipped(spelling, QUOTED)
+                ));
+            }
+        }
+        if merged.is_empty() {
+            return;
+        }
+        let more = merged.split_off(SHOWN.min(merged.len())).len();
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        self.notes.push(format!(
+            "merged {}{more}; answers.compare=text keeps them apart",
+            merged.join(", ")
+        ));
+    }
+
+    /// The names of the agents, and their models if any has several samples.
+    fn agents(&self) -> (Vec<String>, Vec<String>) {
+        let models: Vec<String> =
+            self.calls.keys().map(|(model, _)| self.models.all[*model].clone()).collect();
+        if models.len() == self.models.all.len() {
+            return (models, Vec::new());
+        }
+        let name = |(at, model): (usize, &String)| {
+            format!("{model}#{}", models[..=at].iter().filter(|it| *it == model).count())
+        };
+        (models.iter().enumerate().map(name).collect(), models)
+    }
+
+    pub(super) fn table(&mut self) -> Result<AnswerTable, String> {
+        self.drop_failed();
+        self.follow_scorer();
+        self.note_merged();
+        let questions = self.questions.all.len();
+        let mut calls: Vec<Option<&Entry>> = Vec::new();
+        for question in 0..questions {
+            calls.extend(self.calls.values().map(|own| own.get(question)?.as_ref()));
+        }
+        let answered = || calls.iter().flatten().filter(|call| call.answer.is_some());
+        if answered().next().is_none() {
+            return Err("there is no answer in it".to_owned());
+        }
+        let missing = calls.iter().filter(|call| call.is_none()).count();
+        if missing > 0 {
+            self.notes.push(format!(
+                "{missing} of {} calls have no row, and count as failed",
+                calls.len()
+            ));
+        }
+        let mut amounts: [Vec<f64>; 3] = Default::default();
+        for (kind, name) in AMOUNTS.iter().enumerate() {
+            if calls.iter().flatten().all(|call| call.amounts[kind].is_none()) {
+                continue;
+            }
+            let lacking = answered().filter(|call| call.amounts[kind].is_none()).count();
+            if lacking > 0 {
+                self.notes.push(format!("answers without `{name}`: {lacking}; these count as 0"));
+            }
+            amounts[kind] = calls
+                .iter()
+                .map(|call| call.and_then(|it| it.amounts[kind]).unwrap_or(0.0))
+                .collect();
+        }
+        let [seconds, tokens, prices] = amounts;
+        let mut table = AnswerTable::default();
+        (table.agents, table.models) = self.agents();
+        table.answers = calls.iter().map(|call| (*call)?.answer).collect();
+        table.nanos = seconds.into_iter().map(|it| (it * 1e9).round() as u64).collect();
+        table.tokens = tokens.into_iter().map(|it| it.round() as u64).collect();
+        table.prices = prices;
+        table.truths = (0..questions).map(|question| Some(self.truths.get(&question)?.0)).collect();
+        table.questions = std::mem::take(&mut self.questions.all);
+        table.texts = std::mem::take(&mut self.texts.all);
+        if !self.options.is_as_released {
+            drop_unused_texts(&mut table);
+        }
+        if self.truths.is_empty() {
+            self.notes.push("no truth; if a column has it, add answers.truth=NAME".to_owned());
+        }
+        let is_crowded = |answers: &&[Option<u32>]| {
+            answers.len() > OPTIONS_MAX
+                && answers.iter().flatten().collect::<BTreeSet<_>>().len() > OPTIONS_MAX
+        };
+        let crowded = table.answers.chunks(table.agents.len()).filter(is_crowded).count();
+        if crowded > 0 {
+            self.notes.push(format!(
+                "questions with more than {OPTIONS_MAX} different answers: {crowded}; except for a median, the \
+                 rarest count as failed calls"
+            ));
+        }
+        Ok(table)
+    }
+}
+
+/// Removes the marks of failed calls and the replaced answers, which would be options of a vote.
+fn drop_unused_texts(table: &mut AnswerTable) {
+    let mut is_used = vec![false; table.texts.len()];
+    for text in table.answers.iter().chain(&table.truths).flatten() {
+        is_used[*text as usize] = true;
+    }
+    let mut places = Vec::new();
+    for (text, is_used) in std::mem::take(&mut table.texts).into_iter().zip(is_used) {
+        places.push(table.texts.len() as u32);
+        table.texts.extend(is_used.then_some(text));
+    }
+    for text in table.answers.iter_mut().chain(&mut table.truths).flatten() {
+        *text = places[*text as usize];
+    }
+}

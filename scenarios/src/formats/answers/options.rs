@@ -1,0 +1,53 @@
+//! The keys beside `file` in `workload.answers`.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+/// Those of the keys that take a list.
+#[cfg(feature = "command-line")]
+pub(crate) const LISTS: [&str; 3] = ["file", "agents", "failed"];
+
+/// The value of `sample` that numbers repeated rows in their order.
+pub(super) const IN_ORDER: &str = "order";
+
+/// How files of answers are read. Columns are named by their headings, and fields of JSON by paths with dots.
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Options {
+    pub(super) question: Option<String>,
+    pub(super) agent: Option<String>,
+    pub(super) answer: Option<String>,
+    pub(super) truth: Option<String>,
+    /// The column that numbers the samples of one agent.
+    pub(super) sample: Option<String>,
+    /// The column with a scorer's verdict on the answer.
+    pub(super) correct: Option<String>,
+    pub(super) seconds: Option<String>,
+    pub(super) tokens: Option<String>,
+    pub(super) cost: Option<String>,
+    /// The columns that each hold the answers of one agent; `*` matches any part of a name.
+    pub(super) agents: Vec<String>,
+    /// The values that a row must have, by column.
+    pub(super) only: BTreeMap<String, String>,
+    /// The mark after which a longer text states its answer.
+    pub(super) after: Option<String>,
+    /// The answers that stand for a failed call.
+    pub(super) failed: Option<Vec<String>>,
+    pub(super) compare: Comparison,
+    /// Whether the file is a copy that a release up to format 4 stored. It is read as it was then, so that its runs
+    /// repeat: columns have fixed names, all others vote, and answers are text.
+    #[serde(skip)]
+    pub(crate) is_as_released: bool,
+}
+
+/// When two answers are equal.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Comparison {
+    /// Numbers by their exact value, and text after case folding, width folding and NFC.
+    #[default]
+    Value,
+    /// After case folding alone.
+    Text,
+}

@@ -1,0 +1,221 @@
+//! One file of answers as rows with named columns, whether it is CSV, JSON or JSON Lines.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use csv::StringRecord;
+
+use super::json::{self, Node};
+use crate::input::{Input, MOST_LINES};
+use crate::sheet::{Sheet, Wrong};
+
+/// The most columns of a file of JSON.
+const MOST_COLUMNS: usize = 1_024;
+
+/// The rows whose nested fields are listed. Those of any row can be named.
+const SAMPLE: usize = 20;
+
+/// A column, or a field of JSON.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Column {
+    pub(super) name: String,
+    /// Its place in a sheet.
+    place: usize,
+    pub(super) shape: Shape,
+}
+
+impl Column {
+    /// Whether a step of its path is the place in a list.
+    pub(super) fn is_item(&self, step: &str) -> bool {
+        self.shape == Shape::Inner && step.parse::<usize>().is_ok()
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Shape {
+    Plain,
+    /// A list or an object.
+    Nested,
+    /// A plain value within one.
+    Inner,
+}
+
+pub(super) enum Rows<'a> {
+    /// With whether commas in numbers may be decimal, as they do not separate cells.
+    Sheet(Sheet, bool),
+    Json(Vec<(usize, Node<'a>)>),
+}
+
+pub(super) struct Source<'a> {
+    pub(super) columns: Vec<Column>,
+    pub(super) rows: Rows<'a>,
+    /// What a single document of JSON has beside its list of rows.
+    pub(super) header: Option<Node<'a>>,
+    is_as_released: bool,
+}
+
+impl<'a> Source<'a> {
+    /// `is_key` tells the names of the columns that identify a question.
+    pub(super) fn read(
+        input: &Input<'a>,
+        is_key: &dyn Fn(&str) -> bool,
+        is_as_released: bool,
+    ) -> Result<Self, Wrong> {
+        let first = input.first();
+        let is_list = first
+            .strip_prefix('[')
+            .is_some_and(|rest| rest.is_empty() || rest.trim_start().starts_with(['{', ']']));
+        if first.starts_with('{') || is_list {
+            return Self::of_json(input, is_key, is_as_released);
+        }
+        let is_head = |names: &StringRecord, _: Option<&StringRecord>| {
+            names.len() > 1 && names.iter().any(is_key)
+        };
+        // Without such a column, the error lists those of the first row.
+        let sheet = match input.sheet(is_head)? {
+            Some(sheet) => Some(sheet),
+            None => input.sheet(|names, _| names.len() > 1)?,
+        };
+        let sheet = sheet.ok_or((1, "this is no table of CSV, JSON or JSON Lines".to_owned()))?;
+        let mut columns = Vec::new();
+        for (place, name) in sheet.names.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
+            columns.push(Column { name: name.to_owned(), place, shape: Shape::Plain });
+        }
+        let head = input.text.lines().nth(sheet.line() - 1).unwrap_or_default();
+        let rows = Rows::Sheet(sheet, !head.contains(','));
+        Ok(Self { columns, rows, header: None, is_as_released })
+    }
+
+    fn of_json(
+        input: &Input<'a>,
+        is_key: &dyn Fn(&str) -> bool,
+        is_as_released: bool,
+    ) -> Result<Self, Wrong> {
+        let line = input.line_finder();
+        let mut values = json::values(input.text).map_err(|at| {
+            let start = input.text.as_bytes()[..at].iter().rposition(|byte| *byte == b'\n');
+            let column = at - start.map_or(0, |it| it + 1) + 1;
+            (line(at), format!("the JSON is invalid at column {column}"))
+        })?;
+        let mut header = None;
+        if let [document] = &mut values[..]
+            && let Some(rows) = take_rows(document, is_key)
+        {
+            header = std::mem::replace(&mut values, rows).pop();
+        }
+        if values.len() > MOST_LINES {
+            return Err((0, format!("there are more than {MOST_LINES} rows; use a part of them")));
+        }
+        if let Some(stray) = values.iter().find(|value| !value.is_object()) {
+            return Err((line(stray.start), "each row must be a JSON object".to_owned()));
+        }
+        let (mut columns, mut seen) = (Vec::new(), BTreeSet::new());
+        for (key, value) in values.iter().flat_map(|row| &row.children) {
+            if seen.insert(&**key) && !key.is_empty() {
+                let shape = if value.is_nested() { Shape::Nested } else { Shape::Plain };
+                columns.push(Column { name: key.to_string(), place: 0, shape });
+            }
+        }
+        if columns.len() > MOST_COLUMNS {
+            return Err((0, format!("there are more than {MOST_COLUMNS} different keys")));
+        }
+        let mut seen = BTreeSet::new();
+        for (key, value) in values.iter().take(SAMPLE).flat_map(|row| &row.children) {
+            add_inner(key, value, &mut seen, &mut columns);
+        }
+        let rows = Rows::Json(values.into_iter().map(|row| (line(row.start), row)).collect());
+        Ok(Self { columns, rows, header, is_as_released })
+    }
+
+    pub(super) fn len(&self) -> usize {
+        match &self.rows {
+            Rows::Sheet(sheet, _) => sheet.rows.len(),
+            Rows::Json(rows) => rows.len(),
+        }
+    }
+
+    pub(super) fn line(&self, row: usize) -> usize {
+        match &self.rows {
+            Rows::Sheet(sheet, _) => sheet.rows[row].0,
+            Rows::Json(rows) => rows[row].0,
+        }
+    }
+
+    /// The line of the names of the columns.
+    pub(super) fn head(&self) -> usize {
+        if let Rows::Sheet(sheet, _) = &self.rows { sheet.line() } else { 1 }
+    }
+
+    /// The rows of JSON; none of a sheet.
+    pub(super) fn objects(&self) -> &[(usize, Node<'a>)] {
+        if let Rows::Json(rows) = &self.rows { rows } else { &[] }
+    }
+
+    pub(super) fn column(&self, name: &str) -> Option<Column> {
+        let exact = self.columns.iter().find(|it| it.name == name);
+        let listed =
+            exact.or_else(|| self.columns.iter().find(|it| it.name.eq_ignore_ascii_case(name)));
+        listed.cloned().or_else(|| {
+            let is_there = self.objects().iter().any(|(_, row)| row.at(name).is_some());
+            is_there.then(|| Column { name: name.to_owned(), place: 0, shape: Shape::Inner })
+        })
+    }
+
+    pub(super) fn cell(&self, row: usize, column: &Column) -> Cow<'_, str> {
+        match &self.rows {
+            Rows::Sheet(sheet, _) => sheet.rows[row].1.get(column.place).unwrap_or_default().into(),
+            Rows::Json(rows) if self.is_as_released => {
+                rows[row].1.at(&column.name).map(Node::rewritten).unwrap_or_default()
+            }
+            Rows::Json(rows) => rows[row].1.text_at(&column.name),
+        }
+    }
+
+    pub(super) fn number(&self, cell: &str) -> Option<f64> {
+        match &self.rows {
+            Rows::Sheet(sheet, _) => sheet.number(cell),
+            Rows::Json(_) => cell.parse().ok(),
+        }
+    }
+
+    /// A number with a decimal comma, as programs write it.
+    pub(super) fn with_decimal_point(&self, cell: &str) -> Option<String> {
+        match &self.rows {
+            Rows::Sheet(sheet, true) if cell.contains(',') => sheet.plain(cell),
+            _ => None,
+        }
+    }
+}
+
+/// Takes the rows out of a document: its items, or its `samples`, or its only list of objects.
+fn take_rows<'a>(document: &mut Node<'a>, is_key: &dyn Fn(&str) -> bool) -> Option<Vec<Node<'a>>> {
+    let list = if document.is_list() {
+        document
+    } else if document.children.iter().any(|(key, value)| is_key(key) && !value.is_nested()) {
+        return None;
+    } else {
+        let mut lists: Vec<_> = document.children.iter_mut().collect();
+        lists.retain(|(_, it)| it.is_list() && it.at("0").is_some_and(Node::is_object));
+        if lists.len() > 1 {
+            lists.retain(|(key, _)| key == "samples");
+        }
+        &mut lists.pop()?.1
+    };
+    Some(std::mem::take(&mut list.children).into_iter().map(|(_, row)| row).collect())
+}
+
+/// Adds a column for each plain value within the value at `path`.
+fn add_inner(path: &str, value: &Node<'_>, seen: &mut BTreeSet<String>, columns: &mut Vec<Column>) {
+    for (index, (key, child)) in value.children.iter().enumerate() {
+        if columns.len() >= MOST_COLUMNS {
+            return;
+        }
+        let name =
+            if value.is_list() { format!("{path}.{index}") } else { format!("{path}.{key}") };
+        if child.is_nested() {
+            add_inner(&name, child, seen, columns);
+        } else if seen.insert(name.clone()) {
+            columns.push(Column { name, place: 0, shape: Shape::Inner });
+        }
+    }
+}

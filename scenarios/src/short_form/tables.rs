@@ -1,0 +1,40 @@
+//! Files of recorded answers on a command line: the words that say how to read them, and several as one table.
+
+use serde_json::json;
+
+use super::word::{ANSWERS, Word};
+use crate::catalog::is_table;
+use crate::point::inline;
+use crate::scenario::{self, Overrides, Scenario};
+
+/// A scenario with only those of the words that say how to read its answers. Its errors are reported when it is run.
+pub(super) fn as_read(reference: &str, words: &[Word]) -> Option<Scenario> {
+    let mut overrides = Overrides::default();
+    for word in words {
+        if let Word::Setting { path, value } = word
+            && path.starts_with(ANSWERS)
+        {
+            overrides.set.push(format!("{path}={value}"));
+        }
+    }
+    if reference == "-" {
+        return None;
+    }
+    scenario::load(&[reference.to_owned()], &overrides, false).ok()?.0.pop()
+}
+
+/// The setting that joins these files by question, unless the first has several models and so is a vote of its own.
+pub(super) fn joined(names: &[&str], words: &[Word]) -> Option<Word> {
+    if names.len() < 2 || !names.iter().all(is_table) {
+        return None;
+    }
+    let first = as_read(names[0], words);
+    if let Some(answers) = first.as_ref().and_then(|it| it.points.first()?.answers.as_ref()) {
+        let table = answers.table();
+        let models = if table.models.is_empty() { &table.agents } else { &table.models };
+        if models.iter().any(|model| *model != models[0]) {
+            return None;
+        }
+    }
+    Some(Word::Setting { path: format!("{ANSWERS}file"), value: inline(&json!(names)) })
+}
