@@ -91,6 +91,11 @@ pub(super) fn save(
         }
     }
     let mut root = plain(&root);
+    if let Some(Json::Array(files)) = root.pointer_mut("/workload/answers/file") {
+        for name in files {
+            *name = json!(seen_from(file, name.as_str().unwrap_or_default()));
+        }
+    }
     root["append"] = plain(&added);
     // A file does not get the further seeds that a command may get.
     let derived =

@@ -49,6 +49,8 @@ pub(crate) enum Standing {
     Ranked { alone: Option<usize>, gain: Gain },
     /// Its agents are samples, of which the best is only the luckiest. `single` is their mean accuracy.
     Sampled { right: f64, single: f64 },
+    /// The table has no other agent.
+    Only { right: f64 },
 }
 
 /// The best panel of one size, scored on the questions that had no part in its choice.
@@ -108,6 +110,17 @@ fn mean_sample(findings: &Findings<'_>, point: &Point) -> Option<f64> {
     Some(right as f64 / calls as f64)
 }
 
+/// The cost of a point as a share of another's: by price, or else by tokens.
+pub(crate) fn relative_cost(findings: &Findings<'_>, at: usize, base: usize) -> Option<f64> {
+    let total = |at: usize, metric: &str| {
+        let values = findings.aggregates[at].samples.get(metric)?;
+        Some(values.iter().map(|seen| seen.value).sum::<f64>())
+    };
+    let share =
+        |metric: &str| Some(total(at, metric)? / total(base, metric).filter(|it| *it > 0.0)?);
+    share("price_units").or_else(|| share("tokens_count"))
+}
+
 /// The points at which the order of the agents decided questions, with how many.
 pub(crate) fn ties(findings: &Findings<'_>) -> Vec<(usize, u64)> {
     let mut ties = Vec::new();
@@ -143,6 +156,9 @@ pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
     let alone = alone.map(|(at, _)| at);
     let standing = |at: usize| {
         let (right, wrong) = (mean(at, RIGHT)?, mean(at, "wrong_ratio")?);
+        if points[at].is_alone() {
+            return Some((at, Standing::Only { right }));
+        }
         if !always_decides(&points[at]) {
             let right_of_decided = (right + wrong > 0.0).then(|| right / (right + wrong));
             return Some((
@@ -157,8 +173,11 @@ pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
             .map_or_else(|| values(at, "best_agent_right_ratio"), |alone| values(alone, RIGHT));
         Some((at, Standing::Ranked { alone, gain: Gain::of(&base, &values(at, RIGHT))? }))
     };
+    let is_baseline = |point: &Point| {
+        point.is_alone() && point.answers.iter().any(|it| it.table().agents.len() > 1)
+    };
     (0..points.len())
-        .filter(|at| points[*at].answers.is_some() && !points[*at].is_alone())
+        .filter(|at| points[*at].answers.is_some() && !is_baseline(&points[*at]))
         .filter_map(standing)
         .collect()
 }
@@ -242,11 +261,8 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     let table = first.answers.as_ref()?.table();
     let is_open =
         plan.scenarios[0].axes.iter().any(|axis| axis.path == PANEL && axis.origin == Origin(0));
-    if !is_open
-        || !table.models.is_empty()
-        || first.entry.name != "voting"
-        || findings.runs() < plan.runs()
-    {
+    let is_of_labels = table.models.is_empty() && !first.derived.seats.has_grades;
+    if !is_open || !is_of_labels || first.entry.name != "voting" || findings.runs() < plan.runs() {
         return None;
     }
     let asked = (0..plan.seeds.len())

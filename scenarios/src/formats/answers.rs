@@ -22,7 +22,7 @@ use self::harness::Harness;
 use self::join::{AMOUNTS, Call, Join};
 use self::layout::Layout;
 use self::source::{Column, Source};
-use super::input::{Input, at};
+use super::input::{Input, at, listed};
 use super::sheet::Wrong;
 
 /// The largest seconds, tokens and cost of a call. The longest call takes a day.
@@ -46,6 +46,14 @@ pub(crate) fn read(
     for (shown, input) in inputs {
         let file = File::open((shown, input), options, inputs.len() > 1);
         files.push(file.map_err(|wrong| at(shown, wrong))?);
+    }
+    let is_absent = |name: &&String| files.iter().all(|file| file.source.column(name).is_none());
+    if let Some(name) = options.columns().find(is_absent) {
+        let known = listed(files[0].source.columns.iter().map(|column| &column.name));
+        return Err(at(
+            inputs[0].0,
+            (0, format!("no file has a column `{name}`; this one has {known}")),
+        ));
     }
     let paths: Vec<&Path> = inputs.iter().map(|(shown, _)| Path::new(shown)).collect();
     let mut tasks = files.iter().map(|file| &file.harness.task).filter(|task| !task.is_empty());

@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{clean, clipped};
 use crate::findings::columns::RIGHT;
-use crate::findings::panels::{Gain, HeldOut, Standing, standings, ties};
+use crate::findings::panels::{Gain, HeldOut, Standing, relative_cost, standings, ties};
 use crate::findings::recorded::{self, Agreement, Sampled};
 use crate::findings::sweep::Findings;
 use crate::numbers::{amount, short};
@@ -39,6 +39,9 @@ pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
             "The panel".to_owned()
         };
         match standing {
+            Standing::Only { right } => {
+                format!("The agent is right in {} of the questions.", amount(RIGHT, right))
+            }
             Standing::Sampled { right, single } => format!(
                 "{label} is right in {} of the questions, and a single sample in {} on average.",
                 amount(RIGHT, right),
@@ -63,8 +66,13 @@ pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
                     _ => "does not differ significantly from",
                 };
                 let (share, interval) = (points(gain.share), interval(gain));
+                let base = alone.filter(|_| findings.plan.points[at].derived.seats.is_cascade);
+                let cost = base.and_then(|base| relative_cost(findings, at, base));
+                let cost = cost
+                    .map(|it| format!(", at {} % of its cost", short(100.0 * it)))
+                    .unwrap_or_default();
                 format!(
-                    "{label} {verdict} {rival} alone: {share} points (95 % interval {interval}, paired by question)."
+                    "{label} {verdict} {rival} alone: {share} points (95 % interval {interval}, paired by question){cost}."
                 )
             }
         }
@@ -102,6 +110,9 @@ pub(crate) fn hints(findings: &Findings<'_>) -> Vec<String> {
     let Some((table, _)) = recorded::asked(findings.plan) else { return Vec::new() };
     let seats = || findings.plan.points.iter().map(|point| &point.derived.seats);
     let mut hints = Vec::new();
+    if table.agents.len() == 1 {
+        hints.push("This is one agent. For a vote, name a file for each model.".to_owned());
+    }
     let are_grades = table.texts.len() <= GRADES || table.truths.iter().all(Option::is_none);
     if are_grades
         && recorded::are_numbers(table)

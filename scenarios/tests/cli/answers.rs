@@ -1,5 +1,6 @@
 //! Votes on recorded answers.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde_json::Value as Json;
@@ -15,13 +16,13 @@ fn desk(name: &str) -> Desk {
     desk
 }
 
-fn json(desk: &Desk, words: &[&str]) -> Json {
+pub(crate) fn json(desk: &Desk, words: &[&str]) -> Json {
     let said = desk.synod(&[words, &["--no-figures", "--format", "json"]].concat()).exits(0);
     serde_json::from_str(&said.out).expect("JSON")
 }
 
 /// The numbers in the row with this label, without the shares.
-fn row(screen: &str, label: &str) -> Vec<f64> {
+pub(crate) fn row(screen: &str, label: &str) -> Vec<f64> {
     let lines =
         screen.lines().filter_map(|line| line.trim_start().strip_prefix(label)?.strip_prefix("  "));
     lines.take(1).flat_map(str::split_whitespace).filter_map(|word| word.parse().ok()).collect()
@@ -165,7 +166,7 @@ fn mistakes_name_their_line() {
             "bad.csv:3: the truth of question `1` is `y` here, but `x` on line 2",
         ),
         ("question,agent,answer,seconds\n1,a,x,-1\n", "bad.csv:2: `seconds` is `-1`"),
-        ("id,model,pred\n1,a,x\n", "bad.csv:1: there is no column `question`"),
+        ("nr,model,pred\n1,a,x\n", "bad.csv:1: there is no column `question`"),
     ] {
         desk.put("bad.csv", text);
         desk.says("bad.csv", 3, part);
@@ -185,4 +186,148 @@ fn a_stored_sweep_keeps_its_answers() {
         first["conclusion"] != resumed["conclusion"]
             && resumed["conclusion"].to_string().contains("85.7 %")
     );
+}
+
+fn decisions(desk: &Desk) -> Vec<BTreeMap<String, String>> {
+    let mut reader =
+        csv::Reader::from_path(desk.path("results/latest/decisions.csv")).expect("the table");
+    reader.deserialize().map(|row| row.expect("a row")).collect()
+}
+
+/// One recorded call: a grade unless it failed, its seconds and its tokens.
+type Call = (Option<i64>, u64, u64);
+
+/// Seeded calls by question and agent, with grades from -2 upwards, as the file `drawn.csv`. The truth is always 0.
+fn drawn(desk: &Desk, (questions, agents, grades): (u64, u64, u64)) -> Vec<Vec<Call>> {
+    let (mut text, mut all) =
+        ("question,agent,answer,truth,seconds,tokens\n".to_owned(), Vec::new());
+    for question in 0..questions {
+        let mut calls = Vec::new();
+        for agent in 0..agents {
+            let draw = |purpose: u8, bound: u64| {
+                (sim_core::digest::Digest::of(&(question, agent, purpose)) >> 20) % bound
+            };
+            let grade = (draw(0, 8) > 0).then(|| draw(1, grades) as i64 - 2);
+            let (seconds, tokens) = (1 + draw(2, 90), draw(3, 1_000));
+            let answer = grade.map(|it| it.to_string()).unwrap_or_default();
+            let _ = writeln!(text, "{question},a{agent},{answer},0,{seconds},{tokens}");
+            calls.push((grade, seconds, tokens));
+        }
+        all.push(calls);
+    }
+    desk.put("drawn.csv", text);
+    all
+}
+
+/// The earliest of the most frequent answers, and whether there are several.
+fn plurality(calls: &[Call]) -> (Option<i64>, bool) {
+    let answers: Vec<i64> = calls.iter().filter_map(|call| call.0).collect();
+    let count = |answer: &i64| answers.iter().filter(|it| *it == answer).count();
+    let most = answers.iter().map(count).max();
+    let leaders: Vec<i64> = answers.iter().copied().filter(|it| Some(count(it)) == most).collect();
+    (leaders.first().copied(), leaders.iter().any(|it| *it != leaders[0]))
+}
+
+fn grade(cell: &str) -> Option<i64> {
+    cell.trim_start_matches('\'').parse().ok()
+}
+
+#[test]
+fn panels_and_cascades_equal_an_independent_count() {
+    let desk = Desk::new("answers-cascades");
+    let all = drawn(&desk, (80, 4, 3));
+    let words =
+        "drawn.csv rule=plurality cascade=a0,a1,a3;a2,a1,a0,a3 latency=0ms sync=0ms --no-figures";
+    let said = desk.says(words, 0, "of its cost");
+    let (rows, mut ties) = (decisions(&desk), 0);
+    assert_eq!(rows.len(), 3 * all.len());
+    for row in rows {
+        let calls = &all[row["question"].parse::<usize>().expect("a number")];
+        let first: &[usize] = match &*row["configuration"] {
+            "a0,a1 then a3" => &[0, 1],
+            "a2,a1,a0 then a3" => &[2, 1, 0],
+            _ => &[0, 1, 2, 3],
+        };
+        let mut asked: Vec<usize> = first.to_vec();
+        let own: Vec<Call> = first.iter().map(|agent| calls[*agent]).collect();
+        let (mut decision, is_tied) = plurality(&own);
+        if row["rule"] == "cascade" {
+            let mut seconds = own.iter().map(|call| call.1).max().expect("agents");
+            if own.iter().any(|call| call.0.is_none() || call.0 != decision) {
+                asked.push(3);
+                (decision, seconds) = (calls[3].0.or(decision), seconds + calls[3].1);
+            }
+            let time = row["decision_ms"].parse::<f64>().ok().map(|it| (it / 1e3).round() as u64);
+            assert_eq!(time, decision.map(|_| seconds), "{row:?}");
+        } else {
+            assert_eq!(row["tied"], is_tied.to_string(), "{row:?}");
+            ties += u32::from(is_tied);
+        }
+        assert_eq!(grade(&row["decision"]), decision, "{row:?}");
+        let tokens: u64 = asked.iter().map(|agent| calls[*agent].2).sum();
+        assert_eq!(row["tokens_count"], tokens.to_string(), "{row:?}");
+        asked.retain(|agent| calls[*agent].0.is_some() && calls[*agent].0 != decision);
+        let dissenters: Vec<String> = asked.iter().map(|agent| format!("a{agent}")).collect();
+        assert_eq!(row["dissenters"], dissenters.join("; "), "{row:?}");
+    }
+    assert!(
+        crate::outputs::flat(&said.out).contains(&format!("A tie decided {ties} of 80")),
+        "{said:?}"
+    );
+}
+
+#[test]
+fn the_median_is_the_lower_middle_grade() {
+    let desk = Desk::new("answers-median");
+    // The last table has more different grades than a vote has options.
+    for size in [(40, 2, 5), (40, 5, 14), (40, 6, 5), (8, 25, 100)] {
+        let all = drawn(&desk, size);
+        desk.says("drawn.csv rule=median panel=all --no-figures", 0, "PASS");
+        let rows = decisions(&desk);
+        assert_eq!(rows.len(), all.len());
+        for (row, calls) in rows.iter().zip(all) {
+            let mut grades: Vec<i64> = calls.iter().filter_map(|call| call.0).collect();
+            grades.sort_unstable();
+            let median = grades.get(grades.len().saturating_sub(1) / 2).copied();
+            assert_eq!((grade(&row["decision"]), &*row["rule"]), (median, "median"), "{row:?}");
+        }
+    }
+    desk.put("answers.csv", REVIEWS);
+    desk.says("answers.csv rule=median", 3, "a median needs numbers, but one answer is `merge`");
+}
+
+/// The example of Krippendorff, "Computing Krippendorff's Alpha-Reliability" (2011), as test suites quote it.
+#[test]
+fn agreement_has_the_published_values() {
+    let desk = Desk::new("answers-agreement");
+    let units =
+        "1,1,,1 2,2,3,2 3,3,3,3 3,3,3,3 2,2,2,2 1,2,3,4 4,4,4,4 1,1,2,1 2,2,2,2 ,5,5,5 ,,1,1 ,3,,";
+    let rows: String =
+        (0..).zip(units.split(' ')).map(|(at, it)| format!("q{at},{it}\n")).collect();
+    desk.put("judges.csv", format!("question,a,b,c,d\n{rows}"));
+    let agreement = &json(&desk, &["judges.csv"])["agreement"];
+    for (key, expected) in [("pairs", 0.8), ("alpha_nominal", 0.743), ("alpha_interval", 0.849)] {
+        assert!((agreement[key].as_f64().expect(key) - expected).abs() < 5e-4, "{agreement}");
+    }
+    desk.says("judges.csv --no-figures", 0, "α is 0.85 as grades and 0.74 as labels");
+}
+
+#[test]
+fn no_cell_of_the_decisions_is_a_formula() {
+    let desk = Desk::new("answers-formulas");
+    desk.put("odd.csv", "question,truth,=a,@b.1,+c\n-q,=1+1,=1+1,@x,\n");
+    let words = ["odd.csv", "rule=plurality", "panel==a,@b.1,+c;@b.1,=a", "--no-figures"];
+    desk.synod(&words).exits(0);
+    let rows = decisions(&desk);
+    assert!(rows.iter().flat_map(BTreeMap::values).all(|it| !it.starts_with(['=', '+', '-', '@'])));
+    let cells = ["question", "decision", "votes", "dissenters", "failed"].map(|it| &*rows[0][it]);
+    assert_eq!(cells, ["'-q", "'=1+1", "1 × =1+1; 1 × @x", "'@b.1", "'+c"]);
+}
+
+#[test]
+fn a_fixed_answer_names_an_agent_with_dots() {
+    let desk = Desk::new("answers-dots");
+    desk.put("dots.csv", "question,gpt-4.1,b\n1,x,y\n");
+    desk.says("dots.csv rule=unanimity always.gpt-4.1=y --no-figures", 0, "no truth");
+    assert_eq!(decisions(&desk)[0]["votes"], "2 × y");
 }

@@ -1,6 +1,7 @@
 //! The command line, driven from outside: each test is a claim about the program as people use it.
 
 mod agents;
+mod answer_files;
 mod answers;
 mod as_asked;
 mod cases;

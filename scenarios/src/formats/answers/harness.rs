@@ -3,6 +3,7 @@
 //! Checked against lm-evaluation-harness at `4e7e0d47` (`evaluator.py`, `api/task.py`,
 //! `loggers/evaluation_tracker.py`) and Inspect at `499e6152` (`log/_log.py`, `scorer/_metric.py`).
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::json::Node;
@@ -37,7 +38,8 @@ pub(super) fn recognise(
     let document = source.header.as_ref().unwrap_or(first);
     if document.at("eval.model").is_some() && document.at("eval.task").is_some() {
         if first.at("epoch").is_none() {
-            let reason = "this log of Inspect has no samples: evaluate again with --log-samples";
+            let reason =
+                "this log of Inspect has no samples: evaluate again without --no-log-samples";
             return Err((0, reason.to_owned()));
         }
         return Ok(inspect(source, document, input, options));
@@ -114,7 +116,8 @@ fn lm_eval(
     filters.dedup();
     if filters.len() > 1 && options.only.is_empty() {
         options.only.insert("filter".to_owned(), filters[0].to_string());
-        let others = listed(filters.iter().filter(|it| **it != filters[0]));
+        let others =
+            listed(filters.iter().filter(|it| **it != filters[0]).collect::<BTreeSet<_>>());
         input.note(
             0,
             &format!("filters not used: {others}; choose one with answers.only.filter=NAME"),

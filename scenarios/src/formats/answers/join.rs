@@ -62,6 +62,8 @@ pub(super) struct Call<'a> {
 struct Entry {
     /// The file and the line.
     place: (usize, usize),
+    /// What the file calls its sample.
+    label: usize,
     answer: Option<u32>,
     is_correct: Option<bool>,
     amounts: [Option<f64>; 3],
@@ -147,19 +149,21 @@ impl<'a> Join<'a> {
         let Call { line, agent, is_correct, amounts, .. } = *call;
         let key = self.name_key();
         let model = self.models.place(agent, key);
-        let mut sample = self.samples.place(call.sample, key);
-        let earlier = |calls: &BTreeMap<_, Vec<Option<Entry>>>, sample: usize| {
-            Some(calls.get(&(model, sample))?.get(question)?.as_ref()?.place)
-        };
-        if self.options.sample.as_deref() == Some(IN_ORDER) {
-            sample = (0..).take_while(|it| earlier(&self.calls, *it).is_some()).count();
-        }
-        if let Some(first) = earlier(&self.calls, sample) {
+        let label = self.samples.place(call.sample, key);
+        // Samples are numbered in the order of their rows, since their labels may be seeds that never repeat.
+        let mut sample = 0;
+        while let Some(Some(earlier)) =
+            self.calls.get(&(model, sample)).and_then(|it| it.get(question))
+        {
+            sample += 1;
+            if earlier.label != label || self.options.sample.as_deref() == Some(IN_ORDER) {
+                continue;
+            }
             return Err(format!(
                 "`{agent}` has answered question `{}` already {}: for repeated samples, add \
                  answers.sample={IN_ORDER}; for two questions, answers.question=NAME",
                 clipped(&self.questions.all[question], QUOTED),
-                self.describe(first)
+                self.describe(earlier.place)
             ));
         }
         let (place, answer) = ((self.files.len() - 1, line), self.text(call.answer));
@@ -167,7 +171,7 @@ impl<'a> Join<'a> {
         if calls.len() <= question {
             calls.resize_with(question + 1, || None);
         }
-        calls[question] = Some(Entry { place, answer, is_correct, amounts });
+        calls[question] = Some(Entry { place, label, answer, is_correct, amounts });
         if self.calls.len() > MOST_AGENTS {
             return Err(format!(
                 "there are more than {MOST_AGENTS} agents or samples; use a part of the file"

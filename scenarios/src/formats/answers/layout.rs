@@ -19,11 +19,14 @@ const TRUTH: &str = "truth ground_truth groundtruth gold gold_answer gold_label 
 const SAMPLE: &str = "sample sample_index epoch trial attempt repeat repetition run seed";
 const AMOUNTS: [&str; 3] = ["seconds latency_s latency_ms", "tokens total_tokens", "cost cost_usd"];
 
-/// A column whose name ends in one of these words describes the question or a call, and does not vote.
-const METADATA: &str = "id idx index no nr number row uuid hash unnamed category subject topic domain task dataset \
-    split source src type level difficulty language lang question prompt input text context choices options \
-    comment comments note notes explanation reasoning rationale date time timestamp seconds ms latency duration \
-    tokens cost price usd confidence correct sample epoch trial seed truth gold expected target reference solution";
+/// The names of columns that describe a question or a call.
+const METADATA: &str = "index no nr number row category subject topic domain task dataset split source src type level \
+    difficulty language lang question prompt input text context choices options comment comments note notes \
+    explanation reasoning rationale solution date time timestamp sample epoch trial seed label";
+
+/// The words that keep a column from voting wherever they stand in its name.
+const RESERVED: &str = "id idx uuid hash unnamed seconds ms latency duration tokens cost price usd confidence \
+    correct true truth gold expected target reference";
 
 /// The columns of one file.
 pub(super) struct Layout {
@@ -138,8 +141,8 @@ impl Free<'_> {
     /// The columns that may vote, as far as their names tell.
     fn candidates(&self) -> Vec<Column> {
         let is_metadata = |name: &str| {
-            let last = words(name).pop().unwrap_or_default();
-            METADATA.split(' ').any(|word| word == last)
+            words(name).iter().any(|word| RESERVED.split(' ').any(|known| known == word))
+                || METADATA.split(' ').any(|known| is_called(name, known))
                 || TRUTH.split(' ').any(|known| is_called(name, known))
         };
         let may_vote = |column: &&Column| match column.shape {
@@ -271,7 +274,11 @@ impl Layout {
             ("tokens", tokens),
             ("cost", cost),
         ];
-        roles.extend(others.map(|(role, column)| (role, column.iter().collect())));
+        // The fields of a harness have the name of the model in them, and the note is the same for all its files.
+        let shown = if harness.is_empty() { others.len() } else { 3 };
+        roles.extend(
+            others.iter().take(shown).map(|(role, column)| (*role, column.iter().collect())),
+        );
         let mut parts: Vec<String> = Vec::new();
         for (role, columns) in &roles {
             match &columns[..] {
@@ -309,26 +316,36 @@ fn without_unrelated(
 ) -> Vec<Column> {
     /// The rows that are looked at.
     const ROWS: usize = 200;
-    /// The fewest rows that can show a count.
-    const COUNTED: usize = 5;
+    /// In fewer rows, an agent may well count, or never give another's answer.
+    const FEWEST: usize = 5;
+    /// Agents agree at least once in so many rows. In fewer, any common value relates two columns.
+    const MANY: usize = 50;
+    if source.len() < FEWEST {
+        return voters;
+    }
     let cells = |column: &Column| -> Vec<String> {
         (0..source.len().min(ROWS)).map(|row| source.cell(row, column).into_owned()).collect()
     };
     let all: Vec<Vec<String>> = voters.iter().chain(truth).map(cells).collect();
-    let values = |cells: &Vec<String>| -> BTreeSet<String> {
-        cells.iter().filter(|it| !it.is_empty()).map(|it| key_and_spelling(it).0).collect()
+    let key = |cell: &String| (!cell.is_empty()).then(|| key_and_spelling(cell).0);
+    let keys: Vec<Vec<Option<String>>> =
+        all.iter().map(|it| it.iter().map(key).collect()).collect();
+    let values: Vec<BTreeSet<&String>> =
+        keys.iter().map(|it| it.iter().flatten().collect()).collect();
+    let are_related = |one: usize, other: usize| {
+        if source.len() < MANY {
+            return !values[one].is_disjoint(&values[other]);
+        }
+        let equal =
+            keys[one].iter().zip(&keys[other]).filter(|(one, other)| one.is_some() && one == other);
+        equal.count() * MANY >= keys[one].len()
     };
-    let values: Vec<BTreeSet<String>> = all.iter().map(values).collect();
-    let is_related = |at: usize| {
-        (0..all.len()).any(|other| other != at && !values[at].is_disjoint(&values[other]))
-    };
+    let is_related = |at: usize| (0..all.len()).any(|other| other != at && are_related(at, other));
     let has_related = (0..all.len()).any(is_related);
     let is_count = |at: usize| {
         let counts_from =
             |first: usize| (first..).zip(&all[at]).all(|(row, it)| *it == row.to_string());
-        all[at].len() >= COUNTED
-            && (counts_from(0) || counts_from(1))
-            && all.iter().filter(|it| **it == all[at]).count() == 1
+        (counts_from(0) || counts_from(1)) && all.iter().filter(|it| **it == all[at]).count() == 1
     };
     let votes =
         |at: usize| !is_count(at) && (values[at].is_empty() || !has_related || is_related(at));

@@ -41,6 +41,17 @@ pub(crate) struct Options {
     pub(crate) is_as_released: bool,
 }
 
+impl Options {
+    /// The names of single columns among the options.
+    pub(super) fn columns(&self) -> impl Iterator<Item = &String> {
+        let Self { question, agent, answer, truth, correct, seconds, tokens, cost, .. } = self;
+        let roles = [question, agent, answer, truth, correct, seconds, tokens, cost];
+        let sample = self.sample.iter().filter(|name| *name != IN_ORDER);
+        let agents = self.agents.iter().filter(|name| !name.contains('*'));
+        roles.into_iter().flatten().chain(sample).chain(agents).chain(self.only.keys())
+    }
+}
+
 /// When two answers are equal.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]

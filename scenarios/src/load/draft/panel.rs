@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use protocols::problem::decision::{AnswerTable, Answers, THEN};
 use serde_json::{Value as Json, json};
-use sim_core::settings::{Origin, Settings, Value};
+use sim_core::settings::{Field, Origin, Settings, Value};
 
 use super::{Draft, Step, point, scenario};
 use crate::derived::{Assumed, Seats};
@@ -113,6 +113,12 @@ pub(super) fn read_answers(draft: &mut Draft<scenario::Context<'_>>) -> Step {
         .map_err(|error| vec![error])?;
     if let Some(answers) = answers(&draft.root) {
         draft.set_default("sweep.seeds", &json!(format!("0..{}", answers.table().questions.len())));
+        // One agent needs no row for each rule, but the sweeps that a release stored have them.
+        if let ([only], false) =
+            (&answers.table().agents[..], draft.context.sources.has_released_answers)
+        {
+            draft.set_default(PANEL, &json!([only]));
+        }
     }
     Ok(())
 }
@@ -226,6 +232,13 @@ fn seat(
         return Err(vec![Diagnostic::new("E0104", title, origin).label("write cascade=A,B,C")]);
     }
     let always = draft.root.at("workload.always").map(by_name).unwrap_or_default();
+    if let Some(Settings { value: Value::Table(fields), .. }) =
+        entry_mut(&mut draft.root, "workload").and_then(|it| entry_mut(it, "always"))
+    {
+        let field =
+            |settings: &Settings| Field { key: settings.origin, settings: settings.clone() };
+        *fields = always.iter().map(|(name, answer)| (name.clone(), field(answer))).collect();
+    }
     let mut seats = Seats { is_cascade, ..Seats::default() };
     for name in &panel {
         seats.agents.extend(table.agents.iter().position(|known| known == name));

@@ -151,7 +151,8 @@ fn system(points: &[Point], link: &str) -> String {
     let recorded = points.first().and_then(|point| point.answers.as_ref());
     if let Some(answers) = recorded {
         let agents = answers.table().agents.len();
-        parts.push(format!("{agents} recorded agent{}", plural(agents as u64)));
+        let noun = if answers.table().models.is_empty() { "agent" } else { "sample" };
+        parts.push(format!("{agents} recorded {noun}{}", plural(agents as u64)));
     } else if nodes.len() <= 2 * NAMED {
         parts.push(format!("{} node{}", nodes.join(", "), if nodes == ["1"] { "" } else { "s" }));
     }

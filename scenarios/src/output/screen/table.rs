@@ -42,7 +42,11 @@ pub(crate) fn heading(column: &Column) -> String {
 /// it is a share, which can only be a mean.
 fn headings<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> (String, Vec<String>) {
     let are_means = columns.clone().all(is_mean);
-    let named = |column: &Column| match !are_means && column.is_mean && !is_share(column.metric) {
+    let named = |column: &Column| match !are_means
+        && column.is_mean
+        && !is_share(column.metric)
+        && !column.label.starts_with("total ")
+    {
         true => format!("mean {}", heading(column)),
         false => heading(column),
     };

@@ -1,0 +1,259 @@
+//! Files of recorded answers as people have them.
+
+use serde_json::{Value as Json, json};
+
+use crate::answers::{json, row};
+use crate::driver::Desk;
+use crate::outputs::flat;
+
+/// Runs a command, and returns its screen and its notes, each note on one line.
+fn screen(desk: &Desk, words: &str) -> (String, String) {
+    let words: Vec<&str> = words.split(' ').chain(["--no-figures"]).collect();
+    let said = desk.synod(&words).exits(0);
+    let all = flat(&format!("{}{}", said.err, said.out));
+    (said.out, all)
+}
+
+/// Checks the right answers in a row of the screen, and a part of what is said.
+#[track_caller]
+fn expect(desk: &Desk, words: &str, (label, right): (&str, u32), part: &str) {
+    let (table, all) = screen(desk, words);
+    assert_eq!(row(&table, label).first(), Some(&f64::from(right)), "{words}: {table}");
+    assert!(all.contains(part), "{words}: {all}");
+}
+
+fn lines(rows: impl IntoIterator<Item = Json>) -> String {
+    rows.into_iter().map(|row| format!("{row}\n")).collect()
+}
+
+const MAJORITY: &str = "all 3 rule=majority(all)";
+const PLURALITY: &str = "all 3 rule=plurality";
+
+#[test]
+#[ignore = "needs ../shared/review"]
+fn the_inputs_of_the_review_give_their_right_results() {
+    let desk = Desk::new("answers-review");
+    for (file, more, expected, part) in [
+        ("agents/floats.csv", "", ("deep", 3), "`18` = `18.0`"),
+        ("agents/floats.csv", "", (MAJORITY, 3), "failed calls: 1"),
+        ("agents/extra-columns.csv", "", (MAJORITY, 4), "not used: `id`, `category`"),
+        ("agents/truth-votes.csv", "", ("deep", 2), "`ground_truth` as truth"),
+        ("agents/failed-calls.csv", "", (PLURALITY, 3), "`N/A`, `ERROR`"),
+        ("agents/scores.csv", " rule=median", ("all 3", 3), "`a`, `b`, `c` as agents"),
+        ("agents/scores.csv", " rule=majority-judgement", ("all 3", 0), "use rule=median"),
+        ("agents/tie-order.csv", "", (PLURALITY, 1), "A tie decided 7 of 8 questions"),
+        ("agents/samples.csv", "", ("rule=plurality", 2), "a single sample in 66.7 %"),
+        ("limits/numbers.csv", "", (MAJORITY, 4), "merged"),
+        ("limits/category.csv", "", (MAJORITY, 2), "not used: `category`"),
+        ("limits/array.jsonl", "", (MAJORITY, 3), "3 recorded agents"),
+        ("limits/dotted.csv", " rule=majority voters.weights.gpt-4.1=3", ("all 3", 3), "gpt-4.1"),
+    ] {
+        let text = std::fs::read(crate::driver::third_party(&format!("review/{file}")));
+        let name = file.rsplit('/').next().expect("a name");
+        desk.put(name, text.expect("the file"));
+        expect(&desk, &format!("{name}{more}"), expected, part);
+    }
+}
+
+#[test]
+fn only_answers_vote() {
+    let desk = Desk::new("answers-columns");
+    let mut text =
+        "Unnamed: 0,lfd,Question,area,Gold Label,gold_standard,a_ms,no_context,sample2,c\n"
+            .to_owned();
+    for at in 1..=6 {
+        text += &format!("{at},{at},q{at},law,{0},{0},{0},{0}.0,{0},ERROR: 429\n", 7 - at);
+    }
+    desk.put("wide.csv", text.replacen("ERROR: 429", "6", 1));
+    expect(&desk, "wide.csv", (MAJORITY, 6), "`no_context`, `sample2`, `c` as agents");
+    expect(&desk, "wide.csv", ("c", 1), "`Unnamed: 0`, `lfd`, `area`, `gold_standard`, `a_ms`");
+    expect(&desk, "wide.csv answers.compare=text", ("no_context", 0), "failed calls: 5");
+    expect(&desk, "wide.csv answers.agents=sample2,area", ("area", 0), "2 recorded agents");
+    // A mark of failure that is a truth is an answer.
+    desk.put("classes.csv", "question,truth,a,b\n1,error,error,ok\n2,ok,timeout,ok\n");
+    expect(&desk, "classes.csv", ("a", 1), "failed calls: 1, which are empty or `timeout`");
+    expect(&desk, "classes.csv answers.failed=ok", ("b", 0), "failed calls: 2");
+    desk.put("german.csv", "question;truth;a;b\n1;4,5;4,50;4.5\n2;1;1,0;2\n");
+    expect(&desk, "german.csv", ("a", 2), "2 questions");
+}
+
+#[test]
+fn an_ambiguous_file_gets_the_words_that_settle_it() {
+    let desk = Desk::new("answers-ambiguous");
+    let nested = |a: u32| json!({ "question": a, "truth": "so\nA: 1", "x": { "text": format!("A: {a}") }, "y": { "text": "A: 1" } });
+    for (file, text, error, words, expected) in [
+        (
+            "a.csv",
+            "question,gold,label,a,b\n1,x,y,x,y\n".to_owned(),
+            "add answers.truth=gold or answers.truth=label",
+            "answers.truth=label",
+            ("b", 1),
+        ),
+        (
+            "b.csv",
+            "question,answer,a,b\n1,x,x,y\n".to_owned(),
+            "add answers.truth=answer or",
+            "answers.truth=answer",
+            ("a", 1),
+        ),
+        (
+            "c.csv",
+            "frage,truth,a,b\n1,x,x,y\n".to_owned(),
+            "answers.question=NAME; the columns are `frage`",
+            "answers.question=frage",
+            ("a", 1),
+        ),
+        (
+            "d.csv",
+            "question,agent,answer,truth\n1,m,x,x\n1,m,x,x\n".to_owned(),
+            "add answers.sample=order",
+            "answers.sample=order",
+            ("rule=plurality", 1),
+        ),
+        (
+            "e.jsonl",
+            lines([1, 2].map(nested)),
+            "answers.agents=NAME,NAME",
+            "answers.agents=*.text answers.after=A:",
+            ("y", 2),
+        ),
+        (
+            "f.json",
+            json!([{ "id": 1, "gold": 2, "tries": [1, 2, 2] }]).to_string(),
+            "`tries.0`",
+            "answers.agents=tries.*",
+            ("rule=plurality", 1),
+        ),
+    ] {
+        desk.put(file, text);
+        desk.says(file, 3, error);
+        expect(&desk, &format!("{file} {words}"), expected, "PASS");
+    }
+    desk.put("cut.jsonl", "{\"question\": 1}\n{\"question\": 2, \"a\": \"x");
+    desk.says("cut.jsonl", 3, "cut.jsonl:2: the JSON is invalid at column 22");
+    desk.put("log.eval", "PK\u{3}\u{4}");
+    desk.says("log.eval", 3, "inspect log convert");
+}
+
+#[test]
+fn files_of_single_models_are_joined_by_question() {
+    let desk = Desk::new("answers-joined");
+    let reply = |(id, text): (&str, &str)| json!({ "id": format!("batch {text}"), "custom_id": id, "response": { "choices": [{ "content": text }], "ms": 1500 } });
+    desk.put("one.jsonl", lines([("q1", "A"), ("q2", "B"), ("q3", "C")].map(reply)));
+    desk.put("two.jsonl", lines([("q3", "C"), ("q1", "B")].map(reply)));
+    desk.put("key.csv", "question,truth\nq2,B\nq1,A\nq3,C\n");
+    let words = "one.jsonl two.jsonl key.csv answers.answer=response.choices.0.content";
+    expect(&desk, words, ("one", 3), "1 of 6 calls have no row");
+    let timed = format!(
+        "{words} answers.seconds=response.ms latency=0ms sync=0ms agents=two,one rule=plurality"
+    );
+    assert_eq!(row(&screen(&desk, &timed).0, "voting")[..4], [2.0, 1.0, 0.0, 1.5]);
+    desk.says(&format!("{words} answers.truth=gold"), 3, "no file has a column `gold`");
+    // A saved file and a stored sweep read them in the same way.
+    expect(&desk, &format!("{words} --save saved.toml"), ("two", 1), "saved");
+    expect(&desk, "saved.toml", ("two", 1), "3 questions");
+    std::fs::remove_file(desk.path("two.jsonl")).expect("the file");
+    expect(&desk, "sweep --resume results/latest", ("two", 1), "already stored");
+    // Tables with several agents remain votes of their own.
+    for name in ["x.csv", "y.csv"] {
+        desk.put(name, "question,truth,a,b\n1,x,x,y\n");
+    }
+    expect(&desk, "x.csv y.csv", ("y a", 1), "2 recorded agents");
+}
+
+#[test]
+fn samples_of_lm_evaluation_harness_need_no_mapping() {
+    let desk = Desk::new("answers-lm-eval");
+    let generated = |doc: u32, filter: &str, answer: &str| {
+        json!({
+            "doc_id": doc, "doc": { "question": "?" }, "target": "Thus 1,200.\n#### 1,200", "resps": [["…"]],
+            "filtered_resps": [answer], "filter": filter, "metrics": ["exact_match"],
+            "exact_match": f64::from(answer.contains("1200")),
+        })
+    };
+    let chosen = |doc: u32, target: &str, best: usize| {
+        let pairs: Vec<_> =
+            (0..3).map(|at| [if at == best { "-0.5" } else { "-12.25" }, "False"]).collect();
+        let argument = |text: &str| json!({ "arg_0": "?", "arg_1": text });
+        json!({
+            "doc_id": doc, "target": target, "filtered_resps": pairs, "filter": "none",
+            "arguments": { "gen_args_0": argument(" no"), "gen_args_1": argument(" yes"), "gen_args_2": argument(" maybe") },
+            "acc": f64::from(best == 1),
+        })
+    };
+    let mut files = Vec::new();
+    for (model, strict, best) in [("org__small", "[invalid]", 2), ("org__large", "1200", 1)] {
+        let sums = [
+            (0, "strict", strict),
+            (1, "strict", "7"),
+            (0, "loose", "$1200"),
+            (1, "loose", "1200"),
+        ];
+        for (task, text) in [
+            ("gsm8k", lines(sums.map(|(doc, filter, answer)| generated(doc, filter, answer)))),
+            ("pubmed_qa", lines([chosen(0, "1", best), chosen(1, "yes", 1)])),
+        ] {
+            files.push(format!("{model}/samples_{task}_2026-01-21T03-44-18.458309.jsonl"));
+            std::fs::create_dir_all(desk.path(model)).expect("a folder");
+            desk.put(files.last().expect("its name"), text);
+        }
+    }
+    expect(&desk, &files.join(" "), ("org__small", 1), "filters not used: `loose`");
+    expect(&desk, &files.join(" "), ("org__large", 3), "4 questions");
+    let loose = format!("{} {} answers.only.filter=loose", files[0], files[2]);
+    expect(&desk, &loose, ("org__small", 2), "scored as correct: 2");
+    let (_, all) = screen(&desk, &format!("{} {}", files[1], files[3]));
+    assert!(!all.contains("scored as"), "the likeliest choices are those of the harness: {all}");
+}
+
+#[test]
+fn logs_of_inspect_need_no_mapping() {
+    let desk = Desk::new("answers-inspect");
+    let log = |model: &str, epochs: &[[&str; 2]]| {
+        let mut samples = Vec::new();
+        for (epoch, answers) in (1..).zip(epochs) {
+            for (id, answer) in (1..).zip(answers) {
+                let score = json!({ "choice": { "value": if *answer == "B" { "C" } else { "I" }, "answer": answer } });
+                samples.push(json!({
+                    "id": id, "epoch": epoch, "input": "?", "target": ["B"], "working_time": 2.5,
+                    "scores": if answer.is_empty() { Json::Null } else { score },
+                    "model_usage": { model: { "total_tokens": 100 }, "grader": { "total_tokens": 7 } },
+                }));
+            }
+        }
+        let log = json!({ "eval": { "model": model, "task": "arc" }, "samples": samples, "reductions": [{ "stderr": "nan" }] });
+        format!("{log:#}").replace("\"nan\"", "NaN")
+    };
+    desk.put("1.json", log("openai/gpt-4.1", &[["B", "A"]]));
+    desk.put("2.json", log("ollama/qwen2.5:0.5b", &[["", "B"]]));
+    let (table, all) = screen(&desk, "1.json 2.json latency=0ms sync=0ms -v");
+    assert_eq!(row(&table, "openai/gpt-4.1"), [1.0, 1.0, 0.0, 2.5, 200.0], "{all}");
+    assert_eq!(row(&table, "ollama/qwen2.5:0.5b")[..3], [1.0, 0.0, 1.0], "{all}");
+    // All four runs of three samples are right on the first question, and two on the second.
+    desk.put("3.json", log("m", &[["B", "A"], ["A", "B"], ["B", "C"], ["B", "B"]]));
+    let by_samples = json(&desk, &["3.json"])["by_samples"].take();
+    let found: Vec<_> = by_samples
+        .as_array()
+        .expect("rows")
+        .iter()
+        .map(|it| json!([it["samples"], it["right"]]))
+        .collect();
+    assert_eq!(found, [json!([1, 0.625]), json!([3, 0.75]), json!([4, 1.0])]);
+    desk.put("4.json", json!({ "eval": { "model": "m", "task": "arc" } }).to_string());
+    desk.says("4.json", 3, "has no samples");
+}
+
+#[test]
+fn copies_that_a_release_stored_are_read_as_it_read_them() {
+    let desk = Desk::new("answers-released");
+    desk.put("old.csv", "question,category,truth,a,b\n1,x,18,18.0,N/A\n");
+    expect(&desk, "old.csv", ("a", 1), "2 recorded agents");
+    let path = desk.path("results/latest/manifest.json");
+    let manifest = std::fs::read_to_string(&path).expect("a manifest");
+    std::fs::write(&path, manifest.replace("answers:old.csv", "old.csv")).expect("a manifest");
+    std::fs::remove_dir_all(desk.path("results/latest/parts")).expect("the runs");
+    let (table, _) = screen(&desk, "sweep --resume results/latest");
+    for agent in ["category", "a", "b"] {
+        assert_eq!(row(&table, agent), [0.0, 1.0, 0.0], "{table}");
+    }
+}
