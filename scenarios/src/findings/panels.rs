@@ -15,7 +15,7 @@ use sim_core::settings::Origin;
 use super::columns::{RIGHT, UNDECIDED, has_default};
 use super::sweep::Findings;
 use crate::document::{entry_mut, splice, take};
-use crate::draft::panel::PANEL;
+use crate::draft::panel::{PANEL, RULE};
 use crate::guard::guarded;
 use crate::point::{Point, build, settings};
 
@@ -237,11 +237,9 @@ fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
     {
         take(entry_mut(&mut document, section)?, key);
     }
-    for (path, value) in [
-        (PANEL, json!(agents)),
-        ("protocol.rule", json!("plurality")),
-        ("protocol.tie", json!("first")),
-    ] {
+    for (path, value) in
+        [(PANEL, json!(agents)), (RULE, json!("plurality")), ("protocol.tie", json!("first"))]
+    {
         splice(&mut document, path, Origin(0), settings(&value)).ok()?;
     }
     build(&point.scenario, document, Vec::new()).ok()
@@ -254,7 +252,37 @@ fn value(outcome: &Outcome, metric: &str) -> Option<f64> {
     }
 }
 
-/// Chooses panels by counting one half of the questions, and simulates them on the other. These runs are neither
+/// Whether a decision is right, and its tokens and price.
+type Score = [Option<f64>; 3];
+
+fn simulated(point: &Point, questions: &[usize]) -> Vec<Score> {
+    let run = |question: &usize| {
+        let outcome = guarded(point.simulation.as_ref(), *question as u64);
+        [RIGHT, "tokens_count", "price_units"].map(|metric| value(&outcome, metric))
+    };
+    questions.par_iter().map(run).collect()
+}
+
+fn counted(table: &AnswerTable, question: usize, panel: &[usize]) -> Score {
+    let calls = || panel.iter().map(|agent| table.call(question, *agent));
+    [
+        Some(count(table, &[question], panel) as f64),
+        calls().map(|call| table.tokens.get(call).map(|it| *it as f64)).sum(),
+        calls().map(|call| table.prices.get(call).copied()).sum(),
+    ]
+}
+
+/// Whether no setting, such as a deadline, can make the run of a panel differ from a count of its answers.
+fn has_only_answers(point: &Point) -> bool {
+    let setup = point.simulation.setup();
+    let given = point.derived.given.iter().map(|setting| &setting.path);
+    let mut paths = given.chain(point.params.iter().map(|(path, _)| path));
+    paths.all(|path| [PANEL, RULE].contains(&path.as_str()))
+        && setup.network.loss.is_never()
+        && setup.mutant.is_none()
+}
+
+/// Chooses panels by counting one half of the questions, and scores them on the other. These runs are neither
 /// stored nor part of the verdict. `None` unless the sweep leaves the choice of agents open.
 pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     let (plan, first) = (findings.plan, &findings.plan.points[0]);
@@ -274,15 +302,15 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     if choosing.is_empty() || scoring.is_empty() {
         return None;
     }
+    let is_plain = has_only_answers(first);
     let (mut panels, mut alone) = (Vec::new(), Vec::new());
     for panel in choose(table, &choosing) {
         let agents: Vec<String> = panel.iter().map(|agent| table.agents[*agent].clone()).collect();
-        let point = with_panel(first, &agents)?;
-        let run = |question: &usize| {
-            let outcome = guarded(point.simulation.as_ref(), *question as u64);
-            [RIGHT, "tokens_count", "price_units"].map(|metric| value(&outcome, metric))
+        let runs = if is_plain {
+            scoring.iter().map(|question| counted(table, *question, &panel)).collect()
+        } else {
+            simulated(&with_panel(first, &agents)?, &scoring)
         };
-        let runs: Vec<[Option<f64>; 3]> = scoring.par_iter().map(run).collect();
         let right: Vec<f64> = runs.iter().map(|run| run[0].unwrap_or(0.0)).collect();
         let [tokens, cost] = [1, 2].map(|at| runs.iter().map(|run| run[at]).sum());
         panels.push(Chosen {

@@ -331,3 +331,15 @@ fn a_fixed_answer_names_an_agent_with_dots() {
     desk.says("dots.csv rule=unanimity always.gpt-4.1=y --no-figures", 0, "no truth");
     assert_eq!(decisions(&desk)[0]["votes"], "2 × y");
 }
+
+#[test]
+fn counted_panels_equal_simulated_ones() {
+    let desk = Desk::new("answers-counted");
+    drawn(&desk, (60, 4, 3));
+    let held_out = |words: &[&str]| json(&desk, words)["held_out"].take();
+    let counted = held_out(&["drawn.csv"]);
+    assert!(counted["panels"][3]["tokens"].is_number(), "{counted}");
+    // Any setting has the panels simulated.
+    assert_eq!(counted, held_out(&["drawn.csv", "sync=2ms"]));
+    assert_ne!(counted, held_out(&["drawn.csv", "deadline=20s"]));
+}
