@@ -11,7 +11,7 @@ use crate::derived::{Assumed, Seats};
 use crate::diagnostic::Diagnostic;
 use crate::document::{entry_mut, items, items_mut, splice, take, text_of, word};
 use crate::grid::Axis;
-use crate::values::settings_at;
+use crate::values::{plain, settings_at};
 
 /// The setting that names the agents of a vote.
 pub(crate) const PANEL: &str = "workload.panel";
@@ -85,6 +85,7 @@ pub(crate) fn add_axes(root: &Settings, axes: &mut Vec<Axis>) {
     add_cascades(root, axes);
 }
 
+/// Puts the cascades before the other panels, so that a single run takes the first of them.
 fn add_cascades(root: &Settings, axes: &mut Vec<Axis>) {
     let mut cascades = match axes.iter().position(|axis| axis.path == CASCADE) {
         Some(place) => axes.remove(place).values,
@@ -100,10 +101,12 @@ fn add_cascades(root: &Settings, axes: &mut Vec<Axis>) {
         }
     }
     if let Some(panels) = axes.iter_mut().find(|axis| axis.path == PANEL) {
-        panels.values.extend(cascades);
+        // A resolved scenario has them already.
+        cascades.retain(|new| panels.values.iter().all(|known| plain(known) != plain(new)));
+        panels.values.splice(0..0, cascades);
     } else {
-        let values = root.at(PANEL).cloned().into_iter().chain(cascades).collect();
-        axes.insert(0, Axis { path: PANEL.to_owned(), origin, values });
+        cascades.extend(root.at(PANEL).cloned());
+        axes.insert(0, Axis { path: PANEL.to_owned(), origin, values: cascades });
     }
 }
 
@@ -230,6 +233,10 @@ fn seat(
         let title =
             "a cascade needs at least three agents: two that can disagree, and one to ask then";
         return Err(vec![Diagnostic::new("E0104", title, origin).label("write cascade=A,B,C")]);
+    }
+    if is_cascade && draft.context.entry.is_some_and(|entry| entry.name != "voting") {
+        let error = Diagnostic::new("E0104", "only the protocol `voting` runs a cascade", origin);
+        return Err(vec![error.label("remove this, or write protocol=voting")]);
     }
     let always = draft.root.at("workload.always").map(by_name).unwrap_or_default();
     if let Some(Settings { value: Value::Table(fields), .. }) =
