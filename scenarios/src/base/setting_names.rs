@@ -214,11 +214,12 @@ pub(crate) fn is_reserved(word: &str) -> bool {
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
 #[cfg(feature = "command-line")]
-pub(crate) const LISTS: [&str; 16] = [
+pub(crate) const LISTS: [&str; 17] = [
     "team",
     "workload.truth.competence",
     "workload.values",
     "workload.panel",
+    "workload.cascade",
     "workload.thinking",
     "workload.tokens",
     "workload.price",

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use protocols::algorithms::election::Kind;
-use protocols::problem::decision::AnswerTable;
+use protocols::problem::decision::{AnswerTable, Answers};
 use rayon::prelude::*;
 use reports::stats::{Compared, Interval, paired_difference};
 use serde::Serialize;
@@ -15,7 +15,7 @@ use sim_core::settings::Origin;
 use super::columns::{RIGHT, UNDECIDED, has_default};
 use super::sweep::Findings;
 use crate::document::{entry_mut, splice, take};
-use crate::draft::panel::PANEL;
+use crate::draft::panel::{PANEL, RULE};
 use crate::guard::guarded;
 use crate::point::{Point, build, settings};
 
@@ -47,6 +47,10 @@ pub(crate) enum Standing {
     Open { decided: f64, right_of_decided: Option<f64> },
     /// Against the agent that is most often right, at this point or else in its own column.
     Ranked { alone: Option<usize>, gain: Gain },
+    /// Its agents are samples, of which the best is only the luckiest. `single` is their mean accuracy.
+    Sampled { right: f64, single: f64 },
+    /// The table has no other agent.
+    Only { right: f64 },
 }
 
 /// The best panel of one size, scored on the questions that had no part in its choice.
@@ -72,6 +76,11 @@ pub(crate) struct HeldOut {
 
 /// Whether the settings give every question an answer, as long as any agent has one.
 fn always_decides(point: &Point) -> bool {
+    has_default(point) || breaks_ties(point)
+}
+
+/// Whether the rule always has a winner, and the first of several is decided.
+fn breaks_ties(point: &Point) -> bool {
     let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
     let can_stay_open = matches!(
         config["rule"].as_str().and_then(|rule| rule.parse().ok()),
@@ -84,7 +93,44 @@ fn always_decides(point: &Point) -> bool {
                 | Kind::Veto(_)
         )
     );
-    has_default(point) || !can_stay_open && config["tie"] == "first"
+    !can_stay_open && config["tie"] == "first"
+}
+
+/// The mean accuracy of the agents of a point, if they are samples.
+fn mean_sample(findings: &Findings<'_>, point: &Point) -> Option<f64> {
+    let table = point.answers.as_ref().map(Answers::table).filter(|it| !it.models.is_empty())?;
+    let (seeds, agents) = (&findings.plan.seeds, &point.derived.seats.agents);
+    let (mut calls, mut right) = (0, 0);
+    for question in (0..seeds.len()).map(|at| seeds.get(at) as usize % table.questions.len()) {
+        if table.truths[question].is_some() {
+            calls += agents.len();
+            right += agents.iter().filter(|agent| table.is_right(question, **agent)).count();
+        }
+    }
+    Some(right as f64 / calls as f64)
+}
+
+/// The cost of a point as a share of another's: by price, or else by tokens.
+pub(crate) fn relative_cost(findings: &Findings<'_>, at: usize, base: usize) -> Option<f64> {
+    let total = |at: usize, metric: &str| {
+        let values = findings.aggregates[at].samples.get(metric)?;
+        Some(values.iter().map(|seen| seen.value).sum::<f64>())
+    };
+    let share =
+        |metric: &str| Some(total(at, metric)? / total(base, metric).filter(|it| *it > 0.0)?);
+    share("price_units").or_else(|| share("tokens_count"))
+}
+
+/// The points at which the order of the agents decided questions, with how many.
+pub(crate) fn ties(findings: &Findings<'_>) -> Vec<(usize, u64)> {
+    let mut ties = Vec::new();
+    for (at, point) in findings.plan.points.iter().enumerate() {
+        let count = findings.aggregates[at].marks.get("tie").map_or(0, |mark| mark.runs);
+        if count > 0 && point.answers.is_some() && !point.is_alone() && breaks_ties(point) {
+            ties.push((at, count));
+        }
+    }
+    ties
 }
 
 /// The standing of each point that is a panel of recorded agents.
@@ -110,6 +156,9 @@ pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
     let alone = alone.map(|(at, _)| at);
     let standing = |at: usize| {
         let (right, wrong) = (mean(at, RIGHT)?, mean(at, "wrong_ratio")?);
+        if points[at].is_alone() {
+            return Some((at, Standing::Only { right }));
+        }
         if !always_decides(&points[at]) {
             let right_of_decided = (right + wrong > 0.0).then(|| right / (right + wrong));
             return Some((
@@ -117,12 +166,18 @@ pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
                 Standing::Open { decided: 1.0 - mean(at, UNDECIDED)?, right_of_decided },
             ));
         }
+        if let Some(single) = mean_sample(findings, &points[at]) {
+            return Some((at, Standing::Sampled { right, single }));
+        }
         let base = alone
             .map_or_else(|| values(at, "best_agent_right_ratio"), |alone| values(alone, RIGHT));
         Some((at, Standing::Ranked { alone, gain: Gain::of(&base, &values(at, RIGHT))? }))
     };
+    let is_baseline = |point: &Point| {
+        point.is_alone() && point.answers.iter().any(|it| it.table().agents.len() > 1)
+    };
     (0..points.len())
-        .filter(|at| points[*at].answers.is_some() && !points[*at].is_alone())
+        .filter(|at| points[*at].answers.is_some() && !is_baseline(&points[*at]))
         .filter_map(standing)
         .collect()
 }
@@ -182,11 +237,9 @@ fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
     {
         take(entry_mut(&mut document, section)?, key);
     }
-    for (path, value) in [
-        (PANEL, json!(agents)),
-        ("protocol.rule", json!("plurality")),
-        ("protocol.tie", json!("first")),
-    ] {
+    for (path, value) in
+        [(PANEL, json!(agents)), (RULE, json!("plurality")), ("protocol.tie", json!("first"))]
+    {
         splice(&mut document, path, Origin(0), settings(&value)).ok()?;
     }
     build(&point.scenario, document, Vec::new()).ok()
@@ -199,14 +252,45 @@ fn value(outcome: &Outcome, metric: &str) -> Option<f64> {
     }
 }
 
-/// Chooses panels by counting one half of the questions, and simulates them on the other. These runs are neither
+/// Whether a decision is right, and its tokens and price.
+type Score = [Option<f64>; 3];
+
+fn simulated(point: &Point, questions: &[usize]) -> Vec<Score> {
+    let run = |question: &usize| {
+        let outcome = guarded(point.simulation.as_ref(), *question as u64);
+        [RIGHT, "tokens_count", "price_units"].map(|metric| value(&outcome, metric))
+    };
+    questions.par_iter().map(run).collect()
+}
+
+fn counted(table: &AnswerTable, question: usize, panel: &[usize]) -> Score {
+    let calls = || panel.iter().map(|agent| table.call(question, *agent));
+    [
+        Some(count(table, &[question], panel) as f64),
+        calls().map(|call| table.tokens.get(call).map(|it| *it as f64)).sum(),
+        calls().map(|call| table.prices.get(call).copied()).sum(),
+    ]
+}
+
+/// Whether no setting, such as a deadline, can make the run of a panel differ from a count of its answers.
+fn has_only_answers(point: &Point) -> bool {
+    let setup = point.simulation.setup();
+    let given = point.derived.given.iter().map(|setting| &setting.path);
+    let mut paths = given.chain(point.params.iter().map(|(path, _)| path));
+    paths.all(|path| [PANEL, RULE].contains(&path.as_str()))
+        && setup.network.loss.is_never()
+        && setup.mutant.is_none()
+}
+
+/// Chooses panels by counting one half of the questions, and scores them on the other. These runs are neither
 /// stored nor part of the verdict. `None` unless the sweep leaves the choice of agents open.
 pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     let (plan, first) = (findings.plan, &findings.plan.points[0]);
     let table = first.answers.as_ref()?.table();
     let is_open =
         plan.scenarios[0].axes.iter().any(|axis| axis.path == PANEL && axis.origin == Origin(0));
-    if !is_open || first.entry.name != "voting" || findings.runs() < plan.runs() {
+    let is_of_labels = table.models.is_empty() && !first.derived.seats.has_grades;
+    if !is_open || !is_of_labels || first.entry.name != "voting" || findings.runs() < plan.runs() {
         return None;
     }
     let asked = (0..plan.seeds.len())
@@ -218,15 +302,15 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     if choosing.is_empty() || scoring.is_empty() {
         return None;
     }
+    let is_plain = has_only_answers(first);
     let (mut panels, mut alone) = (Vec::new(), Vec::new());
     for panel in choose(table, &choosing) {
         let agents: Vec<String> = panel.iter().map(|agent| table.agents[*agent].clone()).collect();
-        let point = with_panel(first, &agents)?;
-        let run = |question: &usize| {
-            let outcome = guarded(point.simulation.as_ref(), *question as u64);
-            [RIGHT, "tokens_count", "price_units"].map(|metric| value(&outcome, metric))
+        let runs = if is_plain {
+            scoring.iter().map(|question| counted(table, *question, &panel)).collect()
+        } else {
+            simulated(&with_panel(first, &agents)?, &scoring)
         };
-        let runs: Vec<[Option<f64>; 3]> = scoring.par_iter().map(run).collect();
         let right: Vec<f64> = runs.iter().map(|run| run[0].unwrap_or(0.0)).collect();
         let [tokens, cost] = [1, 2].map(|at| runs.iter().map(|run| run[at]).sum());
         panels.push(Chosen {

@@ -22,7 +22,7 @@ pub(crate) use crate::values::settings_at;
 mod files;
 pub(crate) mod measured;
 pub(crate) mod delays;
-mod answers;
+pub(crate) mod answers;
 mod election;
 mod network;
 mod team;
@@ -68,7 +68,7 @@ pub(crate) fn read_later(
 ) -> Result<(), Vec<Diagnostic>> {
     // A stored sweep keeps its copies in this order.
     let readers = [
-        answers::read,
+        answers::fetch,
         election::read,
         read_operations,
         network::read,

@@ -42,7 +42,11 @@ pub(crate) fn heading(column: &Column) -> String {
 /// it is a share, which can only be a mean.
 fn headings<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> (String, Vec<String>) {
     let are_means = columns.clone().all(is_mean);
-    let named = |column: &Column| match !are_means && column.is_mean && !is_share(column.metric) {
+    let named = |column: &Column| match !are_means
+        && column.is_mean
+        && !is_share(column.metric)
+        && !column.label.starts_with("total ")
+    {
         true => format!("mean {}", heading(column)),
         false => heading(column),
     };
@@ -68,8 +72,10 @@ pub(crate) fn text(column: &Column, cell: &Cell) -> String {
                 name if options.len() == 1 && *share == 1.0 => name,
                 name => format!("{name} {} %", short(share * 100.0)),
             };
-            let more = if options.len() > 3 { ", …" } else { "" };
-            options.iter().take(3).map(option).collect::<Vec<_>>().join(", ") + more
+            // Grades are short, so a whole scale fits.
+            let most = if options.iter().all(|(name, _)| name.len() == 1) { 5 } else { 3 };
+            let more = if options.len() > most { ", …" } else { "" };
+            options.iter().take(most).map(option).collect::<Vec<_>>().join(", ") + more
         }
     }
 }
