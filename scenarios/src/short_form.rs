@@ -34,7 +34,7 @@ use crate::layers::key_of;
 use crate::load::systems;
 use crate::load::vocabulary::{Vocabulary, synonyms};
 use crate::point::{self, Point, inline};
-use crate::scenario::{Overrides, Scenario};
+use crate::scenario::{self, Overrides, Scenario};
 use crate::setting_names::LISTS;
 
 /// What liars do, unless their fault says it.
