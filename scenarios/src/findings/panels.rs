@@ -72,6 +72,9 @@ pub(crate) struct HeldOut {
     pub(crate) scored_on: usize,
     pub(crate) is_greedy: bool,
     pub(crate) panels: Vec<Chosen>,
+    /// Further panels on the front of accuracy against cost, the cheapest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) front: Vec<Chosen>,
 }
 
 /// Whether the settings give every question an answer, as long as any agent has one.
@@ -193,20 +196,57 @@ fn count(table: &AnswerTable, questions: &[usize], panel: &[usize]) -> usize {
     questions.iter().filter(is_right).count()
 }
 
-/// The panel of each size that is most often right on these questions, with its better agents first.
-fn choose(table: &AnswerTable, questions: &[usize]) -> Vec<Vec<usize>> {
+/// The agents, those first that are more often right on these questions.
+fn ranked(table: &AnswerTable, questions: &[usize]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..table.agents.len()).collect();
     order.sort_by_cached_key(|agent| Reverse(count(table, questions, &[*agent])));
+    order
+}
+
+/// All panels of these agents, in their order.
+fn subsets(order: &[usize]) -> impl Iterator<Item = Vec<usize>> {
+    (1..1_u32 << order.len())
+        .map(|set| (0..order.len()).filter(|at| set >> at & 1 == 1).map(|at| order[at]).collect())
+}
+
+/// The panels that are right more often than all cheaper ones, by price or else by tokens. Those that are `known`
+/// are left out, and of many those with the smallest gain.
+fn front(table: &AnswerTable, questions: &[usize], known: &[Vec<usize>]) -> Vec<Vec<usize>> {
+    const MOST: usize = 4;
+    if table.agents.len() > EXHAUSTIVE || table.prices.is_empty() && table.tokens.is_empty() {
+        return Vec::new();
+    }
+    let of_call =
+        |call: usize| table.prices.get(call).copied().unwrap_or_else(|| table.tokens[call] as f64);
+    let costs: Vec<f64> = (0..table.agents.len())
+        .map(|agent| questions.iter().map(|it| of_call(table.call(*it, agent))).sum())
+        .collect();
+    let panels: Vec<Vec<usize>> = subsets(&ranked(table, questions)).collect();
+    let score = |panel: Vec<usize>| {
+        (panel.iter().map(|it| costs[*it]).sum(), count(table, questions, &panel), panel)
+    };
+    let mut scored: Vec<(f64, usize, Vec<usize>)> = panels.into_par_iter().map(score).collect();
+    scored.sort_by(|one, other| one.0.total_cmp(&other.0).then(other.1.cmp(&one.1)));
+    let (mut steps, mut best) = (Vec::new(), 0);
+    for (_, right, panel) in scored {
+        if right > best && !known.contains(&panel) {
+            steps.push((steps.len(), right - best, panel));
+        }
+        best = best.max(right);
+    }
+    steps.sort_by_key(|(_, gain, _)| Reverse(*gain));
+    steps.truncate(MOST);
+    steps.sort_by_key(|(place, ..)| *place);
+    steps.into_iter().map(|(.., panel)| panel).collect()
+}
+
+/// The panel of each size that is most often right on these questions, with its better agents first.
+fn choose(table: &AnswerTable, questions: &[usize]) -> Vec<Vec<usize>> {
+    let order = ranked(table, questions);
     let mut chosen: Vec<Vec<usize>> = Vec::new();
     for size in 1..=order.len().min(EXHAUSTIVE) {
         let candidates: Vec<Vec<usize>> = if order.len() <= EXHAUSTIVE {
-            let members = |set: u32| {
-                (0..order.len()).filter(|at| set >> at & 1 == 1).map(|at| order[at]).collect()
-            };
-            (1..1_u32 << order.len())
-                .filter(|set| set.count_ones() as usize == size)
-                .map(members)
-                .collect()
+            subsets(&order).filter(|panel| panel.len() == size).collect()
         } else {
             let last = chosen.last().cloned().unwrap_or_default();
             let with = |new: &usize| {
@@ -304,10 +344,11 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     }
     let is_plain = has_only_answers(first);
     let (mut panels, mut alone) = (Vec::new(), Vec::new());
-    for panel in choose(table, &choosing) {
+    let best = choose(table, &choosing);
+    for panel in best.iter().chain(&front(table, &choosing, &best)) {
         let agents: Vec<String> = panel.iter().map(|agent| table.agents[*agent].clone()).collect();
         let runs = if is_plain {
-            scoring.iter().map(|question| counted(table, *question, &panel)).collect()
+            scoring.iter().map(|question| counted(table, *question, panel)).collect()
         } else {
             simulated(&with_panel(first, &agents)?, &scoring)
         };
@@ -328,6 +369,7 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
         chosen_on: choosing.len(),
         scored_on: scoring.len(),
         is_greedy: table.agents.len() > EXHAUSTIVE,
+        front: panels.split_off(best.len()),
         panels,
     })
 }

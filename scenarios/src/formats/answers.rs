@@ -6,6 +6,7 @@ mod options;
 mod equality;
 mod source;
 mod harness;
+mod voices;
 mod layout;
 mod join;
 
@@ -15,13 +16,17 @@ use std::path::Path;
 use protocols::problem::decision::AnswerTable;
 
 #[cfg(feature = "command-line")]
+pub(crate) use self::join::ACCEPTED;
+#[cfg(feature = "command-line")]
 pub(crate) use self::options::LISTS;
 pub(crate) use self::options::Options;
 
+use self::equality::CURRENCIES;
 use self::harness::Harness;
 use self::join::{AMOUNTS, Call, Join};
 use self::layout::Layout;
 use self::source::{Column, Source};
+use self::voices::Voice;
 use super::input::{Input, at, listed};
 use super::sheet::Wrong;
 
@@ -106,7 +111,10 @@ impl<'a> File<'a> {
         let source = Source::read(input, &is_question, options.is_as_released)?;
         let mut options = options.clone();
         let harness = harness::recognise(&source, (shown, input), &mut options)?;
-        let layout = Layout::of(&source, &options, is_joined)?;
+        let mut layout = Layout::of(&source, &options, is_joined)?;
+        if !options.is_as_released && !harness.has_likelihoods {
+            layout.flatten(&source)?;
+        }
         layout.describe(&source, harness.name, input);
         Ok(Self { source, harness, layout, after: options.after })
     }
@@ -126,15 +134,28 @@ impl<'a> File<'a> {
         self.source.with_decimal_point(&cell).filter(|_| compares_values).map_or(cell, Cow::Owned)
     }
 
-    fn amounts(&self, row: usize) -> Result<[Option<f64>; 3], String> {
+    /// `currency` is the sign of the costs so far.
+    fn amounts(
+        &self,
+        row: usize,
+        voice: &Voice,
+        currency: &mut Option<char>,
+    ) -> Result<[Option<f64>; 3], String> {
         let mut amounts = [None; 3];
-        for (kind, column) in self.layout.amounts.iter().enumerate() {
+        for (kind, column) in voice.amounts.iter().enumerate() {
             let Some(column) = column else { continue };
             let (cell, name) = (self.source.cell(row, column), &column.name);
             let is_millis = AMOUNTS[kind] == "seconds" && name.to_lowercase().ends_with("ms");
             let scale = if is_millis { 1e3 } else { 1.0 };
             let most = LARGEST[kind] * scale;
-            amounts[kind] = match self.source.number(&cell) {
+            let sign = cell.chars().find(|it| AMOUNTS[kind] == "cost" && CURRENCIES.contains(it));
+            if let Some(sign) = sign
+                && let known = *currency.get_or_insert(sign)
+                && known != sign
+            {
+                return Err(format!("`{name}` is `{cell}`, but earlier costs are in {known}"));
+            }
+            amounts[kind] = match self.source.number(cell.trim_matches(sign.as_slice()).trim()) {
                 _ if cell.is_empty() => None,
                 Some(number) if (0.0..=most).contains(&number) => Some(number / scale),
                 _ => {
@@ -171,26 +192,26 @@ impl<'a> File<'a> {
             let (answer, right) = harness::choices(&source.objects()[row].1, &truth);
             (likeliest, truth) = (Some(answer), right.into());
         }
-        let name = prefix.to_owned() + &filled(&layout.question, "question")?;
-        let question = join.question(line, &name, &truth)?;
+        let mut name = prefix.to_owned() + &filled(&layout.question[0], "question")?;
+        for part in &layout.question[1..] {
+            name = format!("{name}/{}", source.cell(row, part));
+        }
+        let finer_key = || layout.finer_key(source);
+        let question = join.question(line, &name, &truth, &finer_key)?;
         let agent = layout.agent.as_ref().map(|column| filled(column, "agent")).transpose()?;
         let (agent, sample) =
             (agent.as_deref().unwrap_or(model), self.cell(row, layout.sample.as_ref()));
-        for (column, own) in &layout.answers {
-            let answer = self.stated(row, Some(column), compares_values);
-            let answer = likeliest.as_deref().unwrap_or(&answer);
-            let mut call =
-                Call { line, agent, sample: &sample, answer, is_correct: None, amounts: [None; 3] };
-            match own {
-                // The items of a list are samples of one model.
-                Some(index) if column.is_item(index) => call.sample = index,
-                Some(own) => call.agent = own,
-                None => {
-                    call.is_correct = verdict(&self.cell(row, layout.correct.as_ref()));
-                    call.amounts = self.amounts(row)?;
-                }
-            }
-            join.call(question, &call)?;
+        for voice in &layout.voices {
+            let answer = self.stated(row, Some(&voice.answer), compares_values);
+            let call = Call {
+                line,
+                agent: voice.agent.as_deref().unwrap_or(agent),
+                sample: voice.sample.as_deref().unwrap_or(&sample),
+                answer: likeliest.as_deref().unwrap_or(&answer),
+                is_correct: verdict(&self.cell(row, voice.correct.as_ref())),
+                amounts: self.amounts(row, voice, &mut join.currency)?,
+            };
+            join.call(question, &call, &finer_key)?;
         }
         Ok(())
     }

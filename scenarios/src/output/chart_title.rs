@@ -3,9 +3,11 @@
 use reports::plot::summary::{Measure, Row, Summary, Value};
 
 use super::effect::and;
+use crate::findings::columns::RIGHT;
 use crate::findings::effect::{factor, size};
+use crate::findings::recorded::Agreement;
 use crate::findings::wording::HARMS;
-use crate::numbers::capitalised;
+use crate::numbers::{amount, capitalised};
 
 /// The heading of what the runs of a vote ended in.
 pub(super) const OUTCOMES: &str = "outcome";
@@ -196,6 +198,34 @@ pub(super) fn set(summary: &mut Summary) {
     summary.title = capitalised(&title.unwrap_or_default());
     let leading = best.map(|(at, _)| summary.measures[at].metric.clone());
     lead_with(summary, leading.as_deref());
+}
+
+/// Replaces the title by what recorded answers are asked for: their accuracy, or else their agreement.
+pub(super) fn set_for_answers(summary: &mut Summary, agreement: Option<Agreement>) {
+    if violation(&summary.rows).is_some() || summary.trade_off.is_some() {
+        return;
+    }
+    if let Some(Agreement { pairs, alpha_nominal, alpha_interval }) = agreement {
+        let alpha = match (alpha_interval, alpha_nominal) {
+            (Some(alpha), _) => format!("; α is {alpha:.2} as grades"),
+            (_, Some(alpha)) => format!("; α is {alpha:.2}"),
+            _ => String::new(),
+        };
+        summary.title = format!("Two agents agree in {} of the cases{alpha}", amount(RIGHT, pairs));
+        return;
+    }
+    let Some(measure) = summary.measures.iter().find(|it| it.metric == RIGHT) else { return };
+    let value = |row: &usize| measure.values[*row].value.unwrap_or_default();
+    let mut rows: Vec<usize> = (0..measure.values.len()).collect();
+    rows.sort_by(|one, other| value(one).total_cmp(&value(other)));
+    let [low, .., high] = rows[..] else { return };
+    let title = if value(&low) < value(&high) {
+        of_contrast(&summary.rows, measure, &Contrast { rows: [low, high], size: 0.0 })
+    } else {
+        format!("{}: {} in every configuration", name(measure), measure.values[low].text)
+    };
+    summary.title = capitalised(&title);
+    lead_with(summary, Some(RIGHT));
 }
 
 /// Orders the measures for a title that is about this metric.

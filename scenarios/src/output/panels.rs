@@ -5,6 +5,7 @@ use crate::findings::columns::RIGHT;
 use crate::findings::panels::{Gain, HeldOut, Standing, relative_cost, standings, ties};
 use crate::findings::recorded::{self, Agreement, Sampled};
 use crate::findings::sweep::Findings;
+use crate::formats::answers::ACCEPTED;
 use crate::numbers::{amount, short};
 
 /// The most panels that get a sentence.
@@ -84,6 +85,14 @@ pub(super) fn sentences(findings: &Findings<'_>) -> Vec<String> {
         let (runs, label) = (findings.aggregates[at].runs, findings.labels.at(at));
         all.push(format!("A tie decided {count} of {runs} questions, for {how}{label}."));
     }
+    if let Some((table, _)) = recorded::asked(findings.plan)
+        && table.agents.len() > 1
+        && table.texts.iter().any(|text| text == ACCEPTED)
+    {
+        let caveat =
+            "This overrates panels: accepted answers vote as one, although they may differ.";
+        all.push(caveat.to_owned());
+    }
     all.extend(recorded::agreement(findings.plan).map(agreement));
     all
 }
@@ -154,8 +163,16 @@ pub(crate) fn sample_rows(all: &[Sampled]) -> Vec<Vec<String>> {
 pub(crate) fn heading(held_out: &HeldOut) -> String {
     let HeldOut { chosen_on, scored_on, is_greedy, .. } = held_out;
     let how = if *is_greedy { " greedily" } else { "" };
+    let is_priced = held_out.panels.iter().any(|it| it.cost.or(it.tokens).is_some());
+    let cost = match held_out.front.len() {
+        0 if is_priced && *is_greedy => " Cost has no part in the choice.",
+        0 => "",
+        _ => {
+            " Best is by accuracy alone; those with * are the best for their cost. The chart has a panel only with panel=NAME,NAME."
+        }
+    };
     format!(
-        "Best panel of each size by plurality, without faults: chosen{how} on {chosen_on} questions, scored on the other {scored_on}."
+        "Best panel of each size by plurality, without faults: chosen{how} on {chosen_on} questions, scored on the other {scored_on}.{cost}"
     )
 }
 
@@ -164,10 +181,10 @@ pub(crate) fn rows(held_out: &HeldOut) -> (Vec<Vec<String>>, String) {
     let mut agents: Vec<&String> = Vec::new();
     let mut head = vec!["agents, in tie order", "right", "points gained (95 %)"];
     let first = held_out.panels.first();
-    head.extend(first.and_then(|it| it.tokens).map(|_| "total tokens"));
     head.extend(first.and_then(|it| it.cost).map(|_| "total cost"));
+    head.extend(first.and_then(|it| it.tokens).map(|_| "total tokens"));
     let mut rows = vec![head.into_iter().map(str::to_owned).collect::<Vec<_>>()];
-    for panel in &held_out.panels {
+    for (place, panel) in held_out.panels.iter().chain(&held_out.front).enumerate() {
         let mut numbers = Vec::new();
         for agent in &panel.agents {
             if !agents.contains(&agent) {
@@ -177,6 +194,7 @@ pub(crate) fn rows(held_out: &HeldOut) -> (Vec<Vec<String>>, String) {
                 agents.iter().position(|known| *known == agent).map(|at| (at + 1).to_string()),
             );
         }
+        numbers.extend((place >= held_out.panels.len()).then(|| "*".to_owned()));
         let right = format!(
             "{} ({})",
             panel.right,
@@ -186,7 +204,7 @@ pub(crate) fn rows(held_out: &HeldOut) -> (Vec<Vec<String>>, String) {
         rows.push(
             [numbers.join(" "), right, gain]
                 .into_iter()
-                .chain([panel.tokens, panel.cost].into_iter().flatten().map(short))
+                .chain([panel.cost, panel.tokens].into_iter().flatten().map(short))
                 .collect(),
         );
     }

@@ -15,9 +15,9 @@ use crate::expect::Stat;
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
 use crate::findings::compared::Compared;
 use crate::findings::estimate::interval;
-use crate::findings::ranking;
 use crate::findings::sweep::{Conclusion, Findings};
 use crate::findings::table::{Baseline, Table};
+use crate::findings::{ranking, recorded};
 use crate::numbers::{amount, observed};
 use crate::plan::Plan;
 use crate::registry::meaning;
@@ -331,6 +331,9 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
         findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
     let all = without_absent(all, &summary.rows);
     fill(&mut summary, all, (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)));
+    if plan.points.iter().all(|point| point.answers.is_some()) {
+        chart_title::set_for_answers(&mut summary, recorded::agreement(plan));
+    }
     summary
 }
 

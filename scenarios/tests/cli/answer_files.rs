@@ -257,3 +257,165 @@ fn copies_that_a_release_stored_are_read_as_it_read_them() {
         assert_eq!(row(&table, agent), [0.0, 1.0, 0.0], "{table}");
     }
 }
+
+#[test]
+fn an_object_is_no_answer_and_the_error_names_its_text() {
+    let desk = Desk::new("answers-objects");
+    let reply = |text: &str| json!({ "custom_id": 1, "response": { "id": text, "choices": [{ "message": { "content": text } }] } });
+    desk.put("a.jsonl", lines([json!({ "custom_id": 2, "response": null }), reply("A")]));
+    desk.put("b.jsonl", lines([reply("B")]));
+    desk.put("key.csv", "custom_id,truth\n1,A\n2,A\n");
+    let word = "answers.answer=response.choices.0.message.content";
+    desk.says(
+        "a.jsonl b.jsonl key.csv",
+        3,
+        &format!("a.jsonl:2: `response` has fields, so it is no answer: add {word}"),
+    );
+    expect(&desk, &format!("a.jsonl b.jsonl key.csv {word}"), ("a", 1), "2 recorded agents");
+    // No setting is quoted that the user did not write.
+    for files in [&["a.jsonl"][..], &["a.jsonl", "b.jsonl"]] {
+        let error = desk.synod(files).exits(3).err;
+        assert!(!error.contains("-->"), "{error}");
+    }
+    desk.put("own.toml", "protocol = \"voting\"\nworkload.answers = \"a.jsonl\"\n");
+    desk.says("own.toml", 3, "own.toml:2");
+}
+
+#[test]
+fn a_list_of_answers_is_repeated_samples() {
+    let desk = Desk::new("answers-lists");
+    let rows = [
+        json!({ "idx": 1, "question": "a", "gt": 7, "pred": [6, 7, 7] }),
+        json!({ "question": "b", "gt": 1, "pred": [1, 1] }),
+    ];
+    desk.put("samples.jsonl", lines(rows));
+    for words in ["samples.jsonl", "samples.jsonl answers.answer=pred answers.truth=gt"] {
+        expect(&desk, words, ("rule=plurality", 2), "3 recorded samples");
+    }
+    desk.put("models.jsonl", lines([json!({ "id": 1, "gt": 7, "a": [6, 7, 7], "b": [6, 6] })]));
+    expect(&desk, "models.jsonl answers.agents=a,b", ("a#*", 1), "5 recorded samples");
+    desk.put("sets.jsonl", lines([json!({ "id": 1, "gt": ["A", "C"], "pred": ["A", "C"] })]));
+    desk.says("sets.jsonl", 3, "both `pred` and the truth `gt` are lists");
+    desk.put(
+        "mixed.jsonl",
+        lines([json!({ "id": 1, "pred": [1, 2] }), json!({ "id": 2, "pred": 1 })]),
+    );
+    desk.says("mixed.jsonl", 3, "mixed.jsonl:2: `pred` must be a list");
+}
+
+#[test]
+fn markup_is_merged_only_on_request_and_else_warned_of() {
+    let desk = Desk::new("answers-loose");
+    let rows = "1,72000,\"$72,000\",**72000**\n2,yes,Yes.,\\boxed{yes}\n3,5,5!,5%\n4,A,(B),B\n5,-3,-$3,3\n";
+    desk.put("marked.csv", format!("id,gold,a,b\n{rows}"));
+    let warning = "answers wrong (5) or different from another (1), as with `$72,000` and `72000`,";
+    expect(&desk, "marked.csv", ("a", 0), warning);
+    expect(&desk, "marked.csv answers.compare=loose", ("a", 3), "merged");
+    let (table, all) = screen(&desk, "marked.csv answers.compare=loose");
+    assert!(row(&table, "b")[0] == 2.0 && !all.contains("warning"), "{all}");
+}
+
+#[test]
+fn verdicts_stand_for_a_missing_truth() {
+    let desk = Desk::new("answers-verdicts");
+    for (model, passes) in [("a", [true, true, false]), ("b", [false, true, false])] {
+        let task = |at: usize| json!({ "task_id": at, "completion": format!("{model}({at})"), "result": "?", "passed": passes[at] });
+        desk.put(&format!("{model}.jsonl"), lines([0, 1, 2].map(task)));
+    }
+    for more in ["", " answers.answer=completion answers.correct=passed"] {
+        expect(&desk, &format!("a.jsonl b.jsonl{more}"), ("a", 2), "This overrates panels");
+    }
+    // Here the column may as well be the truth.
+    desk.put("unclear.csv", "question,correct,pred\n1,yes,no\n");
+    assert!(screen(&desk, "unclear.csv").1.contains("add answers.truth=NAME"));
+}
+
+#[test]
+fn judges_are_agents_and_a_question_may_have_several_columns() {
+    let desk = Desk::new("answers-judges");
+    let mut text = "item_id,turn,judge,score,why\n".to_owned();
+    for at in 0..8 {
+        text += &format!("{},{},j{},{},because {at}\n", at / 4, at / 2 % 2, at % 2, at / 2);
+    }
+    desk.put("turns.csv", &text);
+    desk.says("turns.csv", 3, "so add answers.question=item_id,turn,");
+    let (_, all) = screen(&desk, "turns.csv answers.question=item_id,turn rule=median");
+    assert!(
+        all.contains("`judge` as agent; `score` as answer") && all.contains("4 questions"),
+        "{all}"
+    );
+    desk.says(
+        "turns.csv answers.question=item_id,round",
+        3,
+        "`round` of answers.question is no column",
+    );
+    // The score of a model is not its answer.
+    desk.put("models.csv", text.replace("judge", "model"));
+    desk.says("models.csv", 3, "name it with answers.answer=NAME");
+}
+
+#[test]
+fn each_agent_may_have_its_own_columns_of_amounts() {
+    let desk = Desk::new("answers-amounts");
+    desk.put(
+        "wide.csv",
+        "id,label,a_answer,a_cost,usd a,b_answer,b_cost,usd b\n1,x,x,$2,5,y,$3,7\n",
+    );
+    let cost = |words: &str, agent: &str| row(&screen(&desk, words).0, agent).pop();
+    assert_eq!(cost("wide.csv", "b_answer"), Some(3.0));
+    let said = desk.synod(&["wide.csv", "answers.cost=usd *", "--no-figures"]).exits(0);
+    assert_eq!(row(&said.out, "b_answer").pop(), Some(7.0), "{}", said.out);
+    desk.says("wide.csv answers.cost=a_cost", 3, "needs a `*`");
+    desk.says("wide.csv answers.cost=*_eur", 3, "must match a column for each agent");
+    let call =
+        |tokens: u32| json!({ "answer": "x", "usage": { "total_tokens": tokens }, "wall_time": 1 });
+    desk.put(
+        "nested.jsonl",
+        lines([json!({ "id": 1, "gold": "x", "by": { "a": call(10), "b-4.1": call(20) } })]),
+    );
+    desk.says("nested.jsonl", 3, "try 'answers.agents=by.*.answer'");
+    let words = "nested.jsonl answers.agents=by.*.answer";
+    assert_eq!(cost(words, "b-4.1"), Some(20.0));
+    expect(&desk, words, ("a", 1), "not used: `by.a.wall_time`");
+    desk.put("mixed.csv", "id,model,answer,cost\n1,a,x,$1\n1,b,x,1 €\n");
+    desk.says("mixed.csv", 3, "earlier costs are in $");
+}
+
+#[test]
+fn cost_stays_on_the_screen_and_cheap_panels_are_found() {
+    let desk = Desk::new("answers-front");
+    let mut text = "question,model,answer,truth,seconds,cost\n".to_owned();
+    for question in 0..200 {
+        // The cheap agents never err together, and the dear one never does.
+        for (at, model) in ["dear", "x", "y", "z"].into_iter().enumerate() {
+            let answer = if at > 0 && question % 4 == at { "no" } else { "yes" };
+            text +=
+                &format!("{question},{model},{answer},yes,0.4,${}\n", if at == 0 { 10 } else { 1 });
+        }
+    }
+    desk.put("priced.csv", text);
+    let (table, all) = screen(&desk, "priced.csv");
+    assert_eq!(row(&table, "dear").last(), Some(&2000.0), "{table}");
+    assert!(all.contains("those with * are the best for their cost"), "{all}");
+    let held_out = json(&desk, &["priced.csv"])["held_out"].take();
+    let best = held_out["front"].as_array().and_then(|it| it.last()).expect("a front");
+    let scored = held_out["scored_on"].as_f64().expect("a count");
+    assert_eq!([best["right"].as_f64(), best["cost"].as_f64()], [Some(scored), Some(3.0 * scored)]);
+}
+
+#[test]
+fn a_chart_is_titled_by_accuracy_or_else_by_agreement() {
+    let desk = Desk::new("answers-titles");
+    for (head, title) in [("truth", "Right decisions: "), ("c", "Two agents agree in ")] {
+        desk.put(
+            "votes.csv",
+            format!(
+                "question,{head},a,b\n{}",
+                (0..40).map(|at| format!("{at},x,x,{}\n", ["x", ""][at % 2])).collect::<String>()
+            ),
+        );
+        desk.synod(&["votes.csv", "--chart", "votes.svg"]).exits(0);
+        let chart = std::fs::read_to_string(desk.path("votes.svg")).expect("a chart");
+        assert!(chart.contains(title), "{chart}");
+    }
+}

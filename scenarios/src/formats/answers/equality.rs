@@ -29,6 +29,53 @@ pub(super) fn key_and_spelling(text: &str) -> (String, String) {
     }
 }
 
+pub(super) const CURRENCIES: [char; 5] = ['$', '€', '£', '¥', '₹'];
+
+/// The marks of Markdown, LaTeX and quotations, which stand on both sides of an answer.
+const MARKUP: [(&str, &str); 13] = [
+    ("*", "*"),
+    ("_", "_"),
+    ("`", "`"),
+    ("\"", "\""),
+    ("'", "'"),
+    ("“", "”"),
+    ("$", "$"),
+    ("\\(", "\\)"),
+    ("\\[", "\\]"),
+    ("\\boxed{", "}"),
+    ("\\text{", "}"),
+    ("\\textbf{", "}"),
+    ("\\mathrm{", "}"),
+];
+
+/// The same for an answer without surrounding punctuation, markup and currency signs.
+pub(super) fn loose_key_and_spelling(text: &str) -> (String, String) {
+    let normal = normalized(text);
+    let mut bare = normal.trim();
+    while let Some(inner) = peeled(bare).map(str::trim).filter(|inner| !inner.is_empty()) {
+        bare = inner;
+    }
+    match bare.strip_prefix(['-', '\u{2212}']).and_then(|rest| rest.strip_prefix(CURRENCIES)) {
+        Some(amount) => key_and_spelling(&format!("-{amount}")),
+        None => key_and_spelling(bare),
+    }
+}
+
+/// A text without its outermost mark. Those that have a meaning stay, as in `5!`, `5%` and `(1, 2)`.
+fn peeled(text: &str) -> Option<&str> {
+    let between = |(start, end): &(&str, &str)| text.strip_prefix(start)?.strip_suffix(end);
+    let choice = text.strip_prefix('(').unwrap_or(text).strip_suffix(')');
+    MARKUP
+        .iter()
+        .find_map(between)
+        .or_else(|| text.strip_suffix(['.', ',', ';', ':', '。']))
+        .or_else(|| text.strip_suffix('!').filter(|it| it.ends_with(char::is_alphabetic)))
+        .or_else(|| choice.filter(|it| it.chars().all(char::is_alphanumeric)))
+        .or_else(|| text.strip_prefix("\\$"))
+        .or_else(|| text.strip_prefix(CURRENCIES))
+        .or_else(|| text.strip_suffix(CURRENCIES))
+}
+
 /// The exact value of a number, as its significant digits and an exponent. `None` for any other text, and for
 /// digits with leading zeros, which are codes.
 fn decimal(text: &str) -> Option<String> {
@@ -99,6 +146,15 @@ mod tests {
             let scientific = format!("{}e-2", cents + step);
             let plain = format!("{:.3}", f64::from(cents) / 100.0);
             prop_assert_eq!(key(&plain) == key(&scientific), step == 0);
+        }
+
+        #[test]
+        fn markup_around_an_answer_is_ignored_if_loose(
+            text in "[a-c]{1,3}|-?[1-9]%?|[1-9]!",
+            layers in prop::collection::vec(prop::sample::select(MARKUP.to_vec()), 0..3),
+        ) {
+            let marked = layers.iter().fold(text.clone(), |it, (start, end)| format!("{start}{it}{end}"));
+            prop_assert_eq!(loose_key_and_spelling(&format!("{marked}.")).0, key(&text));
         }
 
         #[test]

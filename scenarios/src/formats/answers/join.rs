@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocols::algorithms::election::OPTIONS_MAX;
 use protocols::problem::decision::{AnswerTable, folded};
 
-use super::equality::{key_and_spelling, normalized};
+use super::equality::{key_and_spelling, loose_key_and_spelling, normalized};
 use super::options::{Comparison, IN_ORDER, Options};
 use crate::diagnostic::clipped;
 use crate::input::{MOST_LINES, listed};
@@ -22,6 +22,15 @@ pub(super) const AMOUNTS: [&str; 3] = ["seconds", "tokens", "cost"];
 
 /// The longest text that a message quotes.
 const QUOTED: usize = 40;
+
+/// The most examples of a note.
+const SHOWN: usize = 3;
+
+/// The truth of questions that have only a scorer's verdicts.
+pub(crate) const ACCEPTED: &str = "(accepted)";
+
+/// Gives the columns that tell the questions of a file apart, for a message.
+pub(super) type FinerKey<'a> = &'a dyn Fn() -> Option<String>;
 
 /// Names in the order in which they first come.
 #[derive(Default)]
@@ -82,6 +91,8 @@ pub(super) struct Join<'a> {
     truths: BTreeMap<usize, (u32, (usize, usize))>,
     /// By model and sample, and then by question.
     calls: BTreeMap<(usize, usize), Vec<Option<Entry>>>,
+    /// The sign of the first cost that had one.
+    pub(super) currency: Option<char>,
     /// How the table differs from what the files say.
     pub(super) notes: Vec<String>,
 }
@@ -89,20 +100,25 @@ pub(super) struct Join<'a> {
 impl<'a> Join<'a> {
     pub(super) fn new(options: &'a Options) -> Self {
         let [questions, models, samples, texts] = Default::default();
-        let (files, truths, calls, notes) = Default::default();
-        Self { options, files, questions, models, samples, texts, truths, calls, notes }
+        let (files, truths, calls, currency, notes) = Default::default();
+        Self { options, files, questions, models, samples, texts, truths, calls, currency, notes }
     }
 
     pub(super) fn compares_values(&self) -> bool {
-        self.options.compare == Comparison::Value && !self.options.is_as_released
+        self.options.compare != Comparison::Text && !self.options.is_as_released
+    }
+
+    /// The key of an answer.
+    fn text_key(&self) -> fn(&str) -> (String, String) {
+        match self.options.compare {
+            _ if !self.compares_values() => |it| (folded(it), it.to_owned()),
+            Comparison::Loose => loose_key_and_spelling,
+            _ => key_and_spelling,
+        }
     }
 
     fn text(&mut self, cell: &str) -> Option<u32> {
-        let key: fn(&str) -> _ = if self.compares_values() {
-            key_and_spelling
-        } else {
-            |it| (folded(it), it.to_owned())
-        };
+        let key = self.text_key();
         (!cell.is_empty()).then(|| self.texts.place(cell, key) as u32)
     }
 
@@ -128,6 +144,7 @@ impl<'a> Join<'a> {
         line: usize,
         name: &str,
         truth: &str,
+        finer_key: FinerKey<'_>,
     ) -> Result<usize, String> {
         let question = self.questions.place(name, self.name_key());
         let Some(text) = self.text(truth) else { return Ok(question) };
@@ -140,12 +157,18 @@ impl<'a> Join<'a> {
             [name, truth, &self.texts.all[known as usize]].map(|it| clipped(it, QUOTED));
         Err(format!(
             "the truth of question `{name}` is `{truth}` here, but `{known}` {}; if these are two questions, name \
-             a column that tells them apart with answers.question=NAME",
-            self.describe(first)
+             a column that tells them apart with answers.question={}",
+            self.describe(first),
+            finer_key().as_deref().unwrap_or("NAME")
         ))
     }
 
-    pub(super) fn call(&mut self, question: usize, call: &Call<'_>) -> Result<(), String> {
+    pub(super) fn call(
+        &mut self,
+        question: usize,
+        call: &Call<'_>,
+        finer_key: FinerKey<'_>,
+    ) -> Result<(), String> {
         let Call { line, agent, is_correct, amounts, .. } = *call;
         let key = self.name_key();
         let model = self.models.place(agent, key);
@@ -159,9 +182,18 @@ impl<'a> Join<'a> {
             if earlier.label != label || self.options.sample.as_deref() == Some(IN_ORDER) {
                 continue;
             }
+            let remedy = match finer_key() {
+                Some(key) => format!(
+                    "the rows differ in other columns, so add answers.question={key}, or answers.sample=NAME \
+                     if one of these numbers the samples"
+                ),
+                None => format!(
+                    "for repeated samples, add answers.sample={IN_ORDER}; for two questions, \
+                     answers.question=NAME,NAME"
+                ),
+            };
             return Err(format!(
-                "`{agent}` has answered question `{}` already {}: for repeated samples, add \
-                 answers.sample={IN_ORDER}; for two questions, answers.question=NAME",
+                "`{agent}` has answered question `{}` already {}: {remedy}",
                 clipped(&self.questions.all[question], QUOTED),
                 self.describe(earlier.place)
             ));
@@ -191,8 +223,9 @@ impl<'a> Join<'a> {
     /// Empties the answers that stand for a failed call. A usual mark that is some question's truth is an answer.
     fn drop_failed(&mut self) {
         let truths: BTreeSet<u32> = self.truths.values().map(|(text, _)| *text).collect();
+        let key = self.text_key();
         let is_failed = |(place, text): (u32, &String)| match &self.options.failed {
-            Some(marks) => marks.iter().any(|mark| folded(mark) == folded(text)),
+            Some(marks) => marks.iter().any(|mark| key(mark).0 == key(text).0),
             None if self.options.is_as_released || truths.contains(&place) => false,
             None => {
                 FAILED.contains(&&*text.to_lowercase()) || text.to_lowercase().starts_with("error:")
@@ -217,6 +250,15 @@ impl<'a> Join<'a> {
 
     /// Makes the truth of each answer that a scorer accepted, so that each agent alone has the scorer's accuracy.
     fn follow_scorer(&mut self) {
+        let has_truth = !self.truths.is_empty();
+        if !has_truth {
+            let scored = self.entries().filter(|(_, entry)| entry.is_correct.is_some());
+            let scored: Vec<_> = scored.map(|(question, entry)| (question, entry.place)).collect();
+            for (question, place) in scored {
+                let truth = self.texts.place(ACCEPTED, key_and_spelling) as u32;
+                self.truths.insert(question, (truth, place));
+            }
+        }
         let truths = self.truths.clone();
         let (mut accepted, mut rejected) = (0, 0);
         for (question, entry) in self.entries() {
@@ -228,7 +270,11 @@ impl<'a> Join<'a> {
             }
             rejected += usize::from(entry.is_correct == Some(false) && is_equal);
         }
-        if accepted > 0 {
+        if accepted > 0 && !has_truth {
+            self.notes.push(format!(
+                "no truth, so the {accepted} answers that were scored as correct count as right"
+            ));
+        } else if accepted > 0 {
             self.notes.push(format!(
                 "answers that differ from the truth but were scored as correct: {accepted}; they count as the truth, \
                  which favours votes, since wrong answers are not merged"
@@ -243,7 +289,6 @@ impl<'a> Join<'a> {
 
     /// Notes the spellings that differ in more than case, and count as one answer.
     fn note_merged(&mut self) {
-        const SHOWN: usize = 3;
         let mut first: BTreeMap<usize, &String> = BTreeMap::new();
         let mut merged = Vec::new();
         for (spelling, place) in &self.texts.by_spelling {
@@ -267,6 +312,52 @@ impl<'a> Join<'a> {
         ));
     }
 
+    /// Warns of the answers that only punctuation, markup or a currency sign keeps from the truth or from another
+    /// answer to their question.
+    fn note_near_misses(&mut self) {
+        let mut loose = Names::default();
+        let classes: Vec<usize> =
+            self.texts.all.iter().map(|text| loose.place(text, loose_key_and_spelling)).collect();
+        if loose.all.len() == classes.len() {
+            return;
+        }
+        let (mut of_truth, mut of_others, mut examples) = (0, 0, Vec::new());
+        for question in 0..self.questions.all.len() {
+            let truth = self.truths.get(&question).map(|(text, _)| *text as usize);
+            let mut first: BTreeMap<usize, usize> =
+                truth.iter().map(|text| (classes[*text], *text)).collect();
+            for own in self.calls.values() {
+                let Some(Some(Entry { answer: Some(text), .. })) = own.get(question) else {
+                    continue;
+                };
+                let text = *text as usize;
+                let known = *first.entry(classes[text]).or_insert(text);
+                if known == text {
+                    continue;
+                }
+                *(if Some(known) == truth { &mut of_truth } else { &mut of_others }) += 1;
+                if examples.len() < SHOWN
+                    && !examples.iter().any(|it: &[usize; 2]| it.contains(&text))
+                {
+                    examples.push([text, known]);
+                }
+            }
+        }
+        let example = |pair: &[usize; 2]| {
+            let [text, known] = pair.map(|it| clipped(&self.texts.all[it], QUOTED));
+            format!("`{text}` and `{known}`")
+        };
+        let examples: Vec<String> = examples.iter().map(example).collect();
+        if examples.is_empty() {
+            return;
+        }
+        self.notes.push(format!(
+            "warning: punctuation, markup or a currency sign alone makes answers wrong ({of_truth}) or different \
+             from another ({of_others}), as with {}; answers.compare=loose merges them",
+            examples.join(", ")
+        ));
+    }
+
     /// The names of the agents, and their models if any has several samples.
     fn agents(&self) -> (Vec<String>, Vec<String>) {
         let models: Vec<String> =
@@ -284,6 +375,9 @@ impl<'a> Join<'a> {
         self.drop_failed();
         self.follow_scorer();
         self.note_merged();
+        if self.compares_values() && self.options.compare != Comparison::Loose {
+            self.note_near_misses();
+        }
         let questions = self.questions.all.len();
         let mut calls: Vec<Option<&Entry>> = Vec::new();
         for question in 0..questions {

@@ -2,50 +2,59 @@
 
 use std::collections::BTreeSet;
 
-use super::equality::key_and_spelling;
+use super::equality::loose_key_and_spelling;
 use super::options::{IN_ORDER, Options};
 use super::source::{Column, Shape, Source};
+use super::verdict;
+use super::voices::{Voice, suggestion};
 use crate::input::{Input, listed, words};
 use crate::sheet::Wrong;
 
 /// The names of each column, by precedence. The first is also its key among the options.
 const QUESTION: &str =
     "question question_id qid doc_id custom_id id task_id item_id item prompt input";
-const AGENT: &str = "agent model model_name judge";
-const ANSWER: &str =
+const AGENT: &str = "agent model model_name judge rater annotator grader";
+/// Those of these that grade. The score of a model is no answer, but that of a judge is.
+const JUDGE: &str = "judge rater annotator grader";
+const GRADE: &str = "answer score rating winner preference choice vote decision";
+const CORRECT: &str = "correct is_correct passed";
+pub(super) const ANSWER: &str =
     "answer pred prediction predicted model_answer response output completion verdict grade";
-const TRUTH: &str = "truth ground_truth groundtruth gold gold_answer gold_label correct_answer true_answer \
+const TRUTH: &str = "truth ground_truth groundtruth gt gt_answer gold gold_answer gold_label correct_answer true_answer \
     expected expected_answer expected_output answer_key target reference label";
 const SAMPLE: &str = "sample sample_index epoch trial attempt repeat repetition run seed";
-const AMOUNTS: [&str; 3] = ["seconds latency_s latency_ms", "tokens total_tokens", "cost cost_usd"];
+pub(super) const AMOUNTS: [&str; 3] =
+    ["seconds latency_s latency_ms", "tokens total_tokens", "cost cost_usd"];
 
 /// The names of columns that describe a question or a call.
 const METADATA: &str = "index no nr number row category subject topic domain task dataset split source src type level \
     difficulty language lang question prompt input text context choices options comment comments note notes \
-    explanation reasoning rationale solution date time timestamp sample epoch trial seed label";
+    explanation reasoning rationale solution date time timestamp sample epoch trial seed label passed";
 
 /// The words that keep a column from voting wherever they stand in its name.
 const RESERVED: &str = "id idx uuid hash unnamed seconds ms latency duration tokens cost price usd confidence \
     correct true truth gold expected target reference";
 
+/// The words of the names of amounts.
+const OF_AMOUNTS: &str = "seconds ms latency duration time tokens cost price usd";
+
 /// The columns of one file.
 pub(super) struct Layout {
-    pub(super) question: Column,
+    /// The columns that together identify a question.
+    pub(super) question: Vec<Column>,
     pub(super) truth: Option<Column>,
     pub(super) sample: Option<Column>,
     pub(super) agent: Option<Column>,
-    pub(super) correct: Option<Column>,
-    /// Seconds, tokens and cost.
-    pub(super) amounts: [Option<Column>; 3],
-    /// The columns of answers, each with its agent if it has only one.
-    pub(super) answers: Vec<(Column, Option<String>)>,
+    pub(super) voices: Vec<Voice>,
     pub(super) only: Vec<(Column, String)>,
 }
 
 /// Whether a column with this name identifies the question.
 pub(super) fn is_question(name: &str, options: &Options) -> bool {
     match &options.question {
-        Some(named) => name.eq_ignore_ascii_case(named),
+        Some(named) => {
+            named.split(',').chain([&**named]).any(|it| name.eq_ignore_ascii_case(it.trim()))
+        }
         None => names(QUESTION, options).any(|known| is_called(name, known)),
     }
 }
@@ -54,7 +63,11 @@ fn names(all: &'static str, options: &Options) -> impl Iterator<Item = &'static 
     all.split(' ').take(if options.is_as_released { 1 } else { usize::MAX })
 }
 
-fn is_called(name: &str, known: &str) -> bool {
+fn has_word(name: &str, all: &str) -> bool {
+    words(name).iter().any(|word| all.split(' ').any(|known| known == word))
+}
+
+pub(super) fn is_called(name: &str, known: &str) -> bool {
     name.replace([' ', '-'], "_").eq_ignore_ascii_case(known)
 }
 
@@ -85,6 +98,40 @@ impl Free<'_> {
         }
         self.columns.retain(|it| Some(it) != column.as_ref());
         Ok(column)
+    }
+
+    /// The columns that `answers.question` names.
+    fn question(&mut self) -> Result<Vec<Column>, Wrong> {
+        let named = self.options.question.as_ref();
+        let Some(parts) = named.filter(|it| it.contains(',') && self.source.column(it).is_none())
+        else {
+            return Ok(self.named("question", named)?.into_iter().collect());
+        };
+        let mut columns = Vec::new();
+        for part in parts.split(',').map(str::trim) {
+            let column = self.source.column(part).ok_or_else(|| {
+                self.refuse(&format!("`{part}` of answers.question is no column"))
+            })?;
+            self.columns.retain(|it| *it != column);
+            columns.push(column);
+        }
+        Ok(columns)
+    }
+
+    /// The column with a scorer's verdicts, if both its name and its values say so. Beside answers such as
+    /// `yes` and `no`, it might be the truth.
+    fn verdicts(&mut self, answer: &Column) -> Option<Column> {
+        let has_verdicts = |column: &Column| {
+            let mut cells = (0..self.source.len()).map(|row| self.source.cell(row, column));
+            cells.clone().any(|it| verdict(&it).is_some() && it != "C")
+                && cells.all(|it| it.is_empty() || verdict(&it).is_some())
+        };
+        if has_verdicts(answer) {
+            return None;
+        }
+        let column = self.called(CORRECT).into_iter().find(has_verdicts)?;
+        self.columns.retain(|it| *it != column);
+        Some(column)
     }
 
     /// The columns with one of these names, by precedence.
@@ -141,7 +188,7 @@ impl Free<'_> {
     /// The columns that may vote, as far as their names tell.
     fn candidates(&self) -> Vec<Column> {
         let is_metadata = |name: &str| {
-            words(name).iter().any(|word| RESERVED.split(' ').any(|known| known == word))
+            has_word(name, RESERVED)
                 || METADATA.split(' ').any(|known| is_called(name, known))
                 || TRUTH.split(' ').any(|known| is_called(name, known))
         };
@@ -157,11 +204,11 @@ impl Free<'_> {
     fn answer(
         &mut self,
         truth: &mut Option<Column>,
-        has_agent: bool,
+        (has_agent, is_scored): (bool, bool),
     ) -> Result<Option<Column>, Wrong> {
         let (called, candidates) = (self.called(ANSWER), self.candidates());
         let Some(first) = called.first() else { return Ok(None) };
-        let has_others = candidates.iter().any(|it| !called.contains(it));
+        let has_others = !is_scored && candidates.iter().any(|it| !called.contains(it));
         let is_ambiguous = is_called(&first.name, "answer")
             && truth.is_none()
             && self.called("agent").is_empty()
@@ -192,44 +239,72 @@ impl Layout {
     ) -> Result<Self, Wrong> {
         let mut free = Free { source, options, is_joined, columns: source.columns.clone() };
         // What the options name comes first, so that no rule takes it for something else.
-        let question = free.named("question", options.question.as_ref())?;
+        let mut question = free.question()?;
         let mut truth = free.named("truth", options.truth.as_ref())?;
         let mut agent = free.named("agent", options.agent.as_ref())?;
         let mut answer = free.named("answer", options.answer.as_ref())?;
-        let correct = free.named("correct", options.correct.as_ref())?;
+        let of_calls = [
+            ("correct", &options.correct),
+            ("seconds", &options.seconds),
+            ("tokens", &options.tokens),
+            ("cost", &options.cost),
+        ];
+        let mut named: [Option<Column>; 4] = Default::default();
+        for (column, (key, name)) in named.iter_mut().zip(of_calls) {
+            *column = free.named(key, name.as_ref().filter(|it| !it.contains('*')))?;
+        }
+        let [mut correct, mut amounts @ ..] = named;
         let mut sample =
             free.named("sample", options.sample.as_ref().filter(|it| *it != IN_ORDER))?;
-        let mut amounts = [
-            free.named("seconds", options.seconds.as_ref())?,
-            free.named("tokens", options.tokens.as_ref())?,
-            free.named("cost", options.cost.as_ref())?,
-        ];
         let mut only = Vec::new();
         for (name, value) in &options.only {
             only.extend(free.named("only", Some(name))?.map(|column| (column, value.clone())));
         }
-        let Some(question) = question.or_else(|| free.first(QUESTION)) else {
+        if question.is_empty() {
+            question.extend(free.first(QUESTION));
+        }
+        if question.is_empty() {
             return Err(
                 free.refuse("there is no column `question`: name it with answers.question=NAME")
             );
-        };
+        }
         if truth.is_none() {
             truth = free.single(TRUTH)?;
         }
         let mut answers = free.matching(&options.agents)?;
+        if truth.is_none()
+            && answers.is_empty()
+            && options.correct.is_none()
+            && !options.is_as_released
+            && let Some(answer) = answer.clone().or_else(|| free.called(ANSWER).into_iter().next())
+        {
+            correct = free.verdicts(&answer);
+        }
         if answers.is_empty() && answer.is_none() {
             let has_agent = agent.is_some() || !free.called(AGENT).is_empty();
-            answer = free.answer(&mut truth, has_agent)?;
+            answer = free.answer(&mut truth, (has_agent, correct.is_some()))?;
+            // Where each question has one row, a column `judge` has the answers of one agent.
+            if answer.is_none()
+                && has_agent
+                && !options.is_as_released
+                && distinct(source, &question) < source.len()
+            {
+                agent = agent.or_else(|| free.first(AGENT));
+                if agent.as_ref().is_some_and(|it| has_word(&it.name, JUDGE)) {
+                    answer = free.single(GRADE)?;
+                }
+            }
         }
         if options.sample.is_none() && !options.is_as_released && answer.is_some() {
             sample = free.first(SAMPLE);
         }
+        let mut voices = Vec::new();
         if let Some(answer) = answer {
             agent = agent.or_else(|| free.first(AGENT));
             for (amount, names) in amounts.iter_mut().zip(AMOUNTS) {
                 *amount = amount.take().or_else(|| free.first(names));
             }
-            answers.push((answer, None));
+            voices.push(Voice { correct, amounts, ..Voice::new(answer, None) });
         } else if answers.is_empty() {
             if agent.is_some() || !free.called("agent").is_empty() {
                 return Err(
@@ -245,42 +320,107 @@ impl Layout {
             }
             answers.extend(voters.into_iter().map(|it| (it.clone(), Some(it.name))));
         }
-        if answers.is_empty() && !(is_joined && truth.is_some()) {
-            return Err(free.refuse(
-                "no column is known to hold answers: add answers.answer=NAME for that of one model, or \
+        let is_wide = voices.is_empty();
+        voices.extend(answers.into_iter().map(|(column, name)| Voice::new(column, name)));
+        if voices.is_empty() && !(is_joined && truth.is_some()) {
+            let likely = suggestion(source, "").map(|it| format!("try {it}; otherwise "));
+            return Err(free.refuse(&format!(
+                "no column is known to hold answers: {}add answers.answer=NAME for that of one model, or \
                  answers.agents=NAME,NAME for one of each agent (`*` matches any part of a name)",
-            ));
+                likely.unwrap_or_default()
+            )));
         }
-        Ok(Self { question, truth, sample, agent, correct, amounts, answers, only })
+        for (place, (key, name)) in of_calls.into_iter().enumerate() {
+            let kind = place.checked_sub(1);
+            let own: Option<Vec<Column>> = match name {
+                Some(pattern) if pattern.contains('*') => {
+                    let own = voices.iter().map(|it| it.matched(source, pattern));
+                    Some(own.collect::<Option<_>>().ok_or_else(|| {
+                        free.refuse(&format!(
+                            "`{pattern}` of answers.{key} must match a column for each agent"
+                        ))
+                    })?)
+                }
+                _ if !is_wide || voices.is_empty() || options.is_as_released => None,
+                Some(name) if source.column(name).is_some() => {
+                    return Err(free.refuse(&format!(
+                        "each agent has its own column, so answers.{key} needs a `*` for its name, as in \
+                         'answers.{key}=*_{key}'"
+                    )));
+                }
+                _ => voices.iter().map(|it| it.sibling(source, kind?)).collect(),
+            };
+            for (voice, column) in voices.iter_mut().zip(own.unwrap_or_default()) {
+                match kind {
+                    Some(kind) => voice.amounts[kind] = Some(column),
+                    None => voice.correct = Some(column),
+                }
+            }
+        }
+        Ok(Self { question, truth, sample, agent, voices, only })
+    }
+
+    /// Replaces each list of answers by its samples, and refuses answers that have fields.
+    pub(super) fn flatten(&mut self, source: &Source<'_>) -> Result<(), Wrong> {
+        for voice in std::mem::take(&mut self.voices) {
+            self.voices.extend(voice.flattened(source, self.truth.as_ref())?);
+        }
+        Ok(())
+    }
+
+    /// The value of `answers.question` with which no agent answers a question twice, if further columns give one.
+    pub(super) fn finer_key(&self, source: &Source<'_>) -> Option<String> {
+        let roles = self.roles();
+        let is_used = |column: &Column| roles.iter().any(|(_, all)| all.contains(&column));
+        let mut key: Vec<Column> = self.agent.iter().chain(&self.sample).cloned().collect();
+        key.extend(self.only.iter().map(|it| it.0.clone()));
+        let others = key.len();
+        key.extend(self.question.iter().cloned());
+        let given = key.len();
+        for column in source.columns.iter().filter(|it| it.shape == Shape::Plain && !is_used(it)) {
+            // Amounts and free text differ between any two rows.
+            let is_label = !has_word(&column.name, OF_AMOUNTS)
+                && 2 * distinct(source, std::slice::from_ref(column)) <= source.len();
+            let before = distinct(source, &key);
+            key.push(column.clone());
+            if !is_label || distinct(source, &key) == before {
+                key.pop();
+            }
+        }
+        let names: Vec<&str> = key[others..].iter().map(|it| it.name.as_str()).collect();
+        (key.len() > given && distinct(source, &key) == source.len()).then(|| names.join(","))
+    }
+
+    /// The columns of each role. The last three are the amounts.
+    fn roles(&self) -> [(&'static str, Vec<&Column>); 9] {
+        let voices = || self.voices.iter();
+        let amounts = |kind: usize| voices().filter_map(|it| it.amounts[kind].as_ref()).collect();
+        let answers = match self.voices.first() {
+            Some(Voice { agent: Some(_), .. }) => "agents",
+            Some(Voice { sample: Some(_), .. }) => "samples",
+            _ => "answer",
+        };
+        [
+            ("question", self.question.iter().collect()),
+            ("agent", self.agent.iter().collect()),
+            (answers, voices().map(|it| &it.answer).collect()),
+            ("truth", self.truth.iter().collect()),
+            ("sample", self.sample.iter().collect()),
+            ("correct", voices().filter_map(|it| it.correct.as_ref()).collect()),
+            ("seconds", amounts(0)),
+            ("tokens", amounts(1)),
+            ("cost", amounts(2)),
+        ]
     }
 
     /// Notes what each column was taken for. `harness` names the format, whose other fields need no mention.
     pub(super) fn describe(&self, source: &Source<'_>, harness: &str, input: &Input<'_>) {
-        let is_wide = self.answers.iter().any(|(_, agent)| agent.is_some());
-        let [seconds, tokens, cost] = &self.amounts;
-        let mut roles: Vec<(&str, Vec<&Column>)> = vec![
-            ("question", vec![&self.question]),
-            ("agent", self.agent.iter().collect()),
-            (
-                if is_wide { "agents" } else { "answer" },
-                self.answers.iter().map(|it| &it.0).collect(),
-            ),
-        ];
-        let others = [
-            ("truth", &self.truth),
-            ("sample", &self.sample),
-            ("correct", &self.correct),
-            ("seconds", seconds),
-            ("tokens", tokens),
-            ("cost", cost),
-        ];
+        let is_wide = self.voices.iter().any(|voice| voice.agent.is_some());
+        let roles = self.roles();
         // The fields of a harness have the name of the model in them, and the note is the same for all its files.
-        let shown = if harness.is_empty() { others.len() } else { 3 };
-        roles.extend(
-            others.iter().take(shown).map(|(role, column)| (*role, column.iter().collect())),
-        );
+        let roles = &roles[..roles.len() - if harness.is_empty() { 0 } else { AMOUNTS.len() }];
         let mut parts: Vec<String> = Vec::new();
-        for (role, columns) in &roles {
+        for (role, columns) in roles {
             match &columns[..] {
                 [] => {}
                 [column] if column.name == *role => parts.push(format!("`{role}`")),
@@ -296,7 +436,7 @@ impl Layout {
         let used: Vec<&Column> = used.chain(self.only.iter().map(|it| &it.0)).collect();
         let is_unused = |column: &&Column| {
             let inside = format!("{}.", column.name);
-            column.shape != Shape::Inner
+            (column.shape != Shape::Inner || has_word(&column.name, OF_AMOUNTS))
                 && !used.iter().any(|it| it == column || it.name.starts_with(&inside))
         };
         let unused = listed(source.columns.iter().filter(is_unused).map(|it| &it.name));
@@ -305,6 +445,12 @@ impl Layout {
             input.note(0, &format!("columns not used: {unused}{remedy}"));
         }
     }
+}
+
+/// How many different rows these columns have.
+fn distinct(source: &Source<'_>, columns: &[Column]) -> usize {
+    let cells = |row: usize| columns.iter().map(|it| source.cell(row, it)).collect::<Vec<_>>();
+    (0..source.len()).map(cells).collect::<BTreeSet<_>>().len()
 }
 
 /// Leaves out the columns whose values are no answers: a count of the rows, and one that has nothing in common
@@ -327,7 +473,7 @@ fn without_unrelated(
         (0..source.len().min(ROWS)).map(|row| source.cell(row, column).into_owned()).collect()
     };
     let all: Vec<Vec<String>> = voters.iter().chain(truth).map(cells).collect();
-    let key = |cell: &String| (!cell.is_empty()).then(|| key_and_spelling(cell).0);
+    let key = |cell: &String| (!cell.is_empty()).then(|| loose_key_and_spelling(cell).0);
     let keys: Vec<Vec<Option<String>>> =
         all.iter().map(|it| it.iter().map(key).collect()).collect();
     let values: Vec<BTreeSet<&String>> =

@@ -15,6 +15,7 @@ pub(super) const IN_ORDER: &str = "order";
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Options {
+    /// One column, or several with commas between them.
     pub(super) question: Option<String>,
     pub(super) agent: Option<String>,
     pub(super) answer: Option<String>,
@@ -45,10 +46,12 @@ impl Options {
     /// The names of single columns among the options.
     pub(super) fn columns(&self) -> impl Iterator<Item = &String> {
         let Self { question, agent, answer, truth, correct, seconds, tokens, cost, .. } = self;
-        let roles = [question, agent, answer, truth, correct, seconds, tokens, cost];
+        let question = question.iter().filter(|name| !name.contains(','));
         let sample = self.sample.iter().filter(|name| *name != IN_ORDER);
-        let agents = self.agents.iter().filter(|name| !name.contains('*'));
-        roles.into_iter().flatten().chain(sample).chain(agents).chain(self.only.keys())
+        let of_calls = [correct, seconds, tokens, cost].into_iter().flatten().chain(&self.agents);
+        let of_calls = of_calls.filter(|name| !name.contains('*'));
+        let roles = question.chain([agent, answer, truth].into_iter().flatten());
+        roles.chain(sample).chain(of_calls).chain(self.only.keys())
     }
 }
 
@@ -61,4 +64,6 @@ pub(super) enum Comparison {
     Value,
     /// After case folding alone.
     Text,
+    /// By value, without surrounding punctuation, markup and currency signs.
+    Loose,
 }

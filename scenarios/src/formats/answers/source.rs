@@ -29,6 +29,11 @@ impl Column {
     pub(super) fn is_item(&self, step: &str) -> bool {
         self.shape == Shape::Inner && step.parse::<usize>().is_ok()
     }
+
+    /// An item of the lists in this column.
+    pub(super) fn item(&self, index: usize) -> Self {
+        Self { name: format!("{}.{index}", self.name), place: 0, shape: Shape::Inner }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -149,6 +154,11 @@ impl<'a> Source<'a> {
     /// The rows of JSON; none of a sheet.
     pub(super) fn objects(&self) -> &[(usize, Node<'a>)] {
         if let Rows::Json(rows) = &self.rows { rows } else { &[] }
+    }
+
+    /// The values of JSON at a path, with their lines.
+    pub(super) fn values(&self, path: &str) -> impl Iterator<Item = (usize, &Node<'a>)> {
+        self.objects().iter().filter_map(move |(line, row)| Some((*line, row.at(path)?)))
     }
 
     pub(super) fn column(&self, name: &str) -> Option<Column> {

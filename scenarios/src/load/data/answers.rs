@@ -3,11 +3,11 @@
 
 use protocols::problem::decision::Answers;
 use serde_json::json;
-use sim_core::settings::{Settings, Value};
+use sim_core::settings::{Origin, Settings, Value};
 
 use super::files::{Files, wrong};
 use super::settings_at;
-use crate::catalog::{ANSWERS, DATA};
+use crate::catalog::{ANSWERS, DATA, is_table};
 use crate::diagnostic::{Diagnostic, clean};
 use crate::document::{entry_mut, items, table, take, text_of};
 use crate::formats::answers::Options;
@@ -69,7 +69,12 @@ pub(crate) fn read(root: &mut Settings, sources: &mut Sources) -> Result<(), Dia
     if inputs.is_empty() {
         return Err(wrong(NO_FILE, fetched.origin));
     }
-    let refuse = |reason: String| wrong(reason, fetched.origin);
+    // The reason names its place in the data. A setting is quoted too only if it stands in a scenario.
+    let is_written = sources
+        .find(fetched.origin)
+        .is_some_and(|(source, _)| !is_table(&source.name) && !source.name.starts_with("--"));
+    let origin = if is_written { fetched.origin } else { Origin(0) };
+    let refuse = |reason: String| wrong(reason, origin);
     let (table, notes) = crate::formats::answers::read(&inputs, &options).map_err(refuse)?;
     sources.notes.extend(notes);
     *setting = settings_at(&json!(Answers::try_from(table).map_err(refuse)?), fetched.origin);

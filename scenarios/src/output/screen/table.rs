@@ -186,6 +186,35 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
     rows
 }
 
+/// Keeps the cost of recorded answers on the screen: first the other counts lose their shares, and then it moves
+/// beside the first column.
+fn keep_cost(rows: &mut [Vec<String>], table: &Table) {
+    let place = |metric: &str| table.columns.iter().position(|column| column.metric == metric);
+    let Some(cost) = place("price_units").or_else(|| place("tokens_count")) else { return };
+    let head = rows[0].len() - table.columns.len();
+    let is_shown = |rows: &[Vec<String>]| {
+        // The mark of further columns needs room too.
+        let mut shown: Vec<_> = rows.iter().map(|row| row[..=head + cost].to_vec()).collect();
+        if cost + 1 < table.columns.len() {
+            shown[0][head + cost] += " …";
+        }
+        fits(&shown)
+    };
+    if cost == 0 || is_shown(rows) {
+        return;
+    }
+    for (row, (_, cells)) in rows.iter_mut().rev().zip(table.rows.iter().rev()) {
+        for (text, cell) in row[head..].iter_mut().zip(cells).skip(1) {
+            if let Cell::Questions { hits, .. } = cell {
+                *text = hits.to_string();
+            }
+        }
+    }
+    if !is_shown(rows) {
+        rows.iter_mut().for_each(|row| row[head + 1..=head + cost].rotate_right(1));
+    }
+}
+
 /// The table of a first screen.
 pub(super) fn of(findings: &Findings<'_>, budget: Option<Budget>) -> Table {
     Table::of(
@@ -216,7 +245,11 @@ pub(super) fn add(
     screen: &mut Screen,
 ) {
     let count = findings.aggregates.len();
-    let list = Block::Table { rows: rows(findings, table), kept: if count == 1 { 1 } else { 2 } };
+    let mut rows = rows(findings, table);
+    if findings.plan.points.iter().all(|point| point.answers.is_some()) {
+        keep_cost(&mut rows, table);
+    }
+    let list = Block::Table { rows, kept: if count == 1 { 1 } else { 2 } };
     let (_, keys) = labels(findings, table);
     let keys =
         (!keys.is_empty()).then(|| clipped(&format!("rows: {}", keys.join(", ")), WIDTH - 3));

@@ -1,0 +1,141 @@
+//! The calls that one row holds: the column of each answer, and the columns that belong to it.
+
+use std::collections::BTreeSet;
+
+use super::json::Node;
+use super::layout::{AMOUNTS, ANSWER, is_called};
+use super::source::{Column, Shape, Source};
+use crate::input::listed;
+use crate::sheet::Wrong;
+
+/// What may follow the name of an agent in those of its columns.
+const SEPARATORS: [char; 4] = ['_', '.', ' ', '-'];
+
+/// The columns of one call in each row.
+#[derive(Clone)]
+pub(super) struct Voice {
+    pub(super) answer: Column,
+    /// Its agent, unless the row or the file names it.
+    pub(super) agent: Option<String>,
+    /// Its place in a list of samples.
+    pub(super) sample: Option<String>,
+    pub(super) correct: Option<Column>,
+    /// Seconds, tokens and cost.
+    pub(super) amounts: [Option<Column>; 3],
+}
+
+impl Voice {
+    /// `name` is that of its agent, or its place in a list of samples.
+    pub(super) fn new(answer: Column, name: Option<String>) -> Self {
+        let is_item = name.as_ref().is_some_and(|name| answer.is_item(name));
+        let (agent, sample) = if is_item { (None, name) } else { (name, None) };
+        Self { answer, agent, sample, correct: None, amounts: Default::default() }
+    }
+
+    /// The column that a pattern such as `*_cost` names for this call.
+    pub(super) fn matched(&self, source: &Source<'_>, pattern: &str) -> Option<Column> {
+        let name = self.agent.as_ref().or(self.sample.as_ref())?;
+        [name, stem(name)].iter().find_map(|name| source.column(&pattern.replacen('*', name, 1)))
+    }
+
+    /// The column of an amount that is named like that of the answer: `small_cost` beside `small_answer`.
+    pub(super) fn sibling(&self, source: &Source<'_>, kind: usize) -> Option<Column> {
+        let is_sibling = |column: &&Column| {
+            let rest = column.name.strip_prefix(stem(&self.answer.name));
+            rest.and_then(|rest| rest.strip_prefix(SEPARATORS)).is_some_and(|rest| {
+                let rest = rest.strip_prefix("usage.").unwrap_or(rest);
+                AMOUNTS[kind].split(' ').any(|known| is_called(rest, known))
+            })
+        };
+        source.columns.iter().find(is_sibling).cloned()
+    }
+
+    /// Itself if its answers are plain values, and a call for each item if they are lists.
+    pub(super) fn flattened(
+        self,
+        source: &Source<'_>,
+        truth: Option<&Column>,
+    ) -> Result<Vec<Self>, Wrong> {
+        let name = &self.answer.name;
+        let is_deep = |value: &Node<'_>| {
+            value.is_object() || value.children.iter().any(|(_, item)| item.is_nested())
+        };
+        if let Some((line, _)) = source.values(name).find(|(_, value)| is_deep(value)) {
+            let inside = format!("{name}.");
+            let fields = source.columns.iter().filter(|it| it.name.starts_with(&inside));
+            let remedy = suggestion(source, &inside).unwrap_or_else(|| {
+                format!("answers.answer=PATH, with one of {}", listed(fields.map(|it| &it.name)))
+            });
+            return Err((line, format!("`{name}` has fields, so it is no answer: add {remedy}")));
+        }
+        let longest = |column: &Column| {
+            source.values(&column.name).map(|(_, it)| it.children.len()).max().unwrap_or(0)
+        };
+        let samples = longest(&self.answer);
+        if samples < 2 {
+            return Ok(vec![self]);
+        }
+        let is_single = |value: &Node<'_>| !value.is_list() && !value.text().is_empty();
+        if let Some((line, _)) = source.values(name).find(|(_, value)| is_single(value)) {
+            return Err((line, format!("`{name}` must be a list of samples, as in other rows")));
+        }
+        if let Some(truth) = truth.filter(|truth| longest(truth) > 1) {
+            let reason = format!(
+                "both `{name}` and the truth `{0}` are lists: write an answer of several parts as one text, or \
+                 add 'answers.agents={name}.*' answers.truth={0}.0 for repeated samples",
+                truth.name
+            );
+            return Err((source.head(), reason));
+        }
+        let mut all = Vec::new();
+        for index in 0..samples {
+            // A single verdict or amount is that of the whole list, and is not used.
+            let item = |column: &Option<Column>| {
+                column.as_ref().filter(|it| longest(it) > 1).map(|it| it.item(index))
+            };
+            all.push(Self {
+                answer: self.answer.item(index),
+                agent: self.agent.clone(),
+                sample: Some(index.to_string()),
+                correct: item(&self.correct),
+                amounts: self.amounts.each_ref().map(item),
+            });
+        }
+        Ok(all)
+    }
+}
+
+/// A name without an ending such as `_answer`.
+fn stem(name: &str) -> &str {
+    match name.rsplit_once(SEPARATORS) {
+        Some((stem, last)) if ANSWER.split(' ').any(|known| is_called(last, known)) => stem,
+        _ => name,
+    }
+}
+
+/// The word that names the nested fields which are called like answers, among the paths that begin with `inside`.
+pub(super) fn suggestion(source: &Source<'_>, inside: &str) -> Option<String> {
+    let called = |known: &str| -> Vec<Vec<&str>> {
+        let fields = source.columns.iter().filter(|it| it.shape == Shape::Inner);
+        let paths = fields.filter(|it| it.name.starts_with(inside)).map(|it| it.name.split('.'));
+        let paths = paths.map(Iterator::collect::<Vec<_>>);
+        paths.filter(|path| path.last().is_some_and(|last| is_called(last, known))).collect()
+    };
+    let paths =
+        ANSWER.split(' ').chain(["content", "text"]).map(called).find(|it| !it.is_empty())?;
+    let first = &paths[0];
+    if paths.len() == 1 {
+        return Some(format!("answers.answer={}", first.join(".")));
+    }
+    // The steps in which the paths differ name the agent.
+    let are_alike = |step: &dyn Fn(&[&str]) -> Option<String>| {
+        paths.iter().map(|path| step(path)).collect::<BTreeSet<_>>().len() == 1
+    };
+    let start = (0..first.len()).take_while(|at| are_alike(&|it| Some((*it.get(*at)?).into())));
+    let start = start.count();
+    let end = (0..first.len().saturating_sub(start + 1))
+        .take_while(|at| are_alike(&|it| Some((*it.iter().nth_back(*at)?).into())))
+        .count();
+    let pattern = [&first[..start], &["*"], &first[first.len() - end..]].concat().join(".");
+    Some(format!("'answers.agents={pattern}'"))
+}
