@@ -26,7 +26,7 @@ use self::harness::Harness;
 use self::join::{AMOUNTS, Call, Join};
 use self::layout::Layout;
 use self::source::{Column, Source};
-use self::voices::Voice;
+use self::voices::{Voice, verdict};
 use super::input::{Input, at, listed};
 use super::sheet::Wrong;
 
@@ -214,15 +214,6 @@ impl<'a> File<'a> {
             join.call(question, &call, &finer_key)?;
         }
         Ok(())
-    }
-}
-
-/// Whether a score says that an answer is correct. `C` and `I` are the words of Inspect.
-fn verdict(score: &str) -> Option<bool> {
-    match score {
-        "C" | "true" | "True" | "TRUE" | "yes" | "1" | "1.0" => Some(true),
-        "I" | "false" | "False" | "FALSE" | "no" | "0" | "0.0" => Some(false),
-        _ => None,
     }
 }
 

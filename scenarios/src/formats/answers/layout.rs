@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use super::equality::loose_key_and_spelling;
 use super::options::{IN_ORDER, Options};
 use super::source::{Column, Shape, Source};
-use super::verdict;
-use super::voices::{Voice, suggestion};
+use super::voices::{AMOUNTS, ANSWER, Voice, is_called, suggestion, verdict};
 use crate::input::{Input, listed, words};
 use crate::sheet::Wrong;
 
@@ -18,13 +17,9 @@ const AGENT: &str = "agent model model_name judge rater annotator grader";
 const JUDGE: &str = "judge rater annotator grader";
 const GRADE: &str = "answer score rating winner preference choice vote decision";
 const CORRECT: &str = "correct is_correct passed";
-pub(super) const ANSWER: &str =
-    "answer pred prediction predicted model_answer response output completion verdict grade";
 const TRUTH: &str = "truth ground_truth groundtruth gt gt_answer gold gold_answer gold_label correct_answer true_answer \
     expected expected_answer expected_output answer_key target reference label";
 const SAMPLE: &str = "sample sample_index epoch trial attempt repeat repetition run seed";
-pub(super) const AMOUNTS: [&str; 3] =
-    ["seconds latency_s latency_ms", "tokens total_tokens", "cost cost_usd"];
 
 /// The names of columns that describe a question or a call.
 const METADATA: &str = "index no nr number row category subject topic domain task dataset split source src type level \
@@ -65,10 +60,6 @@ fn names(all: &'static str, options: &Options) -> impl Iterator<Item = &'static 
 
 fn has_word(name: &str, all: &str) -> bool {
     words(name).iter().any(|word| all.split(' ').any(|known| known == word))
-}
-
-pub(super) fn is_called(name: &str, known: &str) -> bool {
-    name.replace([' ', '-'], "_").eq_ignore_ascii_case(known)
 }
 
 /// The columns of a file that have no role yet.

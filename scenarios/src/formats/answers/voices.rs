@@ -3,10 +3,15 @@
 use std::collections::BTreeSet;
 
 use super::json::Node;
-use super::layout::{AMOUNTS, ANSWER, is_called};
 use super::source::{Column, Shape, Source};
 use crate::input::listed;
 use crate::sheet::Wrong;
+
+/// The names of these columns, by precedence. The first is also the key among the options.
+pub(super) const ANSWER: &str =
+    "answer pred prediction predicted model_answer response output completion verdict grade";
+pub(super) const AMOUNTS: [&str; 3] =
+    ["seconds latency_s latency_ms", "tokens total_tokens", "cost cost_usd"];
 
 /// What may follow the name of an agent in those of its columns.
 const SEPARATORS: [char; 4] = ['_', '.', ' ', '-'];
@@ -102,6 +107,19 @@ impl Voice {
             });
         }
         Ok(all)
+    }
+}
+
+pub(super) fn is_called(name: &str, known: &str) -> bool {
+    name.replace([' ', '-'], "_").eq_ignore_ascii_case(known)
+}
+
+/// Whether a score says that an answer is correct. `C` and `I` are the words of Inspect.
+pub(super) fn verdict(score: &str) -> Option<bool> {
+    match score {
+        "C" | "true" | "True" | "TRUE" | "yes" | "1" | "1.0" => Some(true),
+        "I" | "false" | "False" | "FALSE" | "no" | "0" | "0.0" => Some(false),
+        _ => None,
     }
 }
 
