@@ -56,7 +56,11 @@ fn measure(findings: &Findings<'_>, at: usize, count: Count) -> Option<Amount> {
             return Some(of_runs(worst.broken, worst.broken + worst.kept));
         }
         // The default of a vote is its decision.
-        Count::Runs(UNDECIDED) if has_default(&findings.plan.points[at]) => return None,
+        Count::Runs(UNDECIDED | "undecided_nodes_count")
+            if has_default(&findings.plan.points[at]) =>
+        {
+            return None;
+        }
         Count::Runs(metric)
         | Count::Above(metric, _)
         | Count::Unfinished(metric)
@@ -154,6 +158,13 @@ pub(crate) fn is_harmed(findings: &Findings<'_>, at: usize) -> bool {
     harms.iter().any(has_happened)
         || given_up(findings, at).is_some()
         || unserved(findings, at).is_some()
+}
+
+/// The attack that a row is about, if nobody made it.
+pub(crate) fn untried_attack(findings: &Findings<'_>, at: usize) -> Option<String> {
+    let attack = findings.plan.points[at].param("protocol.attack")?;
+    let successes = findings.aggregates[at].samples.get("attack_success_ratio")?;
+    successes.is_empty().then(|| crate::values::text(&attack))
 }
 
 impl Experience {

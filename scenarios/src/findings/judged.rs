@@ -77,10 +77,31 @@ pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
     (out.nodes > survives && point.simulation.has_fixed_tolerance()).then(|| {
         let are = if out.nodes == 1 { "is" } else { "are" };
         format!(
-            "{} of {nodes} nodes {are} {what}, and {} tolerates {}",
-            out.nodes, point.entry.name, survives
+            "{} of {nodes} nodes {are} {what}, and {} tolerates {}{}",
+            out.nodes,
+            point.entry.name,
+            survives,
+            missed_quorum(point, nodes.saturating_sub(out.nodes))
+                .filter(|_| what == "down")
+                .unwrap_or_default()
         )
     })
+}
+
+/// The quorums of a store that the nodes left cannot form, where each node has a copy.
+fn missed_quorum(point: &Point, left: u32) -> Option<String> {
+    let settings = &point.resolved()["protocol"];
+    if settings["copies"] != point.simulation.setup().nodes {
+        return None;
+    }
+    let mut missed = Vec::new();
+    for kind in ["read", "write"] {
+        let size = settings[format!("{kind}_quorum")].as_u64()?;
+        missed.extend((size > u64::from(left)).then(|| format!("no {kind} quorum of {size}")));
+    }
+    let nodes =
+        if left == 1 { "node left is".to_owned() } else { format!("{left} nodes left are") };
+    (left > 0 && !missed.is_empty()).then(|| format!("; the {nodes} {}", missed.join(" and ")))
 }
 
 /// What a sweep did not put to the test.

@@ -2,6 +2,7 @@
 
 use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY, is_ordinary};
 use reports::stats::Observation;
 use sim_core::fault::Fault;
 use sim_core::meaning::Column;
@@ -9,7 +10,7 @@ use sim_core::outcome::Metrics;
 use sim_core::time::DurationRange;
 
 use super::columns::{self, Cell, NO_OUTAGE, RIGHT, UNDECIDED, has_default, has_truth};
-use super::experience::in_runs;
+use super::experience::{in_runs, untried_attack};
 use super::judged::size;
 use super::panels::Gain;
 use super::sweep::Findings;
@@ -29,6 +30,7 @@ const MOST_POINTS: usize = 500;
 /// The most options that a sentence names.
 const OPTIONS: usize = 4;
 
+const ALWAYS: &str = "workload.always";
 const DECIDED_NODES: &str = "decided_nodes_count";
 const WELFARE: [&str; 2] = ["welfare_mean_ratio", "welfare_min_ratio"];
 
@@ -36,16 +38,29 @@ const WELFARE: [&str; 2] = ["welfare_mean_ratio", "welfare_min_ratio"];
 pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
     let all = templates(findings)
         .into_iter()
-        .flat_map(|template| said(findings, &template).into_iter().take(MOST));
-    all.map(|(sentence, _)| sentence).collect()
+        .flat_map(|template| said(findings, &template, None).into_iter().take(MOST));
+    all.map(|(sentence, _)| sentence).chain(untried(findings)).collect()
+}
+
+/// The attacks that no sentence covers.
+fn untried(findings: &Findings<'_>) -> Option<String> {
+    let mut attacks = Vec::from_iter(
+        (0..findings.aggregates.len()).filter_map(|at| untried_attack(findings, at)),
+    );
+    attacks.sort();
+    attacks.dedup();
+    (!attacks.is_empty()).then(|| format!("No attacker tried {}.", attacks.join(" or ")))
 }
 
 /// The sentences of a first screen, which has the table too: of each, only its two extremes. Also returns the
-/// metrics and properties that they tell.
-pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>) {
+/// metrics and properties that they tell. `usual_wait` is the longest wait without the faults, if that was measured.
+pub(crate) fn brief(
+    findings: &Findings<'_>,
+    usual_wait: Option<f64>,
+) -> (Vec<String>, Vec<&'static str>) {
     let (mut sentences, mut told) = (Vec::new(), Vec::new());
     for template in templates(findings) {
-        let mut all = said(findings, &template);
+        let mut all = said(findings, &template, usual_wait);
         let by_size = |one: &usize, other: &usize| all[*one].1.total_cmp(&all[*other].1);
         let Some(lowest) = (0..all.len()).min_by(by_size) else { continue };
         let highest = (0..all.len()).max_by(by_size).unwrap_or(lowest);
@@ -67,6 +82,7 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
             }
         }
     }
+    sentences.extend(untried(findings));
     (sentences, told)
 }
 
@@ -98,7 +114,11 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
 
 /// A sentence for each combination of the settings that it names, over the points that have all its values. Each
 /// has the size of its first figure.
-fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
+fn said(
+    findings: &Findings<'_>,
+    template: &Template,
+    usual_wait: Option<f64>,
+) -> Vec<(String, f64)> {
     let mut groups: Vec<(Vec<Option<String>>, Vec<usize>)> = Vec::new();
     for (at, point) in findings.plan.points.iter().enumerate() {
         if template.metrics().any(|metric| matches!(measured(findings, at, metric), Cell::Absent(why) if Cell::Absent(why) != NO_OUTAGE)) {
@@ -125,6 +145,7 @@ fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
         let is_ambiguous = named.iter().filter(|other| **other == settings).count() > 1;
         let words = template.0.iter().zip(settings).map(|(part, setting)| match part {
             Part::Text(text) => Some(clean(text)),
+            Part::Metric(UNAVAILABLE) => outage(findings, &points, usual_wait),
             Part::Metric(metric) => range(findings, &points, metric),
             Part::Property(property) => {
                 let (hits, runs) = violations(findings, &points, property)?;
@@ -181,6 +202,11 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             });
             Some(counts.sum::<Option<u32>>()?.to_string())
         }
+        Part::Setting(path)
+            if path == "workload.opinions" && point.document().at(ALWAYS).is_some() =>
+        {
+            ballots(point)
+        }
         Part::Setting(path) => point
             .param(path)
             .or_else(|| at(&point.resolved(), path).cloned())
@@ -190,6 +216,17 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             }),
         _ => None,
     }
+}
+
+/// What each agent says: the answer that it always gives, or else its opinion.
+fn ballots(point: &Point) -> Option<String> {
+    let resolved = point.resolved();
+    let (always, opinions) = (at(&resolved, ALWAYS)?, resolved["workload"]["opinions"].as_array()?);
+    let mut ballots = Vec::new();
+    for (node, opinion) in (0..point.simulation.setup().nodes).zip(opinions.iter().cycle()) {
+        ballots.push(text(always.get(format!("n{node}")).unwrap_or(opinion)));
+    }
+    Some(ballots.join(", "))
 }
 
 /// Whether an agent may crash permanently.
@@ -261,6 +298,34 @@ fn range(findings: &Findings<'_>, points: &[usize], metric: &'static str) -> Opt
     values.sort_by(|one, other| one.0.total_cmp(&other.0));
     let ((_, lowest), (_, highest)) = (values.first()?, values.last()?);
     Some(if lowest == highest { lowest.clone() } else { format!("{lowest} to {highest}") })
+}
+
+/// The length of the outage. The longest wait is none if it is ordinary latency, or as long without the faults.
+fn outage(findings: &Findings<'_>, points: &[usize], usual_wait: Option<f64>) -> Option<String> {
+    let mut longer = Vec::new();
+    for at in points {
+        if columns::is_without_outage(&findings.aggregates[*at]) {
+            continue;
+        }
+        let usual = sample(findings, *at, USUAL_LATENCY);
+        let is_usual = |wait: &Observation| {
+            is_ordinary(&[*wait], usual) || !wait.censored && Some(wait.value) <= usual_wait
+        };
+        match measured(findings, *at, UNAVAILABLE) {
+            Cell::Value { middle, .. } if is_usual(&middle) => {}
+            _ => return range(findings, points, UNAVAILABLE),
+        }
+        longer.extend(sample(findings, *at, OUTAGE).iter().filter(|wait| !is_usual(wait)));
+    }
+    let longest =
+        longer.into_iter().max_by(|one: &Observation, other| one.value.total_cmp(&other.value));
+    Some(match longest {
+        None => "0 s (no outage)".to_owned(),
+        Some(wait) => format!(
+            "0 s (no outage in the median run; the longest wait is {})",
+            observed(UNAVAILABLE, wait)
+        ),
+    })
 }
 
 fn violations(findings: &Findings<'_>, points: &[usize], property: &str) -> Option<(u64, u64)> {

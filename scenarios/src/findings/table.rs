@@ -194,6 +194,15 @@ fn baseline(
 }
 
 impl Table {
+    /// The longest wait of the median run without the faults.
+    pub(crate) fn usual_wait(&self) -> Option<f64> {
+        let place = self.columns.iter().position(|column| column.metric == UNAVAILABLE)?;
+        match self.baseline.as_ref()?.cells.get(place)? {
+            Cell::Value { middle, .. } if !middle.censored => Some(middle.value),
+            _ => None,
+        }
+    }
+
     /// The table of these points, with the metrics that limits name, and those of single regions if wanted.
     /// It has a baseline only with a budget.
     pub(crate) fn of(

@@ -25,6 +25,14 @@ fn kind_of(fault: &Json) -> Option<FaultKind> {
     Some(kind(fault.get("kind")?.as_str()?)?.kind)
 }
 
+/// Whether a fault of secure messaging makes the broker, its last node, an attacker.
+fn is_of_broker(fault: &Json) -> bool {
+    let target = &fault["target"];
+    let targets = target.as_array().map_or(std::slice::from_ref(target), Vec::as_slice);
+    kind_of(fault) == Some(FaultKind::Corrupt)
+        && targets.iter().any(|it| it == "last" || it == "broker")
+}
+
 impl<'a> Inherited<'a> {
     /// `scenario` is the first of `count` scenarios, if it can be read.
     pub(super) fn of(scenario: Option<&'a Scenario>, count: usize) -> Self {
@@ -43,9 +51,15 @@ impl<'a> Inherited<'a> {
         overrides: &mut Overrides,
     ) -> Vec<usize> {
         let typed: Vec<Json> = typed.iter().map(|keys| json!(keys)).collect();
+        let first = self.scenario.and_then(|it| it.points.first());
+        let has_broker = first.is_some_and(|point| point.entry.problem == "secure_messaging");
         let is_replaced = |own: &Json| {
+            // Only the broker can tamper or eavesdrop, so an agent that attacks does not take its place.
+            let stays = |it: &Json| {
+                has_broker && own["target"] == "last" && is_of_broker(own) && !is_of_broker(it)
+            };
             // In a file of the user, only a fault of no node replaces anything.
-            let replaces = |it: &Json| self.is_built_in || it["target"] == 0;
+            let replaces = |it: &Json| self.is_built_in && !stays(it) || it["target"] == 0;
             kind_of(own).is_some()
                 && typed.iter().any(|it| kind_of(it) == kind_of(own) && replaces(it))
         };

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 
 use super::word::Word;
 use crate::catalog::is_built_in;
+use crate::diagnostic::clean;
 use crate::draft::example::{EXAMPLE, TEMPLATE};
 use crate::layers::key_of;
 use crate::load::vocabulary::AGENTS;
@@ -53,10 +54,10 @@ pub(super) fn drop_unused(
     let mut unused = Vec::new();
     for word in words.iter_mut().filter(|_| has_agents || is_template(scenario)) {
         if let Word::Key { key, .. } = word
-            && OF_AGENTS.contains(&key.as_str())
-            && !has_key(key)
+            && OF_AGENTS.contains(&first_step(key.strip_prefix("voters.").unwrap_or(key)))
+            && !has_key(first_step(key))
         {
-            unused.push(format!("`{key}`"));
+            unused.push(format!("`{}`", clean(key)));
             *word = Word::Unused;
         }
     }

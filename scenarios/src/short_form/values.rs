@@ -6,6 +6,7 @@ use super::units;
 use super::word::{NONE, Word, agent_names};
 use crate::draft::panel::PANEL;
 use crate::form;
+use crate::load::names;
 use crate::load::vocabulary::{AGENTS, Vocabulary};
 use crate::point::{Point, inline};
 use crate::setting_names::short_setting;
@@ -24,6 +25,7 @@ pub(super) struct Values<'a> {
     vocabulary: &'a Vocabulary,
     /// The names that `agents=` gives to the nodes.
     agents: Vec<String>,
+    has_team_file: bool,
     /// The names of `regions=`, in the order in which they get their nodes.
     regions: Vec<String>,
     /// The regions and the recorded agents of the scenario.
@@ -42,6 +44,7 @@ impl<'a> Values<'a> {
         let mut values = Self {
             vocabulary,
             agents: Vec::new(),
+            has_team_file: false,
             regions: Vec::new(),
             inherited,
             notes: Vec::new(),
@@ -50,6 +53,8 @@ impl<'a> Values<'a> {
             match word {
                 Word::Key { key, value } if key == AGENTS && answers.is_none() => {
                     values.agents = agent_names(value).into_iter().map(str::to_owned).collect();
+                    values.has_team_file =
+                        values.agents.is_empty() && value.contains(char::is_alphabetic);
                 }
                 Word::Setting { path, value } if path == "network.regions" => {
                     let name = |it: &str| it.trim_matches(['[', ']', '"', ' ']).to_owned();
@@ -65,6 +70,15 @@ impl<'a> Values<'a> {
         match word {
             Word::Setting { path, value } => self.setting(path, value),
             Word::Fault { keys, varied } => {
+                if let Some((_, targets)) = varied.iter().find(|(key, _)| key == "target")
+                    && let Some(kind) = keys.get("kind").and_then(Json::as_str)
+                    && targets.split(',').all(|it| self.is_agent(it))
+                {
+                    let kind = if kind == form::LIE { "byzantine" } else { kind };
+                    self.note(format!(
+                        "{kind}={targets} tries one agent at a time; for all at once, write '{kind}=[{targets}]'"
+                    ));
+                }
                 for (key, value) in keys {
                     self.fault_value(key, value);
                 }
@@ -74,6 +88,13 @@ impl<'a> Values<'a> {
             }
             Word::Key { .. } | Word::Expectation { .. } | Word::Unused => {}
         }
+    }
+
+    /// Whether a target can only be the name of an agent. The file of a team is read later.
+    fn is_agent(&self, target: &str) -> bool {
+        let is_listed = |names: &[String]| names.iter().any(|name| name == target);
+        is_listed(&self.agents)
+            || self.has_team_file && names::flaw(target).is_none() && !is_listed(&self.regions)
     }
 
     fn setting(&mut self, path: &mut String, value: &mut String) {

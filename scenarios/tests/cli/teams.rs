@@ -397,3 +397,83 @@ fn names_are_targets_and_stand_for_their_nodes() {
         desk.says(&format!("raft-manager {words}"), 3, part);
     }
 }
+
+/// A desk with `crew.toml`, in which one slow agent outweighs the two others.
+fn with_crew(name: &str) -> Desk {
+    let desk = Desk::new(name);
+    let agent = |(name, thinking, weight, opinion)| {
+        format!(
+            "[[agent]]\nname = \"{name}\"\nthinking = \"{thinking}s\"\nweight = {weight}\nopinion = \"{opinion}\"\n"
+        )
+    };
+    let crew =
+        [("scout", 4, 1, "Kafka"), ("architect", 45, 3, "NATS"), ("auditor", 12, 1, "Kafka")];
+    desk.put("crew.toml", crew.map(agent).concat());
+    desk
+}
+
+#[test]
+fn a_fixed_answer_replaces_the_dissent_of_the_example() {
+    let line =
+        "approval-with-veto agents=legal,sales,ops,finance voters.veto=legal always.legal=reject";
+    let said = Desk::new("team-always").says(
+        &format!("{line} thinking=10s seeds=0..2 --no-figures"),
+        0,
+        "say reject, approve, approve, approve, they decide reject",
+    );
+    assert!(!said.out.contains("Some agents"), "{said:?}");
+}
+
+#[test]
+fn weights_count_or_are_warned_of() {
+    let desk = with_crew("team-weights");
+    for (line, part) in [
+        ("consensus-voting team=crew.toml", "all decide NATS"),
+        ("consensus-voting team=crew.toml deadline=20s", "reach no decision"),
+        ("voting team=crew.toml", "all decide NATS"),
+        ("voting team=crew.toml quorum=2", "! The team's weights do not count"),
+        ("consensus-builder team=crew.toml", "! The team's weights do not count"),
+        ("consensus-builder agents=3 voters.weights=1,3,1", "has no use for `voters.weights`"),
+    ] {
+        desk.says(&format!("{line} seeds=0..2 --no-figures"), 0, part);
+    }
+}
+
+#[test]
+fn an_attack_that_nobody_tried_does_not_pass() {
+    let desk = Desk::new("team-attacks");
+    let line = "security-manager agents=triage,billing,intern thinking=2s seeds=0..2 --no-figures";
+    let said = desk.says(&format!("{line} byzantine=intern"), 0, "attack=tampering ✓ 0 %");
+    assert!(!said.out.contains("no attack"), "{said:?}");
+    let said = desk.says(&format!("{line} byzantine=broker"), 0, "No attacker tried");
+    assert!(said.out.contains("? no attack") && !said.out.contains("✓ no attack"), "{said:?}");
+}
+
+#[test]
+fn ordinary_latency_is_no_outage() {
+    let desk = with_crew("team-outage");
+    let line = "raft-manager seeds=0..10 --no-figures";
+    desk.says(&format!("{line} team=crew.toml crash=architect"), 0, "stops for 0 s (no outage");
+    let said = desk.says(&format!("{line} agents=a,b,c crash=leader"), 0, "work stops for");
+    assert!(!said.out.contains("no outage"), "{said:?}");
+}
+
+#[test]
+fn several_names_point_to_the_list() {
+    let desk = with_crew("team-lists");
+    for (words, code, part) in [
+        ("agents=al,bo,cy,flo byzantine=bo,flo", 0, "write 'byzantine=[bo,flo]'"),
+        ("team=crew.toml crash=scout,auditor byzantine=none", 0, "write 'crash=[scout,auditor]'"),
+        ("agents=al,bo,cy,flo byzantine=bo+flo", 3, "`bo+flo` is not a target"),
+    ] {
+        desk.says(&format!("byzantine-coordinator {words} seeds=0..1 --no-figures"), code, part);
+    }
+}
+
+#[test]
+fn a_stalled_store_names_the_quorum_that_it_lacks() {
+    let line =
+        "quorum-manager agents=a,b,c,d,e read_quorum=2 write_quorum=4 crash=[b,e] thinking=3s";
+    let part = "tolerates 1; the 3 nodes left are no write quorum of 4.";
+    Desk::new("team-quorum").says(&format!("{line} seeds=0..2 --no-figures"), 11, part);
+}

@@ -154,6 +154,21 @@ pub(super) fn fit_example(draft: &mut Draft<point::Context>) -> Step {
     Ok(())
 }
 
+/// The options that these opinions need, unless all are among the `known` ones.
+pub(super) fn options_for(opinions: Vec<String>, known: &[String]) -> Option<Vec<String>> {
+    let mut distinct: Vec<String> = Vec::new();
+    for opinion in opinions {
+        if !distinct.contains(&opinion) {
+            distinct.push(opinion);
+        }
+    }
+    if distinct.iter().all(|it| known.contains(it)) {
+        return None;
+    }
+    distinct.extend((distinct.len() == 1).then(|| format!("not {}", distinct[0])));
+    Some(distinct)
+}
+
 /// The document of a point, in which the example's values have no place.
 struct Case<'a>(&'a mut Settings);
 
@@ -252,15 +267,9 @@ impl Case<'_> {
         let usual = || protocols::problem::decision::Load::default().options;
         let before: Vec<String> = of_example.unwrap_or_else(usual);
         if !self.is_own(OPTIONS) && self.is_own("workload.opinions") {
-            let mut distinct: Vec<String> = Vec::new();
-            for opinion in self.read::<Vec<String>>("workload.opinions").unwrap_or_default() {
-                if !distinct.contains(&opinion) {
-                    distinct.push(opinion);
-                }
-            }
-            if distinct.iter().any(|it| !before.contains(it)) {
-                distinct.extend((distinct.len() == 1).then(|| format!("not {}", distinct[0])));
-                self.set(OPTIONS, &json!(distinct));
+            let opinions = self.read("workload.opinions").unwrap_or_default();
+            if let Some(options) = options_for(opinions, &before) {
+                self.set(OPTIONS, &json!(options));
             }
         }
         let options: Vec<String> = self.read(OPTIONS).unwrap_or_default();
@@ -294,6 +303,12 @@ impl Case<'_> {
         let is_own = |key: &&str| self.is_own(&format!("workload.{key}"));
         if SOURCES.iter().any(is_own) || self.is_own("workload.answers") {
             SOURCES.iter().for_each(|key| self.remove(&format!("workload.{key}")));
+        }
+        // The user says who dissents, so the example's dissenters agree with its first agent.
+        if self.is_own("workload.always")
+            && let Some(opinions) = self.inherited::<Vec<String>>("workload.opinions")
+        {
+            self.set("workload.opinions", &opinions.into_iter().take(1).collect());
         }
         if self.is_own("protocol.nodes") || self.0.at("workload.truth").is_none() {
             self.remove("workload.conduct");

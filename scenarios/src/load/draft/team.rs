@@ -11,6 +11,7 @@ use sim_core::simulation::Entry;
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
 
+use super::example::options_for;
 use super::panel::by_name;
 use super::{Draft, Step, point, scenario};
 use crate::derived::{Assumed, OPINIONS};
@@ -22,6 +23,10 @@ use crate::values::{read, settings_at};
 
 pub(crate) const TEAM: &str = "team";
 const NODES: &str = "protocol.nodes";
+const WEIGHTS: &str = "protocol.voters.weights";
+
+/// The reason of the assumption that all ballots count alike, although the team's weights differ.
+pub(crate) const UNWEIGHTED: &str = "only a voting rule weighs ballots";
 
 /// One agent of a team.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -71,7 +76,9 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     let own: Vec<String> = agents.iter().map(|agent| agent.name.clone()).collect();
     let names = Names::of(&own, entry);
     set_size(draft, &names, written.origin);
+    admit_weights(draft, entry, &agents);
     describe(draft, entry, &agents, written.origin);
+    admit_opinions(draft, entry);
     replace_names(&mut draft.root, &names);
     refuse_strangers(draft, &names);
     // What the team said is in the other settings now, and the document may be read again.
@@ -165,6 +172,31 @@ fn column<T: serde::Serialize>(
     agents.iter().any(|agent| of(agent).is_some()).then(|| agents.iter().map(value).collect())
 }
 
+fn are_weighted(agents: &[Agent]) -> bool {
+    let weight = |agent: &Agent| agent.weight.unwrap_or(1.0);
+    agents.windows(2).any(|pair| weight(&pair[0]) != weight(&pair[1]))
+}
+
+/// Weights need a rule. This one is the default quorum, counted by weight.
+fn admit_weights(draft: &mut Draft<point::Context>, entry: &Entry, agents: &[Agent]) {
+    if entry.name == "voting" && are_weighted(agents) && draft.root.at("protocol.quorum").is_none()
+    {
+        draft.assume("protocol.rule", &json!("majority(all)"), "a majority of all weights decides");
+    }
+}
+
+/// The opinions are the options of a vote that names none.
+fn admit_opinions(draft: &mut Draft<point::Context>, entry: &Entry) {
+    let opinions = draft.root.at("workload.opinions").and_then(|it| it.read().ok());
+    let usual = protocols::problem::decision::Load::default().options;
+    if entry.problem == "decision"
+        && !is_open(&draft.root, "workload.opinions")
+        && let Some(options) = options_for(opinions.unwrap_or_default(), &usual)
+    {
+        draft.set_default("workload.options", &json!(options));
+    }
+}
+
 /// Sets what the team says, unless the scenario or the command line says it too. The rest is named as unused.
 fn describe(draft: &mut Draft<point::Context>, entry: &Entry, agents: &[Agent], origin: Origin) {
     let root = &draft.root;
@@ -195,11 +227,7 @@ fn describe(draft: &mut Draft<point::Context>, entry: &Entry, agents: &[Agent], 
         ("price", ("workload.price", column(agents, &json!(0), |it| it.price)), takes("price")),
         ("competence", ("workload.truth.competence", competences), is_vote && by_competence),
         ("opinion", ("workload.opinions", opinions), is_vote && by_opinion),
-        (
-            "weight",
-            ("protocol.voters.weights", column(agents, &json!(1), |it| it.weight)),
-            has_weights,
-        ),
+        ("weight", (WEIGHTS, column(agents, &json!(1), |it| it.weight)), has_weights),
     ];
     let mut unused = Vec::new();
     for (key, (path, values), applies) in all {
@@ -212,7 +240,11 @@ fn describe(draft: &mut Draft<point::Context>, entry: &Entry, agents: &[Agent], 
     }
     if !unused.is_empty() {
         let words = format!("not used of the team: {}", unused.join(", "));
-        let reason = "the protocol has no such setting, or another value replaces it";
+        let reason = if is_vote && !has_weights && are_weighted(agents) {
+            UNWEIGHTED
+        } else {
+            "the protocol has no such setting, or another value replaces it"
+        };
         draft.context.derived.assumed.push(Assumed { path: TEAM.to_owned(), words, reason });
     }
 }
@@ -276,7 +308,7 @@ fn replace_names(root: &mut Settings, names: &Names) {
     {
         *table = settings_at(&json!(by_node), table.origin);
     }
-    if let Some(table) = at_mut(root, "protocol.voters.weights")
+    if let Some(table) = at_mut(root, WEIGHTS)
         && let Some(by_node) = keyed_by_node(table, names)
     {
         let weight = |node| by_node.get(&format!("n{node}")).cloned().unwrap_or(json!(1));
@@ -308,7 +340,15 @@ fn refuse_strangers(draft: &mut Draft<point::Context>, names: &Names) {
         for one in items(target).iter().chain([target]) {
             let Some(name) = text_of(one) else { continue };
             let is_known = name.parse::<Target>().is_ok() || regions.iter().any(|it| it == name);
-            if !is_known && names::flaw(name).is_none() {
+            let typed = names.shown(name);
+            let parts: Vec<&str> =
+                typed.split(['+', '&', ';', ' ']).filter(|it| !it.is_empty()).collect();
+            if !is_known && parts.len() > 1 && parts.iter().all(|it| known.contains(it)) {
+                let title = format!("`{}` is not a target", clean(&typed));
+                let label =
+                    format!("for several agents, write a list: [{}]", clean(&parts.join(",")));
+                draft.errors.push(Diagnostic::new("E0302", title, one.origin).label(label));
+            } else if !is_known && names::flaw(name).is_none() {
                 let title =
                     format!("`{}` is not in the team{}", clean(name), did_you_mean(name, &known));
                 let label = format!("one of {}, or a target such as leader", known.join(", "));

@@ -12,8 +12,12 @@ use crate::output::answer::{PERMITTED, Summary};
 use crate::output::panels;
 
 /// The outcome, in the words of the scenario if it has any.
-pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String> {
-    let (own, mut covered) = sentences::brief(findings);
+pub(super) fn outcome(
+    findings: &Findings<'_>,
+    summary: &Summary,
+    usual_wait: Option<f64>,
+) -> Vec<String> {
+    let (own, mut covered) = sentences::brief(findings, usual_wait);
     let of_panels = panels::sentences(findings);
     if !of_panels.is_empty() {
         covered.extend([UNDECIDED, "wrong_ratio"]);
@@ -72,10 +76,10 @@ pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
 pub(super) fn add(
     findings: &Findings<'_>,
     summary: &Summary,
-    remarks: Vec<String>,
+    (remarks, usual_wait): (Vec<String>, Option<f64>),
     screen: &mut Screen,
 ) {
-    let mut outcome = outcome(findings, summary);
+    let mut outcome = outcome(findings, summary, usual_wait);
     outcome.extend(remarks);
     let is_harmful = !summary.experience.harms.is_empty();
     let is_at_outcome = match summary.mark {

@@ -141,9 +141,9 @@ pub(crate) fn screen(
         _ => false,
     };
     if is_implied && !has_passed {
-        screen.say(" ", &lead::outcome(findings, summary).join(" "));
+        screen.say(" ", &lead::outcome(findings, summary, None).join(" "));
     } else {
-        lead::add(findings, summary, Vec::new(), &mut screen);
+        lead::add(findings, summary, (Vec::new(), None), &mut screen);
     }
     if !has_passed {
         add_verdict(point, outcome, &mut screen);

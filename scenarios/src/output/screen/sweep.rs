@@ -8,6 +8,7 @@ use sim_core::settings::Origin;
 
 use super::{Block, Screen, grid, lead, setup, strip, table, typed};
 use crate::diagnostic::{clean, clipped};
+use crate::draft::team::UNWEIGHTED;
 use crate::evaluate::unjudged::longer_horizon;
 use crate::evaluate::{Answer, Remedy};
 use crate::expect::Claim;
@@ -45,6 +46,14 @@ pub(crate) fn screen(
     for (rank, sentence) in deciding.into_iter().enumerate() {
         let block = Block::Sentence(" ".to_owned(), sentence);
         if rank == 0 { screen.add(block) } else { screen.detail(block) }
+    }
+    let mut assumed = findings.plan.points.iter().flat_map(|point| &point.derived.assumed);
+    if assumed.any(|it| it.reason == UNWEIGHTED) {
+        screen.say(
+            "!",
+            "The team's weights do not count here: each agent has one vote. To weigh the \
+             ballots, run consensus-voting with this team.",
+        );
     }
     for warning in extra.warnings() {
         screen.say("!", &warning);
@@ -96,7 +105,7 @@ fn opening(
     let table = table::of(findings, budget);
     let recurrence = strip.as_ref().and_then(|it| it.recurrence.clone());
     let remarks = recurrence.into_iter().chain(table::harm_without_fault(&table));
-    lead::add(findings, summary, remarks.collect(), &mut screen);
+    lead::add(findings, summary, (remarks.collect(), table.usual_wait()), &mut screen);
     checks(findings, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();

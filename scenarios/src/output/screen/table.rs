@@ -10,7 +10,7 @@ use crate::diagnostic::{clean, clipped};
 use crate::evaluate::Answer;
 use crate::findings::budget::Budget;
 use crate::findings::columns::{Cell, is_mean};
-use crate::findings::experience::is_harmed;
+use crate::findings::experience::{is_harmed, untried_attack};
 use crate::findings::sweep::Findings;
 use crate::findings::table::{Baseline, Table};
 use crate::findings::wording::HARMS;
@@ -111,6 +111,7 @@ pub(super) fn result(findings: &Findings<'_>, point: usize) -> (&'static str, St
         Verdict::Pass if findings.is_overloaded(point) => (PERMITTED, "overloaded".to_owned()),
         Verdict::Pass if findings.is_cut_off(point) => (PERMITTED, "partial".to_owned()),
         Verdict::Pass if is_harmed(findings, point) => (PERMITTED, String::new()),
+        Verdict::Pass if untried_attack(findings, point).is_some() => ("?", String::new()),
         Verdict::Pass => ("✓", String::new()),
         Verdict::Inconclusive => {
             ("?", format!("{} unchecked", aggregate.count(Verdict::Inconclusive)))
