@@ -53,14 +53,14 @@ fn untried(findings: &Findings<'_>) -> Option<String> {
 }
 
 /// The sentences of a first screen, which has the table too: of each, only its two extremes. Also returns the
-/// metrics and properties that they tell. `usual_wait` is the longest wait without the faults, if that was measured.
+/// metrics and properties that they tell. `usual_waits` are those of `Table::usual_waits`.
 pub(crate) fn brief(
     findings: &Findings<'_>,
-    usual_wait: Option<f64>,
+    usual_waits: Option<[f64; 2]>,
 ) -> (Vec<String>, Vec<&'static str>) {
     let (mut sentences, mut told) = (Vec::new(), Vec::new());
     for template in templates(findings) {
-        let mut all = said(findings, &template, usual_wait);
+        let mut all = said(findings, &template, usual_waits);
         let by_size = |one: &usize, other: &usize| all[*one].1.total_cmp(&all[*other].1);
         let Some(lowest) = (0..all.len()).min_by(by_size) else { continue };
         let highest = (0..all.len()).max_by(by_size).unwrap_or(lowest);
@@ -117,7 +117,7 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
 fn said(
     findings: &Findings<'_>,
     template: &Template,
-    usual_wait: Option<f64>,
+    usual_waits: Option<[f64; 2]>,
 ) -> Vec<(String, f64)> {
     let mut groups: Vec<(Vec<Option<String>>, Vec<usize>)> = Vec::new();
     for (at, point) in findings.plan.points.iter().enumerate() {
@@ -145,7 +145,7 @@ fn said(
         let is_ambiguous = named.iter().filter(|other| **other == settings).count() > 1;
         let words = template.0.iter().zip(settings).map(|(part, setting)| match part {
             Part::Text(text) => Some(clean(text)),
-            Part::Metric(UNAVAILABLE) => outage(findings, &points, usual_wait),
+            Part::Metric(UNAVAILABLE) => outage(findings, &points, usual_waits),
             Part::Metric(metric) => range(findings, &points, metric),
             Part::Property(property) => {
                 let (hits, runs) = violations(findings, &points, property)?;
@@ -301,29 +301,38 @@ fn range(findings: &Findings<'_>, points: &[usize], metric: &'static str) -> Opt
 }
 
 /// The length of the outage. The longest wait is none if it is ordinary latency, or as long without the faults.
-fn outage(findings: &Findings<'_>, points: &[usize], usual_wait: Option<f64>) -> Option<String> {
-    let mut longer = Vec::new();
+fn outage(
+    findings: &Findings<'_>,
+    points: &[usize],
+    usual_waits: Option<[f64; 2]>,
+) -> Option<String> {
+    let [usual_middle, usual_worst] = usual_waits.unwrap_or_default();
+    let (mut longer, mut runs) = (Vec::new(), 0);
     for at in points {
-        if columns::is_without_outage(&findings.aggregates[*at]) {
+        runs += findings.aggregates[*at].runs;
+        let is_calm = findings.is_fault_free()
+            && columns::is_all_zero(sample(findings, *at, Metrics::OUTAGE));
+        if is_calm || columns::is_without_outage(&findings.aggregates[*at]) {
             continue;
         }
-        let usual = sample(findings, *at, USUAL_LATENCY);
-        let is_usual = |wait: &Observation| {
-            is_ordinary(&[*wait], usual) || !wait.censored && Some(wait.value) <= usual_wait
+        let latencies = sample(findings, *at, USUAL_LATENCY);
+        let is_usual = |wait: Observation, usual: f64| {
+            is_ordinary(&[wait], latencies) || !wait.censored && wait.value <= usual
         };
         match measured(findings, *at, UNAVAILABLE) {
-            Cell::Value { middle, .. } if is_usual(&middle) => {}
+            Cell::Value { middle, .. } if is_usual(middle, usual_middle) => {}
             _ => return range(findings, points, UNAVAILABLE),
         }
-        longer.extend(sample(findings, *at, OUTAGE).iter().filter(|wait| !is_usual(wait)));
+        let waits = sample(findings, *at, OUTAGE).iter().copied();
+        longer.extend(waits.filter(|wait| !is_usual(*wait, usual_worst)));
     }
-    let longest =
-        longer.into_iter().max_by(|one: &Observation, other| one.value.total_cmp(&other.value));
+    let longest = longer.iter().max_by(|one, other| one.value.total_cmp(&other.value));
     Some(match longest {
         None => "0 s (no outage)".to_owned(),
         Some(wait) => format!(
-            "0 s (no outage in the median run; the longest wait is {})",
-            observed(UNAVAILABLE, wait)
+            "up to {}{} (the others had no outage)",
+            observed(UNAVAILABLE, *wait),
+            in_runs(longer.len() as u64, runs)
         ),
     })
 }

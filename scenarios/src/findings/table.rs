@@ -194,11 +194,13 @@ fn baseline(
 }
 
 impl Table {
-    /// The longest wait of the median run without the faults.
-    pub(crate) fn usual_wait(&self) -> Option<f64> {
+    /// The longest wait of the median run and of the worst run without the faults.
+    pub(crate) fn usual_waits(&self) -> Option<[f64; 2]> {
         let place = self.columns.iter().position(|column| column.metric == UNAVAILABLE)?;
         match self.baseline.as_ref()?.cells.get(place)? {
-            Cell::Value { middle, .. } if !middle.censored => Some(middle.value),
+            Cell::Value { middle, worst } if !middle.censored => {
+                Some([middle.value, worst.unwrap_or(*middle).value])
+            }
             _ => None,
         }
     }

@@ -453,7 +453,9 @@ fn an_attack_that_nobody_tried_does_not_pass() {
 fn ordinary_latency_is_no_outage() {
     let desk = with_crew("team-outage");
     let line = "raft-manager seeds=0..10 --no-figures";
-    desk.says(&format!("{line} team=crew.toml crash=architect"), 0, "stops for 0 s (no outage");
+    for target in ["architect", "none"] {
+        desk.says(&format!("{line} team=crew.toml crash={target}"), 0, "no outage)");
+    }
     let said = desk.says(&format!("{line} agents=a,b,c crash=leader"), 0, "work stops for");
     assert!(!said.out.contains("no outage"), "{said:?}");
 }

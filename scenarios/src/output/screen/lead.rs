@@ -15,9 +15,9 @@ use crate::output::panels;
 pub(super) fn outcome(
     findings: &Findings<'_>,
     summary: &Summary,
-    usual_wait: Option<f64>,
+    usual_waits: Option<[f64; 2]>,
 ) -> Vec<String> {
-    let (own, mut covered) = sentences::brief(findings, usual_wait);
+    let (own, mut covered) = sentences::brief(findings, usual_waits);
     let of_panels = panels::sentences(findings);
     if !of_panels.is_empty() {
         covered.extend([UNDECIDED, "wrong_ratio"]);
@@ -76,10 +76,10 @@ pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
 pub(super) fn add(
     findings: &Findings<'_>,
     summary: &Summary,
-    (remarks, usual_wait): (Vec<String>, Option<f64>),
+    (remarks, usual_waits): (Vec<String>, Option<[f64; 2]>),
     screen: &mut Screen,
 ) {
-    let mut outcome = outcome(findings, summary, usual_wait);
+    let mut outcome = outcome(findings, summary, usual_waits);
     outcome.extend(remarks);
     let is_harmful = !summary.experience.harms.is_empty();
     let is_at_outcome = match summary.mark {

@@ -105,7 +105,7 @@ fn opening(
     let table = table::of(findings, budget);
     let recurrence = strip.as_ref().and_then(|it| it.recurrence.clone());
     let remarks = recurrence.into_iter().chain(table::harm_without_fault(&table));
-    lead::add(findings, summary, (remarks.collect(), table.usual_wait()), &mut screen);
+    lead::add(findings, summary, (remarks.collect(), table.usual_waits()), &mut screen);
     checks(findings, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();

@@ -110,8 +110,8 @@ pub(super) fn result(findings: &Findings<'_>, point: usize) -> (&'static str, St
         Verdict::Pass if answer != Answer::Holds => (answer.mark(), String::new()),
         Verdict::Pass if findings.is_overloaded(point) => (PERMITTED, "overloaded".to_owned()),
         Verdict::Pass if findings.is_cut_off(point) => (PERMITTED, "partial".to_owned()),
-        Verdict::Pass if is_harmed(findings, point) => (PERMITTED, String::new()),
         Verdict::Pass if untried_attack(findings, point).is_some() => ("?", String::new()),
+        Verdict::Pass if is_harmed(findings, point) => (PERMITTED, String::new()),
         Verdict::Pass => ("✓", String::new()),
         Verdict::Inconclusive => {
             ("?", format!("{} unchecked", aggregate.count(Verdict::Inconclusive)))
