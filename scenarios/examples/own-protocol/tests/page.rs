@@ -119,7 +119,7 @@ fn what_it_tells_to_type_bears_its_own_name() {
     for (arguments, told) in [
         (&["run", "nowhere"][..], "next: own-protocol list scenarios"),
         (&["run", "voting/tie", "--set", "protocol.kind=x"], "help: own-protocol list protocols"),
-        (&["sweep", "--help"], "own-protocol sweep seed-case --seeds 0..1000"),
+        (&["sweep", "--help"], "own-protocol sweep --resume results/latest"),
     ] {
         let said = says(arguments);
         assert!(said.contains(told) && !said.contains(" synod "), "{arguments:?}: {said}");
