@@ -416,6 +416,7 @@ impl Derivation<'_> {
     }
 
     /// A period that reaches the usual timeout of heartbeats moves that timeout, in their usual ratio.
+    #[cfg(feature = "built-in")]
     fn outlast_period(&mut self) {
         let usual = protocols::membership::heartbeat::Config::default();
         if self.entry.name == "heartbeat"
@@ -438,6 +439,7 @@ impl Derivation<'_> {
             !self.has("workload.thinking") || self.entry.problem != "rumour" && !has_deadline;
         let apart = if is_awaited { apart } else { Duration::ZERO };
         self.rounds_of_calls(trip.saturating_add(sync));
+        #[cfg(feature = "built-in")]
         self.outlast_period();
         let is_set = |key: &str| self.has(&format!("protocol.{key}"));
         let (what, slowest) = [("a round trip", trip), ("a sync", sync), ("thinking", apart)]

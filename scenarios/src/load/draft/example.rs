@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
-use super::team::{at_mut, is_open};
+use super::team::{at_mut, is_open, options_for};
 use super::{Draft, Step, point, scenario};
 use crate::catalog::is_built_in;
 use crate::defaults::NEWEST;
@@ -152,21 +152,6 @@ pub(super) fn fit_example(draft: &mut Draft<point::Context>) -> Step {
         _ => case.stretch(),
     }
     Ok(())
-}
-
-/// The options that these opinions need, unless all are among the `known` ones.
-pub(super) fn options_for(opinions: Vec<String>, known: &[String]) -> Option<Vec<String>> {
-    let mut distinct: Vec<String> = Vec::new();
-    for opinion in opinions {
-        if !distinct.contains(&opinion) {
-            distinct.push(opinion);
-        }
-    }
-    if distinct.iter().all(|it| known.contains(it)) {
-        return None;
-    }
-    distinct.extend((distinct.len() == 1).then(|| format!("not {}", distinct[0])));
-    Some(distinct)
 }
 
 /// The document of a point, in which the example's values have no place.

@@ -11,7 +11,6 @@ use sim_core::simulation::Entry;
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
 
-use super::example::options_for;
 use super::panel::by_name;
 use super::{Draft, Step, point, scenario};
 use crate::derived::{Assumed, OPINIONS};
@@ -89,6 +88,21 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
 
 pub(super) fn at_mut<'a>(root: &'a mut Settings, path: &str) -> Option<&'a mut Settings> {
     path.split('.').try_fold(root, entry_mut)
+}
+
+/// The options that these opinions need, unless all are among the `known` ones.
+pub(super) fn options_for(opinions: Vec<String>, known: &[String]) -> Option<Vec<String>> {
+    let mut distinct: Vec<String> = Vec::new();
+    for opinion in opinions {
+        if !distinct.contains(&opinion) {
+            distinct.push(opinion);
+        }
+    }
+    if distinct.iter().all(|it| known.contains(it)) {
+        return None;
+    }
+    distinct.extend((distinct.len() == 1).then(|| format!("not {}", distinct[0])));
+    Some(distinct)
 }
 
 /// Whether a setting is missing, or belongs to the example of a template.
