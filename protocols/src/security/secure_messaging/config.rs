@@ -82,6 +82,8 @@ pub struct Theft {
 /// Settings of secure messaging: defences and attack.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+// These attacks need one particular node to be corrupt, so they need more cases than the others.
+#[schemars(extend("x-features" = [{ "attack": "truncation" }, { "attack": "edit" }, { "attack": "split-view" }]))]
 pub struct Config {
     /// Defences that are active.
     pub defences: Defences,

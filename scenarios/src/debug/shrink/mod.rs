@@ -567,6 +567,11 @@ impl Shrinker<'_> {
             .then(|| Case::new(document.clone(), point, &outcome, limit))?;
         // Otherwise an earlier horizon would look like a smaller run.
         if case.failed_at > outcome.ended {
+            // Once its bug is fixed, a test whose faults act only on the last requests would be undecided.
+            let is_idle = case.strikes > 0 && outcome.strikes.iter().all(|it| it.changed == 0);
+            if is_idle && self.work.is_some() {
+                return None;
+            }
             case.events = events;
         }
         Some(case)
