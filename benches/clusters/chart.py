@@ -19,6 +19,7 @@ QUANTITIES = {
     "failover": ("failover_ms", "failover_ms", "time without a leader (s)"),
     "detection": ("detect_all_ms", "detect_all_ms", "time until all declare it failed (s)"),
     "outage": ("probe_gap_ms", "unavailable_ms", "outage (s)"),
+    "switch": ("new_primary_write_ms", "lost_span_ms", "span of the lost writes (s)"),
 }
 
 
@@ -31,15 +32,15 @@ def seconds(table: Path, column: str) -> list[float]:
 def main() -> None:
     plan = tomllib.loads((HERE / "series.toml").read_text())
     matplotlib.rcParams.update({"font.size": 9, "svg.fonttype": "none", "svg.hashsalt": "synod"})
-    figure = Figure(figsize=(9, 10), layout="constrained")
+    figure = Figure(figsize=(9, 12), layout="constrained")
     for place, series in enumerate(plan["series"], 1):
         column, metric, label = next(it for name, it in QUANTITIES.items() if name in series)
-        clients = "" if "detection" in series else plan["clients"]
+        clients = "" if "detection" in series else series.get("clients", plan["clients"])
         words = f"{series['command']} {plan['network']} {clients} --seeds 0..200 --no-figures -q".split()
         with tempfile.TemporaryDirectory() as folder:
             subprocess.run([sys.argv[1], *words, "-o", folder], check=True, stdout=subprocess.DEVNULL)
             simulated = seconds(Path(folder) / "latest/runs.csv", metric)
-        axes = figure.add_subplot(5, 3, place, title=series["label"], xlabel=label, yticks=[0, 0.5, 1])
+        axes = figure.add_subplot(6, 3, place, title=series["label"], xlabel=label, yticks=[0, 0.5, 1])
         axes.ecdf(seconds(HERE / f"trials/{series['name']}.csv", column), color="#222222", label="measured")
         axes.ecdf(simulated, color="#d55e00", linestyle="--", label="Synod")
         axes.set_xlim(left=0)

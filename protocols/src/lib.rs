@@ -155,6 +155,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<replication::pbft::Pbft>(),
     Entry::of::<replication::pbft::Pbft<replication::machine::Store>>(),
     Entry::of::<dissemination::plumtree::Plumtree>(),
+    Entry::of::<replication::primary_backup::PrimaryBackup>(),
     Entry::of::<storage::quorum_store::QuorumStore>(),
     Entry::of::<replication::raft::Raft>(),
     Entry::of::<replication::raft::Raft<replication::machine::Store>>(),

@@ -86,7 +86,7 @@ pub trait Machine: Clone + Debug + Default + Hash + Send + 'static {
         let all = Self::Problem::PROPERTIES.iter().copied();
         let is_promised = |name: &&str| match *name {
             kv::TIME_TO_LIVE => expires,
-            kv::BOUNDED_STALENESS | kv::FRESH_LINEARIZABILITY => false,
+            kv::BOUNDED_STALENESS | kv::FRESH_LINEARIZABILITY | kv::NO_LOST_WRITE => false,
             _ => true,
         };
         Promise(all.filter(is_promised).collect())

@@ -13,6 +13,7 @@ pub mod epaxos;
 pub mod hotstuff;
 pub mod tendermint;
 pub mod mysticeti;
+pub mod primary_backup;
 
 /// The quorum of Tendermint and Mysticeti: more than two thirds of the nodes. Where 3 divides their number, that is one
 /// more than two quorums need to share a correct node.

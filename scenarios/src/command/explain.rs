@@ -181,8 +181,8 @@ fn about(plan: &Plan, scenario: &Scenario, first: &Point, sources: &Sources) -> 
     line(format!("checked   {}", contract.promise.0.join(", ")));
     line(format!("safe      {}", safe(first.simulation.as_ref())));
     line(format!("live      after the faults, {}", live(first.simulation.as_ref())));
-    for difference in first.derived.system.iter().flat_map(|system| system.left_out) {
-        line(format!("left out  {difference}"));
+    for difference in first.derived.system.iter().flat_map(|system| system.differences()) {
+        line(format!("differs   {difference}"));
     }
     for allowed in &first.allowed {
         line(format!("unsafe    {allowed}"));

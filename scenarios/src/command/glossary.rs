@@ -3,6 +3,7 @@
 use super::list;
 use super::screen::WIDTH;
 use crate::form::LIE;
+use crate::load::flags;
 use crate::load::places::PLACES;
 use crate::load::{systems, vocabulary};
 use crate::phrase;
@@ -97,7 +98,21 @@ fn system(name: &str) -> Option<Vec<String>> {
         format!("  Settings: {settings}"),
         format!("  Source: {}", preset.source),
     ];
-    lines.extend(systems::find(name)?.left_out.iter().map(|it| format!("  Left out: {it}")));
+    let system = systems::find(name)?;
+    for (what, keys) in [
+        ("Checked, and left as they are", system.checked),
+        ("Not applicable", system.not_applicable),
+    ] {
+        lines.extend((!keys.is_empty()).then(|| format!("  {what}: {keys}")));
+    }
+    lines.push(format!("\nIts own settings, as in {name}.NAME=VALUE:"));
+    lines.extend(
+        flags::of(name)
+            .iter()
+            .filter_map(|flag| Some(format!("  {}: {}", flag.name(), flag.description()?))),
+    );
+    lines.push("\nLeft out:".to_owned());
+    lines.extend(system.differences().iter().map(|it| format!("  {it}")));
     lines.push(registry::typed(&format!("\nnext  synod explain {}", entry.name)));
     Some(lines)
 }

@@ -13,7 +13,9 @@ use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 use super::event::Event;
 use crate::numbers::spoken;
 use crate::point::Point;
+use crate::terminal::plural;
 use nodes::{NodeLog, NodeStates};
+use period::Period;
 use progress::{Progress, ProgressLog};
 
 pub(crate) use answers::outages;
@@ -23,6 +25,7 @@ pub(crate) use grid::Grid;
 pub(crate) struct Recorder {
     nodes: NodeLog,
     progress: ProgressLog,
+    losses: Vec<Period>,
     /// The time of the last step.
     last: u64,
     events_left: u64,
@@ -31,10 +34,11 @@ pub(crate) struct Recorder {
 impl Recorder {
     /// A recorder that gives up after so many events.
     pub(crate) fn new(point: &Point, most_events: u64) -> Self {
-        let nodes = point.simulation.setup().nodes;
+        let nodes = point.cluster().n;
         Self {
-            nodes: NodeLog::new(nodes),
+            nodes: NodeLog::new(nodes, point.simulation.controller().is_some()),
             progress: ProgressLog::new(point.entry.problem, nodes),
+            losses: Vec::new(),
             last: 0,
             events_left: most_events,
         }
@@ -55,6 +59,7 @@ impl Recorder {
         Course {
             nodes,
             progress,
+            losses: self.losses,
             violation,
             has_failed,
             is_service,
@@ -73,6 +78,13 @@ impl StepSink for Recorder {
         let event = Event::of(&step);
         self.last = step.at.as_nanos();
         self.nodes.take(&step, &event);
+        if let Event::LostAcknowledged { count, times } = event {
+            self.losses.push(Period::new(
+                times,
+                State::Harm(100),
+                &format!("{count} write{}", plural(count)),
+            ));
+        }
         if let Some(node) = step.node.filter(|node| !self.nodes.is_byzantine(*node)) {
             self.progress.take(self.last, node, &event);
         }
@@ -94,6 +106,8 @@ impl StepSink for Recorder {
 pub(crate) struct Course {
     nodes: NodeStates,
     progress: Progress,
+    /// When the writes that were lost had been acknowledged.
+    losses: Vec<Period>,
     violation: Option<(u64, &'static str)>,
     pub(crate) has_failed: bool,
     is_service: bool,
@@ -107,6 +121,7 @@ impl Course {
         let mut moments: Vec<u64> = self.violation.iter().map(|(at, _)| *at).collect();
         moments.extend(self.nodes.faults.iter().chain(&self.progress.moments));
         moments.extend(self.nodes.successor);
+        moments.extend(self.losses.iter().flat_map(|loss| [loss.from, loss.to]));
         moments
     }
 
@@ -155,6 +170,9 @@ impl Course {
         for lane in nodes.iter_mut().chain(evictions) {
             lane.name = self.names.shown(&lane.name);
             lane.spans.iter_mut().for_each(|span| span.label = self.names.shown(&span.label));
+        }
+        if !self.losses.is_empty() {
+            nodes.push(grid.progress_lane("lost", &self.losses));
         }
         Lanes {
             run: run.to_owned(),

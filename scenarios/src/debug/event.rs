@@ -2,7 +2,9 @@
 //!
 //! A text that is not recognised is `Other`, so the steps of any protocol or program have a view.
 
+use sim_core::durability::LOST_WRITES;
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::time::Duration;
 use sim_core::trace::{Step, StepKind, UNSYNCED};
 
 /// What happens in a step.
@@ -39,6 +41,11 @@ pub(crate) enum Event<'a> {
     FoundDown,
     /// A crash loses or tears records that were not synced.
     LostWrites,
+    /// The last leader lacks so many writes, which this node acknowledged between these times in nanoseconds.
+    LostAcknowledged {
+        count: u64,
+        times: [u64; 2],
+    },
     Other,
 }
 
@@ -126,8 +133,19 @@ impl<'a> Event<'a> {
             StepKind::Fault => Self::FaultStart(Injected::of(text)),
             StepKind::Lose if text.starts_with(UNSYNCED) => Self::LostWrites,
             StepKind::Lose if text == "is down" && step.node.is_some() => Self::FoundDown,
+            StepKind::Lose => Self::of_loss(text).unwrap_or(Self::Other),
             _ => Self::Other,
         }
+    }
+
+    fn of_loss(text: &str) -> Option<Self> {
+        let (count, times) = text.strip_prefix(LOST_WRITES)?.split_once(" from ")?;
+        let (first, last) = times.split_once(" to ")?;
+        let nanos = |time: &str| time.parse().ok().map(Duration::as_nanos);
+        Some(Self::LostAcknowledged {
+            count: count.parse().ok()?,
+            times: [nanos(first)?, nanos(last)?],
+        })
     }
 
     fn of_landmark(text: &str) -> Option<Self> {

@@ -73,6 +73,11 @@ pub(crate) enum Caveat {
         covered: usize,
         points: usize,
     },
+    /// What the real system does otherwise under the faults or the load of some point.
+    RealSystem {
+        system: &'static str,
+        difference: String,
+    },
     /// The settings give up a guarantee, which was checked all the same.
     NotGuaranteed {
         property: &'static str,
@@ -178,11 +183,17 @@ fn constant_timeout(point: &Point) -> Option<DurationRange> {
     (timeout.min == timeout.max).then_some(timeout)
 }
 
-/// What was measured of each system whose preset these points have.
+/// How each system whose preset these points have differs from it, and what was measured of it.
 pub(super) fn of_presets<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
-    let mut counts = BTreeMap::new();
+    let (mut counts, mut caveats) = (BTreeMap::new(), Vec::new());
     for point in points {
         let Some(system) = point.derived.system else { continue };
+        for difference in system.differences_in(point.simulation.as_ref()) {
+            let caveat = Caveat::RealSystem { system: system.name, difference };
+            if !caveats.contains(&caveat) {
+                caveats.push(caveat);
+            }
+        }
         let trials = system.trials.as_ref();
         let (_, covered, all) =
             counts.entry(system.name).or_insert((trials.map(|it| it.words), 0, 0));
@@ -191,7 +202,8 @@ pub(super) fn of_presets<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec
     }
     let caveat =
         |(system, (trials, covered, points))| Caveat::Measured { system, trials, covered, points };
-    counts.into_iter().map(caveat).collect()
+    caveats.extend(counts.into_iter().map(caveat));
+    caveats
 }
 
 /// What a comparison says of how its sides are modelled.

@@ -7,7 +7,7 @@ use sim_core::outcome::{Metrics, Verdict};
 use super::caveat::Caveat;
 use super::experience::{Experience, Extent, Fact};
 use super::guarantees::Guarantees;
-use super::harm::{Amount, meant};
+use super::harm::{Amount, meant, sizes};
 use super::outage::Waits;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::sweep::Findings;
@@ -111,7 +111,11 @@ fn stored_harms(side: &Side, first: &Point) -> Vec<Fact> {
             let Amount { hits, checked, .. } =
                 Amount::of_sample(harm, first, &sample(side, point, metric))?;
             let extent = Extent::One { hits, runs: checked, point };
-            (hits > 0).then(|| Fact::Harm { harm: meant(harm, first), extent })
+            (hits > 0).then(|| Fact::Harm {
+                harm: meant(harm, first),
+                extent,
+                sizes: sizes(harm, |metric| sample(side, point, metric)),
+            })
         };
         if !harm.is_fallback || facts.is_empty() {
             facts.extend((0..side.points.len()).find_map(fact));

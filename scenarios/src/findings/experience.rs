@@ -2,13 +2,14 @@
 
 use records::outage::{OUTAGE, UNAVAILABLE};
 use reports::stats::Observation;
+use sim_core::coverage::CoverageMark;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::outcome::{Metrics, Outcome};
 use sim_core::workload::Rate;
 
 use super::columns::{self, Cell, NO_OUTAGE};
 use super::estimate::is_cut_off;
-use super::harm::{Amount, meant};
+use super::harm::{Amount, meant, sizes};
 use super::outage::Waits;
 use super::overload::is_overloaded;
 use super::table::{cell, needed};
@@ -35,6 +36,8 @@ pub(crate) enum Fact {
     Harm {
         harm: &'static Harm,
         extent: Extent,
+        /// The values for its sentence, where it is worst.
+        sizes: Vec<(&'static str, Observation)>,
     },
     /// A harm that is a share, where that is highest.
     Share {
@@ -71,6 +74,8 @@ pub(crate) enum Fact {
     Outage {
         outage: Outage,
         is_late: bool,
+        /// Whether reads may have been answered meanwhile.
+        is_of_writes: bool,
         regions: Option<Vec<&'static str>>,
     },
     Figure {
@@ -185,11 +190,20 @@ impl Experience {
             }
         }
         for (harms, own) in &problems {
+            // Beside the measured size of a harm, the absence of its vaguer forms would only confuse.
+            let mut spared = usize::MAX;
             for harm in *harms {
+                let before = experience.harms.len() + experience.spared.len();
                 if !harm.is_fallback || experience.harms.is_empty() {
                     experience.add_harm(runs, own, harm);
                 }
+                if matches!(harm.count, Count::Sizes(_))
+                    && experience.harms.len() + experience.spared.len() > before
+                {
+                    spared = spared.min(experience.spared.len());
+                }
             }
+            experience.spared.truncate(spared);
         }
         if experience.harms.is_empty() {
             experience.harms.extend(runs.violation());
@@ -226,7 +240,18 @@ impl Experience {
                 Count::Share(_) => {
                     Fact::Share { harm, size, point, is_one_of_several: points.len() > 1 }
                 }
-                _ => Fact::Harm { harm, extent: runs.extent(&amounts) },
+                _ => {
+                    let of_point = |at: &usize| {
+                        sizes(harm, |metric| {
+                            runs.aggregates[*at].samples.get(metric).cloned().unwrap_or_default()
+                        })
+                    };
+                    let all = points.iter().map(of_point).filter(|sizes| !sizes.is_empty());
+                    let sizes = all
+                        .max_by(|one, other| by_value(&one[0].1, &other[0].1))
+                        .unwrap_or_default();
+                    Fact::Harm { harm, extent: runs.extent(&amounts), sizes }
+                }
             });
             return;
         }
@@ -249,7 +274,12 @@ impl Experience {
             let has_faults = runs.points.iter().any(|it| !it.simulation.setup().faults.is_empty());
             match runs.outage(all) {
                 Some(outage @ Outage::None) if has_faults => {
-                    self.figures.push(Fact::Outage { outage, regions: None, is_late: false });
+                    self.figures.push(Fact::Outage {
+                        outage,
+                        regions: None,
+                        is_late: false,
+                        is_of_writes: false,
+                    });
                 }
                 Some(Outage::None) | None => {}
                 Some(outage) => {
@@ -257,6 +287,10 @@ impl Experience {
                         outage,
                         regions: runs.regions(outage),
                         is_late: runs.has_late_answers(),
+                        is_of_writes: runs
+                            .points
+                            .iter()
+                            .any(|it| it.entry.marks.contains(&CoverageMark::LOCAL_READ)),
                     });
                 }
             }

@@ -1,5 +1,6 @@
 //! Counts the harms that a problem declares.
 
+use reports::stats::CensoredSample;
 use reports::stats::Observation;
 use sim_core::fault::FaultKind::{Corrupt, DiskCorrupt, DiskLie, Rollback, Wipe};
 use sim_core::harm::{Count, Harm};
@@ -83,4 +84,23 @@ pub(crate) fn meant(harm: &'static Harm, point: &Point) -> &'static Harm {
         || setup.mutant.is_some()
         || harm.properties.iter().any(|property| promise.includes(property));
     if is_abnormal { abnormal } else { harm }
+}
+
+/// The median of each size of a harm, as in the table; if that is zero, over the runs that had the harm.
+/// `sample` returns the values of a metric, run by run.
+pub(super) fn sizes(
+    harm: &Harm,
+    sample: impl Fn(&str) -> Vec<Observation>,
+) -> Vec<(&'static str, Observation)> {
+    let Count::Sizes(metrics) = harm.count else { return Vec::new() };
+    let first = sample(metrics[0]);
+    let is_usual = 2 * first.iter().filter(|it| it.value > 0.0).count() > first.len();
+    let median = |&metric: &&'static str| {
+        let of_hits = sample(metric)
+            .into_iter()
+            .zip(&first)
+            .filter(|(_, first)| is_usual || first.value > 0.0);
+        Some((metric, CensoredSample::new(of_hits.map(|(value, _)| value)).median()?))
+    };
+    metrics.iter().filter_map(median).collect()
 }

@@ -74,6 +74,11 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
     let mut of_outcome =
         Vec::from_iter(point.simulation.harms().iter().filter_map(|harm| harm.metric));
+    for harm in point.simulation.harms() {
+        if let Count::Sizes(metrics) = harm.count {
+            of_outcome.extend(metrics);
+        }
+    }
     of_outcome.extend(point.simulation.figures().iter().map(|(metric, _)| metric));
     of_outcome.extend(point.is_vote().then_some(DECIDED_NODES));
     if point.measures(AGREED_OUTCOME) {

@@ -48,9 +48,10 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
 const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     point::choose_rules,
     point::apply_first_defaults,
+    point::find_protocol,
+    point::apply_flags,
     point::assign_regions,
     point::expand_faults,
-    point::find_protocol,
     compared::match_sides,
     team::seat_team,
     example::fit_example,

@@ -1,145 +1,230 @@
-//! The flags of etcd and Consul under their own names, written out as settings of Raft.
+//! The settings of real systems under their own names, written out as settings of a scenario.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
+mod flag;
+mod rules;
+mod tables;
+
 use serde_json::{Value as Json, json};
-use sim_core::settings::{Origin, Settings};
+use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
-use sim_core::time::{Duration, DurationRange};
 
-use crate::diagnostic::Diagnostic;
-use crate::document::{splice, take, text_of};
-use crate::values::{read, settings_at};
+use self::flag::{Flag, Given};
+use self::tables::TABLES;
+use crate::defaults::schemas;
+use crate::diagnostic::{Diagnostic, clean};
+use crate::document::{entry_mut, splice, take, text_of};
+use crate::values::{plain, settings_at};
 
-/// The longest election timeout that etcd accepts, in milliseconds (`maxElectionMs`, server/embed/config.go).
-const LONGEST_ELECTION: u64 = 50_000;
+/// A flag as it was written: its name, where that stands, and its value.
+type Written = (String, Origin, Settings);
 
-/// The largest multiplier that Consul accepts.
-const LARGEST_MULTIPLIER: u64 = 10;
-
-/// Flags of etcd.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Etcd {
-    /// `--election-timeout` in milliseconds, default 1000. A member waits from one to two times as long.
-    election_timeout: Option<u64>,
-    /// `--heartbeat-interval` in milliseconds, default 100.
-    heartbeat_interval: Option<u64>,
-    /// `--pre-vote`, default true.
-    pre_vote: Option<bool>,
-    /// `--snapshot-count`, default 10000.
-    snapshot_count: Option<u32>,
+/// The flags of a system.
+pub(crate) fn of(system: &str) -> &'static [Flag] {
+    TABLES.iter().find(|(name, _)| *name == system).map_or(&[], |(_, flags)| flags)
 }
 
-/// Settings of Consul.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Consul {
-    /// `performance.raft_multiplier`, from 1 to 10, default 5. It scales all timeouts of Raft.
-    raft_multiplier: Option<u64>,
+pub(crate) fn find(system: &str, name: &str) -> Option<&'static Flag> {
+    of(system).iter().find(|flag| flag.names().any(|known| known == name))
 }
 
-/// The settings that flags stand for, each as flag, key of the protocol and value; or a flag and what is wrong with it.
-type Meaning = Result<Vec<(&'static str, &'static str, Json)>, (&'static str, String)>;
-
-/// Both libraries draw from one to two times their timeout.
-fn election_timeout(millis: u64) -> Json {
-    json!(DurationRange::from_millis(millis, 2 * millis))
-}
-
-impl Etcd {
-    fn meaning(self) -> Meaning {
-        let (election, heartbeat) =
-            (self.election_timeout.unwrap_or(1_000), self.heartbeat_interval.unwrap_or(100));
-        if election > LONGEST_ELECTION {
-            return Err(("election-timeout", format!("etcd takes at most {LONGEST_ELECTION} ms")));
+/// The name and the schema of each system's table.
+pub(crate) fn sections() -> impl Iterator<Item = (&'static str, Json)> {
+    TABLES.iter().map(|(system, flags)| {
+        let mut keys = json!({});
+        for (flag, description) in flags.iter().filter_map(|flag| Some((flag, flag.description()?)))
+        {
+            keys[flag.name()] =
+                json!({ "type": ["string", "integer", "boolean"], "description": description });
         }
-        if heartbeat == 0 || heartbeat > election / 5 {
-            let flag = if self.heartbeat_interval.is_some() {
-                "heartbeat-interval"
-            } else {
-                "election-timeout"
-            };
-            let reason = format!(
-                "etcd takes a heartbeat interval from 1 ms to a fifth of the election timeout, and these are \
-                 {heartbeat} and {election} ms"
-            );
-            return Err((flag, reason));
+        // Further keys are other spellings, or tables that TOML makes of names with dots.
+        let description =
+            format!("Settings of {system} under their own names; they imply like = \"{system}\".");
+        (*system, json!({ "type": "object", "description": description, "properties": keys }))
+    })
+}
+
+/// The values of a table, whether the dots in their names were quoted or made tables.
+fn flatten(prefix: &str, table: &Settings, all: &mut Vec<Written>) {
+    let Value::Table(fields) = &table.value else { return };
+    for (key, field) in fields {
+        match field.settings.value {
+            Value::Table(_) => flatten(&format!("{prefix}{key}."), &field.settings, all),
+            _ => all.push((format!("{prefix}{key}"), field.key, field.settings.clone())),
         }
-        let all = [
-            ("election-timeout", "election_timeout", self.election_timeout.map(election_timeout)),
-            (
-                "heartbeat-interval",
-                "heartbeat",
-                self.heartbeat_interval.map(|it| json!(Duration::from_millis(it))),
-            ),
-            ("pre-vote", "pre_vote", self.pre_vote.map(Json::from)),
-            ("snapshot-count", "snapshot_after", self.snapshot_count.map(Json::from)),
-        ];
-        Ok(all.into_iter().filter_map(|(flag, key, value)| Some((flag, key, value?))).collect())
     }
 }
 
-impl Consul {
-    fn meaning(self) -> Meaning {
-        const FLAG: &str = "raft_multiplier";
-        let Some(factor) = self.raft_multiplier else { return Ok(Vec::new()) };
-        if !(1..=LARGEST_MULTIPLIER).contains(&factor) {
-            return Err((FLAG, format!("Consul takes 1 to {LARGEST_MULTIPLIER}")));
+/// The path and the value of each flag in the tables of systems.
+pub(crate) fn written(root: &Settings) -> Vec<(String, &Settings)> {
+    let mut open = Vec::from_iter(
+        TABLES.iter().filter_map(|(system, _)| Some(((*system).to_owned(), root.get(system)?))),
+    );
+    let mut all = Vec::new();
+    while let Some((path, value)) = open.pop() {
+        match &value.value {
+            Value::Table(fields) => {
+                open.extend(fields.iter().map(|(key, it)| (format!("{path}.{key}"), &it.settings)))
+            }
+            _ => all.push((path, value)),
         }
-        // `DefaultConfig` of hashicorp/raft; a heartbeat takes a tenth of the timeout.
-        Ok(vec![
-            (FLAG, "election_timeout", election_timeout(1_000 * factor)),
-            (FLAG, "heartbeat", json!(Duration::from_millis(100 * factor))),
-            (FLAG, "leader_lease", json!(Duration::from_millis(500 * factor))),
-        ])
     }
+    all
 }
 
-/// Replaces the tables `etcd` and `consul` by the settings that they stand for, and by their preset.
+/// Takes the flags out of a protocol that names their system. Its own keys keep their meaning.
+fn take_from_protocol(root: &mut Settings, entry: &Entry, system: &str) -> Vec<Written> {
+    let is_like = |protocol: &&mut Settings| protocol.get("like").and_then(text_of) == Some(system);
+    let Some(protocol) = entry_mut(root, "protocol").filter(is_like) else { return Vec::new() };
+    let (mut all, keys) = (Vec::new(), schemas(entry));
+    flatten("", protocol, &mut all);
+    let head = |name: &str| name.split('.').next().unwrap_or_default().to_owned();
+    let is_flag = |name: &str| !keys.contains_key(name) && find(system, name).is_some();
+    // A table is taken whole, so that a misspelt name in it is reported.
+    let heads: Vec<String> =
+        all.iter().filter(|(name, ..)| is_flag(name)).map(|(name, ..)| head(name)).collect();
+    all.retain(|(name, ..)| heads.contains(&head(name)) && !keys.contains_key(name));
+    for (name, ..) in &all {
+        take(protocol, name).or_else(|| take(protocol, &head(name)));
+    }
+    all
+}
+
+/// Replaces the flags of systems by the settings that they stand for, and by their preset.
 pub(crate) fn apply(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diagnostic>) {
-    for system in ["etcd", "consul"] {
-        let Some(table) = root.get(system).cloned() else { continue };
-        let meaning = match system {
-            "etcd" => read(&table, system, root, errors).map(Etcd::meaning),
-            _ => read(&table, system, root, errors).map(Consul::meaning),
-        };
-        take(root, system);
-        if let Some(meaning) = meaning {
-            errors.extend(write_out(root, entry, (system, &table), meaning).err());
+    for (system, _) in TABLES {
+        let mut written = take_from_protocol(root, entry, system);
+        if let Some(field) = take(root, system) {
+            flatten("", &field.settings, &mut written);
+            let origin = written.first().map_or(field.settings.origin, |(.., value)| value.origin);
+            if let Err(error) = imply_preset(root, entry, (system, &field.settings), origin) {
+                errors.push(error);
+                continue;
+            }
+        }
+        if !written.is_empty() {
+            errors.extend(write_out(root, system, &written).err());
         }
     }
 }
 
-fn write_out(
+fn imply_preset(
     root: &mut Settings,
     entry: &Entry,
     (system, table): (&str, &Settings),
-    meaning: Meaning,
+    origin: Origin,
 ) -> Result<(), Diagnostic> {
-    let origin = |flag: &str| table.get(flag).map_or(table.origin, |value| value.origin);
-    let wrong = |title: String, at: Origin| Diagnostic::new("E0110", title, at);
-    let settings = meaning.map_err(|(flag, reason)| {
-        wrong(format!("wrong value for `{system}.{flag}`"), origin(flag)).label(reason)
-    })?;
-    let first = settings.first().map_or(table.origin, |(flag, ..)| origin(flag));
-    let is_other = root.at("protocol.like").is_some_and(|like| text_of(like) != Some(system));
-    if is_other || entry.presets.iter().all(|preset| preset.name != system) {
-        let error = wrong(
-            format!("flags of {system} apply only to raft and raft-kv with like={system}"),
-            first,
-        );
-        return Err(error.label("leave them out, or change the protocol and `like`"));
+    if !matches!(table.value, Value::Table(_)) {
+        let error = Diagnostic::new("E0301", format!("`{system}` must be a table"), origin);
+        return Err(error.help(format!("synod explain {system} lists its settings")));
+    }
+    let has_preset = |entry: &Entry| entry.presets.iter().any(|preset| preset.name == system);
+    if !has_preset(entry)
+        || root.at("protocol.like").is_some_and(|like| text_of(like) != Some(system))
+    {
+        let owners = crate::registry::entries().iter().filter(|it| has_preset(it));
+        let owners = Vec::from_iter(owners.map(|it| it.name)).join(" and ");
+        let title = format!("flags of {system} apply only to {owners} with like={system}");
+        return Err(Diagnostic::new("E0110", title, origin)
+            .label("leave them out, or change the protocol and `like`"));
     }
     // The protocol is a table, or there would be no entry.
-    let _ = splice(root, "protocol.like", first, settings_at(&json!(system), first));
-    for (flag, key, value) in settings {
-        let path = format!("protocol.{key}");
-        if root.at(&path).is_some() {
-            let error = wrong(format!("`{system}.{flag}` and `{key}` set the same"), origin(flag));
-            return Err(error.label("keep one of them"));
+    let _ = splice(root, "protocol.like", origin, settings_at(&json!(system), origin));
+    Ok(())
+}
+
+fn write_out(root: &mut Settings, system: &str, written: &[Written]) -> Result<(), Diagnostic> {
+    let wrong = |(name, _, value): &Written, reason: String| {
+        Diagnostic::new("E0110", format!("wrong value for `{system}.{name}`"), value.origin)
+            .label(reason)
+    };
+    let mut given = Given {
+        flags: of(system),
+        values: Vec::new(),
+        protocol: root.get("protocol").map(plain).unwrap_or_default(),
+    };
+    for one @ (name, origin, value) in written {
+        let Some(flag) = find(system, name) else {
+            let names = Vec::from_iter(of(system).iter().flat_map(Flag::names));
+            let title = format!("unknown key `{system}.{}`", clean(name));
+            return Err(Diagnostic::unknown("E0107", title, *origin, name, &names));
+        };
+        if let Some(advice) = flag.advice() {
+            return Err(Diagnostic::new(
+                "E0110",
+                format!("`{system}.{name}` is not modelled"),
+                *origin,
+            )
+            .label(advice));
         }
-        let _ = splice(root, &path, origin(flag), settings_at(&value, origin(flag)));
+        given.values.push((flag, flag.read(&plain(value)).map_err(|reason| wrong(one, reason))?));
+    }
+    let mut set: Vec<(String, Json)> = Vec::new();
+    for ((flag, value), one @ (name, _, Settings { origin, .. })) in
+        given.values.iter().zip(written)
+    {
+        for (key, value) in flag.settings(value, &given).map_err(|reason| wrong(one, reason))? {
+            let path = if key.contains('.') { key.clone() } else { format!("protocol.{key}") };
+            // Flags that decide a key together agree on it.
+            if root.at(&path).is_some_and(|it| it.origin != Origin(0))
+                && !set.contains(&(key.clone(), value.clone()))
+            {
+                let error = Diagnostic::new(
+                    "E0110",
+                    format!("`{system}.{name}` and `{key}` set the same"),
+                    *origin,
+                );
+                return Err(error.label("keep one of them"));
+            }
+            let _ = splice(root, &path, *origin, settings_at(&value, *origin));
+            set.push((key, value));
+        }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::point::{build, settings};
+
+    fn resolved(system: &str, flags: &Json) -> Result<Json, Vec<Diagnostic>> {
+        let kind = crate::load::systems::protocol(system).unwrap().name;
+        let document = json!({ "protocol": { "kind": kind }, system: flags });
+        Ok(build("", settings(&document), Vec::new())?.resolved()["protocol"].take())
+    }
+
+    #[test]
+    fn the_default_of_each_flag_agrees_with_its_preset() {
+        assert_eq!(TABLES.map(|(system, _)| system).to_vec(), crate::load::systems::names());
+        for (system, flags) in TABLES {
+            let preset = resolved(system, &json!({})).unwrap();
+            for flag in flags.iter().filter(|flag| !flag.default.is_empty()) {
+                let restated = resolved(system, &json!({ flag.name(): flag.default })).unwrap();
+                for (key, value) in preset.as_object().unwrap() {
+                    assert_eq!(&restated[key], value, "{system}.{}: {key}", flag.name());
+                }
+            }
+        }
+    }
+
+    proptest! {
+        #![proptest_config(crate::input::seeded())]
+
+        #[test]
+        fn any_value_is_read_or_refused(text in "-?[0-9]{1,20}(ms|s|d)?|[a-zA-Z]{0,6}") {
+            for (_, flags) in TABLES {
+                for flag in flags {
+                    let meaning = flag.read(&json!(text)).and_then(|value| {
+                        flag.settings(&value, &Given { flags, values: vec![(flag, value.clone())], protocol: Json::Null })
+                    });
+                    match meaning {
+                        Ok(settings) => prop_assert!(settings.keys().all(|key| flag.sets.contains(key)), "{}", flag.name()),
+                        Err(reason) => prop_assert!(!reason.is_empty()),
+                    }
+                }
+            }
+        }
+    }
 }

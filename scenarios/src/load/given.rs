@@ -5,7 +5,7 @@ use sim_core::settings::{Settings, Value};
 use crate::catalog;
 use crate::diagnostic::{clean, clipped};
 use crate::grid::Axis;
-use crate::load::curve;
+use crate::load::{curve, flags};
 use crate::sources::Sources;
 use crate::values::{plain, text};
 
@@ -47,6 +47,7 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
             written.extend(named);
         }
     }
+    written.extend(flags::written(root));
     written.extend(root.get("horizon").map(|horizon| ("horizon".to_owned(), horizon)));
     // `--set workload.truth.competence=…` makes a table, whose place is that of the path.
     let mut at = 0;

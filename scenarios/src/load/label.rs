@@ -202,8 +202,7 @@ impl<'a> Labels<'a> {
 
 /// Words of the kernel with the names of their agents. The nodes that follow those of the cluster are clients.
 pub(crate) fn with_names(point: &Point, text: &str) -> String {
-    let (cluster, clients) =
-        (point.simulation.setup().cluster(), point.simulation.workload().clients);
+    let (cluster, clients) = (point.cluster(), point.simulation.workload().clients);
     let mut named = String::new();
     for piece in text.split_inclusive(|letter: char| !letter.is_alphanumeric()) {
         let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());

@@ -13,6 +13,8 @@ const LONGEST: usize = 64;
 /// Words for targets that `Target` does not know.
 const RESERVED: [&str; 6] = ["last", "none", "each", "f", "copies", "zone"];
 
+pub(crate) const CONTROLLER: &str = "controller";
+
 /// The nodes that serve the agents of a problem: those before the agents, and those after them.
 pub(crate) fn services(entry: &Entry) -> [&'static [&'static str]; 2] {
     match entry.problem {
@@ -62,6 +64,13 @@ impl Names {
     pub(crate) fn of(agents: &[String], entry: &Entry) -> Self {
         let [before, after] = services(entry).map(|all| all.iter().map(|it| (*it).to_owned()));
         Self(before.chain(agents.iter().cloned()).chain(after).collect())
+    }
+
+    /// The same with the name of a controller.
+    pub(crate) fn and(self, controller: Option<NodeId>) -> Self {
+        let Some(controller) = controller else { return self };
+        let replicas = (0..controller.0).map(|node| self.of_node(NodeId(node)));
+        Self(replicas.chain([CONTROLLER.to_owned()]).collect())
     }
 
     /// The same for a text that also has these words of the user, which stay as they are.

@@ -14,6 +14,8 @@
 use std::fmt;
 
 use serde_json::{Value as Json, json};
+use sim_core::fault::FaultKind;
+use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings};
 use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
@@ -21,7 +23,9 @@ use sim_core::time::Duration;
 
 use crate::defaults::schemas;
 use crate::derived::{Assumed, DEFAULT};
+use crate::load::names::CONTROLLER;
 use crate::numbers::spoken;
+use crate::registry::has_controller;
 use crate::values::text;
 
 /// The entry of a key's schema that states its need.
@@ -36,7 +40,7 @@ pub(crate) const PACE_NEEDS: [(&str, &str); 4] = [
     ("think", "no rate"),
     (
         "asks",
-        "clients_at=network and protocol!=abd,hotstuff,mysticeti,pbft,pbft-kv,quorum-store,tendermint",
+        "clients_at=network and protocol!=abd,hotstuff,mysticeti,pbft,pbft-kv,primary-backup,quorum-store,tendermint",
     ),
     (
         "followers",
@@ -153,6 +157,14 @@ pub(crate) fn assumed(
             let words = words.replace("{}", &spoken(time.as_millis_f64()));
             named.push(Assumed { path, words, reason: DEFAULT });
         }
+    }
+    let controller = NodeId(setup.nodes);
+    let is_placed = setup.network.regions.values().any(|nodes| nodes.contains(&controller));
+    let has_sides = !setup.network.regions.is_empty()
+        || setup.faults.iter().any(|it| it.fault.kind() == FaultKind::Partition);
+    if has_controller(entry) && has_sides && !is_placed {
+        let words = "the controller stays with most replicas unless a fault names it".to_owned();
+        named.push(Assumed { path: CONTROLLER.to_owned(), words, reason: DEFAULT });
     }
     // The name of a topology does not say how many neighbours a node has.
     let (path, protocol) = ("protocol.degree".to_owned(), &resolved["protocol"]);

@@ -184,10 +184,22 @@ impl Point {
 
     /// The names of its nodes: those of its team, or of the recorded agents on its panel.
     pub(crate) fn names(&self) -> crate::load::names::Names {
-        let Some(answers) = &self.answers else { return self.derived.names.clone() };
+        let Some(answers) = &self.answers else {
+            return self.derived.names.clone().and(self.simulation.controller());
+        };
         let name = |agent: &usize| crate::diagnostic::clean(&answers.table().agents[*agent]);
         let agents: Vec<String> = self.derived.seats.agents.iter().map(name).collect();
         crate::load::names::Names::of(&agents, self.entry)
+    }
+
+    /// Its `nodes` and its controller. The nodes after these are clients.
+    pub(crate) fn cluster(&self) -> sim_core::id::Cluster {
+        sim_core::id::Cluster {
+            n: self
+                .simulation
+                .controller()
+                .map_or(self.simulation.setup().nodes, |last| last.0 + 1),
+        }
     }
 
     /// Whether its runs follow the rules of an earlier release.

@@ -7,7 +7,13 @@ use sim_core::time::{Duration, DurationRange};
 const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 
 /// How long before the end of its lease a holder stops at the latest: the protocol takes no later deadline.
-const LAST_MOMENT: Duration = Duration::from_millis(1);
+pub(super) const LAST_MOMENT: Duration = Duration::from_millis(1);
+
+/// The `retry_timeout` of Patroni.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The most nodes among which Raft can have fewer members.
+const MOST_MEMBERS: u64 = 64;
 
 /// The longest visibility timeout of SQS.
 const LONGEST_VISIBILITY: Duration = Duration::from_secs(12 * 3_600);
@@ -41,6 +47,9 @@ pub(crate) fn followers(system: &str, written: &Json, preset: &Json) -> Vec<Foll
     match system {
         // `raft_multiplier` scales all three times together.
         "consul" => {
+            if written["transfer"] == true {
+                follow("transfer_on_stop", json!(true), "from `transfer`");
+            }
             let Some(timeout) = time(&written["election_timeout"]) else { return all };
             let reason = "from `election_timeout`, as in Consul";
             let (heartbeat, lease) = (part(timeout, 10), part(timeout, 2));
@@ -50,6 +59,29 @@ pub(crate) fn followers(system: &str, written: &Json, preset: &Json) -> Vec<Foll
             // The protocol refuses a lease that ends between two heartbeats.
             if lease > time(&written["heartbeat"]).unwrap_or(heartbeat) {
                 follow("leader_lease", json!(lease), reason);
+            }
+        }
+        // The model is one range. Its replicas are the first nodes, and its leader is one of them.
+        "cockroachdb" => {
+            let has_more =
+                written["nodes"].as_u64().is_none_or(|nodes| (4..=MOST_MEMBERS).contains(&nodes));
+            if has_more && written["first_leader"].as_u64().is_none_or(|node| node < 3) {
+                follow("members", json!(3), "the replicas of a range, as in CockroachDB");
+            }
+        }
+        "patroni" => {
+            let Some(heartbeat) = time(&written["heartbeat"]) else { return all };
+            follow(
+                "give_up_after",
+                json!(heartbeat.saturating_add(RETRY_TIMEOUT)),
+                "from `heartbeat`, as in Patroni",
+            );
+        }
+        "sentinel" => {
+            if let Some(session) = time(&written["session"])
+                .filter(|it| !it.is_zero() && Some(*it) < effective("heartbeat"))
+            {
+                follow("heartbeat", json!(session), "at most `session`, as in Sentinel");
             }
         }
         // `r` and `w` default to `quorum`.

@@ -16,7 +16,7 @@ use crate::values::{plain, text};
 const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
 
 /// Settings that presets have only since the fourth edition.
-const NEW_KEYS: [&str; 7] = [
+const NEW_KEYS: [&str; 13] = [
     "timers",
     "leader_lease",
     "leader_writes",
@@ -24,6 +24,12 @@ const NEW_KEYS: [&str; 7] = [
     "confirmations",
     "retransmit_scale",
     "gossip_interval",
+    "transfer_on_stop",
+    "transfer_on_removal",
+    "catch_up",
+    "hint_replay",
+    "hint_capacity",
+    "batch",
 ];
 
 /// The values of presets up to the third edition, where they are others today.
@@ -82,7 +88,7 @@ pub(crate) fn apply(
         );
     }
     let followers = preset_rules::followers(today, &written, &settings.clone().into());
-    let has_key = |key: &str| key.starts_with("workers.") || settings.contains_key(key);
+    let has_key = |key: &str| !is_old || key.starts_with("workers.") || settings.contains_key(key);
     let followers: Vec<_> = followers.into_iter().filter(|it| has_key(&it.key)).collect();
     let is_known = |(key, _): &(String, _)| defaults.presets(key);
     for (key, value) in settings.into_iter().filter(is_known) {

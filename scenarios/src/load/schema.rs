@@ -18,7 +18,7 @@ use sim_core::workload::Workload;
 
 use crate::defaults::NEWEST;
 use crate::expect;
-use crate::load::flags::{Consul, Etcd};
+use crate::load::flags;
 use crate::load::need::{NEEDS, PACE_NEEDS};
 use crate::setting_names::{NAMES, SHORT};
 
@@ -453,12 +453,9 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "type": "object",
         "description": "Settings of a built-in use case that hold for any number of agents.",
     });
-    keys["etcd"] =
-        section(generator.subschema_for::<Etcd>(), "Flags of etcd; they imply like = \"etcd\".");
-    keys["consul"] = section(
-        generator.subschema_for::<Consul>(),
-        "Settings of Consul; they imply like = \"consul\".",
-    );
+    for (system, schema) in flags::sections() {
+        keys[system] = schema;
+    }
     keys
 }
 

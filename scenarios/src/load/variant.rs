@@ -59,7 +59,9 @@ impl<'a> Variant<'a> {
                 && !(is_own && *key == "reads" && value.starts_with(char::is_alphabetic));
             let is_of_load =
                 || Pace::KEYS.contains(key) || own_keys(self.entry).0[1].contains_key(*key);
-            let path = if is_shared || key.contains('.') {
+            let path = if !is_own && super::flags::find(self.base, key).is_some() {
+                format!("{}.{key}", self.base)
+            } else if is_shared || key.contains('.') {
                 stored(key).to_owned()
             } else if !is_own && is_of_load() {
                 format!("workload.{key}")

@@ -14,6 +14,7 @@ use crate::draft::team::TEAM;
 use crate::error::Error;
 use crate::form::{LIE, TIMES, is_fault_key, kind, main_key};
 use crate::formats::answers::LISTS;
+use crate::load::flags;
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
 use crate::point::{Point, inline, text};
@@ -266,6 +267,13 @@ impl Word {
                 path: "protocol.nodes".to_owned(),
                 value: ranges.collect::<Vec<_>>().join(",") + step,
             };
+            return Ok(());
+        }
+        if let Some(system) = first.and_then(|point| point.derived.system)
+            && vocabulary.section(key).is_none()
+            && flags::find(system.name, key).is_some()
+        {
+            *self = Self::Setting { path: format!("{}.{key}", system.name), value: value.clone() };
             return Ok(());
         }
         let path = match vocabulary.section(first_step(key)) {

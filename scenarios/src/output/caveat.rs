@@ -78,6 +78,7 @@ impl fmt::Display for Caveat {
                     ),
                 }
             }
+            Self::RealSystem { difference, .. } => f.write_str(difference),
             Self::LoadTooShort => {
                 write!(
                     f,

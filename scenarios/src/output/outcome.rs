@@ -96,7 +96,15 @@ pub(crate) fn noun(fact: &Fact) -> Option<String> {
 /// A fact, without a full stop.
 pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
     match *fact {
-        Fact::Harm { harm, extent } => harm.present.to_owned() + &spread(extent, labels),
+        Fact::Harm { harm, extent, ref sizes } => {
+            let mut words = harm.present.to_owned();
+            let mut bound = if matches!(extent, Extent::Several { .. }) { "up to " } else { "" };
+            for (metric, size) in sizes {
+                let bound = if size.censored { "" } else { std::mem::take(&mut bound) };
+                words = words.replacen("{}", &format!("{bound}{}", value(metric, *size)), 1);
+            }
+            capitalised(&words) + &spread(extent, labels)
+        }
         Fact::Share { harm, size, point, is_one_of_several } => {
             let bound = if is_one_of_several { "up to " } else { "" };
             let size = format!("{bound}{}", amount(SHARE, size));
@@ -117,14 +125,15 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             format!("The property {property} is not guaranteed{}", labels.at(point))
         }
         Fact::Outage { outage: Outage::None, .. } => "No outage".to_owned(),
-        Fact::Outage { outage, ref regions, is_late } => {
+        Fact::Outage { outage, ref regions, is_late, is_of_writes } => {
             let place = match regions.as_deref() {
                 Some([]) if is_late => " within the deadline".to_owned(),
                 Some([]) => String::new(),
                 Some(regions) => format!(" in {}", and(regions)),
                 None => " in the worst region".to_owned(),
             };
-            format!("No answers{place} for {}", length(outage, labels))
+            let what = if is_of_writes { "writes" } else { "answers" };
+            format!("No {what}{place} for {}", length(outage, labels))
         }
         Fact::Figure { figure: (metric, sentence), range } => {
             sentence.replace("{}", &values(metric, range))

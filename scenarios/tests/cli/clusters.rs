@@ -26,6 +26,9 @@ struct Series {
     name: String,
     label: String,
     command: String,
+    clients: Option<String>,
+    switch: Option<Known>,
+    lost: Option<Known>,
     failover: Option<Known>,
     outage: Option<Known>,
     detection: Option<Known>,
@@ -45,7 +48,7 @@ fn repository(path: &str) -> PathBuf {
 }
 
 /// The sorted values of a column.
-fn sample(table: &str, column: &str) -> Vec<f64> {
+pub(crate) fn sample(table: &str, column: &str) -> Vec<f64> {
     let mut reader = csv::Reader::from_reader(table.as_bytes());
     let names = reader.headers().unwrap().clone();
     let number = |row: &csv::StringRecord, name: &str| {
@@ -90,7 +93,11 @@ fn seconds(quantiles: [f64; 3]) -> String {
 /// The rows of the table for one series, and what is wrong.
 fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
     let desk = Desk::new(&format!("cluster_{}", series.name));
-    let clients = if series.detection.is_some() { "" } else { &plan.clients };
+    let clients = if series.detection.is_some() {
+        ""
+    } else {
+        series.clients.as_ref().unwrap_or(&plan.clients)
+    };
     let line = format!(
         "{} {} {clients} --seeds 0..200 --no-figures --no-extra-runs -j1",
         series.command, plan.network
@@ -105,6 +112,8 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
         ("failover", &series.failover, "failover_ms", "failover_ms"),
         ("outage", &series.outage, "probe_gap_ms", "unavailable_ms"),
         ("detection", &series.detection, "detect_all_ms", "detect_all_ms"),
+        ("span of the loss", &series.switch, "new_primary_write_ms", "lost_span_ms"),
+        ("lost writes", &series.lost, "lost", "lost_writes_count"),
     ] {
         let Some(known) = known else { continue };
         let (measured, simulated) = (sample(&trials, column), sample(&runs, metric));
@@ -136,7 +145,14 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
         }
         let label = if rows.is_empty() { &series.label } else { "" };
         let bold = if is_met { "" } else { "**" };
-        let (count, real, own) = (measured.len(), seconds(real), seconds(own));
+        let shown = |values: [f64; 3]| {
+            if metric.ends_with("_ms") {
+                seconds(values)
+            } else {
+                values.map(|it| format!("{it:.0}")).join(" / ")
+            }
+        };
+        let (count, real, own) = (measured.len(), shown(real), shown(own));
         rows +=
             &format!("| {label} | {what} | {count} | {real} | {own} | {bold}{gap:+.0} %{bold} |\n");
     }
@@ -151,7 +167,7 @@ fn presets_agree_with_the_trials() {
     let (rows, errors): (Vec<String>, Vec<Vec<String>>) =
         plan.series.par_iter().map(|it| compare(&plan, it)).unzip();
     let table = format!(
-        "| case | time | trials | measured | Synod | gap |\n|---|---|--:|---|---|--:|\n{}",
+        "| case | figure | trials | measured | Synod | gap |\n|---|---|--:|---|---|--:|\n{}",
         rows.concat()
     );
     assert!(errors.concat().is_empty(), "{}\n{table}", errors.concat().join("\n"));

@@ -11,6 +11,7 @@ mod catalogue;
 mod charts;
 mod clients;
 mod clusters;
+mod failover;
 mod codec;
 mod compare;
 mod conclusions;

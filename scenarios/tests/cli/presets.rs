@@ -100,3 +100,57 @@ fn values_that_a_system_refuses_get_a_note() {
         assert!(matches!(&notes[..], [only] if only.contains(note)), "{beyond}: {notes:?}");
     }
 }
+
+#[test]
+fn native_names_set_what_their_systems_mean() {
+    for (kind, like, native, own) in [
+        ("primary-backup", "kafka", "[kafka]\nmin.insync.replicas = 2", "min_in_sync = 2"),
+        ("primary-backup", "kafka", "'min.insync.replicas' = '2'\nacks = 1", "acks = 1"),
+        (
+            "primary-backup",
+            "sentinel",
+            "min-slaves-to-write = 1\nappendonly = 'yes'",
+            "min_in_sync = 2\nflush = 'background'",
+        ),
+        (
+            "primary-backup",
+            "patroni",
+            "ttl = 60\nloop_wait = 40",
+            "session = '60s'\nheartbeat = '40s'",
+        ),
+        (
+            "quorum-store",
+            "cassandra",
+            "copies = 5\nconsistency = 'QUORUM'",
+            "copies = 5\nread_quorum = 3\nwrite_quorum = 3",
+        ),
+        ("swim", "serf", "suspicion_mult = 6", "suspicion = 6\nconfirmations = 4"),
+        ("lease", "kubernetes", "RenewDeadline = '8s'", "give_up_after = '10s'"),
+        ("tendermint", "cometbft", "timeout_commit = '3s'", "commit_pause = '3s'\nbatch = 5000"),
+        ("raft", "cockroachdb", "", "members = 3"),
+    ] {
+        assert_eq!(resolved(kind, like, native), resolved(kind, like, own), "{native}");
+    }
+}
+
+#[test]
+fn the_screen_names_a_difference_only_under_its_fault() {
+    let desk = crate::driver::Desk::new("differences");
+    for (system, fault, words) in [
+        ("cassandra nodes=3", "crash=all for=2s", "syncs its commit log"),
+        ("cassandra nodes=3", "clock-step=n0 by=-3s", "takes timestamps"),
+        ("memberlist nodes=4", "partition=half for=40s", "stops contacting"),
+        ("kubernetes", "pause=leader for=20s", "lets a holder that wakes"),
+        ("consul nodes=3 workload.until=2s", "sync=20ms rate=5000/s", "at most 65 entries"),
+        ("etcd nodes=3", "remove=n1", "refuses a removal"),
+    ] {
+        desk.says(&format!("{system} {fault} --seeds 0..2 --no-figures"), 0, words);
+        let calm = desk.says(&format!("{system} --seeds 0..2 --no-figures"), 0, "PASS");
+        assert!(!calm.out.contains(words), "{system}");
+    }
+    desk.says(
+        "etcd nodes=2 members=1 crash=n1 at=0s add=n1 at=5s --seeds 0..2 --no-figures",
+        11,
+        "FAIL",
+    );
+}

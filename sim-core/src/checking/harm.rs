@@ -23,6 +23,9 @@ pub enum Count {
     Unfinished(&'static str),
     /// The mean of a share, which takes the place of `{}` in the sentence.
     Share(&'static str),
+    /// The runs in which the first of these metrics is above zero. Their medians take the places of `{}` in
+    /// the sentence.
+    Sizes(&'static [&'static str]),
 }
 
 /// One kind of harm. Its sentences have no full stop.
@@ -55,6 +58,7 @@ impl Harm {
     pub const fn new(name: &'static str, count: Count, present: &'static str) -> Self {
         let (metric, properties): (_, &[&str]) = match count {
             Count::Violations(properties) => (None, properties),
+            Count::Sizes(metrics) => (Some(metrics[0]), &[]),
             Count::Runs(metric)
             | Count::Above(metric, _)
             | Count::Unfinished(metric)

@@ -118,15 +118,35 @@ impl Described {
         Better::Neither("a leader may have to be replaced, and some protocols rotate theirs"),
         "leader changes",
     );
-    /// The number of writes that violate the property `no_lost_update`.
+    /// The number of writes that violate the property `no_lost_update` or `no_lost_write`.
     pub const LOST_WRITES: Self = Self::new(
         Metric {
             name: "lost_writes_count",
-            summary: "acknowledged writes that violate `no_lost_update`, where that is checked",
+            summary: "acknowledged writes that violate `no_lost_update` or `no_lost_write`, where that is checked",
             may_be_censored: false,
         },
         Better::Less,
         "lost writes",
+    );
+    /// The time in which they were acknowledged.
+    pub const LOST_SPAN: Self = Self::new(
+        Metric {
+            name: "lost_span_ms",
+            summary: "time from the first to the last lost write of each leader, where `no_lost_write` is checked",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "span of the lost writes",
+    );
+    /// The time with two primaries.
+    pub const TWO_PRIMARIES: Self = Self::new(
+        Metric {
+            name: "two_primaries_ms",
+            summary: "time in which two nodes acted as the primary that a controller had appointed",
+            may_be_censored: true,
+        },
+        Better::Less,
+        "time with two primaries",
     );
     /// The price of [model calls](crate::model_calls::ModelCalls).
     pub const PRICE: Self = Self::new(
@@ -139,7 +159,7 @@ impl Described {
         "cost of model calls",
     );
 
-    /// Whether a metric is one of the five above, or [`steady`]. A problem may list them after those of its gauge, and the
+    /// Whether a metric is one of those above, or [`steady`]. A problem may list them after those of its gauge, and the
     /// kernel measures them.
     pub fn is_of_kernel(metric: &Metric) -> bool {
         [
@@ -147,6 +167,8 @@ impl Described {
             Self::WORST_FAILOVER,
             Self::LEADER_CHANGES,
             Self::LOST_WRITES,
+            Self::LOST_SPAN,
+            Self::TWO_PRIMARIES,
             Self::PRICE,
         ]
         .iter()

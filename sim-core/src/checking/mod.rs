@@ -10,5 +10,6 @@ pub mod transactions;
 pub mod gauge;
 pub mod meaning;
 pub mod harm;
+pub mod durability;
 pub mod session;
 pub mod report;

@@ -57,6 +57,9 @@ impl CoverageMark {
         summary: "view change: a node left the leader of its view for a later view",
         sign: MarkCondition::Kind(ProtocolEventKind::ViewChanged),
     };
+    /// A client accepts a read from one node's own state. That does not end an outage, which is then one of writes.
+    pub const LOCAL_READ: Self =
+        Self::named("local_read", "a read was answered from the state of one node");
     /// An answer to a retry without executing the request again.
     pub const RETRY_ANSWERED: Self = Self {
         name: "retry_answered",

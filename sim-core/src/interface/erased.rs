@@ -134,6 +134,8 @@ pub(crate) struct Common<'a> {
     /// What this run has repaired.
     pub(crate) corrections: Corrections,
     pub(crate) extras: &'a Extras,
+    /// Whether the node that is booting was on a machine that failed.
+    pub(crate) has_lost_power: bool,
 }
 
 /// One call of a handler, as the kernel sees it: what the node can read, and where its actions go.
@@ -231,6 +233,9 @@ pub(crate) struct Facts {
     pub(crate) has_commit_markers: bool,
     pub(crate) thinks_each_round: bool,
     pub(crate) rotates_leader: bool,
+    pub(crate) has_controller: bool,
+    pub(crate) knows_writes: bool,
+    pub(crate) clients_reach_both_sides: bool,
 }
 
 /// What is known at the end of a run, for the judgement of each property.
@@ -371,6 +376,8 @@ pub(crate) trait ErasedProtocol {
     fn forget(&mut self, instance: InstanceId, before: u32);
     /// Gives a new instance the records of another.
     fn copy_records(&mut self, from: InstanceId, to: InstanceId);
+    /// Whether an instance is up and has a write.
+    fn has_write(&self, instance: InstanceId, op: OpId) -> bool;
     /// Shows the state of an instance to the monitor.
     fn monitor(
         &mut self,

@@ -89,6 +89,21 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Otherwise a client sits at its node, with no network between.
     const CLIENTS_ON_NETWORK: bool = false;
 
+    /// Whether the last node of the cluster is a controller, which stands for a replicated service. A scenario's `nodes`
+    /// does not count it, and targets such as `random` and `all` do not choose it. Unless it is named or has a region, a
+    /// partition leaves it with the largest group.
+    const HAS_CONTROLLER: bool = false;
+
+    /// Says whether a leader has a write in its log or its state. With it, the kernel checks
+    /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
+    const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
+
+    /// Returns whether clients reach both sides of a partition that does not cut their region off. Otherwise they stay
+    /// with the larger side.
+    fn clients_reach_both_sides(_config: &Self::Config) -> bool {
+        false
+    }
+
     /// Whether an operator can change the members of the cluster; see
     /// [`on_member_change`](Self::on_member_change).
     const CHANGES_MEMBERS: bool = false;

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::checking::checker::NoInvariants;
+use crate::checking::durability::NO_LOST_WRITE;
 use crate::interface::message::{Message, Record, Stored};
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol::{Assumptions, Context, Contract, Protocol};
@@ -35,7 +36,10 @@ pub trait SimpleProtocol: Clone + Debug + Default + Hash + Send + 'static {
     fn contract(cluster: Cluster) -> Contract {
         let safety = Assumptions::CRASH_RECOVERY;
         let liveness = Assumptions { faulty: cluster.minority(), ..safety };
-        Contract { promise: Promise(Self::Problem::PROPERTIES.to_vec()), safety, liveness }
+        // That property needs `Protocol::HAS_WRITE`.
+        let checked =
+            Self::Problem::PROPERTIES.iter().copied().filter(|name| *name != NO_LOST_WRITE);
+        Contract { promise: Promise(checked.collect()), safety, liveness }
     }
     /// Handles a client request; a retry has the same `op`.
     fn on_request(

@@ -30,7 +30,7 @@ use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
 use crate::values::extras::Extras;
-use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
+use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Stream, Streams};
 
 /// All nodes of one run of a protocol, and what uses them.
@@ -254,7 +254,14 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             has_commit_markers: P::HAS_COMMIT_MARKERS,
             thinks_each_round: P::THINKS_EACH_ROUND,
             rotates_leader: P::ROTATES_LEADER,
+            has_controller: P::HAS_CONTROLLER,
+            knows_writes: P::HAS_WRITE.is_some(),
+            clients_reach_both_sides: P::clients_reach_both_sides(&self.config),
         }
+    }
+
+    fn has_write(&self, instance: InstanceId, op: OpId) -> bool {
+        P::HAS_WRITE.zip(self.state(instance)).is_some_and(|(has, state)| has(state, op))
     }
 
     fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {

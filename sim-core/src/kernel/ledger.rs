@@ -209,6 +209,20 @@ impl Ledger {
         }
     }
 
+    /// Notes whether more than one of them is at work from now on.
+    pub(crate) fn set_two_leaders(&mut self, now: Time, are_two: bool) {
+        let (total, since) = &mut self.leadership.shared;
+        *total = *total + now.since(since.unwrap_or(now));
+        *since = are_two.then_some(now);
+    }
+
+    pub(crate) fn time_with_two_leaders(&self, end: Time) -> Measure {
+        match self.leadership.shared {
+            (total, Some(since)) => Measure::Censored((total + end.since(since)).as_millis_f64()),
+            (total, None) => Measure::Value(total.as_millis_f64()),
+        }
+    }
+
     /// The leader is about to be crashed or cut off.
     pub(crate) fn lose_leader(&mut self, now: Time, node: NodeId) {
         self.leadership.lose(now, node);

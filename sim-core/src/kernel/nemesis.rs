@@ -68,6 +68,8 @@ struct Entry {
 /// What a strike has to know of the world to find its targets.
 pub(crate) struct ClusterState<'a> {
     pub(crate) cluster: Cluster,
+    /// The node that only its name and its region stand for.
+    pub(crate) controller: Option<NodeId>,
     pub(crate) up: &'a NodeSet,
     pub(crate) corrupt: &'a NodeSet,
     pub(crate) leader: Option<NodeId>,
@@ -340,7 +342,12 @@ impl<'a> Nemesis<'a> {
         draw: &mut ChaCha,
     ) -> NodeSet {
         let mut chosen = NodeSet::EMPTY;
-        let n = view.cluster.n;
+        let n = view.cluster.n - u32::from(view.controller.is_some());
+        let replicas = Cluster { n };
+        let candidates = &mut candidates.clone();
+        if let Some(controller) = view.controller {
+            candidates.remove(controller);
+        }
         for target in &targets.0 {
             match *target {
                 Target::Node(node) => chosen.extend([node]),
@@ -356,18 +363,22 @@ impl<'a> Nemesis<'a> {
                     chosen.extend(home.into_iter().flatten().copied());
                 }
                 Target::Followers => {
-                    chosen.extend(view.up.iter().filter(|node| Some(*node) != view.leader));
+                    chosen.extend(
+                        view.up
+                            .iter()
+                            .filter(|node| ![view.leader, view.controller].contains(&Some(*node))),
+                    );
                 }
                 Target::Random(count) => Self::pick(count, candidates, &mut chosen, draw),
                 Target::Third => Self::pick(n.div_ceil(3) - 1, candidates, &mut chosen, draw),
                 Target::Half => Self::pick(n / 2, candidates, &mut chosen, draw),
                 Target::Minority => {
-                    Self::pick(view.cluster.minority(), candidates, &mut chosen, draw);
+                    Self::pick(replicas.minority(), candidates, &mut chosen, draw);
                 }
                 Target::Majority => {
-                    Self::pick(view.cluster.majority(), candidates, &mut chosen, draw);
+                    Self::pick(replicas.majority(), candidates, &mut chosen, draw);
                 }
-                Target::All => chosen.extend(view.cluster.nodes()),
+                Target::All => chosen.extend(replicas.nodes()),
             }
         }
         chosen
@@ -395,6 +406,15 @@ impl<'a> Nemesis<'a> {
                     group[node.index()] = number as u32;
                 }
             }
+        }
+        // A replicated service is available where most of its members are.
+        if let Some(controller) = view.controller.filter(|it| free.contains(*it))
+            && view.network.regions.values().all(|nodes| !nodes.contains(&controller))
+        {
+            let size = |number: &u32| {
+                group[..controller.index()].iter().filter(|it| *it == number).count()
+            };
+            group[controller.index()] = (0..=rest).max_by_key(size).unwrap_or(rest);
         }
         group.iter().any(|other| *other != group[0]).then_some(group)
     }
@@ -458,7 +478,14 @@ mod tests {
         let (up, corrupt) = ((0..5).map(NodeId).collect(), NodeSet::EMPTY);
         let (cluster, leader) = (Cluster { n: 5 }, Some(NodeId(4)));
         let network = NetworkSpec::default();
-        let view = ClusterState { cluster, up: &up, corrupt: &corrupt, leader, network: &network };
+        let view = ClusterState {
+            cluster,
+            controller: None,
+            up: &up,
+            corrupt: &corrupt,
+            leader,
+            network: &network,
+        };
         // Where the leader comes, in as many draws.
         let places = |shape, first: Option<&Targets>| -> Vec<Option<usize>> {
             let mut draw = Streams::new(5).chacha(Stream::Nemesis, 0);

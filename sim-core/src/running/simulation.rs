@@ -30,6 +30,7 @@ use crate::values::corrections::Correction;
 use crate::values::digest::Digest;
 use crate::values::edition::Edition;
 use crate::values::extras::{ExtraKeys, Extras};
+use crate::values::id::NodeId;
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
 use crate::values::settings::{ConfigError, Settings, SettingsError, SettingsErrorKind};
 use crate::values::time::{Duration, Time};
@@ -122,6 +123,12 @@ pub trait Simulation: Send + Sync {
     }
     /// Returns [what is charged as a signature](Protocol::signing).
     fn signing(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Returns the [controller](Protocol::HAS_CONTROLLER). What [`Entry::build`] returns does not count it in
+    /// [`setup`](Self::setup).
+    fn controller(&self) -> Option<NodeId> {
         None
     }
 
@@ -287,7 +294,10 @@ impl Entry {
             marks: P::MARKS,
             clients_on_network: P::CLIENTS_ON_NETWORK,
             keys: |generator| {
-                let config = P::Config::json_schema(generator);
+                let mut config = P::Config::json_schema(generator);
+                if P::HAS_CONTROLLER {
+                    config.insert("x-controller".to_owned(), true.into());
+                }
                 let mut load = <P::Problem as Problem>::Load::json_schema(generator);
                 for keys in load_keys::<P::Problem>() {
                     load = ExtraKeys::describe(Some(keys), load, generator);
@@ -306,6 +316,8 @@ struct Configured<P: Protocol> {
     /// All keys of the protocol and of the problem's load, where there are additional ones.
     config: Option<Json>,
     load: Option<Json>,
+    /// The set-up as it was given, if the experiment has one more node.
+    without_controller: Option<Box<Setup>>,
 }
 
 impl<P: Protocol> Configured<P> {
@@ -434,7 +446,7 @@ macro_rules! simulate {
         }
 
         fn quorum_size(&self) -> Option<u32> {
-            P::quorum_size(&self.experiment().config, self.setup().cluster())
+            P::quorum_size(&self.experiment().config, self.experiment().setup.cluster())
         }
 
         fn implied_timeout(&self) -> Option<Duration> {
@@ -457,8 +469,8 @@ macro_rules! simulate {
             P::premises(&self.experiment().config)
         }
 
-        fn setup(&self) -> &Setup {
-            &self.experiment().setup
+        fn controller(&self) -> Option<NodeId> {
+            P::HAS_CONTROLLER.then(|| NodeId(self.experiment().setup.nodes.saturating_sub(1)))
         }
 
         fn edition(&self) -> Edition {
@@ -498,6 +510,10 @@ macro_rules! simulate {
 impl<P: Protocol> Simulation for Experiment<P> {
     simulate!();
 
+    fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
     fn config(&self) -> &dyn erased_serde::Serialize {
         &self.config
     }
@@ -509,6 +525,10 @@ impl<P: Protocol> Simulation for Experiment<P> {
 
 impl<P: Protocol> Simulation for Configured<P> {
     simulate!();
+
+    fn setup(&self) -> &Setup {
+        self.without_controller.as_deref().unwrap_or(&self.experiment.setup)
+    }
 
     fn config(&self) -> &dyn erased_serde::Serialize {
         self.config.as_ref().map_or(&self.experiment.config, |all| all)
@@ -663,13 +683,18 @@ pub fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Outcome, 
 fn build<P: Protocol>(
     protocol: &Settings,
     workload: &Settings,
-    setup: Setup,
+    mut setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
+    let without_controller = P::HAS_CONTROLLER.then(|| Box::new(setup.clone()));
+    setup.nodes = setup.nodes.saturating_add(P::HAS_CONTROLLER.into());
     let mut extras = Extras::of(&setup.corrections);
     let in_protocol = |error| ExtraKeys::suggest(P::EXTRA_KEYS, error).under("protocol");
     let (protocol, more_config) = extras.take(P::EXTRA_KEYS, protocol).map_err(in_protocol)?;
     let mut experiment = Experiment::<P>::new(protocol.read().map_err(in_protocol)?, setup);
     let Experiment { workload: general, load, setup, .. } = &mut experiment;
+    if let Some(replicas) = &without_controller {
+        *general = P::Problem::workload(replicas.cluster());
+    }
     let mut more_load = Map::new();
     read_workload(workload, setup, P::CLIENTS_ON_NETWORK, general, &mut |own| {
         let mut own = own.clone();
@@ -684,7 +709,7 @@ fn build<P: Protocol>(
     })?;
     let (config, load) =
         (merged(&experiment.config, more_config), merged(&experiment.load, more_load));
-    Ok(Box::new(Configured { experiment, extras, config, load }))
+    Ok(Box::new(Configured { experiment, extras, config, load, without_controller }))
 }
 
 fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {

@@ -121,6 +121,7 @@ impl<P: Protocol> TestCluster<P> {
                 regions: &NO_REGIONS,
                 corrections: Corrections::of(&Correction::ALL),
                 extras: &LATEST,
+                has_lost_power: false,
             },
             now: Time::ZERO,
             nodes: nodes.collect(),

@@ -50,6 +50,7 @@ pub const VALIDITY: &str = "validity";
 pub const TIME_TO_LIVE: &str = "time_to_live";
 /// A read that may be answered from an older state finds what was there at most so long before it began.
 pub const BOUNDED_STALENESS: &str = "bounded_staleness";
+pub use sim_core::durability::NO_LOST_WRITE;
 /// Every requested operation is answered.
 pub const TERMINATION: &str = super::log::TERMINATION;
 
@@ -263,10 +264,12 @@ impl Problem for Kv {
     const SUMMARY: &'static str = "a linearizable key–value store";
     const COLUMNS: &'static [Column] = &[
         Column::OF_SERVICES[0],
+        Column::occasional("lost writes", "lost_writes_count").with_worst(),
         Column::OF_SERVICES[1],
         Column::OF_SERVICES[2],
         Column::OF_SERVICES[3],
         Column::occasional("stale reads", "stale_reads_ratio"),
+        Column::occasional("two primaries", "two_primaries_ms"),
         Column::OF_LEADERS[0],
         Column::OF_LEADERS[1],
     ];
@@ -275,6 +278,13 @@ impl Problem for Kv {
     const METRICS: &'static [Metric] = &metrics::<{ gauge::ALL.len() }>(gauge::ALL);
     const MEANINGS: &'static [Meaning] = &meanings::<{ gauge::ALL.len() }>(gauge::ALL);
     const HARMS: &'static [Harm] = &[
+        Harm::new(
+            "lost writes",
+            Count::Sizes(&["lost_writes_count", "lost_span_ms"]),
+            "{} acknowledged writes ({}) were lost",
+        )
+        .excluded_by(&[NO_LOST_WRITE])
+        .or_absent("No acknowledged write was lost"),
         Harm::new("stale reads", Count::Share("stale_reads_ratio"), "{} of the reads were stale"),
         Harm::new(
             "stale or lost writes",
@@ -287,6 +297,11 @@ impl Problem for Kv {
             "invalid reads",
             Count::Violations(&[VALIDITY]),
             "A read returned a value that nobody wrote",
+        ),
+        Harm::new(
+            "two primaries",
+            Count::Sizes(&["two_primaries_ms"]),
+            "There were two primaries for {}",
         ),
     ];
     const ABOUT: About = About {
@@ -444,6 +459,7 @@ impl Problem for Kv {
         TIME_TO_LIVE,
         BOUNDED_STALENESS,
         TERMINATION,
+        NO_LOST_WRITE,
     ];
 
     fn properties(_: Cluster, promise: &Promise) -> Vec<Property<Request, Indication>> {

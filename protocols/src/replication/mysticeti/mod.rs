@@ -133,7 +133,7 @@ impl Protocol for Mysticeti {
         name: "sui",
         source: "MystenLabs/sui, consensus/config/src/parameters.rs of 2026; without the least time between rounds, \
                  50 ms",
-        settings: "view_change_timeout = \"200ms\"\nleaders = 1",
+        settings: "view_change_timeout = \"200ms\"\nleaders = 1\nbatch = 512",
     }];
     const MOST_NODES: u32 = 100;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);

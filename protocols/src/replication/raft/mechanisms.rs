@@ -54,11 +54,24 @@ pub(super) struct Mechanisms {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) leader_writes: Option<LeaderWrites>,
+    /// Whether a leader that is stopped hands over before it exits; default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) transfer_on_stop: Option<bool>,
+    /// Whether a leader that is removed hands over; default: `transfer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) transfer_on_removal: Option<bool>,
 }
 
 impl Mechanisms {
-    pub(super) const KEYS: ExtraKeys =
-        ExtraKeys::of::<Self>(&["timers", "leader_lease", "leader_writes"]);
+    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
+        "timers",
+        "leader_lease",
+        "leader_writes",
+        "transfer_on_stop",
+        "transfer_on_removal",
+    ]);
 
     pub(super) fn config_errors(&self, config: &Config) -> Vec<ConfigError> {
         let (heartbeat, range) = (config.heartbeat, config.election_timeout);

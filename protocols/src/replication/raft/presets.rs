@@ -27,7 +27,7 @@ presets![
         "etcd 3.6, server/embed/config.go; its library go.etcd.io/raft applies changes of members late",
         "election_timeout = \"1s..2s\"\nheartbeat = \"100ms\"\npre_vote = true\ncheck_quorum = true\n\
          snapshot_after = 10000\ntrailing_entries = 5000\nmember_changes_at = \"apply\"\n\
-         timers = \"ticks\"\nleader_writes = \"blocking\"\ntransfer = true",
+         timers = \"ticks\"\nleader_writes = \"blocking\"\ntransfer = true\ntransfer_on_removal = false\ncatch_up = false",
         "reads = \"read_index\""
     ],
     [
@@ -35,7 +35,7 @@ presets![
         "hashicorp/raft 1.7.3, config.go, with Consul's `raft_multiplier` of 5 and its reads in mode `consistent`",
         "election_timeout = \"5s..10s\"\nheartbeat = \"500ms\"\npre_vote = true\ncheck_quorum = true\n\
          snapshot_after = 16384\ntrailing_entries = 10240\n\
-         timers = \"free-running\"\nleader_lease = \"2500ms\"\nleader_writes = \"first\"",
+         timers = \"free-running\"\nleader_lease = \"2500ms\"\nleader_writes = \"first\"\ntransfer_on_stop = false",
         "reads = \"read_index\""
     ],
     [
@@ -43,7 +43,7 @@ presets![
         "CockroachDB 25, pkg/base/config.go; its largest clock offset is a quarter of the election timeout, and \
          its pkg/raft began as the library of etcd",
         "election_timeout = \"2s..4s\"\nheartbeat = \"1s\"\npre_vote = true\ncheck_quorum = true\n\
-         member_changes_at = \"apply\"",
+         member_changes_at = \"apply\"\ntransfer = true",
         "reads = \"lease\"\nclock_drift_bound = \"25%\""
     ],
 ];

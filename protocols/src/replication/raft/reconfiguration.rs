@@ -95,10 +95,14 @@ impl<M: Machine> Raft<M> {
             self.append(Payload::Members(next), ctx);
         } else if !now.contains(ctx.me()) {
             // The last act of a leader that has left (4.2.2).
-            if !ctx.config().transfer || self.resign(now, ctx) {
+            if !self.transfers_on_removal(ctx) || self.resign(now, ctx) {
                 self.follow(self.term, None, ctx);
             }
         }
+    }
+
+    fn transfers_on_removal(&self, ctx: &Context<'_, M>) -> bool {
+        self.mechanisms.transfer_on_removal.unwrap_or(ctx.config().transfer)
     }
 
     /// Whether this server leads and is no member any more, but waits for another to have its whole log.
@@ -106,7 +110,7 @@ impl<M: Machine> Raft<M> {
         let has_left = |(index, members): (u64, Members)| {
             0 < index && index <= self.commit && !members.contains(ctx.me())
         };
-        ctx.config().transfer
+        self.transfers_on_removal(ctx)
             && matches!(self.role, Role::Leader(_))
             && self.members.latest().is_some_and(has_left)
     }

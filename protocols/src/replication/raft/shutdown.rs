@@ -9,7 +9,10 @@ impl<M: Machine> Raft<M> {
     pub(super) fn shut_down(&mut self, ctx: &mut Context<'_, M>) {
         let me = ctx.me();
         let is_alone = self.voters(ctx).agree(|node| node == me);
-        if is_alone || !matches!(self.role, Role::Leader(_)) {
+        if is_alone
+            || self.mechanisms.transfer_on_stop == Some(false)
+            || !matches!(self.role, Role::Leader(_))
+        {
             return ctx.exit();
         }
         self.stopping = Some(ctx.elapsed());

@@ -101,7 +101,7 @@ impl Protocol for Tendermint {
         name: "cometbft",
         source: "CometBFT 0.38, config/config.go; no empty blocks are made",
         settings: "view_change_timeout = \"3s\"\ntimeout_prevote = \"1s\"\ntimeout_precommit = \"1s\"\n\
-                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"",
+                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000",
     }];
     const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);

@@ -9,13 +9,13 @@ pub(super) const PRESETS: &[Preset] = &[
                  lightweight transactions and speculative retries",
         settings: "copies = 3\nread_quorum = 1\nwrite_quorum = 1\ncoordinator = \"node\"\n\
                    versions = \"coordinator-clock\"\nhints = \"each-miss\"\nhint_ttl = \"864000s\"\n\
-                   read_repair = \"sync\"\nanti_entropy = \"0ms\"",
+                   read_repair = \"sync\"\nanti_entropy = \"0ms\"\nhint_replay = \"10s\"\nhint_capacity = 1000000",
     },
     Preset {
         name: "riak",
         source: "Riak 2, riak_core_bucket_type.erl; without the quorums of primary replicas (pr, pw) and its data \
                  types",
         settings: "copies = 3\nread_quorum = 2\nwrite_quorum = 2\ncoordinator = \"node\"\nsloppy = true\n\
-                   versions = \"vector\"\nread_repair = \"async\"\nanti_entropy = \"15s\"",
+                   versions = \"vector\"\nread_repair = \"async\"\nanti_entropy = \"15s\"\nhint_replay = \"60s\"\nhint_capacity = 1000000",
     },
 ];

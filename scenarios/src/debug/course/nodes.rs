@@ -19,6 +19,8 @@ pub(super) struct NodeLog {
     /// The nodes that lead, and have not seen a later leader.
     leaders: Vec<NodeId>,
     byzantine: NodeSet,
+    /// Whether leaders are primaries, which need no majority and act until they learn of a successor.
+    has_primaries: bool,
 }
 
 #[derive(Clone, Default)]
@@ -64,9 +66,9 @@ impl Node {
 }
 
 impl NodeLog {
-    pub(super) fn new(count: u32) -> Self {
+    pub(super) fn new(count: u32, has_primaries: bool) -> Self {
         let nodes = vec![Node::default(); count as usize];
-        Self { nodes, leaders: Vec::new(), byzantine: NodeSet::EMPTY }
+        Self { nodes, leaders: Vec::new(), byzantine: NodeSet::EMPTY, has_primaries }
     }
 
     pub(super) fn is_byzantine(&self, node: NodeId) -> bool {
@@ -134,7 +136,7 @@ impl NodeLog {
         nodes[id.index()].stop_leading(at);
         self.leaders.retain(|other| match &mut nodes[other.index()].lead {
             Some(lead) if lead.term < term => {
-                lead.replaced = Some(at);
+                lead.replaced = (!self.has_primaries).then_some(at);
                 false
             }
             lead => lead.is_some(),
@@ -177,8 +179,25 @@ impl NodeLog {
                 continue;
             }
             for (nodes, state, label) in affected(&injected, setup.nodes) {
-                for node in nodes.iter().filter(|node| node.0 < setup.nodes) {
-                    let times = [from, ended.unwrap_or(u64::MAX)];
+                for node in nodes.iter().filter(|node| point.cluster().contains(*node)) {
+                    let mut times = [from, ended.unwrap_or(u64::MAX)];
+                    let lead = self.nodes[node.index()]
+                        .leads
+                        .iter()
+                        .find(|[since, until]| (*since..*until).contains(&from));
+                    if let Some([_, until]) =
+                        lead.filter(|_| self.has_primaries && state == State::CutOff)
+                    {
+                        times[0] = times[1].min(*until);
+                        periods[node.index()].push(Period::new(
+                            [from, times[0]],
+                            State::Leading,
+                            "leads, cut off",
+                        ));
+                        if times[0] == times[1] {
+                            continue;
+                        }
+                    }
                     periods[node.index()].push(Period::new(times, state, label));
                 }
             }

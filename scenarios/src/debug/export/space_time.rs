@@ -142,14 +142,14 @@ impl Run<'_> {
         let seen = ends.flat_map(|ends| [ends.from, ends.to]);
         let seen = seen.chain(self.trace.steps.iter().filter_map(|step| step.node));
         let last = seen.map(|node| node.0).max().unwrap_or(0);
-        (0..=last.max(self.point.simulation.setup().nodes - 1)).map(NodeId).collect()
+        (0..=last.max(self.point.cluster().n - 1)).map(NodeId).collect()
     }
 
     /// A node for people: `n2 eu`, or `c0` for a client.
     fn name(&self, node: NodeId) -> String {
         let setup = self.point.simulation.setup();
-        if node.0 >= setup.nodes {
-            return format!("c{}", node.0 - setup.nodes);
+        if let Some(client) = self.point.cluster().client_at(node) {
+            return client.to_string();
         }
         let mut regions = setup.network.regions.iter();
         match regions.find(|(_, nodes)| nodes.contains(&node)) {

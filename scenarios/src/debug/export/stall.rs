@@ -112,10 +112,7 @@ impl Stall {
         let mut repeated = grouped(calm.iter().filter_map(sent));
         repeated.retain(|traffic| traffic.count > 2 * traffic.to.len());
         Self {
-            nodes: (0..point.simulation.setup().nodes.min(NODES))
-                .map(NodeId)
-                .map(waiting)
-                .collect(),
+            nodes: (0..point.cluster().n.min(NODES)).map(NodeId).map(waiting).collect(),
             repeated,
             lost: grouped(
                 lost.filter_map(|ends| by_event.get(&(ends.sent, ends.from, ends.to)).copied()),

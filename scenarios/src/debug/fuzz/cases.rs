@@ -292,6 +292,7 @@ impl<'a> Base<'a> {
             contract: simulation.contract(),
             premises: simulation.premises(),
             nodes: simulation.setup().nodes,
+            controller: simulation.controller().map(|node| node.to_string()),
             messages: if is_hosted { &[] } else { entry.messages },
             events: if is_hosted {
                 vec![json!(ProtocolEventKind::Marked)]

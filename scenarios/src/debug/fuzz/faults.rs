@@ -13,6 +13,8 @@ pub(super) struct Stage<'a> {
     pub(super) contract: Contract,
     pub(super) premises: Premises,
     pub(super) nodes: u32,
+    /// No drawn target stands for it.
+    pub(super) controller: Option<String>,
     pub(super) messages: &'a [&'a str],
     /// The kinds of protocol event that the protocol announces.
     pub(super) events: Vec<Json>,
@@ -301,6 +303,7 @@ impl Stage<'_> {
         let lasts = time(dice.around(usual));
         let short = time(dice.around(part(timeout, 4)));
         let one = if self.has_leader && dice.one_in(2) { "leader" } else { "random" };
+        let one = self.controller.as_deref().filter(|_| dice.one_in(5)).unwrap_or(one);
         let some = dice.pick(&[one, one, one, "minority", "half", "majority", "all"]);
         let share = dice.pick(&["10%", "50%", "90%"]);
         let mut fault = match kind {

@@ -1,4 +1,4 @@
-//! Measured delays as a distribution: from a column of a table, the output of `ping`, or a Prometheus histogram.
+//! Measured delays as a distribution: from a column of a table, the output of `ping` or `fio`, or a Prometheus histogram.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -6,8 +6,8 @@ use serde_json::{Value as Json, json};
 
 use super::measured::{Way, counted, median, numbers_of, time, unit_in};
 use crate::diagnostic::clean;
-use crate::formats::histogram::{self, Range};
-use crate::formats::ping;
+use crate::formats::histogram::{self, Histogram, Range};
+use crate::formats::{fio, ping};
 use crate::input::{Input, nanos_of, words};
 use crate::numbers::{short, spoken};
 use crate::sheet::Wrong;
@@ -25,7 +25,7 @@ const WEIGHTS: f64 = 1e8;
 const OTHERWISE_ROUND_TRIPS: &str = "; if these are round trips, add is = \"round-trip\"";
 const OTHERWISE_ONE_WAY: &str = "; if these are one-way delays, add is = \"one-way\"";
 
-/// Measured delays: a column of a table, the output of `ping`, or a histogram in the text format of Prometheus.
+/// Measured delays: a column of a table, the output of `ping` or `fio`, or a histogram in the text format of Prometheus.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Delays {
@@ -69,6 +69,7 @@ pub(super) fn latency(
             let counts = [delays.len(), empty];
             (delays, counts, Way::OneWay)
         }
+        None if fio::recognises(input) => return Ok((of_fio(input, options, used)?, None)),
         None if histogram::recognises(input) => {
             return Ok((of_histogram(input, options, used)?, None));
         }
@@ -80,7 +81,7 @@ pub(super) fn latency(
             (delays, [pings.answered, pings.lost], Way::RoundTrip)
         }
         None => {
-            let known = "this is no output of ping and no Prometheus histogram; of a table, name the delays with \
+            let known = "this is no output of ping or fio and no Prometheus histogram; of a table, name the delays with \
                          column = \"…\"";
             return Err((1, known.to_owned()));
         }
@@ -169,7 +170,29 @@ fn of_histogram(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, 
         line += if is_round_trip { OTHERWISE_ONE_WAY } else { OTHERWISE_ROUND_TRIPS };
     }
     input.note(0, &line);
+    Ok(of_buckets(&histogram, nanos, is_round_trip))
+}
 
+fn of_fio(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, Wrong> {
+    if used != Use::Sync {
+        return Err((0, "fio measures a disk; give this file to `sync`".to_owned()));
+    }
+    let syncs = fio::read(input)?;
+    let given = [
+        ("metric", options.metric.is_some()),
+        ("unit", options.unit.is_some()),
+        ("is", options.is.is_some()),
+    ];
+    input.unused("options", given.iter().filter(|it| it.1).map(|it| it.0));
+    let [median, longest] = [syncs.median(), syncs.buckets.last().map_or(0.0, |it| it.upper)]
+        .map(|nanos| spoken(nanos / 1e6));
+    input.note(0, &format!("sync percentiles of fio, median {median}, longest {longest}"));
+    Ok(of_buckets(&syncs, 1.0, false))
+}
+
+/// `nanos` is the unit of their bounds.
+fn of_buckets(histogram: &Histogram, nanos: f64, is_round_trip: bool) -> Json {
+    let total = histogram.total();
     // As in `mixture`, one direction takes half of the shortest round trip.
     let shortest = histogram.buckets.iter().map(|it| it.lower).fold(f64::INFINITY, f64::min);
     let back = if is_round_trip { shortest * nanos / 2.0 } else { 0.0 };
@@ -183,7 +206,7 @@ fn of_histogram(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, 
     if is_round_trip {
         parts.insert(0, json!({ "weight": weights, "latency": time(back) }));
     }
-    Ok(json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip }))
+    json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip })
 }
 
 /// Each of the sorted delays as often as it was measured. Of a round trip, one direction takes half of the shortest

@@ -1,10 +1,11 @@
 //! The key `compared`: protocols that run side by side share their keys, and logs and stores their load.
 
 use serde_json::json;
+use sim_core::durability::NO_LOST_WRITE;
 use sim_core::settings::Value;
 use sim_core::simulation::Entry;
 
-use super::point::Context;
+use super::point::{Context, RATE_OF_LONG_RUNS};
 use super::{Draft, Step};
 use crate::diagnostic::Diagnostic;
 use crate::document::{items, take_at};
@@ -60,12 +61,17 @@ pub(super) fn match_sides(draft: &mut Draft<Context>) -> Step {
         }
     }
     if sides.iter().all(|side| side.about.is_service) {
-        set_load(draft, &own);
+        let are_long = sides.iter().any(|side| registry::has_controller(side));
+        // Where one side counts its lost writes, the others do so too.
+        if are_long && entry.properties.contains(&NO_LOST_WRITE) {
+            draft.set_default("check", &json!([NO_LOST_WRITE]));
+        }
+        set_load(draft, &own, if are_long { RATE_OF_LONG_RUNS } else { RATE });
     }
     Ok(())
 }
 
-fn set_load(draft: &mut Draft<Context>, own: &[String]) {
+fn set_load(draft: &mut Draft<Context>, own: &[String], usual: &str) {
     let [rate, keys, preloaded] = LOAD;
     let given = |key: &str| draft.root.get("workload").and_then(|workload| workload.get(key));
     if given("operations").is_some() {
@@ -76,7 +82,7 @@ fn set_load(draft: &mut Draft<Context>, own: &[String]) {
     if is_closed {
         draft.assume("workload.think", &json!("0s"), "");
     } else if given("think").or(given("thinking")).is_none() {
-        draft.assume(rate, &json!(RATE), "");
+        draft.assume(rate, &json!(usual), "");
     }
     if own.iter().any(|path| path == keys) {
         draft.assume(keys, &json!(KEYS), &format!("{KEYS} keys, written before"));

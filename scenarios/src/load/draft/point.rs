@@ -14,6 +14,7 @@ use crate::diagnostic::Diagnostic;
 use crate::document::text_of;
 use crate::load::curve;
 use crate::load::flags;
+use crate::registry::has_controller;
 use crate::values::section;
 use crate::{form, presets, program, regions};
 
@@ -41,6 +42,9 @@ impl Draft<Context> {
         }
     }
 }
+
+/// The default load of systems whose controllers take many seconds to act, so that their runs last minutes.
+pub(super) const RATE_OF_LONG_RUNS: &str = "20/s";
 
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
@@ -115,14 +119,27 @@ pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
     Ok(())
 }
 
+pub(super) fn apply_flags(draft: &mut Draft<Context>) -> Step {
+    if let Some(entry) = draft.context.entry {
+        flags::apply(&mut draft.root, entry, &mut draft.errors);
+    }
+    Ok(())
+}
+
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
-    flags::apply(&mut draft.root, entry, &mut draft.errors);
     let assumed = &mut draft.context.derived.assumed;
     let mut name = |path, words, reason| assumed.push(Assumed { path, words, reason });
     match presets::apply(&mut draft.root, entry, draft.context.defaults, &mut name) {
         Ok(system) => draft.context.derived.system = system,
         Err(error) => draft.errors.push(error),
+    }
+    let is_paced = |key| draft.root.get("workload").is_some_and(|it| it.get(key).is_some());
+    if draft.context.derived.system.is_some()
+        && has_controller(entry)
+        && !["think", "thinking", "operations"].into_iter().any(is_paced)
+    {
+        draft.assume("workload.rate", &json!(RATE_OF_LONG_RUNS), "");
     }
     if draft.context.derived.system.is_some_and(|system| system.forwards) {
         draft.assume("workload.followers", &json!("forward"), "");

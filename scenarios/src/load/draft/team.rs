@@ -69,6 +69,7 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     as_lists(&mut draft.root, entry);
     let Some(written) = draft.root.get(TEAM).cloned() else {
         seat_services(&mut draft.root, entry);
+        seat_controller(draft, entry);
         fold_case(&mut draft.root);
         return Ok(());
     };
@@ -82,6 +83,7 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     fold_case(&mut draft.root);
     admit_opinions(draft, entry);
     replace_names(&mut draft.root, &names);
+    seat_controller(draft, entry);
     refuse_strangers(draft, &names);
     // What the team said is in the other settings now, and the document may be read again.
     let _ = splice(&mut draft.root, TEAM, written.origin, settings_at(&json!(own), written.origin));
@@ -287,6 +289,28 @@ fn seat_services(root: &mut Settings, entry: &Entry) {
         let nameless = vec!["#".to_owned(); (nodes as usize).saturating_sub(services)];
         replace_names(root, &Names::of(&nameless, entry));
     }
+}
+
+/// Replaces the name of a controller. It follows the replicas, so their number is settled here.
+fn seat_controller(draft: &mut Draft<point::Context>, entry: &Entry) {
+    const USUAL_COPIES: usize = 3;
+    if !crate::registry::has_controller(entry) {
+        return;
+    }
+    let copies = match draft.root.at("network.regions").map(|it| &it.value) {
+        Some(Value::Table(regions)) => {
+            let placed = regions.values().flat_map(|region| items(&region.settings));
+            placed.filter(|node| text_of(node) != Some(names::CONTROLLER)).count()
+        }
+        _ => crate::form::regions(&draft.root).len().max(USUAL_COPIES),
+    };
+    draft.assume(NODES, &json!(copies), &format!("{copies} nodes"));
+    let nodes = draft
+        .root
+        .at(NODES)
+        .and_then(|it| it.read().ok())
+        .filter(|it| *it <= sim_core::setup::MAX_NODES);
+    replace_names(&mut draft.root, &Names::default().and(nodes.map(sim_core::id::NodeId)));
 }
 
 /// The keys of a fault or a link that name nodes.

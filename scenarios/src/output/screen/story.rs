@@ -264,7 +264,7 @@ const fn plural_name(incident: Incident<'_>) -> &'static str {
 
 fn describe(point: &Point, step: &Step) -> String {
     let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
-    let is_client = step.node.is_some_and(|node| node.0 >= point.simulation.setup().nodes);
+    let is_client = step.node.is_some_and(|node| node.0 >= point.cluster().n);
     match (step.kind, Event::of(step)) {
         (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
         (_, Event::Boot) => format!("{node}restarts"),

@@ -249,6 +249,11 @@ impl<P: Protocol> Context<'_, P> {
         self.call.written
     }
 
+    /// Returns, in [`Protocol::boot`], whether the machine failed. After a kill or a stop, its page cache is intact.
+    pub const fn has_lost_power(&self) -> bool {
+        self.call.common.has_lost_power
+    }
+
     /// Returns the mark of the last write.
     #[inline]
     pub const fn written(&self) -> DiskMark {

@@ -37,6 +37,8 @@ pub(super) struct Leadership {
     last_led: Option<u64>,
     /// How often a later term got a leader after the start-up.
     changes: u64,
+    /// How long two nodes have led at once, and since when they do so again.
+    pub(super) shared: (Duration, Option<Time>),
     pub(super) elections: u64,
     pub(super) leaders: u64,
     pub(super) highest_term: u64,

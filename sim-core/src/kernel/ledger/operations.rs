@@ -18,6 +18,8 @@ pub(crate) enum Reply {
     New,
     /// It had been done before, and a node repeats the result.
     Repeated,
+    /// It shows nothing about the writes that wait.
+    LocalRead,
     Refused,
 }
 
@@ -150,6 +152,10 @@ impl Operations {
         if reply == Reply::New || self.probes.is_empty() {
             self.close_gap(now);
             self.gap_since = (!self.probes.is_empty()).then_some(now);
+        } else if reply == Reply::LocalRead && self.probes.front().copied() > self.gap_since {
+            // Reads that merely overlap do not add up to one gap.
+            self.close_gap(now);
+            self.gap_since = self.probes.front().copied();
         }
     }
 

@@ -11,6 +11,8 @@ pub(crate) struct Repeats {
     events: Vec<u64>,
     /// The clients whose latest message was sent in such an event.
     clients: BTreeSet<NodeId>,
+    /// The last event in which a client accepted a read from the state of one node.
+    pub(crate) local_read: Option<u64>,
 }
 
 impl Repeats {

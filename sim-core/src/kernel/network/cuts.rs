@@ -114,7 +114,8 @@ impl Network {
                     region.into_iter().flat_map(NodeSet::iter).map(|it| group[it.index()]);
                 let first = sides.next();
                 let side = first.filter(|first| sides.all(|other| other == *first));
-                side.unwrap_or(*largest) != group[node.index()]
+                let side = side.or((!self.clients_reach_both_sides).then_some(*largest));
+                side.is_some_and(|side| side != group[node.index()])
             }
             Parts::OneWay(senders, receivers) => {
                 let all = |side: &NodeSet| {

@@ -6,6 +6,12 @@ use crate::kernel::network::{Cut, Parts};
 use crate::values::id::{NodeId, NodeSet};
 
 impl World<'_> {
+    /// Whether a leader that only these nodes hear is not lost to the others.
+    fn can_lead(&self, hearers: &NodeSet) -> bool {
+        hearers.len() >= self.setup.cluster().majority()
+            || self.controller().is_some_and(|it| hearers.contains(it))
+    }
+
     pub(super) fn partition(&mut self, active: usize, groups: Option<Vec<u32>>) {
         let Some(groups) = groups else { return };
         self.write_partition(active, &groups);
@@ -18,10 +24,8 @@ impl World<'_> {
             (0..count).map(members).filter(|set: &NodeSet| !set.is_empty()).collect();
         let sides: Vec<_> = sets.iter().map(|set| format!("{set:?}")).collect();
         self.label(active, format!("partition {}", sides.join(" | ")));
-        // A leader that a majority cannot hear is lost to the others.
-        let majority = self.setup.cluster().majority();
         if let Some(leader) = self.ledger.leader()
-            && sets.iter().any(|set| set.contains(leader) && set.len() < majority)
+            && sets.iter().any(|set| set.contains(leader) && !self.can_lead(set))
         {
             self.ledger.lose_leader(self.now, leader);
         }
@@ -34,9 +38,8 @@ impl World<'_> {
         let peers = |(node, set)| format!("{}: {set:?}", NodeId(node));
         let sides: Vec<_> = (0..).zip(&reach).map(peers).collect();
         self.label(active, format!("{} {}", shape.name(), sides.join(" ")));
-        let majority = self.setup.cluster().majority();
         if let Some(leader) = self.ledger.leader()
-            && reach[leader.index()].len() < majority
+            && !self.can_lead(&reach[leader.index()])
         {
             self.ledger.lose_leader(self.now, leader);
         }
@@ -48,8 +51,9 @@ impl World<'_> {
         let cluster = self.setup.cluster();
         if let Some(leader) = self.ledger.leader()
             && from.contains(leader)
-            && cluster.nodes().filter(|node| *node == leader || !to.contains(*node)).count()
-                < cluster.majority() as usize
+            && !self.can_lead(
+                &cluster.nodes().filter(|node| *node == leader || !to.contains(*node)).collect(),
+            )
         {
             self.ledger.lose_leader(self.now, leader);
         }
@@ -95,11 +99,16 @@ impl World<'_> {
 
     /// Notes whether a leader and a majority of the members are at work and hear each other.
     pub(super) fn review_leader(&mut self) {
+        let is_paused =
+            |node: NodeId| self.nodes[node.index()].faults.as_ref().is_some_and(|it| it.pauses > 0);
+        if self.facts.has_controller {
+            // A primary needs no majority.
+            let primaries = self.ledger.claimants().filter(|node| !is_paused(*node)).count();
+            self.ledger.set_two_leaders(self.now, primaries > 1);
+            return self.ledger.set_led(self.now, primaries > 0);
+        }
         let is_led = self.ledger.claimants().any(|leader| {
             let removed: NodeSet = self.removed().collect();
-            let is_paused = |node: NodeId| {
-                self.nodes[node.index()].faults.as_ref().is_some_and(|it| it.pauses > 0)
-            };
             let works = |node: NodeId| self.up.contains(node) && !is_paused(node);
             let hears = |from, to| from == to || self.network.stopped_by(from, to).is_none();
             let follows =

@@ -27,9 +27,14 @@ const fn takes_data(fault: &Fault) -> bool {
 }
 
 impl World<'_> {
+    pub(super) fn controller(&self) -> Option<NodeId> {
+        self.facts.has_controller.then(|| NodeId(self.setup.nodes - 1))
+    }
+
     pub(super) fn view(&self) -> ClusterState<'_> {
         ClusterState {
             cluster: self.setup.cluster(),
+            controller: self.controller(),
             up: &self.up,
             corrupt: &self.corrupt,
             leader: self.ledger.leader(),
@@ -455,6 +460,7 @@ impl World<'_> {
         let mut able: Vec<NodeId> =
             cluster.nodes().filter(|node| !self.corrupt.contains(*node)).collect();
         able.retain(|node| !self.removed().any(|removed| removed == *node));
+        able.retain(|node| Some(*node) != self.controller());
         self.nemesis.core_draw().shuffle(&mut able);
         let most_away = self.contract.liveness.faulty.min(cluster.n);
         let away = most_away.saturating_sub(self.corrupt.len()) as usize;

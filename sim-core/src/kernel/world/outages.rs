@@ -105,9 +105,7 @@ impl World<'_> {
         }
         node.incarnation += 1;
         self.ledger.recover();
-        if node.has_faults() {
-            node.node_faults().is_refusing = false;
-        }
+        let was_killed = node.has_faults() && std::mem::take(&mut node.node_faults().is_refusing);
         let identity = node.identity;
         // Whoever took it down has no more claim to it.
         for active in &mut self.nemesis.active_faults {
@@ -115,7 +113,9 @@ impl World<'_> {
                 active.record.ended.get_or_insert(self.now);
             }
         }
+        self.common.has_lost_power = !was_killed;
         self.boot(instance);
+        self.common.has_lost_power = false;
         self.review_leader();
     }
 

@@ -145,10 +145,15 @@ impl World<'_> {
     pub(super) fn settle(&mut self, op: OpId, done: bool) {
         let Some(settled) = self.clients.settle(op, done, self.now) else { return };
         self.service.answered(settled.started, self.now);
+        if done {
+            self.note_acknowledgement(op);
+        }
         let waiting = self.clients.waiting();
         let start = self.clients.measured_start(op.sequence as usize, settled.started);
         let reply = if !settled.done {
             Reply::Refused
+        } else if self.ledger.repeats.local_read == Some(self.event) {
+            Reply::LocalRead
         } else if self.ledger.repeats.includes(self.common.cluster.node_of(op.client), self.event) {
             Reply::Repeated
         } else {

@@ -33,8 +33,10 @@ impl World<'_> {
 
     /// Writes down a partition by the group of each node; the last group is the rest.
     pub(super) fn write_partition(&mut self, active: usize, groups: &[u32]) {
+        // A controller that no group names would join the largest one.
+        let names_all = self.facts.has_controller;
         self.write(active, |_| {
-            let last = groups.iter().max().map_or(0, |last| *last);
+            let last = groups.iter().max().map_or(0, |last| *last) + u32::from(names_all);
             let members = |group: u32| -> Targets {
                 let inside = (0..).zip(groups).filter(|(_, other)| **other == group);
                 Targets(inside.map(|(node, _)| Target::Node(NodeId(node))).collect())

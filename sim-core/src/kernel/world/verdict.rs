@@ -53,6 +53,7 @@ pub(super) struct Ending {
     /// What became of the operations until the end, if the measured time ended before.
     books: Option<Books>,
     requests: Requests,
+    two_primaries: Option<Measure>,
 }
 
 impl World<'_> {
@@ -162,6 +163,10 @@ impl World<'_> {
             fingerprint: self.fingerprint,
             books,
             requests: self.requests_until(end.at),
+            two_primaries: self
+                .facts
+                .has_controller
+                .then(|| self.ledger.time_with_two_leaders(end.at)),
             end,
         }
     }
@@ -206,7 +211,8 @@ impl World<'_> {
             is_long_enough: ending.is_long_enough,
         };
         let application = self.protocol.application();
-        let (shown, is_undecided) = (application.shown(&closing), application.is_undecided());
+        let (mut shown, is_undecided) = (application.shown(&closing), application.is_undecided());
+        shown.extend(self.conclude_durability(closing.is_cut));
         let (verdict, reason) = self.verdict(panicked, &ending, &shown, is_undecided);
         let properties: Vec<PropertyOutcome> =
             shown.iter().copied().chain(self.audited()).map(|it| property_of(&it)).collect();
@@ -229,7 +235,11 @@ impl World<'_> {
         // An answer after the measured time still belongs to its request.
         let latencies = self.ledger.latencies_of(ending_books.as_mut().unwrap_or(&mut books));
         let optional = ending_books.as_ref().unwrap_or(&books).optional;
-        for (own, value) in optional.into_iter().chain([lost_writes(&shown)]) {
+        let mut optional = Vec::from(optional);
+        optional.push(lost_writes(&shown));
+        optional.extend(self.durability.iter().flat_map(|it| it.measures()));
+        optional.extend(ending.two_primaries.map(|time| (Described::TWO_PRIMARIES.metric, time)));
+        for (own, value) in optional {
             if let Some((_, measure)) = gauges.iter_mut().find(|(metric, _)| **metric == own) {
                 *measure = value;
             }

@@ -25,6 +25,9 @@ pub(super) const ALL: &[Described] = &[
     steady::DISK,
     steady::CLIENT,
     steady::FULL_BATCHES,
+    Described::LOST_WRITES,
+    Described::LOST_SPAN,
+    Described::TWO_PRIMARIES,
 ];
 
 /// Counts the reads whose value was overwritten: by a write that began after that value was acknowledged, and was

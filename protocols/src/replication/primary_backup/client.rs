@@ -1,0 +1,100 @@
+//! A client: stays with the primary that it knows until a request fails or a lookup names a later one.
+
+use std::collections::BTreeMap;
+
+use sim_core::coverage::CoverageMark;
+use sim_core::id::{NodeId, OpId};
+
+use super::config::ReadFrom;
+use super::message::{Message, Timer, is_read};
+use super::replica::repeat;
+use super::{Context, controller_of, replicas};
+use crate::problem::kv::{Indication, Request, Response};
+
+#[derive(Clone, Debug, Hash)]
+pub(super) struct Client {
+    epoch: u64,
+    primary: NodeId,
+    /// Each open request, and how often it was repeated.
+    pending: BTreeMap<OpId, (Request, u32)>,
+    /// The request whose answer ends the search for another primary.
+    overdue: Option<OpId>,
+    lookups: u32,
+}
+
+impl Client {
+    pub(super) fn boot(ctx: &mut Context<'_>) -> Self {
+        if let Some(period) = ctx.config().lookup.0 {
+            repeat(Timer::Lookup, period, ctx);
+        }
+        Self {
+            epoch: 1,
+            primary: ctx.config().first_primary(),
+            pending: BTreeMap::new(),
+            overdue: None,
+            lookups: 0,
+        }
+    }
+
+    pub(super) fn request(&mut self, op: OpId, request: Request, ctx: &mut Context<'_>) {
+        let retries = self.pending.get(&op).map_or(0, |(_, retries)| retries + 1);
+        self.pending.insert(op, (request, retries));
+        let is_local = is_read(request) && ctx.config().read_from == ReadFrom::Any;
+        let node = if is_local {
+            NodeId((ctx.nearest(op.client).0 + retries) % replicas(ctx.cluster()).n)
+        } else {
+            self.primary
+        };
+        ctx.send(node, Message::Request(op, request, self.epoch));
+        if retries > 0 {
+            self.search(ctx);
+        }
+    }
+
+    pub(super) fn receive(&mut self, message: &Message, ctx: &mut Context<'_>) {
+        match *message {
+            Message::Reply(op, response) if self.pending.remove(&op).is_some() => {
+                self.overdue.take_if(|overdue| *overdue == op);
+                if matches!(response, Response::Value(_)) && ctx.config().read_from != ReadFrom::Log
+                {
+                    ctx.announce(CoverageMark::LOCAL_READ.reached());
+                }
+                ctx.answer(op, Indication::Answered(response));
+            }
+            Message::Primary(epoch, primary) if epoch > self.epoch => {
+                (self.epoch, self.primary) = (epoch, primary);
+                for (op, (request, _)) in &self.pending {
+                    ctx.send(primary, Message::Request(*op, *request, epoch));
+                }
+            }
+            Message::NotPrimary => self.search(ctx),
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
+        if peer == self.primary {
+            self.search(ctx);
+        }
+    }
+
+    fn search(&mut self, ctx: &mut Context<'_>) {
+        if self.overdue.is_none() {
+            self.overdue = self.pending.keys().next().copied();
+            self.on_timer(Timer::Retry, ctx);
+        }
+    }
+
+    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        if timer == Timer::Retry {
+            if self.overdue.is_none() {
+                return;
+            }
+            // The controller may be out of reach, so the replicas are asked in turn.
+            self.lookups += 1;
+            ctx.send(NodeId(self.lookups % replicas(ctx.cluster()).n), Message::Lookup);
+            ctx.set_timer(Timer::Retry, ctx.config().retransmit);
+        }
+        ctx.send(controller_of(ctx.cluster()), Message::Lookup);
+    }
+}

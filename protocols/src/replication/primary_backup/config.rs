@@ -1,0 +1,308 @@
+//! The settings of primary-backup replication, and their errors.
+
+use std::fmt;
+use std::str::FromStr;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use sim_core::id::NodeId;
+use sim_core::protocol::ConfigError;
+use sim_core::schema;
+use sim_core::time::Duration;
+
+use crate::support::config_errors::ConfigErrors;
+
+/// The settings of replicas, controller and clients. The defaults lose no acknowledged write.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-features" = [
+    { "acks": 1, "promote": "longest", "flush": "background", "read_from": "any" },
+    { "acks": 2, "promote": "any", "flush": "never", "read_from": "primary" },
+    { "give_up_after": "800ms", "lookup": "500ms" },
+    { "max_in_sync": 2 },
+    { "min_in_sync": 2 },
+]))]
+#[non_exhaustive]
+pub struct Config {
+    /// Copies that a write needs before it is acknowledged, the primary's included: a number, or "in-sync".
+    #[schemars(extend("x-drawn" = false))]
+    pub acks: Acks,
+    /// Writes wait while fewer replicas are in sync, the primary included.
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub min_in_sync: u32,
+    /// Largest size of the in-sync set; further backups replicate asynchronously. Default: no limit.
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub max_in_sync: Option<u32>,
+    /// Time after which a backup that has not caught up is out of sync. The set is revised twice in this time.
+    #[schemars(extend("x-above-zero" = "500ms", "x-paced" = true))]
+    pub max_lag: Duration,
+    /// Time between a replica's heartbeats to the controller.
+    #[schemars(extend("x-above-zero" = "100ms", "x-paced" = true))]
+    pub heartbeat: Duration,
+    /// Silence after which the controller removes a replica, and replaces it if it is the primary.
+    #[schemars(extend("x-above-zero" = "300ms", "x-round-trip" = true))]
+    pub session: Duration,
+    /// From when that silence counts.
+    pub detection: Detection,
+    /// Which replica may replace the primary.
+    #[schemars(extend("x-drawn" = false))]
+    pub promote: Promote,
+    /// Time that a promotion takes.
+    pub promotion: Duration,
+    /// A primary steps down this long after it sent its last confirmed heartbeat, or "never".
+    #[schemars(extend("x-drawn" = false))]
+    pub give_up_after: Interval,
+    /// When a replica syncs its log.
+    #[schemars(extend("x-drawn" = false))]
+    pub flush: Flush,
+    /// Time between syncs in the background.
+    #[schemars(extend("x-above-zero" = "1s", "x-needs" = "flush=background"))]
+    pub flush_every: Duration,
+    /// What becomes of a replica that restarts within its session.
+    pub on_restart: OnRestart,
+    /// Whether a replica that is stopped ends its session at once, so that a primary hands over.
+    pub transfer: bool,
+    /// Where reads are answered.
+    #[schemars(extend("x-drawn" = false))]
+    pub read_from: ReadFrom,
+    /// Time between a client's lookups of the primary while its requests succeed, or "never".
+    #[schemars(extend("x-drawn" = false))]
+    pub lookup: Interval,
+    /// Which nodes a client reaches in a partition, unless its whole region is on one side.
+    #[schemars(extend("x-needs" = "fault=partition"))]
+    #[schemars(extend("x-assumed" = "clients reach both sides unless their region is cut off"))]
+    pub clients_reach: ClientsReach,
+    /// Time after which an unanswered heartbeat, append or lookup is repeated.
+    #[schemars(extend("x-above-zero" = "100ms", "x-paced" = true))]
+    pub retransmit: Duration,
+    /// Number of the node that is the first primary.
+    #[schemars(extend("x-drawn" = false, "x-default-8" = 0))]
+    pub first_leader: u32,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            acks: Acks::InSync,
+            min_in_sync: 1,
+            max_in_sync: None,
+            max_lag: Duration::from_millis(500),
+            heartbeat: Duration::from_millis(100),
+            session: Duration::from_millis(300),
+            detection: Detection::LastHeartbeat,
+            promote: Promote::InSync,
+            promotion: Duration::ZERO,
+            give_up_after: Interval(None),
+            flush: Flush::BeforeAck,
+            flush_every: Duration::from_secs(1),
+            on_restart: OnRestart::Resume,
+            transfer: true,
+            read_from: ReadFrom::Log,
+            lookup: Interval(None),
+            clients_reach: ClientsReach::BothSides,
+            retransmit: Duration::from_millis(100),
+            first_leader: 0,
+        }
+    }
+}
+
+/// From when the silence of a replica counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Detection {
+    /// From its last heartbeat, as with a lease.
+    LastHeartbeat,
+    /// From the first heartbeat that it missed, or from a refused connection, as with pings.
+    MissedHeartbeat,
+}
+
+/// Which replica may replace the primary.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Promote {
+    /// The first of the in-sync set.
+    InSync,
+    /// The same, or else the first that is up: an unclean election.
+    Any,
+    /// The one with the latest log among those that are up.
+    Longest,
+    /// None: writes wait for the primary.
+    Never,
+}
+
+/// When a replica syncs its log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Flush {
+    /// Before it passes an entry on or acknowledges it.
+    BeforeAck,
+    /// Periodically: a crash loses what came since, and a kill loses nothing.
+    Background,
+    /// Only when it is stopped: the data is in memory.
+    Never,
+}
+
+/// What becomes of a replica that restarts within its session.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum OnRestart {
+    /// It keeps its role, with whatever data it still has.
+    Resume,
+    /// It waits for the end of that session, and joins as a backup.
+    Rejoin,
+}
+
+/// Where reads are answered.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ReadFrom {
+    /// Through the log, like writes.
+    Log,
+    /// From the state of the primary, which may have been replaced.
+    Primary,
+    /// From the state of the nearest replica.
+    Any,
+}
+
+/// Which nodes a client reaches in a partition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ClientsReach {
+    /// All, so that it can go on writing to a replaced primary.
+    BothSides,
+    /// Those of the larger side.
+    LargerSide,
+}
+
+/// The copies that a write needs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Acks {
+    /// Those of the whole in-sync set.
+    InSync,
+    /// That of the primary, and any others up to this number.
+    Copies(u32),
+}
+
+impl Serialize for Acks {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::InSync => serializer.serialize_str("in-sync"),
+            Self::Copies(count) => serializer.serialize_u32(*count),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Acks {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(untagged)]
+        enum Written {
+            Count(u32),
+            Word(String),
+        }
+        match Written::deserialize(deserializer) {
+            Ok(Written::Count(count @ 1..)) => Ok(Self::Copies(count)),
+            Ok(Written::Word(word)) if word == "in-sync" || word == "all" => Ok(Self::InSync),
+            _ => Err(de::Error::custom("write a number of copies from 1, or \"in-sync\"")),
+        }
+    }
+}
+
+sim_core::notation!(Acks, |_generator| {
+    let count = schema::json_schema!({ "type": "integer", "minimum": 1 });
+    let word = schema::json_schema!({ "type": "string", "enum": ["in-sync", "all"] });
+    schema::either("Number of copies, or in-sync.", &[count, word])
+});
+
+/// A time above zero, or `None` for "never".
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Interval(pub Option<Duration>);
+
+impl FromStr for Interval {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text.parse::<Duration>() {
+            _ if text == "never" => Ok(Self(None)),
+            Ok(Duration::ZERO) => Err("write a time above 0, or \"never\"".to_owned()),
+            Ok(time) => Ok(Self(Some(time))),
+            Err(error) => Err(format!("{error}; or \"never\"")),
+        }
+    }
+}
+
+impl fmt::Display for Interval {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            None => f.write_str("never"),
+            Some(time) => time.fmt(f),
+        }
+    }
+}
+
+sim_core::text_notation!(
+    Interval,
+    "a time such as \"10s\", or \"never\"",
+    "Time, or never.",
+    r"^(never|[0-9]+(\.[0-9]+)? *(ns|us|µs|ms|s|m|h|d))$",
+    &["10s", "never"]
+);
+
+impl Config {
+    pub(super) const fn first_primary(&self) -> NodeId {
+        NodeId(self.first_leader)
+    }
+
+    /// Whether every replica that may become the primary has each acknowledged write on its disk.
+    pub(super) fn is_durable(&self) -> bool {
+        let has_all = self.promote == Promote::Never
+            || (self.acks, self.promote) == (Acks::InSync, Promote::InSync);
+        has_all && self.flush == Flush::BeforeAck
+    }
+
+    /// The fewest replicas with which a write succeeds.
+    pub(super) fn copies_needed(&self) -> u32 {
+        match self.acks {
+            Acks::InSync => self.min_in_sync,
+            Acks::Copies(count) => self.min_in_sync.max(count),
+        }
+    }
+
+    pub(super) fn errors(&self, replicas: u32) -> Vec<ConfigError> {
+        let mut errors = ConfigErrors::default();
+        if replicas == 0 {
+            errors.refuse("nodes", "nodes must be at least 1");
+            return errors.0;
+        }
+        let needed = self.copies_needed();
+        if needed > replicas {
+            let key = if needed == self.min_in_sync { "min_in_sync" } else { "acks" };
+            errors.refuse(key, format!("a write needs {needed} copies, but nodes is {replicas}: raise that, or lower {key}"));
+        }
+        if self.max_in_sync.is_some_and(|most| most < self.min_in_sync) {
+            errors.refuse(
+                "max_in_sync",
+                format!("max_in_sync must be at least min_in_sync, {}", self.min_in_sync),
+            );
+        }
+        errors.need_within("first_leader", 0..=replicas - 1, self.first_leader);
+        let session = (self.detection == Detection::LastHeartbeat).then_some(self.session);
+        for (key, time) in [("session", session), ("give_up_after", self.give_up_after.0)] {
+            if let Some(time) = time.filter(|time| !time.is_zero() && *time <= self.heartbeat) {
+                let heartbeat = self.heartbeat;
+                errors.refuse(
+                    key,
+                    format!("{key} is {time}, but must be above the heartbeat of {heartbeat}"),
+                );
+            }
+        }
+        errors.0
+    }
+}

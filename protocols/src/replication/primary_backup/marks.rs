@@ -1,0 +1,24 @@
+//! The coverage marks of primary-backup replication.
+
+use sim_core::coverage::CoverageMark;
+
+pub(super) const REPLACED: CoverageMark =
+    CoverageMark::named("leader_replaced", "the controller promoted a replica");
+pub(super) const RESUMED: CoverageMark =
+    CoverageMark::named("primary_resumed", "a restarted primary kept its role");
+pub(super) const LAGGED: CoverageMark =
+    CoverageMark::named("backup_lagged", "the primary asked to drop a backup from the in-sync set");
+pub(super) const JOINED: CoverageMark =
+    CoverageMark::named("backup_joined", "the primary asked to add a backup to the in-sync set");
+pub(super) const DIVERGED: CoverageMark =
+    CoverageMark::named("backup_truncated", "a backup dropped entries that the primary lacks");
+
+pub(super) const ALL: &[CoverageMark] = &[
+    REPLACED,
+    RESUMED,
+    LAGGED,
+    JOINED,
+    DIVERGED,
+    CoverageMark::RETRY_ANSWERED,
+    CoverageMark::LOCAL_READ,
+];

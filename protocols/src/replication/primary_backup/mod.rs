@@ -1,0 +1,245 @@
+//! Primary-backup replication with an in-sync set, as in PacificA (Lin et al., MSR-TR-2008-25) and Kafka.
+//!
+//! No quorum orders the data. A controller, which stands for a replicated service, stores who is the primary and which
+//! replicas are in sync. The primary acknowledges a write once all of those have it, so any of them can take over.
+//! Weaker settings acknowledge sooner or promote more replicas, and can lose acknowledged writes.
+
+mod config;
+mod presets;
+mod message;
+mod marks;
+mod log;
+mod controller;
+mod primary;
+mod replica;
+mod client;
+mod monitor;
+mod audits;
+#[cfg(test)]
+mod tests;
+
+use sim_core::audit::{JUSTIFIED_STEPS, RestartCheck, SURVIVES_RESTART, StepCheck};
+use sim_core::coverage::CoverageMark;
+use sim_core::digest::Digest;
+use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
+use sim_core::problem::Promise;
+use sim_core::protocol::{
+    self, Assumptions, ClusterView, ConfigError, Contract, DiskMark, Mutant, Preset, Protocol,
+    QuorumGroup, Stored,
+};
+use sim_core::time::Duration;
+
+use self::client::Client;
+pub use self::config::{
+    Acks, ClientsReach, Config, Detection, Flush, Interval, OnRestart, Promote, ReadFrom,
+};
+use self::controller::Controller;
+pub use self::message::{Append, Entry, Heartbeat, Message, Progress, Record, Timer, View};
+pub use self::monitor::{LOG_MATCHING, Logs};
+use self::replica::Replica;
+use crate::problem::kv::{Kv, LINEARIZABILITY, NO_LOST_WRITE, Request, TERMINATION, VALIDITY};
+
+type Context<'a> = protocol::Context<'a, PrimaryBackup>;
+
+/// One node: a replica, the controller, which is the last node of the cluster, or a client.
+#[derive(Clone, Debug, Hash)]
+pub struct PrimaryBackup(Role);
+
+#[derive(Clone, Debug, Hash)]
+enum Role {
+    Replica(Box<Replica>),
+    Controller(Controller),
+    Client(Client),
+}
+
+const fn replicas(cluster: Cluster) -> Cluster {
+    Cluster { n: cluster.n.saturating_sub(1) }
+}
+
+const fn controller_of(cluster: Cluster) -> NodeId {
+    NodeId(replicas(cluster).n)
+}
+
+impl PrimaryBackup {
+    fn replica(&self) -> Option<&Replica> {
+        if let Role::Replica(replica) = &self.0 { Some(replica) } else { None }
+    }
+
+    /// The view, if this is the controller.
+    const fn view(&self) -> Option<&View> {
+        if let Role::Controller(controller) = &self.0 { Some(&controller.view) } else { None }
+    }
+}
+
+impl Protocol for PrimaryBackup {
+    const NAME: &'static str = "primary-backup";
+    const SUMMARY: &'static str =
+        "a primary with an in-sync set of backups, and a controller that replaces it";
+    const MUTANTS: &'static [Mutant] = &[
+        Mutant {
+            id: "PB1",
+            summary: "a restarted replica truncates to its high watermark (KIP-101)",
+            breaks: &[NO_LOST_WRITE, LINEARIZABILITY, SURVIVES_RESTART],
+        },
+        Mutant {
+            id: "PB2",
+            summary: "a backup keeps entries of an epoch that the primary never had (KIP-279)",
+            breaks: &[LOG_MATCHING, JUSTIFIED_STEPS],
+        },
+        Mutant {
+            id: "PB3",
+            summary: "a backup joins the in-sync set before it reaches the current epoch (kafka#5557)",
+            breaks: &[NO_LOST_WRITE, LINEARIZABILITY, JUSTIFIED_STEPS],
+        },
+        Mutant {
+            id: "PB4",
+            summary: "a backup does not truncate if the same primary returns in a later epoch (kafka#5436)",
+            breaks: &[LOG_MATCHING, JUSTIFIED_STEPS],
+        },
+        Mutant {
+            id: "PB5",
+            summary: "the primary still waits for a backup that has left the in-sync set (after patroni#3468)",
+            breaks: &[TERMINATION],
+        },
+    ];
+    const MARKS: &'static [CoverageMark] = marks::ALL;
+    const PRESETS: &'static [Preset] = presets::ALL;
+    const MOST_NODES: u32 = 500;
+    const CLIENTS_ON_NETWORK: bool = true;
+    const HAS_CONTROLLER: bool = true;
+    const HAS_COMMIT_MARKERS: bool = true;
+    const HANDS_OVER: bool = true;
+    const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
+    const HAS_WRITE: Option<fn(&Self, OpId) -> bool> =
+        Some(|node, op| node.replica().is_some_and(|replica| replica.log.position(op).is_some()));
+    type Problem = Kv;
+    type Config = Config;
+    type Message = Message;
+    type Timer = Timer;
+    type Record = Record;
+    type Monitor = Logs;
+
+    fn contract(config: &Config, cluster: Cluster) -> Contract {
+        let guarantees = [
+            (LINEARIZABILITY, config.is_durable() && config.read_from == ReadFrom::Log),
+            (VALIDITY, true),
+            (TERMINATION, true),
+            (NO_LOST_WRITE, config.is_durable()),
+        ];
+        let promised = guarantees.into_iter().filter_map(|(name, holds)| holds.then_some(name));
+        let faulty = replicas(cluster).n.saturating_sub(config.copies_needed());
+        Contract {
+            promise: Promise(promised.collect()),
+            safety: Assumptions::CRASH_RECOVERY,
+            liveness: Assumptions { faulty, ..Assumptions::CRASH_RECOVERY },
+        }
+    }
+
+    fn quorum_groups(now: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
+        let mut groups = vec![
+            QuorumGroup::new("controllers", NodeSet::from_iter([controller_of(now.cluster)]), 1),
+            QuorumGroup::new(
+                "replicas",
+                replicas(now.cluster).nodes().collect(),
+                now.config.copies_needed(),
+            ),
+        ];
+        match (now.config.promote, now.nodes.iter().find_map(|node| node.view())) {
+            (Promote::InSync, Some(view)) => {
+                groups.push(QuorumGroup::new("in-sync replicas", view.in_sync.clone(), 1));
+            }
+            (Promote::Never, _) => groups.push(QuorumGroup::new(
+                "primaries",
+                NodeSet::from_iter([now.config.first_primary()]),
+                1,
+            )),
+            _ => {}
+        }
+        groups
+    }
+
+    fn implied_timeout(config: &Config) -> Option<Duration> {
+        Some(config.max_lag.max(config.session.saturating_add(config.promotion)))
+    }
+
+    fn clients_reach_both_sides(config: &Config) -> bool {
+        config.clients_reach == ClientsReach::BothSides
+    }
+
+    fn deploys_gracefully(_: &Config) -> bool {
+        true
+    }
+
+    fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
+        config.errors(replicas(cluster).n)
+    }
+
+    fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
+        Self(if ctx.client().is_some() {
+            Role::Client(Client::boot(ctx))
+        } else if ctx.me() == controller_of(ctx.cluster()) {
+            Role::Controller(Controller::boot(disk, ctx))
+        } else {
+            Role::Replica(Box::new(Replica::boot(disk, ctx)))
+        })
+    }
+
+    fn on_request(&mut self, op: OpId, request: Request, ctx: &mut Context<'_>) {
+        if let Role::Client(client) = &mut self.0 {
+            client.request(op, request, ctx);
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
+        match &mut self.0 {
+            Role::Replica(replica) => replica.step(ctx, |it, ctx| it.receive(from, message, ctx)),
+            Role::Controller(controller) => controller.receive(from, message, ctx),
+            Role::Client(client) => client.receive(&message, ctx),
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        match &mut self.0 {
+            Role::Replica(replica) => replica.step(ctx, |it, ctx| it.on_timer(timer, ctx)),
+            Role::Controller(controller) => controller.on_timer(timer, ctx),
+            Role::Client(client) => client.on_timer(timer, ctx),
+        }
+    }
+
+    fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_>) {
+        if let Role::Replica(replica) = &mut self.0 {
+            replica.step(ctx, |it, ctx| it.on_durable(mark, ctx));
+        }
+    }
+
+    fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
+        match &mut self.0 {
+            Role::Replica(replica) => replica.on_refused(peer),
+            Role::Controller(controller) => controller.on_refused(peer, ctx),
+            Role::Client(client) => client.on_refused(peer, ctx),
+        }
+    }
+
+    fn on_stop(&mut self, ctx: &mut Context<'_>) {
+        match &mut self.0 {
+            Role::Replica(replica) => replica.step(ctx, Replica::stop),
+            _ => ctx.exit(),
+        }
+    }
+
+    fn state_digest(&self) -> Option<u64> {
+        Some(Digest::of(self))
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        audits::restart(self, check);
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        audits::step(self, step);
+    }
+
+    fn monitor(_: &Config, _: Cluster) -> Logs {
+        Logs::default()
+    }
+}

@@ -1,0 +1,259 @@
+//! The primary of one epoch: streams its log, acknowledges writes, and revises the in-sync set.
+
+use sim_core::coverage::CoverageMark;
+use sim_core::id::{NodeId, NodeSet, OpId};
+use sim_core::protocol_event::ProtocolEvent;
+use sim_core::time::Time;
+
+use super::config::Acks;
+use super::log::Log;
+use super::message::{Append, Entry, Message, Progress, View};
+use super::{Context, controller_of, marks, replicas};
+use crate::problem::kv::Request;
+use crate::replication::machine::Machine as _;
+
+/// An idle backup is asked for its progress so many times in `max_lag`.
+const PROBES: u64 = 10;
+
+#[derive(Clone, Debug, Hash)]
+pub(super) struct Primary {
+    epoch: u64,
+    /// The entries of earlier epochs.
+    pub(super) inherited: usize,
+    /// The entries that were sent to the backups.
+    sent: usize,
+    pub(super) acknowledged: usize,
+    /// The in-sync set that the controller has been asked for.
+    proposed: Option<NodeSet>,
+    /// The old and the proposed members, since the controller may have either set.
+    awaited: NodeSet,
+    backups: Vec<Backup>,
+}
+
+/// What the primary knows of a backup.
+#[derive(Clone, Debug, Hash)]
+struct Backup {
+    node: NodeId,
+    stored: usize,
+    is_connected: bool,
+    /// Whether it has made progress since the last probe.
+    is_moving: bool,
+    /// After how many entries the log was sent again since the last probe.
+    resent: Option<usize>,
+    /// It has all that the primary had at this time. Under load it may never have all that the primary has now.
+    caught_up: Time,
+    /// The next length to reach, and when the primary had it.
+    goal: (usize, Time),
+}
+
+impl Backup {
+    fn lags(&self, ctx: &Context<'_>) -> bool {
+        ctx.elapsed().since(self.caught_up) > ctx.config().max_lag
+    }
+}
+
+impl Primary {
+    pub(super) fn new(view: &View, log: &Log, ctx: &mut Context<'_>) -> Self {
+        let now = ctx.elapsed();
+        let backup = |node| Backup {
+            node,
+            stored: 0,
+            is_connected: false,
+            is_moving: false,
+            resent: None,
+            caught_up: now,
+            goal: (log.stored, now),
+        };
+        let primary = Self {
+            epoch: view.epoch,
+            inherited: log.len(),
+            sent: log.stored,
+            acknowledged: log.watermark.min(log.stored),
+            proposed: None,
+            awaited: view.in_sync.clone(),
+            backups: replicas(ctx.cluster()).others(ctx.me()).map(backup).collect(),
+        };
+        for backup in &primary.backups {
+            primary.greet(backup.node, log, ctx);
+        }
+        primary
+    }
+
+    pub(super) fn greet(&self, backup: NodeId, log: &Log, ctx: &mut Context<'_>) {
+        let mut epochs = log.epochs();
+        if log.len() == self.inherited {
+            epochs.push((self.epoch, self.inherited));
+        }
+        ctx.send(backup, Message::Epochs(self.epoch, epochs));
+    }
+
+    /// Any later version settles a proposal: it was accepted, or never will be.
+    pub(super) fn on_view(&mut self, view: &View, ctx: &Context<'_>) {
+        self.proposed = None;
+        if !ctx.mutant("PB5") {
+            self.awaited.clear();
+        }
+        self.awaited.extend(view.in_sync.iter());
+    }
+
+    /// Where it waits for no set, the primary counts its backups itself, as Redis does. So it stops when it is cut off.
+    pub(super) fn is_writable(&self, view: &View, ctx: &Context<'_>) -> bool {
+        let copies = match ctx.config().acks {
+            Acks::InSync => view.in_sync.len(),
+            Acks::Copies(_) => {
+                1 + self.backups.iter().filter(|it| it.is_connected && !it.lags(ctx)).count() as u32
+            }
+        };
+        copies >= ctx.config().min_in_sync
+    }
+
+    /// Whether every backup that is in reach has the whole log.
+    pub(super) fn is_drained(&self, view: &View, log: &Log) -> bool {
+        let mut reachable =
+            self.backups.iter().filter(|it| it.is_connected && !view.fenced.contains(it.node));
+        log.stored == log.len() && reachable.all(|backup| backup.stored >= log.len())
+    }
+
+    pub(super) fn submit(&self, op: OpId, request: Request, log: &mut Log, ctx: &mut Context<'_>) {
+        match log.position(op) {
+            None => log.append(Entry { epoch: self.epoch, op, request }, ctx),
+            Some(position) if position <= self.acknowledged => {
+                ctx.announce(CoverageMark::RETRY_ANSWERED.reached());
+                reply(position, log, ctx);
+            }
+            Some(_) => {}
+        }
+    }
+
+    fn send(&self, backup: NodeId, after: usize, log: &Log, ctx: &mut Context<'_>) {
+        let entries = log.entries()[after..self.sent].to_vec();
+        ctx.send(
+            backup,
+            Message::Append(Append { epoch: self.epoch, after, watermark: log.watermark, entries }),
+        );
+    }
+
+    /// Sends what is new, and acknowledges what has its copies. Every step ends with this.
+    pub(super) fn advance(&mut self, view: &View, log: &mut Log, ctx: &mut Context<'_>) {
+        let after = std::mem::replace(&mut self.sent, log.stored);
+        if after < self.sent {
+            for backup in &self.backups {
+                self.send(backup.node, after, log, ctx);
+            }
+        }
+        let awaited = self.backups.iter().filter(|backup| self.awaited.contains(backup.node));
+        let in_sync = awaited.fold(log.stored, |least, backup| least.min(backup.stored));
+        log.watermark = log.watermark.max(in_sync);
+        let complete = match ctx.config().acks {
+            Acks::InSync if self.is_writable(view, ctx) => in_sync,
+            Acks::InSync => return,
+            Acks::Copies(0 | 1) => log.stored,
+            Acks::Copies(count) => {
+                let mut stored: Vec<usize> =
+                    self.backups.iter().map(|backup| backup.stored).collect();
+                stored.sort_unstable();
+                log.stored.min(stored[stored.len() + 1 - count as usize])
+            }
+        };
+        if complete > self.acknowledged {
+            ctx.announce(ProtocolEvent::Committed { index: complete as u64 });
+            for position in std::mem::replace(&mut self.acknowledged, complete) + 1..=complete {
+                reply(position, log, ctx);
+            }
+        }
+    }
+
+    pub(super) fn on_progress(
+        &mut self,
+        from: NodeId,
+        progress: Progress,
+        view: &View,
+        log: &Log,
+        ctx: &mut Context<'_>,
+    ) {
+        let Some(backup) = self.backups.iter_mut().find(|it| it.node == from) else { return };
+        let (Progress { stored, wants, .. }, now) = (progress, ctx.elapsed());
+        backup.is_connected = true;
+        backup.is_moving |= stored > backup.stored;
+        // A backup that asks for entries may have lost some.
+        backup.stored = if wants.is_some() { stored } else { stored.max(backup.stored) };
+        if stored >= backup.goal.0 {
+            backup.caught_up = if stored >= self.sent { now } else { backup.goal.1 };
+            backup.goal = (self.sent, now);
+        }
+        // The watermark of a new primary is outdated: any inherited entry may have been acknowledged.
+        let is_complete =
+            stored >= log.watermark && (stored >= self.inherited || ctx.mutant("PB3"));
+        let may_join = is_complete
+            && !backup.lags(ctx)
+            && !view.in_sync.contains(from)
+            && !view.fenced.contains(from);
+        if let Some(after) = wants.filter(|after| *after < self.sent)
+            && backup.resent.replace(after) != Some(after)
+        {
+            self.send(from, after, log, ctx);
+        }
+        if may_join && ctx.config().max_in_sync.is_none_or(|most| view.in_sync.len() < most) {
+            self.propose(view.in_sync.iter().chain([from]).collect(), marks::JOINED, view, ctx);
+        }
+    }
+
+    pub(super) fn on_refused(&mut self, peer: NodeId) {
+        for backup in self.backups.iter_mut().filter(|backup| backup.node == peer) {
+            backup.is_connected = false;
+        }
+    }
+
+    pub(super) fn probe(&mut self, view: &View, log: &Log, ctx: &mut Context<'_>) {
+        for index in 0..self.backups.len() {
+            let backup = &mut self.backups[index];
+            let is_idle = ctx.elapsed().since(backup.caught_up) * PROBES >= ctx.config().max_lag;
+            let is_due = is_idle || backup.stored < self.sent || !backup.is_connected;
+            backup.resent = None;
+            if !std::mem::take(&mut backup.is_moving) && is_due {
+                self.send(self.backups[index].node, self.sent, log, ctx);
+            }
+        }
+        self.send_proposal(view, ctx);
+    }
+
+    /// As in Kafka, a silent backup stays as long as it has the whole log.
+    pub(super) fn drop_laggards(&mut self, view: &View, ctx: &mut Context<'_>) {
+        let mut in_sync = view.in_sync.clone();
+        for backup in
+            self.backups.iter().filter(|backup| backup.stored < self.sent && backup.lags(ctx))
+        {
+            in_sync.remove(backup.node);
+        }
+        if in_sync.len() < view.in_sync.len() {
+            self.propose(in_sync, marks::LAGGED, view, ctx);
+        }
+    }
+
+    fn propose(
+        &mut self,
+        in_sync: NodeSet,
+        mark: CoverageMark,
+        view: &View,
+        ctx: &mut Context<'_>,
+    ) {
+        if self.proposed.is_none() {
+            ctx.announce(mark.reached());
+            self.awaited.extend(in_sync.iter());
+            self.proposed = Some(in_sync);
+            self.send_proposal(view, ctx);
+        }
+    }
+
+    fn send_proposal(&self, view: &View, ctx: &mut Context<'_>) {
+        if let Some(in_sync) = &self.proposed {
+            ctx.send(controller_of(ctx.cluster()), Message::Change(view.version, in_sync.clone()));
+        }
+    }
+}
+
+fn reply(position: usize, log: &mut Log, ctx: &mut Context<'_>) {
+    let op = log.entries()[position - 1].op;
+    let response = log.store(position).response(position as u64);
+    ctx.send(ctx.cluster().node_of(op.client), Message::Reply(op, response));
+}

@@ -1,0 +1,297 @@
+//! A replica: keeps its session, takes the role that the view gives it, and copies the log as a backup.
+
+use std::collections::BTreeMap;
+
+use sim_core::id::{NodeId, OpId};
+use sim_core::protocol::{DiskMark, Stored};
+use sim_core::protocol_event::ProtocolEvent;
+use sim_core::rng::Random as _;
+use sim_core::time::{Duration, Time};
+
+use super::config::{Flush, ReadFrom};
+use super::log::Log;
+use super::message::{Append, Heartbeat, Life, Message, Progress, Record, Timer, View, is_read};
+use super::primary::Primary;
+use super::{Context, controller_of, marks};
+use crate::problem::kv::Request;
+use crate::replication::machine::Machine as _;
+
+#[derive(Clone, Debug, Hash)]
+pub(super) struct Replica {
+    pub(super) view: View,
+    pub(super) log: Log,
+    pub(super) primary: Option<Primary>,
+    /// Whether its log is known to be a prefix of the primary's.
+    is_matched: bool,
+    life: Life,
+    /// When it sent the last heartbeat that was confirmed. Before the first, any view may be older than one that it knew
+    /// before its restart.
+    confirmed: Option<Time>,
+    /// Whether a heartbeat has no answer yet.
+    is_calling: bool,
+    is_stopping: bool,
+    /// Requests that wait for a view or for enough copies, each with the epoch of its client.
+    held: BTreeMap<OpId, (Request, u64)>,
+}
+
+/// Starts a periodic timer in a random phase.
+pub(super) fn repeat(timer: Timer, period: Duration, ctx: &mut Context<'_>) {
+    let first = Duration::from_nanos(1 + ctx.random().below(period.as_nanos()));
+    ctx.repeat_timer_from(timer, first, period);
+}
+
+impl Replica {
+    pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
+        let mut replica = Self {
+            view: View::default(),
+            log: Log::recover(disk, ctx),
+            primary: None,
+            is_matched: false,
+            life: ctx.random().next_u64() as Life,
+            confirmed: None,
+            is_calling: false,
+            is_stopping: false,
+            held: BTreeMap::new(),
+        };
+        replica.send_heartbeat(ctx);
+        repeat(Timer::Heartbeat, ctx.config().heartbeat, ctx);
+        if ctx.config().flush == Flush::Background {
+            repeat(Timer::Flush, ctx.config().flush_every, ctx);
+        }
+        replica
+    }
+
+    /// Handles an input, and then does whatever that has made possible.
+    pub(super) fn step(
+        &mut self,
+        ctx: &mut Context<'_>,
+        handle: impl FnOnce(&mut Self, &mut Context<'_>),
+    ) {
+        // The log tracks its syncs itself.
+        ctx.wait_for(DiskMark::NONE);
+        handle(self, ctx);
+        self.settle(ctx);
+    }
+
+    fn settle(&mut self, ctx: &mut Context<'_>) {
+        if !self.held.is_empty()
+            && self.primary.as_ref().is_some_and(|it| it.is_writable(&self.view, ctx))
+        {
+            self.release(ctx);
+        }
+        if let Some(primary) = &mut self.primary {
+            primary.advance(&self.view, &mut self.log, ctx);
+        }
+        if self.is_stopping
+            && self.primary.as_ref().is_none_or(|it| it.is_drained(&self.view, &self.log))
+        {
+            self.exit(ctx);
+        }
+    }
+
+    pub(super) fn receive(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
+        let epoch = match message {
+            Message::Request(op, request, epoch) => return self.serve(op, request, epoch, ctx),
+            Message::View(view, heartbeat) => return self.on_view(view, heartbeat, ctx),
+            Message::Lookup => {
+                if let Some(primary) = self.view.primary {
+                    ctx.send(from, Message::Primary(self.view.epoch, primary));
+                }
+                return;
+            }
+            Message::Hello(epoch)
+            | Message::Epochs(epoch, _)
+            | Message::Append(Append { epoch, .. })
+            | Message::Progress(Progress { epoch, .. }) => epoch,
+            _ => return,
+        };
+        if epoch != self.view.epoch {
+            return self.catch_up_with(epoch, ctx);
+        }
+        match (&mut self.primary, message) {
+            (Some(primary), Message::Hello(_)) => primary.greet(from, &self.log, ctx),
+            (Some(primary), Message::Progress(progress)) => {
+                primary.on_progress(from, progress, &self.view, &self.log, ctx);
+            }
+            (None, Message::Epochs(_, epochs)) if !self.is_matched => self.truncate(&epochs, ctx),
+            (None, Message::Append(append)) if self.is_matched => self.copy(&append, ctx),
+            (None, Message::Append(_)) => ctx.send(from, Message::Hello(epoch)),
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        match (timer, &mut self.primary) {
+            (Timer::Heartbeat | Timer::Retry, _) => self.send_heartbeat(ctx),
+            (Timer::Flush, _) => self.log.flush(ctx),
+            (Timer::Exit, _) => self.exit(ctx),
+            (Timer::Probe, Some(primary)) => primary.probe(&self.view, &self.log, ctx),
+            (Timer::Lag, Some(primary)) => primary.drop_laggards(&self.view, ctx),
+            // With a new life it leads again only in a new epoch.
+            (Timer::GiveUp, Some(_)) => {
+                self.step_down(ctx);
+                self.life = self.life.wrapping_add(1);
+                self.send_heartbeat(ctx);
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_>) {
+        if self.log.on_durable(mark) && self.is_matched {
+            self.report(false, ctx);
+        }
+    }
+
+    pub(super) fn on_refused(&mut self, peer: NodeId) {
+        if let Some(primary) = &mut self.primary {
+            primary.on_refused(peer);
+        }
+    }
+
+    /// A primary takes no more writes, and gives its backups one heartbeat to get the others.
+    pub(super) fn stop(&mut self, ctx: &mut Context<'_>) {
+        self.is_stopping = true;
+        ctx.set_timer(Timer::Exit, ctx.config().heartbeat);
+    }
+
+    fn exit(&mut self, ctx: &mut Context<'_>) {
+        self.is_stopping = false;
+        if ctx.config().transfer {
+            ctx.send(controller_of(ctx.cluster()), Message::Leave(self.life));
+        }
+        self.log.flush(ctx);
+        ctx.exit();
+    }
+
+    fn send_heartbeat(&mut self, ctx: &mut Context<'_>) {
+        let end = (self.log.last_epoch(), self.log.len());
+        let heartbeat =
+            Heartbeat { epoch: self.view.epoch, end, life: self.life, sent: ctx.elapsed() };
+        ctx.send(controller_of(ctx.cluster()), Message::Heartbeat(heartbeat));
+        ctx.set_timer(Timer::Retry, ctx.config().retransmit);
+        self.is_calling = true;
+    }
+
+    /// Asks the controller for a view that another node already has.
+    fn catch_up_with(&mut self, epoch: u64, ctx: &mut Context<'_>) {
+        if epoch > self.view.epoch && !self.is_calling {
+            self.send_heartbeat(ctx);
+        }
+    }
+
+    fn on_view(&mut self, view: View, heartbeat: Option<Heartbeat>, ctx: &mut Context<'_>) {
+        if let Some(heartbeat) = heartbeat.filter(|it| it.life == self.life) {
+            (self.confirmed, self.is_calling) = (self.confirmed.max(Some(heartbeat.sent)), false);
+            ctx.cancel_timer(Timer::Retry);
+        }
+        let Some(confirmed) = self.confirmed else { return };
+        if view.version > self.view.version {
+            let old = std::mem::replace(&mut self.view, view);
+            if old.epoch != self.view.epoch {
+                self.is_matched &= ctx.mutant("PB4") && old.primary == self.view.primary;
+                self.begin_epoch(ctx);
+            } else if let Some(primary) = &mut self.primary {
+                primary.on_view(&self.view, ctx);
+            }
+        }
+        if let Some(limit) = ctx.config().give_up_after.0.filter(|_| self.primary.is_some()) {
+            ctx.set_timer(Timer::GiveUp, limit.saturating_sub(ctx.elapsed().since(confirmed)));
+        }
+    }
+
+    fn begin_epoch(&mut self, ctx: &mut Context<'_>) {
+        self.step_down(ctx);
+        match self.view.primary {
+            Some(node) if node != ctx.me() => ctx.send(node, Message::Hello(self.view.epoch)),
+            Some(_) if self.view.life == Some(self.life) => {
+                self.primary = Some(Primary::new(&self.view, &self.log, ctx));
+                ctx.announce(ProtocolEvent::Leader { term: self.view.epoch });
+                ctx.repeat_timer(Timer::Probe, ctx.config().retransmit);
+                repeat(
+                    Timer::Lag,
+                    Duration::from_nanos(ctx.config().max_lag.as_nanos().div_ceil(2)),
+                    ctx,
+                );
+            }
+            // The controller needs this replica's log or life to appoint a primary.
+            _ => self.send_heartbeat(ctx),
+        }
+        self.release(ctx);
+    }
+
+    fn step_down(&mut self, ctx: &mut Context<'_>) {
+        if self.primary.take().is_some() {
+            ctx.announce(ProtocolEvent::Follower { term: self.view.epoch });
+            for timer in [Timer::Probe, Timer::Lag, Timer::GiveUp] {
+                ctx.cancel_timer(timer);
+            }
+        }
+    }
+
+    fn serve(&mut self, op: OpId, request: Request, epoch: u64, ctx: &mut Context<'_>) {
+        let client = ctx.cluster().node_of(op.client);
+        let readable = match (ctx.config().read_from, &self.primary) {
+            (ReadFrom::Log, _) | (ReadFrom::Primary, None) => None,
+            (_, Some(primary)) => Some(primary.acknowledged.max(primary.inherited)),
+            (ReadFrom::Any, None) => Some(self.log.stored),
+        };
+        if let Some(length) = readable.filter(|_| is_read(request)) {
+            return ctx
+                .send(client, Message::Reply(op, self.log.store(length).read(request.command())));
+        }
+        self.catch_up_with(epoch, ctx);
+        match self.primary.as_ref().filter(|_| !self.is_stopping) {
+            Some(primary) if primary.is_writable(&self.view, ctx) => {
+                primary.submit(op, request, &mut self.log, ctx);
+            }
+            None if epoch <= self.view.epoch => ctx.send(client, Message::NotPrimary),
+            _ => _ = self.held.insert(op, (request, epoch)),
+        }
+    }
+
+    fn release(&mut self, ctx: &mut Context<'_>) {
+        for (op, (request, epoch)) in std::mem::take(&mut self.held) {
+            self.serve(op, request, epoch, ctx);
+        }
+    }
+
+    fn truncate(&mut self, epochs: &[(u64, usize)], ctx: &mut Context<'_>) {
+        let length = self.log.len();
+        self.log.follow(epochs, ctx);
+        if self.log.len() < length {
+            ctx.announce(ProtocolEvent::Truncated { index: self.log.len() as u64 + 1 });
+            ctx.announce(marks::DIVERGED.reached());
+        }
+        self.is_matched = true;
+        self.report(true, ctx);
+    }
+
+    /// Within an epoch the primary only appends, so the position of an entry is all that needs checking.
+    fn copy(&mut self, append: &Append, ctx: &mut Context<'_>) {
+        let Some(known) = self.log.len().checked_sub(append.after) else {
+            return self.report(true, ctx);
+        };
+        for entry in append.entries.iter().skip(known) {
+            self.log.append(*entry, ctx);
+        }
+        self.log.watermark = self.log.watermark.max(append.watermark.min(self.log.len()));
+        if self.log.stored == self.log.len() {
+            self.report(false, ctx);
+        }
+    }
+
+    fn report(&self, has_gap: bool, ctx: &mut Context<'_>) {
+        if let Some(primary) = self.view.primary {
+            let wants = has_gap.then_some(self.log.len());
+            ctx.send(
+                primary,
+                Message::Progress(Progress {
+                    epoch: self.view.epoch,
+                    stored: self.log.stored,
+                    wants,
+                }),
+            );
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! One setting of a real system: how its value is written, and what it sets.
+
+use serde_json::{Map, Value as Json, json};
+use sim_core::time::Duration;
+
+/// How a value is written.
+#[derive(Clone, Copy)]
+pub(super) enum Form {
+    /// A time with its unit.
+    Time,
+    /// A number of milliseconds, or a time.
+    Millis,
+    /// A number of seconds, or a time.
+    Seconds,
+    Count,
+    Switch,
+    /// One of these words, in any case.
+    Word(&'static [&'static str]),
+    /// A number of replicas, or a consistency level.
+    Level,
+    /// The model has no such mechanism; with what to do instead.
+    NotModelled(&'static str),
+}
+
+/// Returns the keys that a value sets, as an object, or why the system refuses it. A key without a dot is the protocol's.
+pub(super) type Rule = fn(&Json, &Given) -> Result<Json, String>;
+
+pub(crate) struct Flag {
+    /// Its spellings, with spaces between them.
+    pub(super) names: &'static str,
+    pub(super) form: Form,
+    /// As the system writes it; empty if the preset does not follow a default.
+    pub(super) default: &'static str,
+    pub(super) sets: &'static str,
+    /// Without one, the value is that of the key in `sets`.
+    pub(super) rule: Option<Rule>,
+}
+
+/// All that a scenario says of one system.
+pub(super) struct Given {
+    pub(super) flags: &'static [Flag],
+    pub(super) values: Vec<(&'static Flag, Json)>,
+    pub(super) protocol: Json,
+}
+
+const LEVELS: &[&str] = &["one", "two", "three", "quorum", "all"];
+
+pub(super) fn time(value: &Json) -> Duration {
+    value.as_str().and_then(|text| text.parse().ok()).unwrap_or_default()
+}
+
+pub(super) fn count(value: &Json) -> u64 {
+    value.as_u64().unwrap_or(0)
+}
+
+impl Given {
+    /// The value of a flag: as it was written, as its key was, or its default.
+    pub(super) fn get(&self, name: &str) -> Json {
+        let flag =
+            self.flags.iter().find(|flag| flag.name() == name).expect("a test applies every rule");
+        let own = self
+            .values
+            .iter()
+            .find(|(known, _)| known.name() == name)
+            .map(|(_, value)| value.clone());
+        let of_key = self.protocol.get(flag.sets).and_then(|value| flag.read(value).ok());
+        own.or(of_key).or_else(|| flag.read(&json!(flag.default)).ok()).unwrap_or_default()
+    }
+}
+
+impl Form {
+    fn words(self) -> String {
+        match self {
+            Self::Time => "a time with its unit".to_owned(),
+            Self::Millis => "milliseconds".to_owned(),
+            Self::Seconds => "seconds".to_owned(),
+            Self::Count => "a whole number".to_owned(),
+            Self::Switch => "true or false".to_owned(),
+            Self::Word(words) => words.join(" or "),
+            Self::Level => format!("a number, {}", LEVELS.join(", ")),
+            Self::NotModelled(advice) => advice.to_owned(),
+        }
+    }
+}
+
+impl Flag {
+    pub(super) const fn by(self, rule: Rule) -> Self {
+        Self { rule: Some(rule), ..self }
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.names.split_whitespace()
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.names().next().unwrap_or_default()
+    }
+
+    pub(super) const fn advice(&self) -> Option<&'static str> {
+        if let Form::NotModelled(advice) = self.form { Some(advice) } else { None }
+    }
+
+    /// `None` if it is not modelled.
+    pub(crate) fn description(&self) -> Option<String> {
+        let default = if self.default.is_empty() {
+            String::new()
+        } else {
+            format!("; default: {}", self.default)
+        };
+        self.advice()
+            .is_none()
+            .then(|| format!("Sets {}. Takes {}{default}.", self.sets, self.form.words()))
+    }
+
+    /// The value as a scenario writes it. Configuration files often quote numbers and switches.
+    pub(super) fn read(&self, value: &Json) -> Result<Json, String> {
+        let text =
+            value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_lowercase());
+        let time = |unit: &str| {
+            text.parse::<Duration>()
+                .or_else(|_| format!("{text}{unit}").parse())
+                .ok()
+                .map(|it| json!(it))
+        };
+        let number = text.parse::<u32>().ok().map(Json::from);
+        let word = |words: &[&str]| words.contains(&text.as_str()).then(|| json!(text));
+        let read = match self.form {
+            Form::Time => time(""),
+            Form::Millis => time("ms"),
+            Form::Seconds => time("s"),
+            Form::Count => number,
+            Form::Switch => word(&["true", "on", "yes"])
+                .and(Some(json!(true)))
+                .or(word(&["false", "off", "no"]).and(Some(json!(false)))),
+            Form::Word(words) => word(words),
+            Form::Level => number.or(word(LEVELS)),
+            Form::NotModelled(_) => None,
+        };
+        read.ok_or_else(|| format!("the model takes {}", self.form.words()))
+    }
+
+    pub(super) fn settings(
+        &self,
+        value: &Json,
+        given: &Given,
+    ) -> Result<Map<String, Json>, String> {
+        let settings =
+            self.rule.map_or_else(|| Ok(json!({ self.sets: value })), |rule| rule(value, given))?;
+        Ok(settings.as_object().cloned().unwrap_or_default())
+    }
+}

@@ -1,0 +1,83 @@
+//! The runs in which a difference between a preset and its system matters.
+
+use sim_core::fault::{Exit, Fault, FaultKind as Kind, FaultSpec};
+use sim_core::simulation::Simulation;
+use sim_core::target::Target;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Case {
+    /// It changes little, and only `explain` names it.
+    Minor,
+    Always,
+    /// A fault of one of these kinds.
+    Of(&'static [Kind]),
+    /// A node's process ends in this way.
+    Ends(Exit),
+    /// A machine fails and returns.
+    PowerFailure,
+    /// A node returns with its disk.
+    Restarts,
+    /// More than one node is lost.
+    SeveralLost,
+    /// A node stops answering without closing its connections.
+    Silence,
+    /// Clocks are wrong.
+    Clocks,
+    /// More requests than this arrive during a slow sync.
+    PerSync(u64),
+    /// A key of the protocol has this text.
+    Set(&'static str, &'static str),
+    Both(&'static Self, &'static Self),
+}
+
+pub(super) const CUTS: Case = Case::Of(&[Kind::Partition, Kind::OneWay]);
+pub(super) const SLOW_DISKS: Case = Case::Of(&[Kind::DiskStall, Kind::DiskSlow]);
+
+fn ends(spec: &FaultSpec, exit: Exit) -> bool {
+    matches!(spec.fault, Fault::Crash { .. }) && spec.fault.exit() == exit
+}
+
+/// How many nodes a fault takes down; 2 stands for any more.
+fn lost(spec: &FaultSpec) -> usize {
+    let Fault::Crash { target, .. } = &spec.fault else { return 0 };
+    if matches!(target.0[..], [Target::Node(_) | Target::Leader | Target::Random(1)]) {
+        1
+    } else {
+        2
+    }
+}
+
+impl Case {
+    pub(super) fn holds(self, run: &dyn Simulation) -> bool {
+        let setup = run.setup();
+        let mut faults = setup.faults.iter();
+        match self {
+            Self::Minor => false,
+            Self::Always => true,
+            Self::Of(kinds) => faults.any(|spec| kinds.contains(&spec.fault.kind())),
+            Self::Ends(exit) => faults.any(|spec| ends(spec, exit)),
+            Self::PowerFailure => {
+                Self::Of(&[Kind::Churn, Kind::Restart]).holds(run)
+                    || faults.any(|spec| ends(spec, Exit::Silent) && spec.lasts.is_some())
+            }
+            Self::Restarts => {
+                faults.any(|spec| spec.fault.kind() == Kind::Crash && spec.lasts.is_some())
+            }
+            Self::SeveralLost => faults.map(lost).sum::<usize>() > 1,
+            Self::Silence => [Self::Ends(Exit::Silent), CUTS, Self::Of(&[Kind::Pause])]
+                .iter()
+                .any(|case| case.holds(run)),
+            Self::Clocks => {
+                setup.clock != <_>::default()
+                    || faults.any(|spec| matches!(spec.fault, Fault::Clock { .. }))
+            }
+            Self::PerSync(most) => run.workload().rate.is_some_and(|rate| {
+                rate.interval(1) * most < setup.disk.sync.sample(u64::MAX / 10 * 9)
+            }),
+            Self::Set(key, value) => {
+                serde_json::to_value(run.config()).is_ok_and(|config| config[key] == value)
+            }
+            Self::Both(one, other) => one.holds(run) && other.holds(run),
+        }
+    }
+}

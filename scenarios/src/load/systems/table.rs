@@ -1,0 +1,356 @@
+//! The systems. A comment names the source of a difference where it is not that of the preset.
+
+use sim_core::fault::{Exit, Fault, FaultKind as Kind};
+
+use super::case::Case::{
+    Always, Both, Clocks, Ends, Minor, Of, PerSync, PowerFailure, Restarts, Set, SeveralLost,
+    Silence,
+};
+use super::case::{CUTS, SLOW_DISKS};
+use super::{System, Trials};
+
+/// A kill, or a silent crash, which these systems notice no sooner and no later.
+fn is_loss(fault: &Fault) -> bool {
+    matches!(fault, Fault::Crash { loss: sim_core::fault::Loss::Nothing, .. })
+        && fault.exit() != Exit::Stop
+}
+
+const ETCD: Trials = Trials {
+    words: "etcd 3.5.16 on one machine, without fsync: 3 and 5 nodes; kill, freeze, stop, rolling restart",
+    nodes: &[3, 5],
+    covers: |fault| {
+        is_loss(fault)
+            || fault.exit() == Exit::Stop
+            || matches!(fault, Fault::Pause { .. } | Fault::Deploy { .. })
+    },
+};
+
+const CONSUL: Trials = Trials {
+    words: "Nomad 1.11.3 (the same Raft library) and Consul 1.7.3 on one machine: 3 and 5 nodes; kill. Their \
+            clients waited 0.3 to 1.2 s longer than the election took",
+    nodes: &[3, 5],
+    covers: is_loss,
+};
+
+const SERF: Trials = Trials {
+    words: "Serf 0.9.4 on one machine: 5 and 16 nodes; kill",
+    nodes: &[5, 16],
+    covers: is_loss,
+};
+
+const SENTINEL: Trials = Trials {
+    words: "Valkey 9.1.0 on one machine, with a timeout of 5 s: 3 nodes; kill (fitted), partition",
+    nodes: &[3],
+    covers: |fault| fault.exit() == Exit::Kill || fault.kind() == Kind::Partition,
+};
+
+/// The keys of Raft that a scenario chooses, or that a log does not have.
+const OF_RAFT_USERS: &str = "first_leader reads clock_drift_bound max_staleness ttl expiry";
+
+pub(super) const SYSTEMS: &[System] = &[
+    System {
+        name: "etcd",
+        title: "etcd",
+        forwards: true,
+        differences: &[
+            // etcdserver/server.go: `mayRemoveMember` and `mayAddMember`.
+            (Of(&[Kind::Remove]), "refuses a removal that would leave no connected quorum"),
+            (
+                Of(&[Kind::Add]),
+                "refuses to add a voter while another is down; catch_up=true adds a learner first",
+            ),
+            (
+                Of(&[Kind::Wipe]),
+                "refuses to start a member without its data: it must be removed and added again",
+            ),
+            (SLOW_DISKS, "misses ticks at a follower while that syncs"),
+            (
+                Minor,
+                "ends a request after 5 s plus two election timeouts; timeout=7s gives a client that waits for that",
+            ),
+            (Minor, "takes some time to begin its shutdown"),
+            (Minor, "limits an append to 1 MiB, and not to a number of entries"),
+        ],
+        checked: "batch batch_delay leader_lease max_entries_per_append member_changes members transfer_on_stop",
+        not_applicable: OF_RAFT_USERS,
+        trials: Some(ETCD),
+    },
+    System {
+        name: "consul",
+        title: "Consul",
+        forwards: true,
+        differences: &[
+            // hashicorp/raft-autopilot, reconcile.go.
+            (
+                SeveralLost,
+                "removes a minority of dead servers (Autopilot), so it survives more failures one by one",
+            ),
+            // hashicorp/raft, raft.go: `GROUP_COMMIT_LOOP`.
+            (PerSync(65), "writes at most 65 entries in one sync, which this load can exceed"),
+            (
+                Set("reads", "read_index"),
+                "reads under a lease by default, a round trip sooner than this mode, `consistent`",
+            ),
+            (Of(&[Kind::Add]), "promotes a new server only after it has been stable for 10 s"),
+            (SLOW_DISKS, "answers heartbeats at a follower while that syncs"),
+            (Minor, "took a measured 0.3 to 1.2 s between an election and its first answer"),
+            (Minor, "sends empty appends every 50 to 100 ms while it is idle"),
+        ],
+        checked: "batch batch_delay catch_up max_entries_per_append member_changes member_changes_at members transfer \
+                  transfer_on_removal",
+        not_applicable: OF_RAFT_USERS,
+        trials: Some(CONSUL),
+    },
+    System {
+        name: "cockroachdb",
+        title: "CockroachDB",
+        forwards: false,
+        differences: &[
+            (
+                SeveralLost,
+                "has many ranges, and each stops that loses two of its three replicas; this is one range",
+            ),
+            // pkg/base/testdata/raft_config_recovery.
+            (
+                Of(&[Kind::Crash, Kind::Partition, Kind::Pause]),
+                "also waits for range leases after a failure, and estimates a recovery at 2 to 7.2 s",
+            ),
+            (Clocks, "bounds clock offsets by 500 ms, where the preset bounds drift"),
+            (Minor, "counts timeouts in ticks of 500 ms, and limits appends and logs in bytes"),
+            (
+                Minor,
+                "changes several members at once by joint consensus, and replaces a replica after 5 min",
+            ),
+        ],
+        checked: "batch batch_delay catch_up leader_lease leader_writes max_entries_per_append member_changes members \
+                  snapshot_after timers trailing_entries transfer_on_removal transfer_on_stop",
+        not_applicable: OF_RAFT_USERS,
+        trials: None,
+    },
+    System {
+        name: "memberlist",
+        title: "memberlist",
+        forwards: false,
+        differences: &[
+            // state.go: `pushPull`.
+            (
+                CUTS,
+                "stops contacting a member 30 s after declaring it dead: such sides stay apart until a Join",
+            ),
+            (Minor, "sends a second ping over TCP"),
+            (Minor, "also gossips to members that were declared dead in the last 30 s"),
+            (Minor, "learns of the other members by joining"),
+        ],
+        checked: "gossip_fanout in_step seeds targets",
+        not_applicable: "synchrony",
+        trials: Some(SERF),
+    },
+    System {
+        name: "serf",
+        title: "Serf",
+        forwards: false,
+        differences: &[
+            (Minor, "reconnects to a random failed member every 30 s, for 24 h"),
+            (Minor, "sends a second ping over TCP"),
+            (Minor, "also gossips to members that were declared dead in the last 30 s"),
+            (Minor, "learns of the other members by joining"),
+        ],
+        checked: "gossip_fanout in_step seeds targets",
+        not_applicable: "synchrony",
+        trials: Some(SERF),
+    },
+    System {
+        name: "cassandra",
+        title: "Cassandra",
+        forwards: false,
+        differences: &[
+            (
+                PowerFailure,
+                "syncs its commit log every 10 s, so a power failure can lose that much of acknowledged writes",
+            ),
+            // The manual of the Java driver, "Query timestamps".
+            (
+                Clocks,
+                "takes timestamps from its drivers, so the clients' clocks matter and not the servers'",
+            ),
+            (
+                Minor,
+                "stores a hint after 2 s, throttles hints in bytes, and stores none for a node that is down for 3 h",
+            ),
+            (
+                Minor,
+                "asks one replica for a read at ONE; here all are asked and the fastest answers",
+            ),
+        ],
+        checked: "hint_batch retransmit sloppy",
+        not_applicable: "claim",
+        trials: None,
+    },
+    System {
+        name: "riak",
+        title: "Riak",
+        forwards: false,
+        differences: &[
+            // bitcask.schema.
+            (
+                PowerFailure,
+                "does not sync (Bitcask), so a power failure can lose acknowledged writes",
+            ),
+            // riak_core_node_watcher.erl, and Erlang's `net_ticktime`.
+            (
+                Silence,
+                "notices a silent node after 45 to 75 s; until then, keys without a quorum fail",
+            ),
+            // riak_core_apl.erl: `find_fallbacks`.
+            (
+                SeveralLost,
+                "lets one node stand in for several, so a single node can serve all keys",
+            ),
+            (
+                Minor,
+                "compares one pair of partitions in an exchange of anti-entropy; here it is all keys of two nodes",
+            ),
+            (Minor, "keeps siblings only in typed buckets, of which this is one"),
+        ],
+        checked: "hint_batch hint_ttl hints retransmit",
+        not_applicable: "claim",
+        trials: None,
+    },
+    System {
+        name: "sqs",
+        title: "SQS",
+        forwards: false,
+        differences: &[
+            (
+                Of(&[Kind::Crash, Kind::Wipe, Kind::Pause, Kind::Churn]),
+                "is replicated and does not fail like n0, the queue here; n1 and above are the consumers",
+            ),
+            (
+                Minor,
+                "may fail to delete with an old receipt handle, delivers rare duplicates, and has a retention period",
+            ),
+        ],
+        checked: "acknowledge attempts claim lock",
+        not_applicable: "takes workers",
+        trials: None,
+    },
+    System {
+        name: "kubernetes",
+        title: "Kubernetes",
+        forwards: false,
+        differences: &[
+            (
+                Of(&[Kind::Pause]),
+                "lets a holder that wakes retry for its whole renew deadline (10 s), so two lead that much longer",
+            ),
+            (
+                Of(&[Kind::Crash, Kind::Partition]),
+                "takes over some seconds later, since its candidates poll",
+            ),
+            (Clocks, "measures the lease on each candidate's own clock"),
+            (Minor, "lets a holder renew an expired lease that nobody took"),
+        ],
+        checked: "claim",
+        not_applicable: "acknowledge attempts takes workers",
+        trials: None,
+    },
+    System {
+        name: "cometbft",
+        title: "CometBFT",
+        forwards: false,
+        differences: &[
+            (
+                Always,
+                "also makes empty blocks, so even a lone request waits half of timeout_commit on average",
+            ),
+            (Minor, "weighs votes, and gossips a transaction from one node to the others"),
+        ],
+        checked: "submit timeout_propose",
+        not_applicable: "",
+        trials: None,
+    },
+    System {
+        name: "sui",
+        title: "Sui",
+        forwards: false,
+        differences: &[
+            (Always, "takes at least 50 ms for a round"),
+            (
+                Of(&[Kind::Crash, Kind::Partition, Kind::Corrupt]),
+                "replaces slow leaders every 300 commits, and does not double its leader timeout",
+            ),
+            (
+                Minor,
+                "weighs votes by stake, and has rules of its own for submitting and for fetching blocks",
+            ),
+        ],
+        checked: "fetch_after submit",
+        not_applicable: "",
+        trials: None,
+    },
+    System {
+        name: "kafka",
+        title: "Kafka",
+        forwards: false,
+        differences: &[
+            (
+                Silence,
+                "clients wait 30 s for a silent broker by default: kafka.request.timeout.ms=30000 models that",
+            ),
+            (
+                Both(&SeveralLost, &PowerFailure),
+                "from 4.1 on prefers replicas that shut down cleanly (KIP-966), and can lose less",
+            ),
+            (
+                Of(&[Kind::DiskStall]),
+                "keeps sending heartbeats from a broker whose disk stalls, so that it stays the leader",
+            ),
+            (
+                Minor,
+                "has many partitions, returns them to their preferred leaders, and lets followers fetch in batches",
+            ),
+        ],
+        checked: "max_in_sync promotion",
+        not_applicable: "clients_reach first_leader",
+        trials: None,
+    },
+    System {
+        name: "patroni",
+        title: "Patroni",
+        forwards: false,
+        differences: &[
+            (
+                Ends(Exit::Kill),
+                "notices within loop_wait if only PostgreSQL dies, and gives a primary 300 s to restart",
+            ),
+            (
+                Of(&[Kind::DiskStall]),
+                "can keep renewing its key while the disk of PostgreSQL stalls",
+            ),
+            (
+                Minor,
+                "also needs time to replay the log at a promotion, and to rewind a former primary",
+            ),
+            (Minor, "promotes no standby beyond maximum_lag_on_failover, and has a failsafe mode"),
+        ],
+        checked: "max_in_sync promotion",
+        not_applicable: "clients_reach first_leader flush_every",
+        trials: None,
+    },
+    System {
+        name: "sentinel",
+        title: "Redis",
+        forwards: false,
+        differences: &[
+            (CUTS, "demotes a replaced primary only 8 s after the Sentinels reach it again"),
+            (
+                Both(&Set("flush", "never"), &Restarts),
+                "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one",
+            ),
+            (Minor, "elects a leader among its Sentinels, which can take several attempts"),
+        ],
+        checked: "flush_every max_in_sync",
+        not_applicable: "clients_reach first_leader",
+        trials: Some(SENTINEL),
+    },
+];

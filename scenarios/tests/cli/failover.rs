@@ -1,0 +1,176 @@
+//! What a failover of a primary costs, against values that follow from the settings.
+
+use sim_core::outcome::Verdict;
+
+use crate::driver::Desk;
+
+/// The runs of a command, with one client that writes ten times a second.
+struct Runs(String);
+
+impl Runs {
+    fn of(words: &str, code: i32) -> Self {
+        let desk = Desk::new(&format!("failover-{:x}", sim_core::digest::Digest::of(&words)));
+        let load = if words.contains("reads=") { "" } else { "reads=0% rate=10/s" };
+        let line = format!(
+            "{words} {load} clients=1 arrivals=even latency=1ms sync=3ms message_cost=0s --seeds 0..40"
+        );
+        let words: Vec<_> =
+            line.split_whitespace().chain(["--no-figures", "--no-extra-runs"]).collect();
+        desk.synod(&words).exits(code);
+        Self(desk.text("results/latest/runs.csv"))
+    }
+
+    /// The values stay within these bounds but for the pause between two requests, and come near both.
+    #[track_caller]
+    fn span(&self, metric: &str, [least, most]: [f64; 2], slack: f64) -> &Self {
+        let values = crate::clusters::sample(&self.0, metric);
+        assert_eq!(values.len(), 40, "{metric}");
+        let (first, last, near) = (values[0], values[39], (most - least) / 6.0 + slack);
+        assert!((least - slack..=least + near).contains(&first), "{metric}: {values:?}");
+        assert!((most - near..=most + slack).contains(&last), "{metric}: {values:?}");
+        self
+    }
+
+    #[track_caller]
+    fn seconds(&self, metric: &str, least: f64, most: f64) -> &Self {
+        self.span(metric, [least * 1e3, most * 1e3], 250.0)
+    }
+
+    #[track_caller]
+    fn is(&self, metric: &str, value: f64) -> &Self {
+        self.span(metric, [value; 2], 0.0)
+    }
+}
+
+const OUTAGE: &str = "unavailable_ms";
+const LOST: &str = "lost_writes_count";
+const LOST_SPAN: &str = "lost_span_ms";
+
+#[test]
+fn a_write_takes_its_message_delays_and_syncs() {
+    for (words, millis) in [
+        ("acks=1 flush=never", 2),
+        ("flush=never", 4),
+        ("acks=1", 2 + 3),
+        ("", 4 + 2 * 3),
+        ("acks=2", 4 + 2 * 3),
+    ] {
+        Runs::of(&format!("primary-backup {words}"), 0).is("decide_p50_ms", millis.into());
+    }
+}
+
+/// The last heartbeat is up to 2 s old; the lag is checked every 15 s.
+#[test]
+fn kafka_waits_for_the_session_or_the_lag() {
+    Runs::of("kafka crash=leader", 0)
+        .seconds("failover_ms", 7.0, 9.0)
+        .seconds(OUTAGE, 7.0, 9.0)
+        .is(LOST, 0.0);
+    Runs::of("kafka kill=leader for=2s", 0).seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
+    Runs::of("kafka cut=n0:n1 for=60s", 0).seconds(OUTAGE, 30.0, 45.0).is(LOST, 0.0);
+    Runs::of("kafka stop=leader", 0).seconds(OUTAGE, 0.0, 0.0).is(LOST, 0.0);
+    Runs::of("kafka min.insync.replicas=2 crash=followers for=40s", 0).seconds(OUTAGE, 40.0, 40.0);
+}
+
+#[test]
+fn local_reads_neither_hide_nor_make_an_outage() {
+    Runs::of("kafka crash=n1 at=3s until=20s reads=50% rate=50/s", 0).seconds(OUTAGE, 7.0, 9.0);
+    Runs::of("kafka workload.until=2s reads=100% rate=1000/s", 0).is(OUTAGE, 2.0);
+}
+
+/// KIP-966: the others truncate to the last replica of the set.
+#[test]
+fn what_the_last_in_sync_replica_loses_is_lost_everywhere() {
+    let words = "kafka flush.messages=1 crash=followers at=6s for=40s rollback=n0 records=7 at=30s for=1s workload.until=5s duration=200s linger=20s";
+    Runs::of(words, 10).is(LOST, 7.0);
+    Runs::of("kafka crash=all at=40s for=10s", 0).seconds(LOST_SPAN, 0.0, 30.0);
+    Runs::of("kafka kill=all at=40s for=10s", 0).is(LOST, 0.0);
+}
+
+#[test]
+fn patroni_steps_down_before_its_key_expires() {
+    Runs::of("patroni crash=leader", 0).seconds("failover_ms", 20.0, 30.0);
+    Runs::of("patroni ttl=60 loop_wait=40 crash=leader", 0).seconds("failover_ms", 20.0, 60.0);
+    Runs::of("patroni partition=leader for=43s", 0)
+        .seconds(LOST_SPAN, 10.0, 20.0)
+        .seconds(OUTAGE, 10.0, 10.0)
+        .is("two_primaries_ms", 0.0);
+    Runs::of("patroni synchronous_mode=on partition=leader for=43s", 0)
+        .is(LOST, 0.0)
+        .seconds(OUTAGE, 20.0, 30.0);
+    Runs::of("patroni crash=controller for=60s", 0).is(LOST, 0.0).seconds(OUTAGE, 40.0, 50.0);
+}
+
+#[test]
+fn redis_spreads_an_empty_primary_and_bounds_a_loss_by_the_lag() {
+    // The load begins at 1 s.
+    Runs::of("sentinel down-after-milliseconds=20000 wipe=leader at=10950ms for=14s", 0)
+        .is(LOST, 100.0)
+        .seconds(OUTAGE, 14.0, 14.0);
+    Runs::of("sentinel min-replicas-to-write=1 partition=leader for=60s", 0)
+        .seconds(LOST_SPAN, 10.0, 10.0);
+    Runs::of("sentinel clients_reach=larger-side partition=leader at=5050ms for=60s", 0)
+        .is(LOST, 0.0)
+        .seconds(OUTAGE, 31.4, 32.4);
+}
+
+#[test]
+fn only_its_name_and_its_region_stand_for_the_controller() {
+    let run = |more: &str| {
+        let scenario =
+            scenarios::scenario::of_text("s.toml", &format!("protocol = 'primary-backup'\n{more}"))
+                .unwrap();
+        assert_eq!(scenario.points[0].resolved()["protocol"]["nodes"], 3);
+        let outcome = scenario.points[0].simulation.run(0);
+        assert_eq!(outcome.verdict, Verdict::Pass, "{more}");
+        outcome.strikes[0].label.clone()
+    };
+    let placed = "round_trip = '2ms'\nregions = { a = ['n0', 'controller'], b = ['n1', 'n2'] }";
+    for (regions, kind, target, label) in [
+        ("", "crash", "all", "crash {n0, n1, n2}"),
+        ("", "crash", "3 random", "crash {n0, n1, n2}"),
+        ("", "crash", "controller", "crash {n3}"),
+        ("", "partition", "followers", "partition {n1, n2, n3} | {n0}"),
+        (placed, "partition", "b", "partition {n1, n2} | {n0, n3}"),
+    ] {
+        assert_eq!(
+            run(&format!(
+                "{regions}\nfault = [{{ kind = '{kind}', target = '{target}', for = '1s' }}]"
+            )),
+            label
+        );
+    }
+}
+
+#[cfg(feature = "mutants")]
+#[test]
+fn fuzz_finds_the_planted_bugs() {
+    let desk = Desk::new("failover-bugs");
+    for (bug, code, property) in [
+        (1, 10, "survives_restart"),
+        (2, 10, "log_matching"),
+        (3, 10, "justified_steps"),
+        (4, 10, "log_matching"),
+        (5, 11, "termination"),
+    ] {
+        desk.says(
+            &format!("fuzz primary-backup bug=PB{bug} -o {bug}"),
+            code,
+            &format!("Found: {property}"),
+        );
+    }
+}
+
+#[test]
+fn raft_hands_over_only_where_its_system_does() {
+    let median = |words: &str| {
+        crate::clusters::sample(
+            &Runs::of(&format!("raft-kv nodes=3 {words}"), 0).0,
+            "failover_max_ms",
+        )[20]
+    };
+    assert!(median("like=consul stop=leader") > 4_500.0);
+    assert!(median("consul.leave_on_terminate=true stop=leader") < 100.0);
+    assert!(median("like=etcd remove=leader") > 900.0);
+    assert!(median("like=cockroachdb deploy=all") < 100.0);
+}
