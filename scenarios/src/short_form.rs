@@ -321,7 +321,9 @@ fn vocabulary_of(name: &str) -> Vocabulary {
     }
     let scenario = unchanged(&catalog::resolve(name, Prefer::Protocol).0);
     let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
-    first.map(|point| Vocabulary::of(point.entry)).unwrap_or_default()
+    let mut vocabulary = first.map(|point| Vocabulary::of(point.entry)).unwrap_or_default();
+    vocabulary.system = first.and_then(|point| Some(point.derived.system?.name));
+    vocabulary
 }
 
 /// The command of a line that names none: one seed is a run, and a folder or a report for CI a test.

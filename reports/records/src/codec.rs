@@ -582,9 +582,14 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
     ];
     /// What came with the model calls of all problems. Votes had their price before.
     const WITH_MODEL_CALLS: [&str; 2] = ["agreed_outcome_index", "price_units"];
+    /// What stores got with `primary-backup`. Registers counted lost writes before.
+    const OF_FAILOVERS: [&str; 3] = ["lost_writes_count", "lost_span_ms", "two_primaries_ms"];
     let mut own: Vec<&Metric> = metrics.iter().collect();
     if count < own.len() {
         // What version 0.1.6 added.
+        if metrics.iter().any(|metric| metric.name == OF_FAILOVERS[1]) {
+            own.retain(|metric| !OF_FAILOVERS.contains(&metric.name));
+        }
         own.retain(|metric| {
             metric.name != "price_per_job_units"
                 && steady::ALL.iter().all(|it| it.metric != **metric)

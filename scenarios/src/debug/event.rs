@@ -2,6 +2,7 @@
 //!
 //! A text that is not recognised is `Other`, so the steps of any protocol or program have a view.
 
+use sim_core::coverage::CoverageMark;
 use sim_core::durability::LOST_WRITES;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::time::Duration;
@@ -34,6 +35,7 @@ pub(crate) enum Event<'a> {
         term: u64,
     },
     Decided,
+    LocalRead,
     FaultStart(Injected<'a>),
     FaultEnd,
     Gst,
@@ -156,6 +158,9 @@ impl<'a> Event<'a> {
             "Follower" => Some(Self::Follower { term: term()? }),
             "ViewChanged" => Some(Self::ViewChanged { term: term()? }),
             "Decided" => Some(Self::Decided),
+            "Marked" if field(text, "name")?.trim_matches('"') == CoverageMark::LOCAL_READ.name => {
+                Some(Self::LocalRead)
+            }
             _ => None,
         }
     }

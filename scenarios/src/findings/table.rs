@@ -290,6 +290,10 @@ impl Table {
         let worst_region =
             outages.max_by(|one, other| one.middle.value.total_cmp(&other.middle.value));
         let worst_region = worst_region.map(|estimate| estimate.metric);
+        let worst_harm = findings.plan.points[0].simulation.harms().first();
+        let loss = worst_harm
+            .filter(|harm| matches!(harm.count, Count::Sizes(_)))
+            .and_then(|harm| harm.metric);
         columns.sort_by_key(|column| {
             let is_limited = limited.contains(&column.metric);
             // The question includes the latency of all regions, and the outage of the worst one.
@@ -299,7 +303,9 @@ impl Table {
             // A fault shows in the slowest requests, and several rows leave room for few columns.
             let is_tail =
                 column.metric == "decide_p99_ms" && points.len() > 1 && asked == Some(UNAVAILABLE);
-            (!is_asked, (!is_limited).then(|| (importance(column, is_service), !is_tail)))
+            // An outage alone would favour the configuration that acknowledges writes and loses them.
+            let is_loss = Some(column.metric) == loss;
+            (!is_loss, !is_asked, (!is_limited).then(|| (importance(column, is_service), !is_tail)))
         });
         let baseline = budget
             .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));

@@ -63,7 +63,7 @@ pub(crate) fn written(root: &Settings) -> Vec<(String, &Settings)> {
     while let Some((path, value)) = open.pop() {
         match &value.value {
             Value::Table(fields) => {
-                open.extend(fields.iter().map(|(key, it)| (format!("{path}.{key}"), &it.settings)))
+                open.extend(fields.iter().map(|(key, it)| (format!("{path}.{key}"), &it.settings)));
             }
             _ => all.push((path, value)),
         }

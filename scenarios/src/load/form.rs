@@ -61,10 +61,21 @@ fn is_names(settings: &Settings) -> bool {
     }
 }
 
+/// Makes a table of the name of a protocol or a system.
+fn named(name: &mut Settings) {
+    let is_free = |name: &&str| crate::registry::entries().iter().all(|entry| entry.name != *name);
+    *name = match text_of(name).filter(is_free).and_then(super::systems::protocol) {
+        Some(entry) => {
+            let kind = Settings { value: Value::Text(entry.name.to_owned()), origin: name.origin };
+            table(name.origin, [("kind", kind), ("like", name.clone())])
+        }
+        None => table(name.origin, [("kind", name.clone())]),
+    };
+}
+
 /// Writes one file out. Settings of a protocol that the file inherits stay at the top until [`hand_down`].
 pub(crate) fn expand(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic>) {
     if let Some(protocol) = entry_mut(root, "protocol").filter(|it| is_names(it)) {
-        let named = |name: &mut Settings| *name = table(name.origin, [("kind", name.clone())]);
         match &mut protocol.value {
             Value::List(names) => names.iter_mut().for_each(named),
             _ => named(protocol),

@@ -55,6 +55,8 @@ pub(crate) fn synonyms(term: &str) -> impl Iterator<Item = &'static str> {
 pub(crate) struct Vocabulary {
     /// The path and the schema of each key, and of the keys of its tables.
     keys: Vec<(String, Json)>,
+    /// The system whose preset the scenario has.
+    pub(crate) system: Option<&'static str>,
 }
 
 impl Vocabulary {
@@ -74,12 +76,13 @@ impl Vocabulary {
         let common = Pace::KEYS.iter().map(|key| format!("workload.{key}"));
         let common = common.chain(["protocol.mutant", "adversary.strategy"].map(str::to_owned));
         keys.extend(common.map(|path| (path, Json::Null)));
-        Self { keys }
+        Self { keys, system: None }
     }
 
     /// Adds the keys of another protocol.
     pub(crate) fn extend(&mut self, other: Self) {
         self.keys.extend(other.keys);
+        self.system = None;
     }
 
     fn schema(&self, path: &str) -> Option<&Json> {
@@ -115,6 +118,15 @@ impl Vocabulary {
         let mut nested = self.keys.iter().filter(|(path, _)| path.split('.').nth(2) == Some(head));
         let (path, _) = nested.next().filter(|_| nested.next().is_none())?;
         Some(format!("{path}{}", &key[head.len()..]))
+    }
+
+    /// The path of a system's own flag that is spelt like a key, but means something else: etcd's `election-timeout` is
+    /// the shortest of a range.
+    pub(crate) fn flag(&self, key: &str, values: &str) -> Option<String> {
+        let system =
+            self.system.filter(|_| !self.knows(key) && self.knows(&key.replace('-', "_")))?;
+        let flag = super::flags::find(system, key)?;
+        values.split(',').all(|value| flag.converts(value)).then(|| format!("{system}.{key}"))
     }
 
     /// Whether a setting takes any text, so that a value which looks like a time is none.

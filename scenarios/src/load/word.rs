@@ -99,7 +99,10 @@ pub(crate) fn read(
     }
     let is_limit = value.contains(['<', '>', '≤', '≥']);
     let is_of_fault = before.last().is_some_and(|it| it.takes(key));
-    let translated = vocabulary.translate(key).filter(|_| !is_limit && !is_of_fault);
+    let translated = vocabulary
+        .flag(key, value)
+        .or_else(|| vocabulary.translate(key))
+        .filter(|_| !is_limit && !is_of_fault);
     let key = translated.as_deref().unwrap_or(key);
     let value = &with_quoted_items(value);
     let key = if key == "protocol" && !value.starts_with('{') { "protocol.kind" } else { key };

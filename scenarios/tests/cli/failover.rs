@@ -145,20 +145,54 @@ fn only_its_name_and_its_region_stand_for_the_controller() {
 #[cfg(feature = "mutants")]
 #[test]
 fn fuzz_finds_the_planted_bugs() {
+    use std::io::{BufRead as _, BufReader};
+
     let desk = Desk::new("failover-bugs");
-    for (bug, code, property) in [
-        (1, 10, "survives_restart"),
-        (2, 10, "log_matching"),
-        (3, 10, "justified_steps"),
-        (4, 10, "log_matching"),
-        (5, 11, "termination"),
-    ] {
-        desk.says(
-            &format!("fuzz primary-backup bug=PB{bug} -o {bug}"),
-            code,
-            &format!("Found: {property}"),
-        );
+    for (bug, property) in (1..).zip([
+        "survives_restart",
+        "log_matching",
+        "justified_steps",
+        "log_matching",
+        "termination",
+    ]) {
+        let mut command = desk.command(&[
+            "fuzz",
+            "primary-backup",
+            &format!("bug=PB{bug}"),
+            "-o",
+            &bug.to_string(),
+        ]);
+        let mut search = command
+            .stdout(std::process::Stdio::piped())
+            .stderr(std::process::Stdio::null())
+            .spawn()
+            .unwrap();
+        let found = BufReader::new(search.stdout.take().unwrap())
+            .lines()
+            .map(Result::unwrap)
+            .find(|line| line.contains("Found"));
+        // Shrinking would take ten times as long.
+        search.kill().and_then(|()| search.wait()).unwrap();
+        assert!(found.as_ref().is_some_and(|line| line.contains(property)), "PB{bug}: {found:?}");
     }
+}
+
+#[test]
+fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
+    let desk = Desk::new("failover-picture");
+    desk.put("k.toml", "protocol = 'kafka'\nseeds = '0..3'");
+    let said = desk.says("k.toml crash=n1 --no-figures", 0, "\n  writes ");
+    assert!(!said.out.contains("recur"), "{}", said.out);
+    desk.says(
+        "k.toml regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",
+        0,
+        "in a for",
+    );
+    desk.says(
+        "etcd election-timeout=2500 seeds=0..1 --no-figures",
+        0,
+        "etcd.election-timeout=2500",
+    );
 }
 
 #[test]

@@ -80,6 +80,8 @@ struct Caller {
     last: usize,
     /// The node that answered last, or that a redirect named.
     leader: Option<NodeId>,
+    /// Whether each operation was a read from the state of one node, up to the last such read.
+    local_reads: Vec<bool>,
 }
 
 /// What an answer settled.
@@ -168,6 +170,7 @@ impl Clients {
             gone: false,
             last: 0,
             leader: None,
+            local_reads: Vec::new(),
         });
         Self {
             callers: callers.collect(),
@@ -371,6 +374,13 @@ impl Clients {
         let is_current = operation.stage == Stage::Waiting && operation.node == node;
         operation.refusals += u32::from(is_current);
         is_current && operation.refusals <= most
+    }
+
+    pub(crate) fn note_local_read(&mut self, op: OpId) {
+        let (reads, sequence) =
+            (&mut self.callers[op.client.0 as usize].local_reads, op.sequence as usize);
+        reads.resize(reads.len().max(sequence + 1), false);
+        reads[sequence] = true;
     }
 
     pub(crate) fn forget_refusals(&mut self, op: OpId) {

@@ -33,6 +33,17 @@ impl Requests {
         }
     }
 
+    /// The same without the reads that were answered in time at these moments, which are in order.
+    pub(super) fn without(mut self, reads: &[u64]) -> Self {
+        if self.answered.len() > reads.len() {
+            self.late.sort_unstable();
+            self.answered.retain(|[start, end]| {
+                reads.binary_search(end).is_err() || self.late.binary_search(start).is_ok()
+            });
+        }
+        self
+    }
+
     /// The start of the first request.
     pub(super) fn first(&self) -> Option<u64> {
         self.answered.iter().chain(&self.unanswered).map(|times| times[0]).min()
@@ -83,7 +94,15 @@ impl Requests {
 /// The periods of a run in which clients wait and get no answer, in nanoseconds. Those of a service are longer than
 /// the `ordinary` wait, and exclude its start-up.
 pub(crate) fn outages(outcome: &Outcome, ordinary: Option<u64>) -> Vec<[u64; 2]> {
-    let requests = Requests::of(outcome);
+    outages_of(&Requests::of(outcome), outcome, ordinary)
+}
+
+/// The same for some of its requests.
+pub(super) fn outages_of(
+    requests: &Requests,
+    outcome: &Outcome,
+    ordinary: Option<u64>,
+) -> Vec<[u64; 2]> {
     let mut gaps = requests.gaps();
     if let (Some(ordinary), Measure::Value(millis)) = (ordinary, outcome.metrics.unavailable_ms) {
         let longest = (millis * 1e6).round() as u64;

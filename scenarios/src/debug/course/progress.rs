@@ -6,7 +6,7 @@ use reports::lanes::State;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::outcome::{Outcome, Verdict};
 
-use super::answers::{Requests, outages};
+use super::answers::{Requests, outages_of};
 use super::nodes::NodeStates;
 use super::period::Period;
 use crate::debug::event::{Event, Report};
@@ -45,6 +45,8 @@ enum Measured {
 /// What is known of progress while the run is read.
 pub(super) struct ProgressLog {
     measured: Measured,
+    /// When clients accepted reads from the state of one node, which go on while writes wait.
+    local_reads: Vec<u64>,
     nodes: u32,
     /// When each node was informed or decided.
     reached: BTreeMap<NodeId, u64>,
@@ -90,6 +92,7 @@ impl ProgressLog {
             values,
             shown,
             deliveries: Vec::new(),
+            local_reads: Vec::new(),
             beliefs: Vec::new(),
         }
     }
@@ -103,6 +106,7 @@ impl ProgressLog {
         match (event, self.measured) {
             (Event::Decided, Measured::Decided) => _ = self.reached.entry(node).or_insert(at),
             (Event::Decided, Measured::Delivered) => self.deliveries.push(at),
+            (Event::LocalRead, _) => self.local_reads.push(at),
             _ => {}
         }
         match event.report() {
@@ -146,7 +150,17 @@ impl ProgressLog {
             Measured::Evicted => self.evicted(nodes, end),
             Measured::Jobs => self.jobs(end),
             Measured::Attacks if !nodes.byzantine.is_empty() => successful_attacks(outcome, end),
-            _ => flow("answers", &Requests::of(outcome), outages(outcome, ordinary), end),
+            _ => {
+                let mut reads = self.local_reads;
+                reads.retain(|at| *at <= outcome.ended.as_nanos());
+                let requests = Requests::of(outcome).without(&reads);
+                let name = if requests.answered.len() < outcome.latencies.len() {
+                    "writes"
+                } else {
+                    "answers"
+                };
+                flow(name, &requests, outages_of(&requests, outcome, ordinary), end)
+            }
         }
     }
 

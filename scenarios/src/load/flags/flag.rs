@@ -100,6 +100,11 @@ impl Flag {
         if let Form::NotModelled(advice) = self.form { Some(advice) } else { None }
     }
 
+    /// Whether it takes this value, and does not just pass it on.
+    pub(crate) fn converts(&self, value: &str) -> bool {
+        self.rule.is_some() && self.read(&json!(value)).is_ok()
+    }
+
     /// `None` if it is not modelled.
     pub(crate) fn description(&self) -> Option<String> {
         let default = if self.default.is_empty() {

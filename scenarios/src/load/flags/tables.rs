@@ -108,12 +108,20 @@ const MEMBERLIST: &[Flag] = &[
 
 const CASSANDRA: &[Flag] = &[
     flag("replication_factor", Count, "3", "copies"),
-    flag("consistency consistency_level", Level, "ONE", "read_quorum, write_quorum").by(
-        |it, all| {
-            let replicas = level(it, &all.get("replication_factor"));
-            Ok(json!({ "read_quorum": replicas, "write_quorum": replicas }))
-        },
-    ),
+    flag(
+        "consistency consistency_level",
+        Word(&["one", "two", "three", "quorum", "all", "local_quorum"]),
+        "ONE",
+        "read_quorum, write_quorum, or workload.read_levels, workload.write_levels",
+    )
+    .by(|it, all| {
+        if it == "local_quorum" {
+            let local = json!({ "local-quorum": "100%" });
+            return Ok(json!({ "workload.read_levels": local, "workload.write_levels": local }));
+        }
+        let replicas = level(it, &all.get("replication_factor"));
+        Ok(json!({ "read_quorum": replicas, "write_quorum": replicas }))
+    }),
     flag("read_repair", Word(&["blocking", "none"]), "BLOCKING", "read_repair")
         .by(|it, _| Ok(json!({ "read_repair": if it == "none" { "never" } else { "sync" } }))),
     flag("hinted_handoff_enabled", Switch, "true", "hints")

@@ -183,13 +183,14 @@ impl Clients {
     /// What all clients saw until `end`, and then the clients of each region. Outages count from `first`.
     pub(crate) fn served(&self, [first, end]: [Time; 2]) -> Vec<Served> {
         let mut places = vec![Deadlines::default(); 1 + self.regions.len()];
-        self.each_due(end, |place, _, missed| match missed {
+        self.each_due(end, true, |place, _, missed| match missed {
             Some(missed) => places[place].missed.push(missed),
             None => places[place].met += 1,
         });
         if !places[0].missed.is_empty() {
             places.iter_mut().for_each(|place| place.missed.sort_unstable());
-            self.each_due(end, |place, started, missed| {
+            // A local read does not end an outage.
+            self.each_due(end, false, |place, started, missed| {
                 let all = &mut places[place].missed;
                 if missed.is_none()
                     && let Some(before) =
@@ -204,11 +205,19 @@ impl Clients {
     }
 
     /// Calls `see` with the start of each operation that was due by `end`: for place 0, and for its region from 1.
-    fn each_due(&self, end: Time, mut see: impl FnMut(usize, Time, Option<Missed>)) {
+    fn each_due(
+        &self,
+        end: Time,
+        with_local_reads: bool,
+        mut see: impl FnMut(usize, Time, Option<Missed>),
+    ) {
         let deadline = self.workload.deadline.unwrap_or(self.workload.timeout);
         for (client, caller) in self.ids().zip(&self.callers) {
             let region = self.region_of(client);
-            for (_, operation) in self.counted(caller) {
+            for (sequence, operation) in self.counted(caller) {
+                if !with_local_reads && caller.local_reads.get(sequence) == Some(&true) {
+                    continue;
+                }
                 let Operation { started, stage, ended, .. } = operation;
                 let is_due = started.checked_add(deadline).is_some_and(|due| due <= end);
                 if !is_due || stage == Stage::Abandoned && !self.has_waited(&operation, deadline) {

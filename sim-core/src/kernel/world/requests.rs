@@ -153,6 +153,7 @@ impl World<'_> {
         let reply = if !settled.done {
             Reply::Refused
         } else if self.ledger.repeats.local_read == Some(self.event) {
+            self.clients.note_local_read(op);
             Reply::LocalRead
         } else if self.ledger.repeats.includes(self.common.cluster.node_of(op.client), self.event) {
             Reply::Repeated
