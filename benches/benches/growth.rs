@@ -1,7 +1,8 @@
 //! How the time grows with the size of a scenario and of a sweep: twice as many members, edits, turns,
 //! seconds and points, and how many times as long each takes.
 //!
-//! Before that, each protocol runs with ten times the nodes, the rate and the length; `-- tenfold` ends there.
+//! Before that, each protocol runs with ten times the nodes, the rate and the length, and each CRDT with ten times the
+//! updates. `-- tenfold`, `crdt`, `answers` or `twice` chooses one part.
 //!
 //! A ratio of 2 is linear growth, 4 quadratic, 8 cubic. Members believe something of each other, so
 //! there 4 is the least.
@@ -9,11 +10,15 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
+use std::process::{Command, ExitCode};
 
 use benches::clock::Clock;
 use scenarios::scenario::of_text;
+use scenarios::stopwatch::Stopwatch;
 use sim_core::outcome::{Measure, Verdict};
 
+/// Set for the process that is `synod`.
+const CHILD: &str = "SYNOD_BENCH_GROWTH";
 /// The best of so many times is taken.
 const TIMES: u32 = 3;
 /// How often each size is doubled.
@@ -25,7 +30,7 @@ fn report(what: &str, smallest: u32, mut run: impl FnMut(u32)) {
     let mut before = None;
     for size in (0..=DOUBLINGS).map(|doubling| smallest << doubling) {
         let mut timed = || {
-            let clock = Clock::start();
+            let clock = Stopwatch::start();
             run(size);
             clock.seconds()
         };
@@ -76,7 +81,11 @@ fn cost(protocol: &str, [nodes, rate, seconds]: [u32; 3]) -> Option<[f64; 4]> {
         seconds + 2,
         if rate > 0 { &workload } else { "" }
     );
-    let simulation = of_text("growth.toml", &text).ok()?.points.remove(0).simulation;
+    cost_of(&text)
+}
+
+fn cost_of(text: &str) -> Option<[f64; 4]> {
+    let simulation = of_text("growth.toml", text).ok()?.points.remove(0).simulation;
     let outcome = Some(simulation.run(1)).filter(|it| it.verdict != Verdict::Unsafe)?;
     let Measure::Value(sent) = outcome.metrics.bytes_sent else { return None };
     let (mut runs, clock) = (0.0, Clock::start());
@@ -119,19 +128,81 @@ fn tenfold() {
     println!();
 }
 
-fn main() {
-    tenfold();
-    if std::env::args().any(|word| word == "tenfold") {
-        return;
+/// Where the bytes sent grow faster than the updates, so may the time: a state has all earlier updates.
+fn replicated_data() {
+    println!("Ten times the updates: how many times the time, and the bytes sent");
+    println!("{:16}{:>16}{:>16}{:>16}", "", "state", "delta", "operation");
+    for kind in [
+        "g-counter",
+        "pn-counter",
+        "g-set",
+        "or-set",
+        "or-map",
+        "lww-register",
+        "mv-register",
+        "rga",
+    ] {
+        let cell = |sync: &str| {
+            let cost = |seconds: u32| {
+                let text = format!(
+                    "nodes = 5\nprotocol = {{ kind = 'crdt', type = '{kind}', sync = '{sync}' }}\n\
+                     workload = {{ rate = '50/s', until = '{seconds}s' }}\n"
+                );
+                cost_of(&text).expect("a safe run")
+            };
+            let seconds = if kind == "rga" { 10 } else { 30 };
+            let ([_, time, _, sent], [_, longer, _, more]) = (cost(seconds), cost(10 * seconds));
+            format!("{:>10.1}{:>6.0}", longer / time, more / sent)
+        };
+        println!("{kind:16}{}", ["state", "delta", "operation"].map(cell).concat());
     }
+    println!();
+}
+
+/// The whole command for a table of three agents, with its charts and its page.
+fn recorded_answers() {
+    let folder = std::env::temp_dir().join(format!("synod-questions-{}", std::process::id()));
+    report("recorded questions", 500, |questions| {
+        let mut table = "question,truth,first,second,third\n".to_owned();
+        for question in 0..questions {
+            let answers = [u32::MAX, 7, 5, 3].map(|errs| {
+                ["A", "B", "C", "D"][(question + u32::from(question % errs == 2)) as usize % 4]
+            });
+            let _ = writeln!(table, "q{question},{}", answers.join(","));
+        }
+        fs::create_dir_all(&folder)
+            .and_then(|()| fs::write(folder.join("answers.csv"), table))
+            .expect("a writable folder");
+        let mut synod = Command::new(std::env::current_exe().expect("this program"));
+        let output =
+            synod.env(CHILD, "1").args(["answers.csv", "-j1"]).current_dir(&folder).output();
+        assert!(output.is_ok_and(|it| it.status.success()));
+        let _ = fs::remove_dir_all(&folder);
+    });
+}
+
+fn main() -> ExitCode {
+    if std::env::var_os(CHILD).is_some() {
+        return scenarios::main_with(&[protocols::REGISTRY]);
+    }
+    let wanted = std::env::args().skip(1).find(|word| !word.starts_with("--"));
+    let parts: [(&str, fn()); 4] = [
+        ("tenfold", tenfold),
+        ("crdt", replicated_data),
+        ("answers", recorded_answers),
+        ("twice", twice),
+    ];
+    for (_, part) in
+        parts.into_iter().filter(|(name, _)| wanted.as_deref().is_none_or(|it| it == *name))
+    {
+        part();
+    }
+    ExitCode::SUCCESS
+}
+
+fn twice() {
     report("members under swim, 3 s", 128, |nodes| {
         run(&format!("horizon = \"3s\"\n[protocol]\nkind = \"swim\"\nnodes = {nodes}\n"));
-    });
-    report("edits of a text a second, 5 s at 3 replicas", 250, |rate| {
-        run(&format!(
-            "horizon = \"10s\"\n[protocol]\nkind = \"crdt\"\nnodes = 3\ntype = \"rga\"\n\
-             sync = \"operation\"\n[workload]\nrate = \"{rate}/s\"\nuntil = \"5s\"\n"
-        ));
     });
     report("milliseconds of churn, a turn each 10 us", 100, |lasts| {
         run(&format!(
