@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::Arc;
 
 use sim_core::map::{SortedMap, SortedSet};
 
@@ -83,12 +84,22 @@ pub trait DotStore: Clone + PartialEq + Eq + Debug + Hash + Default {
     fn precedes(&self, mine: &Context, other: &Self) -> bool;
     /// How many keys of maps there are.
     fn keys(&self) -> u32;
+    /// How many dots there are.
+    fn dot_count(&self) -> usize {
+        let mut dots = Vec::new();
+        self.collect(&mut dots);
+        dots.len()
+    }
 }
 
 /// A set of dots.
 pub type DotSet = BTreeSet<Dot>;
 
 impl DotStore for DotSet {
+    fn dot_count(&self) -> usize {
+        self.len()
+    }
+
     fn is_empty(&self) -> bool {
         Self::is_empty(self)
     }
@@ -160,9 +171,9 @@ impl<V: Clone + Eq + Debug + Hash> DotStore for DotFun<V> {
     }
 }
 
-/// A store for each key; a key whose store is empty is not there.
+/// A store for each key; a key whose store is empty is not there. Copies share the stores that neither changes.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct DotMap<K, S>(pub(super) SortedMap<K, S>);
+pub struct DotMap<K, S>(pub(super) SortedMap<K, Arc<S>>);
 
 impl<K, S> Default for DotMap<K, S> {
     fn default() -> Self {
@@ -173,7 +184,7 @@ impl<K, S> Default for DotMap<K, S> {
 impl<K: Copy + Ord, S: DotStore> DotMap<K, S> {
     /// One key with its store.
     pub fn of(key: K, store: S) -> Self {
-        Self(SortedMap::from([(key, store)]))
+        Self(SortedMap::from([(key, Arc::new(store))]))
     }
 
     /// All dots of a key.
@@ -187,6 +198,10 @@ impl<K: Copy + Ord, S: DotStore> DotMap<K, S> {
 }
 
 impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
+    fn dot_count(&self) -> usize {
+        self.0.values().map(|store| store.dot_count()).sum()
+    }
+
     fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -199,18 +214,33 @@ impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
         let nothing = S::default();
         let mut shared = 0;
         self.0.retain(|key, store| {
-            store.join(mine, other.0.get(key).inspect(|_| shared += 1).unwrap_or(&nothing), theirs);
+            match other.0.get(key).inspect(|_| shared += 1) {
+                Some(there) if there == store => {}
+                Some(there) => {
+                    Arc::make_mut(store).join(mine, there, theirs);
+                    if there == store {
+                        store.clone_from(there);
+                    }
+                }
+                None if nothing.precedes(theirs, store) => {}
+                None => Arc::make_mut(store).join(mine, &nothing, theirs),
+            }
             !store.is_empty()
         });
         if shared == other.0.len() {
             return;
         }
         for (key, theirs_there) in &other.0 {
-            if !self.0.contains_key(key) {
+            if self.0.contains_key(key) {
+                continue;
+            }
+            if nothing.precedes(mine, theirs_there) && !theirs_there.is_empty() {
+                self.0.insert(*key, Arc::clone(theirs_there));
+            } else {
                 let mut store = S::default();
                 store.join(mine, theirs_there, theirs);
                 if !store.is_empty() {
-                    self.0.insert(*key, store);
+                    self.0.insert(*key, Arc::new(store));
                 }
             }
         }
@@ -218,8 +248,10 @@ impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
 
     fn precedes(&self, mine: &Context, other: &Self) -> bool {
         let nothing = S::default();
-        let there = |key| self.0.get(key).unwrap_or(&nothing);
-        other.0.iter().all(|(key, store)| there(key).precedes(mine, store))
+        other.0.iter().all(|(key, store)| match self.0.get(key) {
+            Some(own) => Arc::ptr_eq(own, store) || own.precedes(mine, store),
+            None => nothing.precedes(mine, store),
+        })
     }
 
     fn keys(&self) -> u32 {
@@ -265,7 +297,7 @@ impl<S: DotStore> Causal<S> {
 
     /// The size on the wire, in bytes, where a dot carries a value of `payload` bytes.
     pub fn size(&self, payload: u32) -> u32 {
-        let dots = (WORD + payload) * self.dots().len() as u32;
+        let dots = (WORD + payload) * self.store.dot_count() as u32;
         dots + 4 * self.store.keys() + self.context.bytes()
     }
 }

@@ -77,7 +77,7 @@ fn both_stay(mine: &mut OrSet, theirs: &OrSet) {
     mine.merge(theirs);
     for (element, dots) in &before.store.0 {
         if let Some(others) = theirs.store.0.get(element) {
-            mine.store.0.insert(*element, dots | others);
+            mine.store.0.insert(*element, (&**dots | &**others).into());
         }
     }
 }

@@ -124,9 +124,9 @@ impl DataType for OrMap {
     }
 
     fn value(&self) -> Value {
-        let elements =
-            |(key, map): (&u32, &DotMap<u32, DotSet>)| (*key, map.0.keys().copied().collect());
-        Value::Map(self.store.0.iter().map(elements).collect::<_>())
+        Value::Map(
+            self.store.0.iter().map(|(key, map)| (*key, map.0.keys().copied().collect())).collect(),
+        )
     }
 
     fn bytes(&self) -> u32 {

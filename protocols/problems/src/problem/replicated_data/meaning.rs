@@ -29,7 +29,8 @@ pub(super) struct Meaning {
     /// Of each node, the greatest timestamp and value among its first so many updates. That need not be its last
     /// write, as a wall clock may step back.
     latest: SortedMap<u32, Vec<Option<(u64, u64)>>>,
-    additions: BTreeMap<Item, Vec<Addition>>,
+    /// Of each item, the additions of each node in order. A removal that has seen one has seen those before it.
+    additions: BTreeMap<Item, SortedMap<u32, Vec<Addition>>>,
 }
 
 impl Meaning {
@@ -70,17 +71,24 @@ impl Meaning {
         match updated.action {
             Action::Add(item) => {
                 let addition = Addition { dot: updated.dot, removals: Vec::new() };
-                self.additions.entry(item).or_default().push(addition);
+                self.additions
+                    .entry(item)
+                    .or_default()
+                    .entry(updated.dot.node.0)
+                    .or_default()
+                    .push(addition);
             }
             Action::Remove(item) => {
-                self.additions.entry(item).or_default().iter_mut().for_each(|addition| {
-                    addition.remove(updated);
-                });
+                self.additions
+                    .entry(item)
+                    .or_default()
+                    .iter_mut()
+                    .for_each(|(_, of_node)| remove(of_node, updated));
             }
             Action::RemoveKey(key) => {
                 let all = Item { key, element: 0 }..=Item { key, element: u32::MAX };
-                let additions = self.additions.range_mut(all).flat_map(|(_, all)| all);
-                additions.for_each(|addition| addition.remove(updated));
+                let additions = self.additions.range_mut(all).flat_map(|(_, all)| all.iter_mut());
+                additions.for_each(|(_, of_node)| remove(of_node, updated));
             }
             Action::Count(_) | Action::Write { .. } | Action::Edit(_) => {}
         }
@@ -104,11 +112,13 @@ impl Meaning {
     }
 
     fn items(&self, seen: &VersionVector) -> impl Iterator<Item = Item> {
-        let there = |addition: &Addition| {
-            seen.has(addition.dot) && !addition.removals.iter().any(|dot| seen.has(*dot))
+        let there = |of_node: &Vec<Addition>| {
+            of_node[..known(of_node, seen)]
+                .last()
+                .is_some_and(|addition| !addition.is_removed(seen))
         };
         let items = self.additions.iter();
-        items.filter(move |(_, all)| all.iter().any(there)).map(|(item, _)| *item)
+        items.filter(move |(_, all)| all.values().any(there)).map(|(item, _)| *item)
     }
 
     /// What is wrong with showing `value` after having seen `seen`.
@@ -249,10 +259,24 @@ impl ExpectedText {
 }
 
 impl Addition {
-    fn remove(&mut self, removal: &Updated) {
-        let is_first = || !self.removals.iter().any(|dot| removal.seen.has(*dot));
-        if removal.seen.has(self.dot) && is_first() {
-            self.removals.push(removal.dot);
-        }
+    fn is_removed(&self, seen: &VersionVector) -> bool {
+        self.removals.iter().any(|dot| seen.has(*dot))
+    }
+}
+
+/// How many additions of one node were seen: mostly all.
+fn known(additions: &[Addition], seen: &VersionVector) -> usize {
+    if additions.last().is_some_and(|last| seen.has(last.dot)) {
+        return additions.len();
+    }
+    additions.partition_point(|addition| seen.has(addition.dot))
+}
+
+fn remove(additions: &mut [Addition], removal: &Updated) {
+    let count = known(additions, &removal.seen);
+    for addition in
+        additions[..count].iter_mut().rev().take_while(|it| !it.is_removed(&removal.seen))
+    {
+        addition.removals.push(removal.dot);
     }
 }

@@ -178,8 +178,11 @@ impl Rga {
             || self.absent.contains(&id)
     }
 
-    fn characters(&self) -> impl Iterator<Item = &Character> {
-        self.sequence.iter().chain(self.orphans.values())
+    /// The characters of another text that may be news to this one.
+    fn news_in(&self, other: &Self) -> Vec<Character> {
+        let mut news = self.sequence.news_in(&other.sequence);
+        news.extend(other.orphans.values());
+        news
     }
 }
 
@@ -223,7 +226,7 @@ impl DataType for Rga {
     }
 
     fn join(&mut self, other: &Self) {
-        other.characters().for_each(|character| self.take_in(*character));
+        self.news_in(other).into_iter().for_each(|character| self.take_in(character));
         other.absent.iter().for_each(|id| self.delete(*id));
         if !self.orphans.is_empty() {
             self.adopt();
@@ -231,7 +234,9 @@ impl DataType for Rga {
     }
 
     fn is_within(&self, other: &Self) -> bool {
-        self.characters()
+        other
+            .news_in(self)
+            .iter()
             .all(|one| other.is_known(one.id) && (!one.is_deleted || other.is_deleted(one.id)))
             && self.absent.iter().all(|id| other.is_deleted(*id))
     }
@@ -240,14 +245,10 @@ impl DataType for Rga {
         Value::Text(self.sequence.text())
     }
 
-    /// A character costs its name and itself; a parent only where it is not the character before,
-    /// typed by the same node.
     fn bytes(&self) -> u32 {
-        let size = |one: &Character| match one.parent {
-            Some(parent) if follower(parent, 1) == one.id => 4,
-            _ => 4 + 2 * WORD,
-        };
-        self.characters().map(size).sum::<u32>() + WORD * self.absent.len() as u32
+        self.sequence.bytes
+            + self.orphans.values().map(Character::bytes).sum::<u32>()
+            + WORD * self.absent.len() as u32
     }
 
     fn operation_bytes(operation: &Vec<Splice>) -> u32 {

@@ -4,6 +4,7 @@
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
+use super::super::data_type::WORD;
 use super::super::leaves::Leaves;
 use crate::problem::replicated_data::{CharacterId, Piece, Text};
 
@@ -18,6 +19,16 @@ pub(super) struct Character {
     pub(super) parent: Option<CharacterId>,
     pub(super) character: char,
     pub(super) is_deleted: bool,
+}
+
+impl Character {
+    /// It costs its name and itself; a parent only where that is not the character before, typed by the same node.
+    pub(super) fn bytes(&self) -> u32 {
+        let is_next = |parent: CharacterId| {
+            (parent.node, parent.counter + 1) == (self.id.node, self.id.counter)
+        };
+        if self.parent.is_some_and(is_next) { 4 } else { 4 + 2 * WORD }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -48,6 +59,8 @@ pub(super) struct Sequence {
     /// In which chunk each character is.
     home: Leaves<CharacterId, u32>,
     visible: u32,
+    /// The size of all characters on the wire.
+    pub(super) bytes: u32,
 }
 
 impl PartialEq for Sequence {
@@ -90,6 +103,29 @@ impl Sequence {
     /// All characters, from left to right.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Character> {
         self.chunks_from(self.first()).flat_map(|chunk| &chunk.row)
+    }
+
+    /// The characters of another row that are not here, or are deleted only there. Both have their common characters in
+    /// the same order, so a name is looked up only where they part.
+    pub(super) fn news_in(&self, other: &Self) -> Vec<Character> {
+        let (mut news, mut ahead): (_, &[Character]) = (Vec::new(), &[]);
+        for chunk in other.chunks_from(other.first()) {
+            for theirs in &chunk.row {
+                if ahead.first().is_none_or(|own| own.id != theirs.id) {
+                    let Some(Gap { chunk, index }) = self.find(theirs.id) else {
+                        news.push(*theirs);
+                        continue;
+                    };
+                    ahead = &self.chunks[chunk as usize].row[index..];
+                }
+                // Without a branch on either, which no processor could predict.
+                if u8::from(theirs.is_deleted) > u8::from(ahead[0].is_deleted) {
+                    news.push(*theirs);
+                }
+                ahead = &ahead[1..];
+            }
+        }
+        news
     }
 
     /// The visible characters. Only chunks that changed since the last time are looked at.
@@ -153,6 +189,7 @@ impl Sequence {
         let gap = self.gap_for(first);
         let visible = run.iter().filter(|one| !one.is_deleted).count() as u32;
         self.visible += visible;
+        self.bytes += run.iter().map(Character::bytes).sum::<u32>();
         let chunk = Arc::make_mut(&mut self.chunks[gap.chunk as usize]);
         chunk.visible += visible;
         chunk.shown.take();
