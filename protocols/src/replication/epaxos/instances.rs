@@ -2,6 +2,7 @@
 
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::map::SortedSet;
+use sim_core::packed::PackedVec;
 
 use super::commands::Commands;
 use super::message::{Attributes, Evidence, Instance, Proposal, Record};
@@ -104,7 +105,7 @@ impl Entry {
 #[derive(Clone, Debug, Hash)]
 pub struct Instances {
     /// By replica, then by number.
-    rows: Vec<Vec<Entry>>,
+    rows: Vec<PackedVec<Entry>>,
     /// How many all rows have.
     count: u64,
     /// By replica: the outcomes of all its instances up to this number are known.
@@ -126,7 +127,7 @@ impl Instances {
     /// No instance, in a cluster of this size.
     pub fn new(replicas: u32) -> Self {
         Self {
-            rows: vec![Vec::new(); replicas as usize],
+            rows: vec![PackedVec::new(); replicas as usize],
             count: 0,
             known: vec![0; replicas as usize],
             open: SortedSet::new(),
@@ -188,8 +189,8 @@ impl Instances {
         let starts = attributes.dependencies.iter().copied();
         self.rows.iter().zip(starts).enumerate().flat_map(|(replica, (row, covered))| {
             let replica = NodeId(replica as u32);
-            let entries = row.iter().zip(1..).skip(covered as usize);
-            entries.map(move |(entry, number)| (Instance { replica, number }, entry))
+            (covered as usize..row.len())
+                .map(move |place| (Instance { replica, number: place as u64 + 1 }, &row[place]))
         })
     }
 
@@ -267,8 +268,12 @@ impl Instances {
         self.entry(instance).phase = Phase::Committed;
         self.committed.insert(instance);
         let known = &mut self.known[replica.index()];
-        let next = self.rows[replica.index()].iter().skip(*known as usize);
-        *known += next.take_while(|entry| entry.phase >= Phase::Committed).count() as u64;
+        while self.rows[replica.index()]
+            .get(*known as usize)
+            .is_some_and(|entry| entry.phase >= Phase::Committed)
+        {
+            *known += 1;
+        }
         if self.blocked.is_empty() {
             return vec![instance];
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use sim_core::id::NodeId;
 use sim_core::message::{self, Forger, Lie};
+use sim_core::packed::Packing;
 use sim_core::rng::Random as _;
 
 use super::commands::Commands;
@@ -347,6 +348,8 @@ impl Record {
 }
 
 impl message::Record for Record {
+    const PACKING: Option<Packing<Self>> = Some(Packing::OF_FIELDS);
+
     sim_core::kinds! {
         Self::PreAccepted { .. } => "pre-accepted",
         Self::Promised { .. } => "promised",

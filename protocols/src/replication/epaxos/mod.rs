@@ -48,6 +48,7 @@ mod conflicts;
 mod distances;
 mod recovery;
 pub mod instances;
+mod packing;
 mod execution;
 pub mod monitor;
 mod agreement;

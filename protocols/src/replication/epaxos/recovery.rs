@@ -30,9 +30,9 @@ pub(super) struct Validation {
     /// Who answered.
     pub(super) answers: NodeSet,
     /// Commands of which only one outcome allows the fast path of this one.
-    conflicts: SortedSet<Instance>,
+    pub(super) conflicts: SortedSet<Instance>,
     /// Whether one of them is committed, and rules it out.
-    is_refuted: bool,
+    pub(super) is_refuted: bool,
     /// Whether the recovery waits for the others.
     pub(super) waits: bool,
 }

@@ -110,6 +110,7 @@ impl Dag {
     pub fn add(&mut self, block: Arc<Block>, certifies: Vec<Reference>) -> bool {
         let reference = block.reference;
         let blocks = place(&mut self.rounds, reference.round as usize);
+        blocks.reserve_exact(self.chains.len().saturating_sub(blocks.len()));
         if let Err(at) = find(blocks, reference) {
             blocks.insert(at, (reference, Vertex { block, certifies, is_committed: false }));
         }

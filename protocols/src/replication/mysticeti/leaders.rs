@@ -87,7 +87,10 @@ impl Leaders {
                 votes.count() >= self.quorum
             })
         });
-        certified.collect()
+        // Each vertex keeps this for the whole run, so it gets no spare room.
+        let mut all = Vec::with_capacity(self.number as usize);
+        all.extend(certified);
+        all
     }
 
     /// Whether more votes in the next round cannot matter for the first leader of a round, or none are

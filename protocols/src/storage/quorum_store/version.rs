@@ -1,13 +1,15 @@
 //! Versions: whether one value replaces another, or both are concurrent.
 
+use std::sync::Arc;
+
 use sim_core::id::ClientId;
 
 use crate::problem::register::Value;
 
 /// What a writer knew, as a vector clock: the number of the last write of each client, in the order
-/// of the clients (Dynamo section 4.4; Mattern 1989).
+/// of the clients (Dynamo section 4.4; Mattern 1989). Its copies in messages and on disks share their memory.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Default)]
-pub struct Vector(Vec<(ClientId, u64)>);
+pub struct Vector(Arc<Vec<(ClientId, u64)>>);
 
 impl Vector {
     /// The number of the last write of this client that is known of.
@@ -17,20 +19,24 @@ impl Vector {
 
     /// Whether everything that the other knew is known.
     fn covers(&self, other: &Self) -> bool {
-        other.0.iter().all(|(client, number)| self.of(*client) >= *number)
+        let mut own = self.0.iter();
+        other.0.iter().all(|(client, number)| {
+            own.find(|(of, _)| of == client).is_some_and(|(_, known)| known >= number)
+        })
     }
 
     /// Learns what the other knew.
     pub(super) fn join(&mut self, other: &Self) {
-        for (client, number) in &other.0 {
+        for (client, number) in other.0.iter() {
             self.raise(*client, *number);
         }
     }
 
     fn raise(&mut self, client: ClientId, number: u64) {
         match self.0.binary_search_by_key(&client, |(of, _)| *of) {
-            Ok(place) => self.0[place].1 = self.0[place].1.max(number),
-            Err(place) => self.0.insert(place, (client, number)),
+            Ok(place) if self.0[place].1 >= number => {}
+            Ok(place) => Arc::make_mut(&mut self.0)[place].1 = number,
+            Err(place) => Arc::make_mut(&mut self.0).insert(place, (client, number)),
         }
     }
 
@@ -113,7 +119,7 @@ impl Siblings {
     }
 
     fn admit(&mut self, new: &Versioned) -> bool {
-        if self.0.iter().any(|old| old == new || old.replaces(new)) {
+        if self.0.contains(new) || self.0.iter().any(|old| old.replaces(new)) {
             return false;
         }
         self.0.retain(|old| !new.replaces(old));
