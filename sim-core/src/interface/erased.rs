@@ -277,6 +277,7 @@ pub(crate) trait ErasedMessages {
     fn signatures(&self, message: MessageId) -> u32;
     fn verified_before(&self, message: MessageId) -> u32;
     fn digest(&self, message: MessageId) -> u64;
+    fn content_digest(&self, message: MessageId) -> u64;
     /// How many authenticators there were in all that nodes sent to others.
     fn authenticators(&self) -> u64;
     fn batches(&mut self) -> &mut Batches;

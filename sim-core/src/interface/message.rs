@@ -45,6 +45,12 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
         self.signatures()
     }
 
+    /// Returns a digest of all that it holds, by which the check of determinism compares two runs. A message that shares
+    /// a large part with others can use a digest of that part.
+    fn content_digest(&self) -> u64 {
+        crate::values::digest::Digest::of(self)
+    }
+
     /// Returns a well-formed false message of the same kind (an accusation may be of another), or
     /// `None` if this kind cannot be forged in this respect.
     ///

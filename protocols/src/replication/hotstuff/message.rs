@@ -150,6 +150,17 @@ impl Block {
 }
 
 impl message::Message for Message {
+    fn content_digest(&self) -> u64 {
+        let with = |before: u64, it: &Arc<Block>| {
+            Digest::of(&(before, it.header, &it.justify, it.batch.digest(), it.signature))
+        };
+        match self {
+            Self::Proposal(block) => with(self.kind() as u64, block),
+            Self::Blocks(blocks) => blocks.iter().fold(self.kind() as u64, with),
+            _ => Digest::of(self),
+        }
+    }
+
     sim_core::kinds! {
         Self::Request(_) => "request",
         Self::Proposal(_) => "proposal",

@@ -52,8 +52,9 @@ fn digest(round: Round, author: NodeId, parents: &[Reference], batch: &Batch) ->
 
 impl Block {
     /// A block, signed by its author.
-    pub fn new(round: Round, parents: Vec<Reference>, batch: Batch, signer: Signer) -> Self {
+    pub fn new(round: Round, mut parents: Vec<Reference>, batch: Batch, signer: Signer) -> Self {
         let author = signer.identity();
+        parents.shrink_to_fit();
         let reference =
             Reference { round, author, digest: digest(round, author, &parents, &batch) };
         Self { reference, parents, batch, signature: signer.sign("block", &reference) }
@@ -160,6 +161,17 @@ impl Block {
 }
 
 impl message::Message for Message {
+    fn content_digest(&self) -> u64 {
+        let with = |before: u64, it: &Arc<Block>| {
+            Digest::of(&(before, it.reference, &it.parents, it.batch.digest(), it.signature))
+        };
+        match self {
+            Self::Block(block) | Self::Repeat(block) => with(self.kind() as u64, block),
+            Self::Blocks(blocks) => blocks.iter().fold(self.kind() as u64, with),
+            _ => Digest::of(self),
+        }
+    }
+
     sim_core::kinds! {
         Self::Request(_) => "request",
         Self::Block(_) => "block",

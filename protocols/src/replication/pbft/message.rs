@@ -9,8 +9,10 @@
 //! A message is copied into queues at every hop, so it is kept at 64 bytes: batches, certificates
 //! and view changes are shared behind reference counts.
 
+use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -117,7 +119,28 @@ impl Batch {
 
     /// The digest by which it is agreed on.
     pub fn digest(&self) -> Fingerprint {
-        Digest::of(self.as_slice())
+        /// Shorter batches are hashed as quickly as they are looked up.
+        const LONG: usize = 16;
+        const REMEMBERED: usize = 64;
+        thread_local! {
+            /// All replicas ask for the same few batches. A weak reference keeps an address from being used again.
+            static KNOWN: RefCell<VecDeque<(Weak<[Request]>, Fingerprint)>> = const { RefCell::new(VecDeque::new()) };
+        }
+        let requests = match self {
+            Self::Many(requests) if requests.len() >= LONG => requests,
+            _ => return Digest::of(self.as_slice()),
+        };
+        KNOWN.with_borrow_mut(|known| {
+            if let Some((_, digest)) = known
+                .iter()
+                .find(|(batch, _)| std::ptr::addr_eq(batch.as_ptr(), Arc::as_ptr(requests)))
+            {
+                return *digest;
+            }
+            known.truncate(REMEMBERED - 1);
+            known.push_front((Arc::downgrade(requests), Digest::of(self.as_slice())));
+            known[0].1
+        })
     }
 
     /// Whether clients made all of it.

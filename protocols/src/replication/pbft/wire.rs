@@ -1,5 +1,6 @@
 //! Message kinds, sizes and signatures, and how an adversary forges messages.
 
+use sim_core::digest::Digest;
 use sim_core::message::{Forger, Lie};
 use sim_core::signature::SIGNATURE_BYTES;
 
@@ -61,6 +62,13 @@ impl ViewChange {
 }
 
 impl sim_core::message::Message for Message {
+    fn content_digest(&self) -> u64 {
+        match self {
+            Self::PrePrepare(it) => Digest::of(&(it.proposal, it.batch.digest(), it.seal)),
+            _ => Digest::of(self),
+        }
+    }
+
     sim_core::kinds! {
         Self::Request(_) => "request",
         Self::PrePrepare(_) => "pre-prepare",

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use sim_core::digest::Digest;
 use sim_core::message::{self, Forger, Lie};
 use sim_core::rng::Random as _;
 use sim_core::signature::{SIGNATURE_BYTES, Signature};
@@ -134,6 +135,18 @@ fn batch_bytes(batch: &Batch) -> u32 {
 }
 
 impl message::Message for Message {
+    fn content_digest(&self) -> u64 {
+        match self {
+            Self::Proposal(it) => {
+                Digest::of(&(it.height, it.round, it.batch.digest(), &it.valid, it.signature))
+            }
+            Self::Decisions(all) => all
+                .iter()
+                .fold(0, |before, it| Digest::of(&(before, it.batch.digest(), &it.commit))),
+            _ => Digest::of(self),
+        }
+    }
+
     sim_core::kinds! {
         Self::Request(_) => "request",
         Self::Proposal(_) => "proposal",

@@ -107,7 +107,12 @@ impl World<'_> {
     #[inline]
     pub(super) fn show_event(&mut self, instance: InstanceId, announced: ProtocolEvent) {
         if self.traced {
-            let described = Text::Given(format!("{announced:?}"), Digest::of(&announced));
+            let words = if self.recording.contents.is_some() {
+                String::new()
+            } else {
+                format!("{announced:?}")
+            };
+            let described = Text::Given(words, Digest::of(&announced));
             self.keep(StepKind::Landmark, Some(instance), None, described);
         }
     }
@@ -131,6 +136,9 @@ impl World<'_> {
         let mut step = Step { at, event, cause, node, kind, ends, value: 0, what: String::new() };
         (step.what, step.value) = match text {
             Text::Given(what, value) => (what, value),
+            Text::Of(Subject::Message(message)) if contents.is_some() => {
+                (String::new(), self.protocol.messages().content_digest(message))
+            }
             Text::Of(subject) => {
                 let is_read = sink.as_mut().map_or(contents.is_none(), |sink| sink.reads(&step));
                 self.protocol.describe(subject, is_read)
