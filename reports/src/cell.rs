@@ -73,7 +73,7 @@ impl AsRef<[u8]> for Cell {
 
 /// Returns the shortest text of a number that reads back to the same value; empty for `None`.
 pub fn number_cell(value: Option<f64>) -> String {
-    value.map_or_else(String::new, |value| value.to_string())
+    records::cells::number(value)
 }
 
 /// Returns text that is safe in spreadsheets: an apostrophe in front of what would start a formula.

@@ -10,7 +10,7 @@ use reports::cell::{number_cell, text_cell};
 use reports::row::{CENSORED, FINGERPRINT, IDENTITY, VERDICT};
 use sim_core::fault::FaultKind;
 use sim_core::gauge::Curve;
-use sim_core::outcome::{Measure, Metrics, Outcome};
+use sim_core::outcome::{Metrics, Outcome};
 use sim_core::simulation::Simulation;
 
 use crate::aggregate::witnessed;
@@ -53,19 +53,7 @@ pub fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Vec<Strin
         number_cell(first.map(|breach| breach.at.as_millis_f64())),
         outcome.breaches.len().to_string(),
     ]);
-    let of_every_run = Metrics::COLUMNS.iter().zip(outcome.metrics.values());
-    let own = plan.gauges.iter().map(|metric| (*metric, outcome.gauge(metric)));
-    for (metric, measure) in of_every_run.chain(own) {
-        let (value, censored) = match measure {
-            Measure::Value(value) if value.is_finite() => (number_cell(Some(value)), "0"),
-            Measure::Censored(value) if value.is_finite() => (number_cell(Some(value)), "1"),
-            _ => (String::new(), ""),
-        };
-        row.push(value);
-        if metric.may_be_censored {
-            row.push(censored.to_owned());
-        }
-    }
+    records::cells::push_metrics(&mut row, outcome, &plan.gauges);
     row.extend(plan.kinds.iter().map(|kind| {
         let count = witnessed(outcome, point.simulation.setup(), *kind);
         number_cell(count.map(|count| count as f64))
