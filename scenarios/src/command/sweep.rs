@@ -13,12 +13,11 @@ use crate::evaluate::undecidable;
 use crate::load::curve::{CURVE, RATE};
 use crate::plan::Plan;
 use crate::plan_file::PlanFile;
-use crate::point::{Point, build, inline, settings};
+use crate::point::{Point, inline};
 use crate::pool::pool;
 use crate::results::{self, ENGINE};
 use crate::scenario::{self, Overrides, Scenario};
 use crate::shard::Shard;
-use crate::stopwatch::Stopwatch;
 use crate::terminal::{Terminal, plural};
 
 use super::conclude::{Finished, conclude, tell_kept, title};
@@ -36,7 +35,10 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     let jobs = jobs(args.threads.jobs, terminal);
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     if args.dry_run {
-        dry_run(&plan, jobs, terminal)?;
+        terminal.line(&title(&plan))?;
+        for line in crate::output::dry_run::lines(&plan, jobs)? {
+            terminal.line(&line)?;
+        }
         return Ok(0);
     }
     let stopped = interruption();
@@ -241,45 +243,4 @@ fn conclude_shard(
         terminal.exact(&format!("  next     {program} merge, with the folders of all shards"))?;
     }
     Ok(if *made < planned { 5 } else { 0 })
-}
-
-/// Makes a few runs to tell how long all of them would take. It stops after about a second: of a long run only
-/// the beginning is made.
-fn dry_run(plan: &Plan, jobs: usize, terminal: &mut Terminal) -> Result<(), Error> {
-    const PILOTS: u64 = 16;
-    const EVENTS: u64 = 300_000;
-    const ENOUGH_MS: f64 = 1_000.0;
-    let most = PILOTS.min(plan.runs());
-    let (mut pilots, mut bytes, mut spent, mut millis) = (0, 0, 0.0, 0.0);
-    while pilots < most && spent < ENOUGH_MS {
-        let run = pilots * plan.runs() / most;
-        let (at, seed) = plan.locate(run);
-        let point = &plan.points[at];
-        let mut document = point.resolved();
-        let limit = document["limits"]["events"].as_u64().unwrap_or(u64::MAX);
-        document["limits"]["events"] = json!(limit.min(EVENTS));
-        let short = build(&point.scenario, settings(&document), Vec::new()).ok();
-        let simulation = short.as_ref().map_or(&point.simulation, |short| &short.simulation);
-        let watch = Stopwatch::start();
-        let outcome = crate::guard::guarded(simulation.as_ref(), seed);
-        let made = outcome.ended.as_nanos().max(1) as f64;
-        let whole = point.simulation.setup().horizon.as_nanos() as f64;
-        let is_short = limit > EVENTS && outcome.events >= EVENTS;
-        let took = watch.millis();
-        spent += took;
-        millis += took * if is_short { (whole / made).max(1.0) } else { 1.0 };
-        let row = crate::table::run_row(run, at, plan, &outcome);
-        bytes += row.iter().map(|cell| cell.len() + 1).sum::<usize>();
-        pilots += 1;
-    }
-    let each = millis / pilots as f64;
-    // A run takes one thread.
-    let jobs = (jobs as u64).min(plan.runs()).max(1);
-    let all = each * plan.runs().div_ceil(jobs) as f64 / 1e3;
-    let megabytes = bytes as f64 / pilots as f64 * plan.runs() as f64 / 1e6;
-    terminal.line(&title(plan))?;
-    terminal.line(&format!(
-        "{} runs · pilot {pilots} runs: {each:.1} ms each · about {all:.0} s on {jobs} threads · {megabytes:.1} MB CSV",
-        plan.runs()
-    ))
 }

@@ -3,7 +3,8 @@
 use sim_core::time::Duration;
 
 use crate::point::Point;
-use crate::runs::memory::Memory;
+use crate::runs::memory::{Memory, resident_bytes};
+use crate::stopwatch::Stopwatch;
 use crate::terminal::quoted;
 
 /// A sweep that takes less of both gets no estimate.
@@ -32,6 +33,14 @@ pub(super) struct Moment {
     pub(super) bytes: Option<f64>,
 }
 
+impl Moment {
+    /// The present moment, with the `shares` of the runs under way.
+    pub(super) fn of(watch: &Stopwatch, [made, planned]: [u64; 2], shares: &[f64]) -> Self {
+        let (running, furthest) = (shares.iter().sum(), shares.iter().copied().fold(0.0, f64::max));
+        Self { seconds: watch.seconds(), made, planned, running, furthest, bytes: resident_bytes() }
+    }
+}
+
 /// The warning before a cluster runs that is larger than its protocol is known to fit; none if it needs little.
 pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String> {
     let (name, nodes) = (point.entry.name, point.simulation.setup().nodes);
@@ -54,67 +63,143 @@ pub(crate) fn arguments() -> Vec<String> {
     std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
 }
 
-/// Gives one estimate, as soon as a sweep proves expensive.
+/// What a sweep will take in all.
+#[derive(Clone, Copy)]
+pub(super) struct Estimate {
+    pub(super) seconds: f64,
+    /// The memory, if that is much.
+    large: Option<f64>,
+}
+
+/// The setting that makes a run cheaper, with its value.
+#[derive(Clone, Copy)]
+enum Lever {
+    Length(&'static str, Duration),
+    /// Requests a second.
+    Rate(f64),
+}
+
+impl Lever {
+    fn of(points: &[Point], words: &[String]) -> Option<Self> {
+        let simulations = || points.iter().map(|point| &point.simulation);
+        let is_typed =
+            |key: &str| words.iter().any(|word| word.split_once('=').is_some_and(|it| it.0 == key));
+        if is_typed("workload.until") && !is_typed("duration") {
+            return Some(Self::Length(
+                "workload.until",
+                simulations().filter_map(|it| it.workload().until).max()?,
+            ));
+        }
+        let is_free =
+            simulations().all(|it| it.workload().until.is_none() && it.setup().faults.is_empty());
+        if is_free || is_typed("duration") && !is_typed("workload.until") {
+            return Some(Self::Length(
+                "duration",
+                simulations().map(|it| it.setup().horizon).max()?,
+            ));
+        }
+        let is_varied = points.iter().any(|point| point.param("workload.rate").is_some());
+        let rate = simulations().next().filter(|_| !is_varied)?.workload().rate?;
+        Some(Self::Rate(1e3 / rate.interval(1).as_millis_f64()))
+    }
+
+    /// The key and the value with which a run takes a part of its work.
+    fn divided(self, factor: f64) -> Option<(&'static str, String)> {
+        match self {
+            Self::Length(key, length) => {
+                Some(match (length.as_millis_f64() / 1e3 / factor).max(1.0) as u64 {
+                    seconds @ ..120 => (key, format!("{seconds}s")),
+                    seconds @ ..7_200 => (key, format!("{}m", seconds / 60)),
+                    seconds => (key, format!("{}h", seconds / 3_600)),
+                })
+            }
+            Self::Rate(rate) => {
+                (rate >= 2.0).then(|| ("rate", format!("{:.0}/s", (rate / factor).max(1.0))))
+            }
+        }
+    }
+}
+
+/// Extrapolates a sweep from its first seconds, whether it is run or only tried.
 pub(super) struct Estimator {
     /// The arguments of the command.
     words: Vec<String>,
     points: f64,
     jobs: f64,
-    /// The duration of a run, if the command can shorten it.
-    duration: Option<Duration>,
+    lever: Option<Lever>,
     /// The command makes one run, and takes no seeds.
     pub(super) is_one_run: bool,
+    /// The earlier moment with which the present one is compared.
     settled: Option<Moment>,
     is_told: bool,
 }
 
 impl Estimator {
     pub(super) fn new(points: &[Point], jobs: usize, words: Vec<String>) -> Self {
-        let is_typed = words.iter().any(|word| word.starts_with("duration="));
-        let simulations = || points.iter().map(|point| &point.simulation);
-        let can_shorten = simulations()
-            .all(|it| it.workload().until.is_none() && (is_typed || it.setup().faults.is_empty()));
-        let duration = simulations().map(|it| it.setup().horizon).max();
+        let lever = Lever::of(points, &words);
         let (points, jobs) = (points.len() as f64, jobs as f64);
-        let duration = duration.filter(|_| can_shorten);
-        Self { words, points, jobs, duration, is_one_run: false, settled: None, is_told: false }
+        Self { words, points, jobs, lever, is_one_run: false, settled: None, is_told: false }
     }
 
-    /// The line with the estimate, if it is due now.
-    pub(super) fn line(&mut self, now: &Moment) -> Option<String> {
-        let done = now.made as f64 + now.running;
-        if self.is_told || now.seconds < SETTLED_SECONDS || done == 0.0 {
-            return None;
+    /// Whether enough of the sweep has been seen.
+    pub(super) fn is_ready(&mut self, now: &Moment) -> bool {
+        if now.seconds < SETTLED_SECONDS || now.made as f64 + now.running == 0.0 {
+            return false;
         }
-        let settled = *self.settled.get_or_insert(*now);
-        if now.seconds < 2.0 * settled.seconds {
-            return None;
+        if now.seconds < 2.0 * self.settled.get_or_insert(*now).seconds {
+            return false;
         }
-        let seconds = now.seconds * now.planned as f64 / done;
-        // Memory grows within a run, and the next one uses it again.
-        let covered = now.furthest - settled.furthest;
-        let left =
-            if now.made == 0 && covered > 0.0 { (1.0 - now.furthest) / covered } else { 0.0 };
-        let bytes =
-            now.bytes.zip(settled.bytes).map(|(now, then)| now + (now - then).max(0.0) * left);
-        let large = bytes.filter(|bytes| *bytes > LARGE_BYTES);
         // Memory grows fastest before a run begins to pack its old state.
         let is_small = now.bytes.is_some_and(|bytes| bytes < LARGE_BYTES / 4.0);
         if now.made == 0 && is_small && now.seconds < PACKED_SECONDS {
             self.settled = Some(*now);
+            return false;
+        }
+        true
+    }
+
+    pub(super) fn estimate(&self, now: &Moment) -> Estimate {
+        let mut seconds = now.seconds * now.planned as f64 / (now.made as f64 + now.running);
+        let mut bytes = now.bytes;
+        if let Some(then) =
+            self.settled.filter(|then| now.made == 0 && now.furthest > then.furthest)
+        {
+            // A run whose state grows gets slower. A smaller power than this may be the noise of the machine.
+            let power =
+                libm::log(now.seconds / then.seconds) / libm::log(now.furthest / then.furthest);
+            if power > 1.5 {
+                seconds *= libm::pow(now.furthest, 1.0 - power.min(2.0));
+            }
+            // Memory grows within a run, and the next one uses it again.
+            let left = (1.0 - now.furthest) / (now.furthest - then.furthest);
+            bytes = bytes.zip(then.bytes).map(|(now, then)| now + (now - then).max(0.0) * left);
+        }
+        Estimate { seconds, large: bytes.filter(|bytes| *bytes > LARGE_BYTES) }
+    }
+
+    /// The line with the estimate of an expensive sweep, if it is due now.
+    pub(super) fn line(&mut self, now: &Moment) -> Option<String> {
+        if self.is_told || !self.is_ready(now) {
             return None;
         }
-        self.is_told = seconds - now.seconds > LONG_SECONDS || large.is_some();
-        self.is_told.then(|| {
-            let memory =
-                large.map(|bytes| format!(" and {:.1} GB", bytes / 1e9)).unwrap_or_default();
-            let each = seconds * self.jobs.min(now.planned as f64) / now.planned as f64;
-            let cheaper = self
-                .cheaper((now.planned, each), large)
-                .map(|it| format!("; cheaper: {it}"))
-                .unwrap_or_default();
-            format!("estimate about {}{memory}{cheaper}", rounded(seconds))
-        })
+        let line = self.warning(now);
+        self.is_told = line.is_some();
+        line
+    }
+
+    /// `None` if the rest of the sweep is cheap.
+    pub(super) fn warning(&self, now: &Moment) -> Option<String> {
+        let Estimate { seconds, large } = self.estimate(now);
+        if seconds - now.seconds <= LONG_SECONDS && large.is_none() {
+            return None;
+        }
+        let memory = large.map(|bytes| format!(" and {:.1} GB", bytes / 1e9)).unwrap_or_default();
+        let each = seconds * self.jobs.min(now.planned as f64) / now.planned as f64;
+        let cheaper = self
+            .cheaper((now.planned, each), large)
+            .map(|it| format!("; cheaper: {it}"))
+            .unwrap_or_default();
+        Some(format!("estimate about {}{memory}{cheaper}", rounded(seconds)))
     }
 
     /// The command with fewer seeds, and with shorter runs if one of `each` seconds is too long or too large.
@@ -126,13 +211,7 @@ impl Estimator {
         let one_seed = each * (self.points / self.jobs).max(1.0);
         let seeds = (CHEAP_SECONDS * self.jobs / (each * self.points)).max(1.0) as u64;
         let factor = (one_seed / CHEAP_SECONDS).max(large.map_or(0.0, |it| 2.0 * it / LARGE_BYTES));
-        let shorter = self.duration.filter(|_| factor > 2.0).map(|duration| {
-            match (duration.as_millis_f64() / 1e3 / factor).max(1.0) as u64 {
-                seconds @ ..120 => format!("duration={seconds}s"),
-                seconds @ ..7_200 => format!("duration={}m", seconds / 60),
-                seconds => format!("duration={}h", seconds / 3_600),
-            }
-        });
+        let shorter = self.lever.filter(|_| factor > 2.0).and_then(|lever| lever.divided(factor));
         if shorter.is_none() && seeds * self.points as u64 >= planned {
             return None;
         }
@@ -141,12 +220,12 @@ impl Estimator {
         while let Some(word) = words.next() {
             match word.split('=').next() {
                 Some("--seeds") if word == "--seeds" => _ = words.next(),
-                Some("--seeds" | "seeds" | "--quick") => {}
-                Some("duration") if shorter.is_some() => {}
+                Some("--seeds" | "seeds" | "--quick" | "--dry-run") => {}
+                key if key == shorter.as_ref().map(|it| it.0) => {}
                 _ => command.push(quoted(word)),
             }
         }
-        command.extend(shorter);
+        command.extend(shorter.map(|(key, value)| format!("{key}={value}")));
         command.extend((!self.is_one_run).then(|| format!("--seeds 0..{seeds}")));
         Some(command.join(" "))
     }
@@ -168,7 +247,11 @@ mod tests {
     /// For one configuration of a simulated day, on two threads.
     fn estimator(words: &str) -> Estimator {
         let new = Estimator::new(&[], 2, words.split(' ').map(str::to_owned).collect());
-        Estimator { points: 1.0, duration: Some(Duration::from_secs(86_400)), ..new }
+        Estimator {
+            points: 1.0,
+            lever: Some(Lever::Length("duration", Duration::from_secs(86_400))),
+            ..new
+        }
     }
 
     /// The lines of a sweep on two threads, whose runs each take so many seconds and bytes.
@@ -181,6 +264,28 @@ mod tests {
             estimator.line(&Moment { seconds, made, planned, running, furthest, bytes })
         };
         (1..40).filter_map(line).collect()
+    }
+
+    #[test]
+    fn a_run_that_gets_slower_is_extrapolated_so() {
+        let mut estimator =
+            Estimator { lever: Some(Lever::Rate(500.0)), ..estimator("crdt rate=500/s") };
+        let line = |tick: u32| {
+            let seconds = f64::from(tick) / 8.0;
+            let share = libm::sqrt(seconds / 600.0);
+            estimator.line(&Moment {
+                seconds,
+                made: 0,
+                planned: 1,
+                running: share,
+                furthest: share,
+                bytes: Some(1e7),
+            })
+        };
+        assert_eq!(
+            (1..40).find_map(line).unwrap(),
+            "estimate about 10 min; cheaper: synod crdt rate=8/s --seeds 0..1"
+        );
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Formats findings for the terminal, JSON, the page, charts, JUnit and GitHub.
 
 pub(crate) mod estimate;
+pub(crate) mod dry_run;
 pub mod progress;
 pub(crate) mod caveat;
 pub(crate) mod check;

@@ -14,7 +14,6 @@ use crate::error::Error;
 use crate::guard::guarded;
 use crate::plan::Plan;
 use crate::point::Point;
-use crate::runs::memory::resident_bytes;
 use crate::shard::Shard;
 use crate::stopwatch::Stopwatch;
 use crate::sweep::{self, RunResult, Work, watched};
@@ -132,14 +131,9 @@ impl<'a> Progress<'a> {
         move |shares| {
             let running: f64 = shares.iter().sum();
             bar.set_position(counts.all().saturating_mul(STEPS) + (running * STEPS as f64) as u64);
-            let moment = Moment {
-                seconds: watch.seconds(),
-                made: counts.made.load(Ordering::Relaxed),
-                planned: total - counts.kept.load(Ordering::Relaxed),
-                running,
-                furthest: shares.iter().copied().fold(0.0, f64::max),
-                bytes: resident_bytes(),
-            };
+            let runs =
+                [counts.made.load(Ordering::Relaxed), total - counts.kept.load(Ordering::Relaxed)];
+            let moment = Moment::of(&watch, runs, shares);
             match estimator.lock().unwrap_or_else(PoisonError::into_inner).line(&moment) {
                 Some(line) if on_terminal => bar.println(terminal.fit(&line)),
                 Some(line) => terminal.note(&line),

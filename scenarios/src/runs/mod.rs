@@ -7,7 +7,7 @@ pub mod table;
 pub mod codec;
 pub mod run_log;
 pub mod shard;
-mod watch;
+pub(crate) mod watch;
 pub mod sample;
 pub mod sweep;
 pub mod precision;

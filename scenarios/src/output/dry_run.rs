@@ -1,0 +1,67 @@
+//! `--dry-run`: begins some runs of a plan, stores nothing, and gives the estimate that the sweep would give.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+use sim_core::progress::Probe;
+
+use super::estimate::{Estimator, Moment, arguments};
+use crate::error::Error;
+use crate::plan::Plan;
+use crate::runs::watch::watched;
+use crate::stopwatch::Stopwatch;
+
+/// The most runs that are tried, spread evenly over the plan.
+const PILOTS: u64 = 16;
+
+/// The lines of the estimate.
+pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
+    let pilots = PILOTS.max(jobs as u64).min(plan.runs());
+    let threads = jobs.min(pilots as usize).max(1);
+    let pool = crate::pool::pool(threads)?;
+    let [begun, made, csv_bytes] = [0; 3].map(AtomicU64::new);
+    let (watch, is_enough, seen) = (Stopwatch::start(), AtomicBool::new(false), OnceLock::new());
+    let estimator = Mutex::new(Estimator::new(&plan.points, jobs, arguments()));
+    let estimator = || estimator.lock().unwrap_or_else(PoisonError::into_inner);
+    let moment = |shares: &[f64]| Moment::of(&watch, [made.load(Relaxed), plan.runs()], shares);
+    let status = |shares: &[f64]| {
+        let now = moment(shares);
+        if seen.get().is_none() && estimator().is_ready(&now) {
+            is_enough.store(seen.set(now).is_ok(), Relaxed);
+        }
+    };
+    let try_runs = |probe: &Probe| {
+        while let Some(pilot) = Some(begun.fetch_add(1, Relaxed)).filter(|pilot| *pilot < pilots) {
+            let run = pilot * plan.runs() / pilots;
+            let (at, seed) = plan.locate(run);
+            let simulation = plan.points[at].simulation.as_ref();
+            let Some(outcome) = probe.watch(|| crate::guard::guarded(simulation, seed)) else {
+                return;
+            };
+            // A short run takes less time than its rows.
+            let mut row = crate::table::run_row(run, at, plan, &outcome);
+            row.push(records::codec::encode(&outcome, simulation.setup()));
+            csv_bytes.fetch_add(row.iter().map(|cell| cell.len() as u64 + 1).sum(), Relaxed);
+            made.fetch_add(1, Relaxed);
+        }
+    };
+    let last = watched((threads, &is_enough), &status, |probes| {
+        pool.broadcast(|thread| try_runs(&probes[thread.index()]));
+        moment(&[])
+    });
+    let (now, made) = (seen.get().unwrap_or(&last), last.made);
+    let seconds = estimator().estimate(now).seconds;
+    let mut line = format!(
+        "{} runs · pilot {} runs · about {seconds:.0} s on {threads} threads",
+        plan.runs(),
+        begun.load(Relaxed).min(pilots)
+    );
+    if made > 0 {
+        line += &format!(
+            " · {:.1} MB CSV",
+            csv_bytes.load(Relaxed) as f64 / made as f64 * plan.runs() as f64 / 1e6
+        );
+    }
+    let warning = estimator().warning(now);
+    Ok([line].into_iter().chain(warning).collect())
+}
