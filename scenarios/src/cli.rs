@@ -9,8 +9,8 @@ pub(crate) mod flags;
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use self::flags::Flags;
-use crate::registry;
-use crate::results::ENGINE;
+use crate::base::registry;
+use crate::runs::results::ENGINE;
 
 #[expect(deprecated, reason = "programs may use the old name")]
 pub use crate::renamed::Kind;

@@ -8,16 +8,18 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
+use records::guard;
 use sim_core::simulation::Entry;
 
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::Stdout;
+use crate::base::terminal::{Terminal, Volume, wrapped};
 use crate::cli::flags::Flags;
 use crate::cli::maelstrom::{Foreign, Go, Maelstrom};
 use crate::cli::{Cli, Color, Command, Format};
-use crate::error::Error;
 use crate::load::curve::CURVE;
-use crate::terminal::Stdout;
-use crate::terminal::{Terminal, Volume, wrapped};
-use crate::{cli, command, guard, registry, short_form};
+use crate::{cli, command, short_form};
 
 /// The whole command line, as the `main` of a program with these protocols.
 ///
@@ -174,7 +176,7 @@ fn run_with(cli: Cli, flags: &Flags, plain: Option<String>, typed: &[OsString]) 
         tell(&error, &terminal);
         return error.code();
     }
-    if let Some(Err(error)) = flags.program_folder.as_deref().map(crate::moved::name_folder) {
+    if let Some(Err(error)) = flags.program_folder.as_deref().map(crate::load::moved::name_folder) {
         tell(&error, &terminal);
         return error.code();
     }

@@ -2,25 +2,25 @@
 
 use std::sync::atomic::AtomicBool;
 
+use records::aggregate::Aggregate;
 use serde_json::Value as Json;
 use sim_core::settings::{ConfigError, Settings};
 
-use crate::aggregate::Aggregate;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::error::Error;
 use crate::command::gather::{SweepJob, SweepResult as Gathering};
-use crate::diagnostic::Diagnostic;
-use crate::error::Error;
-use crate::evaluate::Evaluation;
-use crate::plan::Plan;
-use crate::sweep::RunResult;
+use crate::findings::evaluate::Evaluation;
+use crate::runs::plan::Plan;
+use crate::runs::sweep::RunResult;
 
 /// The old name of [`StepKind`](sim_core::trace::StepKind).
 #[deprecated = "renamed to `sim_core::trace::StepKind`"]
 pub type Kind = sim_core::trace::StepKind;
 
-/// The old name of [`run_file`](crate::run_file).
+/// The old name of [`run_file`](crate::runs::run_file).
 #[deprecated = "renamed to `run_file`"]
 pub mod capsule {
-    pub use crate::run_file::*;
+    pub use crate::runs::run_file::*;
 
     /// The old name of [`RunFile`].
     #[deprecated = "renamed to `RunFile`"]
@@ -33,22 +33,22 @@ pub mod capsule {
     pub type Strike = StoredFault;
 }
 
-/// The old name of [`aggregate`](crate::aggregate).
+/// The old name of [`aggregate`](records::aggregate).
 #[deprecated = "renamed to `aggregate`"]
 pub mod fold {
-    pub use crate::aggregate::*;
+    pub use records::aggregate::*;
 
     /// The old name of [`Aggregate`].
     #[deprecated = "renamed to `Aggregate`"]
     pub type Fold = Aggregate;
 }
 
-/// The old name of [`evaluate`](crate::evaluate).
+/// The old name of [`evaluate`](crate::findings::evaluate).
 #[deprecated = "renamed to `evaluate`"]
 pub mod judge {
-    use crate::aggregate::Aggregate;
-    pub use crate::evaluate::*;
-    use crate::expect::Expectation;
+    pub use crate::findings::evaluate::*;
+    use crate::load::expect::Expectation;
+    use records::aggregate::Aggregate;
 
     /// The old name of [`Evaluation`].
     #[deprecated = "renamed to `Evaluation`"]
@@ -61,16 +61,16 @@ pub mod judge {
     }
 }
 
-/// The old name of [`run_log`](crate::run_log).
+/// The old name of [`run_log`](crate::runs::run_log).
 #[deprecated = "renamed to `run_log`"]
 pub mod parts {
-    pub use crate::run_log::*;
+    pub use crate::runs::run_log::*;
 }
 
-/// The old name of [`plan_file`](crate::plan_file).
+/// The old name of [`plan_file`](crate::runs::plan_file).
 #[deprecated = "renamed to `plan_file`"]
 pub mod recipe {
-    pub use crate::plan_file::*;
+    pub use crate::runs::plan_file::*;
 
     /// The old name of [`PlanFile`].
     #[deprecated = "renamed to `PlanFile`"]
@@ -84,7 +84,7 @@ pub(crate) mod sweep {
     #[deprecated = "renamed to `RunResult`"]
     pub type Made = RunResult;
 
-    /// The old name of [`run_in_memory`](crate::sweep::run_in_memory).
+    /// The old name of [`run_in_memory`](crate::runs::sweep::run_in_memory).
     ///
     /// # Errors
     /// As there.
@@ -95,7 +95,7 @@ pub(crate) mod sweep {
         stopped: &AtomicBool,
         take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
     ) -> Result<u64, Error> {
-        crate::sweep::run_in_memory(plan, jobs, stopped, take)
+        crate::runs::sweep::run_in_memory(plan, jobs, stopped, take)
     }
 }
 
@@ -122,27 +122,27 @@ pub(crate) mod failures {
 }
 
 pub(crate) mod export {
-    /// The old name of [`TraceSelection`](crate::export::TraceSelection).
+    /// The old name of [`TraceSelection`](crate::debug::export::TraceSelection).
     #[deprecated = "renamed to `TraceSelection`"]
-    pub type View<'a> = crate::export::TraceSelection<'a>;
+    pub type View<'a> = crate::debug::export::TraceSelection<'a>;
 }
 
 pub(crate) mod results {
-    /// The old name of [`HeldLock`](crate::results::HeldLock).
+    /// The old name of [`HeldLock`](crate::runs::results::HeldLock).
     #[deprecated = "renamed to `HeldLock`"]
-    pub type Held = crate::results::HeldLock;
+    pub type Held = crate::runs::results::HeldLock;
 }
 
 pub(crate) mod evidence {
-    /// The old name of [`FailingSeeds`](crate::evidence::FailingSeeds).
+    /// The old name of [`FailingSeeds`](crate::findings::evidence::FailingSeeds).
     #[deprecated = "renamed to `FailingSeeds`"]
-    pub type Evidence = crate::evidence::FailingSeeds;
+    pub type Evidence = crate::findings::evidence::FailingSeeds;
 }
 
 pub(crate) mod layers {
-    /// The old name of [`LayerError`](crate::layers::LayerError).
+    /// The old name of [`LayerError`](crate::load::layers::LayerError).
     #[deprecated = "renamed to `LayerError`"]
-    pub type Trouble = crate::layers::LayerError;
+    pub type Trouble = crate::load::layers::LayerError;
 }
 
 pub(crate) mod manifest {
@@ -176,11 +176,11 @@ impl Diagnostic {
 pub(crate) mod answer {
     use super::{Aggregate, Plan};
     use crate::findings::sweep::Findings;
-    use crate::suite::Suite;
+    use crate::output::suite::Suite;
 
     /// The answer of a suite.
     pub fn of_suites(suites: &[Suite], planned: usize) -> String {
-        crate::suite::answer(suites, &[], planned)
+        crate::output::suite::answer(suites, &[], planned)
     }
 
     /// The table of a sweep with a column for each region; empty where there are no regions.
@@ -195,7 +195,7 @@ pub(crate) mod comparison {
     /// Whether a higher value of a metric is better; `None` where neither direction is.
     #[deprecated = "use `registry::meaning(metric).better`"]
     pub fn more_is_better(metric: &str) -> Option<bool> {
-        match crate::registry::meaning(metric).better {
+        match crate::base::registry::meaning(metric).better {
             Better::More => Some(true),
             Better::Less => Some(false),
             Better::Neither(_) => None,

@@ -23,20 +23,20 @@ use self::inherited::Inherited;
 pub(crate) use self::repair::repaired;
 pub(crate) use self::suggestion::suggest;
 use self::values::Values;
+use crate::base::diagnostic::{clean, nearest};
+use crate::base::error::Error;
+use crate::base::setting_names::LISTS;
 use crate::base::typed::{Group, Line};
-use crate::catalog::{self, PROTOCOL, Prefer};
-use crate::derived::OPINIONS;
-use crate::diagnostic::{clean, nearest};
-use crate::draft::compared::COMPARED;
-use crate::error::Error;
-use crate::layers::key_of;
+use crate::load::catalog::{self, PROTOCOL, Prefer};
+use crate::load::derived::OPINIONS;
+use crate::load::draft::compared::COMPARED;
+use crate::load::layers::key_of;
+use crate::load::point::{self, Point, inline};
+use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::systems;
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{Vocabulary, synonyms};
 use crate::load::word::{self, Word, is_varied};
-use crate::point::{self, Point, inline};
-use crate::scenario::{self, Overrides, Scenario};
-use crate::setting_names::LISTS;
 
 /// What liars do, unless their fault says it.
 const STRATEGY: &str = "adversary.strategy";
@@ -178,7 +178,7 @@ pub(crate) fn write_out(
     let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
     let mut values = Values::new(&meant, first, &vocabulary);
     let mut entries: Vec<_> = match &kinds {
-        Some(kinds) => kinds.split(',').filter_map(crate::point::entry).collect(),
+        Some(kinds) => kinds.split(',').filter_map(crate::load::point::entry).collect(),
         None => scenario.iter().flat_map(|it| &it.points).map(|point| point.entry).collect(),
     };
     entries.sort_by_key(|entry| entry.name);
@@ -289,8 +289,10 @@ pub(crate) fn write_out(
             .iter()
             .any(|it| word.to_string_lossy().starts_with(it))
     };
-    let plain: Vec<String> =
-        places.iter().map(|at| crate::terminal::quoted(&words[*at].to_string_lossy())).collect();
+    let plain: Vec<String> = places
+        .iter()
+        .map(|at| crate::base::terminal::quoted(&words[*at].to_string_lossy()))
+        .collect();
     let plain = (!meant.is_empty() && !words.iter().any(is_override)).then(|| plain.join(" "));
     Ok(Some(WrittenOut { words: long, meanings, notes, asked, plain, typed }))
 }
@@ -422,7 +424,7 @@ fn all_have_leaders(references: &[String], kinds: Option<&str>) -> bool {
 /// Whether a protocol has a leader at the default time of a fault. Protocols announce leaders only as they run, so
 /// this takes one run with default settings. What cannot run so, such as a program, is taken to have one.
 fn has_leader(name: &str) -> bool {
-    if name == crate::program::PROGRAM {
+    if name == crate::load::program::PROGRAM {
         return true;
     }
     let scenario = unchanged(&format!("{PROTOCOL}{name}"));
@@ -493,8 +495,8 @@ fn options(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
                 chosen.push(format!("{path}={}", lists.join(",")));
             }
             Word::Setting { path, value } => {
-                let is_axis =
-                    is_varied(value) && path != "sweep.seeds" || path == crate::grid::TOLERATES;
+                let is_axis = is_varied(value) && path != "sweep.seeds"
+                    || path == crate::load::grid::TOLERATES;
                 if is_axis { &mut overrides.over } else { &mut overrides.set }
                     .push(format!("{path}={value}"));
             }

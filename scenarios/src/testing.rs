@@ -6,18 +6,18 @@ mod replay;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
+use records::guard::{counted, guarded};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, Time};
 
+use crate::base::seeds::Seeds;
 use crate::base::{pool, registry};
 use crate::debug::fuzz::kept::Shelf;
 use crate::debug::fuzz::{Case, Swarm, changes};
 use crate::debug::shrink::{self, Failure};
-use crate::guard::{counted, guarded};
 use crate::load::point::Point;
 use crate::runs::divergence;
-use crate::seeds::Seeds;
 
 /// The most events of a run.
 const LONGEST: u64 = 400_000;

@@ -103,45 +103,19 @@ fn first_steps(list: &str) -> Vec<String> {
 /// The groups of `scenarios/src`, lowest first.
 const GROUPS: [&str; 7] = ["base", "formats", "load", "runs", "debug", "findings", "output"];
 
-/// The imports in the groups of `scenarios` that point upwards. `lib.rs` re-exports the modules of the groups,
-/// so a name after `crate::` is first resolved to its group.
-fn upward_imports(sources: &BTreeMap<String, String>) -> Vec<String> {
+/// Only then does the order of the root tell which layer a file of `scenarios` may use.
+#[test]
+fn a_path_names_its_folder() {
+    let sources = sources();
     let top = modules(&sources["scenarios/src/lib.rs"]);
     assert_eq!(top[..GROUPS.len()], GROUPS);
-    let mut levels = BTreeMap::new();
-    for (level, group) in GROUPS.iter().enumerate() {
-        let members = modules(&sources[&format!("scenarios/src/{group}/mod.rs")]);
-        for module in members {
-            levels.entry(module).or_insert(level);
+    for (name, source) in sources.iter().filter(|(name, _)| name.starts_with("scenarios/src/")) {
+        for import in imports(name, source) {
+            assert!(top.contains(&import), "{name}: write the folder of `crate::{import}`");
         }
     }
-    levels.extend(top.into_iter().zip(0..).filter(|(module, _)| module != ALIASES));
-    let mut found = Vec::new();
-    for (level, group) in GROUPS.iter().enumerate() {
-        for (name, source) in sources {
-            let is_own = name.starts_with(&format!("scenarios/src/{group}/"));
-            if !is_own || name.ends_with("/tests.rs") {
-                continue;
-            }
-            let code = source.split("#[cfg(test)]\nmod tests").next().expect("a file");
-            for import in imports(name, code) {
-                if levels.get(&import).is_some_and(|other| *other > level) {
-                    found.push(format!("{name} imports `{import}`"));
-                }
-            }
-        }
-    }
-    found
-}
-
-#[test]
-fn groups_import_only_earlier_groups() {
-    let mut sources = sources();
-    assert_eq!(upward_imports(&sources), [""; 0]);
-    // The check sees re-exported modules, groups, commands and lists.
-    let planted = "use crate::{point::{self, Point}, cli};\nuse crate::output::page;\n";
-    sources.insert("scenarios/src/base/error.rs".to_owned(), planted.to_owned());
-    assert_eq!(upward_imports(&sources).len(), 3);
+    let planted = "use crate::{point::{self, Point}, cli};\nuse super::super::output::page;\n";
+    assert_eq!(imports("scenarios/src/base/error.rs", planted), ["point", "cli", "output"]);
 }
 
 /// Crates within the folder of another one, which their own rules hold for too.

@@ -8,10 +8,10 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use sim_core::settings::ConfigError;
 use sim_core::settings::{Origin, Settings, SettingsError, SettingsErrorKind, Value};
 
+use crate::base::registry;
+use crate::base::setting_names::as_written;
+use crate::base::sources::Sources;
 use crate::base::typed;
-use crate::registry;
-use crate::setting_names::as_written;
-use crate::sources::Sources;
 
 const WRONG_VALUE: &str = "wrong value for";
 

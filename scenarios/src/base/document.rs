@@ -10,8 +10,8 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use crate::diagnostic::Diagnostic;
-use crate::sources::Sources;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::sources::Sources;
 
 impl Sources {
     /// Reads a TOML document.

@@ -2,7 +2,7 @@
 
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
-use crate::error::Error;
+use crate::base::error::Error;
 
 pub(crate) use reports::threads::{all, both, in_order};
 

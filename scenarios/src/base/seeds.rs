@@ -122,7 +122,8 @@ impl FromStr for Seeds {
             let plain = !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
             let value = plain.then(|| part.parse::<u64>().ok()).flatten();
             value.ok_or_else(|| {
-                let shown = crate::diagnostic::clean(if part.is_empty() { text } else { part });
+                let shown =
+                    crate::base::diagnostic::clean(if part.is_empty() { text } else { part });
                 format!("`{shown}` is not a seed; write 0..1000, 0..=999, 17,42 or @file")
             })
         };
@@ -134,7 +135,7 @@ impl FromStr for Seeds {
             if bytes.len() as u64 > LARGEST {
                 return Err(format!("{path} is larger than 64 MiB; write a range such as 0..1000"));
             }
-            return Self::of_file(path, &crate::text_file::text(&bytes));
+            return Self::of_file(path, &crate::base::text_file::text(&bytes));
         }
         let Some((from, to)) = text.split_once("..") else {
             return Self::listed(text.split(',').map(number).collect::<Result<_, _>>()?);

@@ -256,7 +256,7 @@ pub(crate) fn first_step(path: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sources::Sources;
+    use crate::base::sources::Sources;
 
     fn read(text: &str) -> (Settings, Vec<WrittenTwice>) {
         let mut sources = Sources::default();

@@ -7,9 +7,9 @@ use std::io::{self, Write as _};
 
 use serde_json::Value as Json;
 
-use crate::error::Error;
-use crate::registry;
-use crate::values::pretty;
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::values::pretty;
 
 /// The columns of what is no terminal, such as a file.
 const PAGE: usize = 100;
@@ -96,7 +96,7 @@ impl Terminal {
 
     /// Names a file that was written, unless it is a stream such as stdout.
     pub(crate) fn wrote(&mut self, what: &str, path: &std::path::Path) -> Result<(), Error> {
-        let line = format!("{what:<8} {}", crate::diagnostic::clean(&path.to_string_lossy()));
+        let line = format!("{what:<8} {}", crate::base::diagnostic::clean(&path.to_string_lossy()));
         match self.stdout {
             _ if !path.is_file() || path.starts_with("/dev") || path.starts_with("/proc") => {}
             Stdout::Text => self.exact(&line)?,
@@ -370,7 +370,7 @@ pub(crate) const SHOWN: usize = 40;
 /// A word as a shell takes it.
 pub(crate) fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
-    let word = crate::diagnostic::clean(word);
+    let word = crate::base::diagnostic::clean(word);
     if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 

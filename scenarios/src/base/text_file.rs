@@ -6,7 +6,7 @@ use std::io::Read as _;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
-use crate::error::Error;
+use crate::base::error::Error;
 
 /// The largest file that is read, in bytes.
 pub const LARGEST: u64 = 256 << 20;

@@ -1,6 +1,6 @@
 //! Conversions between settings, JSON and TOML text.
 
-use crate::diagnostic::Diagnostic;
+use crate::base::diagnostic::Diagnostic;
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
@@ -41,7 +41,7 @@ pub fn settings(value: &Json) -> Settings {
 /// A value as people write it: text without quotes, anything else as TOML on one line.
 pub fn text(value: &Json) -> String {
     match value {
-        Json::String(text) => crate::diagnostic::clean(text),
+        Json::String(text) => crate::base::diagnostic::clean(text),
         value => inline(value),
     }
 }

@@ -7,14 +7,14 @@ use sim_core::id::NodeId;
 use sim_core::time::Duration;
 use sim_core::trace::StepKind;
 
-use crate::diagnostic::clean;
-use crate::history::model::Model;
-use crate::precision::Precision;
-use crate::scenario::Overrides;
-use crate::seeds::Seeds;
-use crate::shard::Shard;
-use crate::shrink::{MOST_TRIES, OTHERS};
-use crate::verify::Verify;
+use crate::base::diagnostic::clean;
+use crate::base::seeds::Seeds;
+use crate::debug::shrink::{MOST_TRIES, OTHERS};
+use crate::formats::history::model::Model;
+use crate::load::scenario::Overrides;
+use crate::runs::precision::Precision;
+use crate::runs::shard::Shard;
+use crate::runs::verify::Verify;
 
 use super::words::{Export, Topic, step_kinds};
 
@@ -223,7 +223,7 @@ pub struct CheckArgs {
     pub model: Model,
     /// Whose conventions the history has.
     #[arg(long = "as", value_enum, default_value = "jepsen")]
-    pub dialect: crate::history::Dialect,
+    pub dialect: crate::formats::history::Dialect,
     /// Level that transactions were to keep; default: strict-serializable.
     #[arg(long, value_parser = ["read-committed", "snapshot-isolation", "serializable", "strict-serializable"])]
     pub isolation: Option<String>,

@@ -5,8 +5,8 @@
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _, Subcommand as _};
 
 use super::maelstrom::Foreign;
-use crate::history::choice::Object;
-use crate::terminal::ExtraRuns;
+use crate::base::terminal::ExtraRuns;
+use crate::formats::history::choice::Object;
 
 /// The newer flags of all commands; the defaults where a program calls [`run`](crate::run).
 #[derive(Default)]

@@ -6,17 +6,17 @@ use std::path::Path;
 use sim_core::outcome::Outcome;
 use sim_core::trace::Step;
 
-use crate::diagnostic::clean;
-use crate::divergence::brief;
-use crate::error::Error;
-use crate::plan_file::PlanFile;
-use crate::point::Point;
-use crate::reproduce::TracedRun;
-use crate::rerun::StoredRow;
-use crate::results::ENGINE;
-use crate::run_file::{Finding, RunFile};
-use crate::scenario::Scenario;
-use crate::terminal::{Terminal, painted};
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, painted};
+use crate::debug::reproduce::TracedRun;
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::divergence::brief;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::rerun::StoredRow;
+use crate::runs::results::ENGINE;
+use crate::runs::run_file::{Finding, RunFile};
 
 use super::shown::Shown;
 

@@ -4,17 +4,17 @@ use serde_json::json;
 use sim_core::linearizability::CallOutcome;
 use sim_core::transactions;
 
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, plural, wrapped};
+use crate::base::text_file;
 use crate::cli::{CheckArgs, Format};
-use crate::diagnostic::{clean, clipped};
-use crate::error::Error;
-use crate::history::choice::{Object, is_observed};
-use crate::history::events::{Exchange, exchanges};
-use crate::history::model::{Model, Verb};
-use crate::history::value::Value;
-use crate::history::{self, Found, Recorded, Wrong};
-use crate::input::{self, Input};
-use crate::terminal::{Terminal, plural, wrapped};
-use crate::text_file;
+use crate::formats::history::choice::{Object, is_observed};
+use crate::formats::history::events::{Exchange, exchanges};
+use crate::formats::history::model::{Model, Verb};
+use crate::formats::history::value::Value;
+use crate::formats::history::{self, Found, Recorded, Wrong};
+use crate::formats::input::{self, Input};
 
 /// The width of the diagram.
 const WIDTH: usize = 40;
@@ -151,7 +151,7 @@ const LONGEST_WORDS: usize = 200;
 
 /// What went wrong with an element, as a further sentence; nothing if it is not that simple.
 fn reason(history: &[Recorded], object: Object) -> String {
-    let anomaly = object.model().and_then(|model| crate::history::anomaly(history, model));
+    let anomaly = object.model().and_then(|model| crate::formats::history::anomaly(history, model));
     anomaly
         .map(|it| format!(" Element {}.", clipped(&clean(&it.reason), LONGEST_WORDS)))
         .unwrap_or_default()

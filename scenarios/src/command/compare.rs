@@ -5,23 +5,23 @@ use std::fs;
 use serde_json::json;
 use sim_core::outcome::Metrics;
 
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, Volume};
 use crate::cli::flags::CompareFlags;
 use crate::cli::{CompareArgs, Format};
-use crate::comparison::{Threshold, Wanted, rows, stat_of};
-use crate::diagnostic::{clean, did_you_mean};
-use crate::error::Error;
-use crate::evaluate::worst;
-use crate::expect::Stat;
 use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
+use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
+use crate::findings::evaluate::worst;
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::{caveat, ignored};
+use crate::load::expect::Stat;
+use crate::load::scenario::Overrides;
 use crate::output::compare::{answer, brief, print};
 use crate::output::extra_runs::Checked;
 use crate::output::screen::differences::SideSettings;
-use crate::results::ENGINE;
-use crate::scenario::Overrides;
-use crate::terminal::{Terminal, Volume};
+use crate::runs::results::ENGINE;
 
 mod sides;
 #[cfg(feature = "charts")]
@@ -82,7 +82,7 @@ pub(crate) fn compare_with(
         && let Some(mut budget) = Budget::of(terminal.extra_runs(), plan, events)
     {
         let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
-        extra = Some(crate::pool::pool(jobs)?.install(|| Checked {
+        extra = Some(crate::base::pool::pool(jobs)?.install(|| Checked {
             ignored: ignored::find(plan, &overrides, &mut budget),
             sensitivity: Sensitivity::of_ranking(&compared, plan, &mut budget),
         }));
@@ -100,7 +100,7 @@ pub(crate) fn compare_with(
     }
     screen.assume_by_side(points.iter(), &settings);
     let again = again(args, &laid, terminal);
-    let command = format!("{} {again}", crate::registry::program());
+    let command = format!("{} {again}", crate::base::registry::program());
     if format != Format::Json {
         screen.show(&command, terminal)?;
     }
@@ -108,7 +108,7 @@ pub(crate) fn compare_with(
     let table = args.out.as_ref().map(|dir| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
         let file = dir.join("compare.csv");
-        crate::text_file::write(&file, print::table(&rows))?;
+        crate::base::text_file::write(&file, print::table(&rows))?;
         terminal.wrote("table", &file)
     });
     let (page, pictures): (Option<std::path::PathBuf>, _) = match flags.no_figures {
@@ -177,7 +177,7 @@ fn metrics(
         }
     };
     for asked in &args.metric {
-        let asked = &crate::phrase::with_colons(asked);
+        let asked = &crate::load::phrase::with_colons(asked);
         match asked.split_once(':') {
             None => add(asked, Stat::Mean, true),
             Some((metric, stat)) => add(metric, stat_of(stat).map_err(usage)?, true),
@@ -194,7 +194,7 @@ fn metrics(
         let is_default =
             args.metric.is_empty() && (is_usual || Metrics::HEADLINES.contains(&metric.as_str()));
         if !(is_default || known.contains(&metric.as_str())) {
-            let exists = crate::registry::metrics().iter().any(|(it, _)| it.name == metric);
+            let exists = crate::base::registry::metrics().iter().any(|(it, _)| it.name == metric);
             let message = if exists {
                 format!(
                     "the first side has no metric `{metric}`: its problem lacks it, or an earlier \

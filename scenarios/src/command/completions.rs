@@ -1,9 +1,9 @@
 //! `synod completions`: completion scripts for shells.
 
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::Terminal;
 use crate::cli::{self, CompletionsArgs};
-use crate::error::Error;
-use crate::registry;
-use crate::terminal::Terminal;
 
 /// Writes the script for a shell.
 ///

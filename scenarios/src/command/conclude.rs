@@ -3,8 +3,10 @@
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Settings, Value};
 
+use crate::base::error::Error;
+use crate::base::pool::pool;
+use crate::base::terminal::{ExtraRuns, SHOWN, Terminal, plural, wrapped};
 use crate::cli::{EndingArgs, Format, OverArgs};
-use crate::error::Error;
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
@@ -12,23 +14,21 @@ use crate::findings::saturation;
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::sweep::Findings;
 use crate::findings::{caveat, ignored, recorded};
-use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
+use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
+use crate::load::question::short;
+use crate::load::scenario::Overrides;
 use crate::output::answer::Summary;
 use crate::output::extra_runs::Checked;
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::pool::pool;
-use crate::question::short;
-use crate::results::{self, Folder};
-use crate::scenario::Overrides;
-use crate::terminal::{ExtraRuns, SHOWN, Terminal, plural, wrapped};
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results::{self, Folder};
 
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen};
 use super::summary;
-use crate::precision::{Adaptive, Found};
+use crate::runs::precision::{Adaptive, Found};
 
 /// A sweep whose runs were gathered.
 pub struct Finished<'a> {
@@ -246,7 +246,7 @@ impl Judged {
             (document["figures"], document["page"]) = (json!([]), Json::Null);
         } else if args.no_figures && terminal.is_verbose() {
             let (program, dir) =
-                (crate::registry::program(), super::quoted(&dir.to_string_lossy()));
+                (crate::base::registry::program(), super::quoted(&dir.to_string_lossy()));
             terminal.exact(&format!("charts   {program} report {dir}"))?;
         }
         if args.no_figures {
@@ -317,8 +317,11 @@ fn comparison(plan: &Plan, recipe: &PlanFile) -> Option<String> {
     else {
         return None;
     };
-    let command =
-        format!("{} compare {}", crate::registry::program(), super::quoted(&scenario.reference));
+    let command = format!(
+        "{} compare {}",
+        crate::base::registry::program(),
+        super::quoted(&scenario.reference)
+    );
     let has_several = |axis: &&Axis| axis.values.len() > 1;
     let axes = || scenario.axes.iter().filter(has_several);
     if axes().any(|axis| PROTOCOL_AXES.contains(&axis.path.as_str())) {
@@ -356,8 +359,11 @@ fn adapted(plan: &Plan, adaptive: &Adaptive) -> Vec<String> {
 
 /// One line on what is run.
 pub fn title(plan: &Plan) -> String {
-    let names: Vec<_> =
-        plan.scenarios.iter().map(|scenario| crate::diagnostic::clean(&scenario.name)).collect();
+    let names: Vec<_> = plan
+        .scenarios
+        .iter()
+        .map(|scenario| crate::base::diagnostic::clean(&scenario.name))
+        .collect();
     let (points, seeds) = (plan.points.len(), plan.seeds.len());
     format!(
         "{}  {points} point{} × {seeds} seed{}  engine {}",

@@ -9,21 +9,21 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use super::assumptions::{live, safe};
 use super::glossary;
-use crate::catalog;
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::error::Error;
+use crate::base::setting_names::stored;
+use crate::base::sources::Sources;
+use crate::base::terminal::Terminal;
 use crate::cli::{ExplainArgs, Format};
-use crate::diagnostic::{clean, did_you_mean};
-use crate::error::Error;
-use crate::grid::Axis;
+use crate::load::catalog;
+use crate::load::grid::Axis;
 use crate::load::need::Need;
+use crate::load::point::{Point, inline, plain, text};
+use crate::load::quorums;
+use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::unmet::keys_with_needs;
-use crate::plan::Plan;
-use crate::point::{Point, inline, plain, text};
-use crate::quorums;
-use crate::results;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::setting_names::stored;
-use crate::sources::Sources;
-use crate::terminal::Terminal;
+use crate::runs::plan::Plan;
+use crate::runs::results;
 
 /// What `explain` is asked if it is asked nothing.
 pub(crate) const OVERVIEW: &str = "words";
@@ -102,7 +102,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         terminal.line(&format!(
             "# the first of {} points: {}",
             plan.points.len(),
-            crate::label::label(first)
+            crate::load::label::label(first)
         ))?;
     }
     let needs = unmet_needs(first);
@@ -125,7 +125,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
                 None => {}
             }
             let mut names =
-                crate::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
+                crate::base::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
             let path = names
                 .find(|(_, stored)| stored == path)
                 .map_or(path.as_str(), |(current, _)| current);

@@ -3,14 +3,14 @@
 use serde_json::{Value as Json, json};
 use sim_core::exploration::Bounds;
 
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::cli::{ExploreArgs, Format, OverArgs};
-use crate::diagnostic::clean;
-use crate::error::Error;
-use crate::explore::{Failure, Found, Task, search};
-use crate::point::{Point, plain};
-use crate::scenario::{self, Overrides};
-use crate::shrink::file_of;
-use crate::terminal::{Terminal, plural, wrapped};
+use crate::debug::explore::{Failure, Found, Task, search};
+use crate::debug::shrink::file_of;
+use crate::load::point::{Point, plain};
+use crate::load::scenario::{self, Overrides};
 
 /// What stands in the place of the scenario's settings: the order of events replaces its delays and its
 /// faults.
@@ -52,7 +52,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
         total: args.events.unwrap_or(u32::MAX),
     };
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = crate::pool::pool(jobs)?;
+    let threads = crate::base::pool::pool(jobs)?;
     let task = Task { seed, bounds, most_states: args.states };
     let quiet = terminal.is_quiet();
     let told = |found: &Found| {
@@ -71,7 +71,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
             let file = args.out.clone().unwrap_or_else(|| {
                 format!("{}-order.toml", clean(&scenario.name).replace(['/', ' '], "-")).into()
             });
-            crate::text_file::write(&file, text)?;
+            crate::base::text_file::write(&file, text)?;
             Some(file)
         }
         None => None,
@@ -195,7 +195,7 @@ fn document(found: &Found, protocol: &str, code: u8) -> Json {
     };
     json!({
         "schema": "synod.explore/1",
-        "engine": crate::results::ENGINE,
+        "engine": crate::runs::results::ENGINE,
         "protocol": protocol,
         "answer": sentence(found, protocol),
         "complete": found.complete.as_ref().map(bounds),
@@ -258,8 +258,9 @@ fn timeless(point: Point) -> Point {
     if lacks_sync {
         root["disk"]["sync"] = json!("1ms");
     }
-    let plain = (lacks_sync || !point.derived.assumed.is_empty())
-        .then(|| crate::point::build(&point.scenario, crate::point::settings(&root), Vec::new()));
+    let plain = (lacks_sync || !point.derived.assumed.is_empty()).then(|| {
+        crate::load::point::build(&point.scenario, crate::load::point::settings(&root), Vec::new())
+    });
     plain.and_then(Result::ok).unwrap_or(point)
 }
 
@@ -276,7 +277,7 @@ fn left_out(point: &Point) -> Vec<&'static str> {
     ];
     all.extend((point.simulation.contract().safety.byzantine > 0).then_some("Byzantine nodes"));
     if has_disk(point) {
-        let is_instant = crate::pace::slowest(&point.simulation.setup().disk.sync).is_zero();
+        let is_instant = crate::load::pace::slowest(&point.simulation.setup().disk.sync).is_zero();
         all.push(if is_instant {
             "a crash before a sync, since sync is 0ms"
         } else {

@@ -5,21 +5,21 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use records::guard::guarded;
 use serde_json::{Value as Json, json};
 
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::{Terminal, plural};
 use crate::cli::OverArgs;
-use crate::error::Error;
-use crate::export::mermaid;
-use crate::guard::guarded;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::registry;
-use crate::reproduce::TracedRun;
-use crate::results::{ENGINE, Folder};
-use crate::run_file::{one_point, text_of};
-use crate::scenario::Scenario;
-use crate::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
-use crate::terminal::{Terminal, plural};
+use crate::debug::export::mermaid;
+use crate::debug::reproduce::TracedRun;
+use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::plan::Plan;
+use crate::runs::results::{ENGINE, Folder};
+use crate::runs::run_file::{one_point, text_of};
 
 pub use super::failure::Failure;
 use super::outcome::with_options;
@@ -135,7 +135,7 @@ struct Smaller {
 
 impl FailureStore<'_> {
     fn has_other_version(&self) -> bool {
-        let engines = crate::plan_file::check(self.folder.dir()).unwrap_or_default();
+        let engines = crate::runs::plan_file::check(self.folder.dir()).unwrap_or_default();
         engines.iter().any(|engine| engine != ENGINE)
     }
 
@@ -213,7 +213,7 @@ impl FailureStore<'_> {
             terminal.next(&format!("synod shrink {sweep} --run {run} --tries {more}"));
         }
         let (file, text) = (dir.join("shrunk.toml"), regression_test(point, seed, &shrunk, None));
-        crate::text_file::write(&file, crate::moved::stored_in(&file, &text))?;
+        crate::base::text_file::write(&file, crate::load::moved::stored_in(&file, &text))?;
         let (scenario, point) = one_point(&text).map_err(Error::Internal)?;
         let (trace, diagram) = (dir.join("shrunk.trace"), dir.join("shrunk.mmd"));
         write(&scenario, &point, shrunk.after.seed, &trace, &diagram)?;
@@ -223,10 +223,10 @@ impl FailureStore<'_> {
 
 /// Writes a file for each node with its standard error, if the nodes are programs.
 fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
-    let logs = crate::program::logs(point.simulation.as_ref(), seed);
+    let logs = crate::load::program::logs(point.simulation.as_ref(), seed);
     let written = logs.iter().try_for_each(|(node, log)| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
-        crate::text_file::write(&dir.join(format!("{node}.log")), log)
+        crate::base::text_file::write(&dir.join(format!("{node}.log")), log)
     });
     match written {
         Err(error) => terminal.warn(&format!("cannot store the logs of the nodes: {error}")),
@@ -250,7 +250,7 @@ fn write(
     // Without a diagram the trace is worth as much.
     let Ok(drawn) = mermaid::failure(&run.outcome, &trace) else { return Ok(()) };
     let drawn = format!("%% {}\n{drawn}", shown.stamp());
-    crate::text_file::write(diagram, drawn)
+    crate::base::text_file::write(diagram, drawn)
 }
 
 /// What people are told of the failures of a sweep.
@@ -267,12 +267,16 @@ pub fn lines(
         lines.push(failure.line(plan));
         if !failure.witness.is_empty() {
             let witness = with_options(&failure.witness, &plan.points[failure.point]);
-            lines.push(format!("      {}", crate::diagnostic::clean(&witness)));
+            lines.push(format!("      {}", crate::base::diagnostic::clean(&witness)));
         }
         let Some(Kept { trace, smaller }) = kept else {
             let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
-            let command =
-                crate::reproduce::trace_command(scenario, point, &laid.overrides(), failure.seed);
+            let command = crate::debug::reproduce::trace_command(
+                scenario,
+                point,
+                &laid.overrides(),
+                failure.seed,
+            );
             lines.push(format!("      trace   {command}"));
             continue;
         };

@@ -4,13 +4,13 @@ use std::path::Path;
 
 use serde_json::json;
 
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::{FmtArgs, Format};
-use crate::defaults::NEWEST;
-use crate::error::Error;
-use crate::expect::{Claim, Share};
-use crate::rewrite::shortened;
-use crate::scenario::{self, Overrides, Recorded};
-use crate::terminal::Terminal;
+use crate::load::defaults::NEWEST;
+use crate::load::expect::{Claim, Share};
+use crate::load::rewrite::shortened;
+use crate::load::scenario::{self, Overrides, Recorded};
 
 /// Rewrites each file, or with `--check` names those that would change.
 ///
@@ -50,7 +50,7 @@ pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) ->
             code = 12;
             ("differs", "not in the short form".to_owned())
         } else {
-            crate::text_file::write(file.as_ref(), &new.files[0].text)?;
+            crate::base::text_file::write(file.as_ref(), &new.files[0].text)?;
             let kept = format!("; defaults = {defaults} keeps its results");
             ("rewritten", format!("rewritten{}", if defaults < NEWEST { &kept } else { "" }))
         };

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
+use records::guard::guarded;
 use reports::page::Page;
 use reports::plot::{Frontier, FrontierCell, Worst};
 use reports::row::Runs;
@@ -12,15 +13,14 @@ use serde_json::json;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::protocol::Contract;
 
+use crate::base::error::Error;
+use crate::base::sources::Sources;
+use crate::base::terminal::{Terminal, wrapped};
 use crate::cli::{Format, FrontierArgs, OverArgs};
-use crate::error::Error;
-use crate::grid;
-use crate::guard::guarded;
-use crate::point::{plain, text};
-use crate::results::slug;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::sources::Sources;
-use crate::terminal::{Terminal, wrapped};
+use crate::load::grid;
+use crate::load::point::{plain, text};
+use crate::load::scenario::{self, Overrides, Scenario};
+use crate::runs::results::slug;
 
 /// Attacks that are tried on liars unless others are named: what a liar says, to whom, and when.
 const ATTACKS: [&str; 9] = [
@@ -56,7 +56,7 @@ pub fn frontier(args: &FrontierArgs, format: Format, terminal: &mut Terminal) ->
     let search = Search::new(args, terminal)?;
     let stopped = super::threads::interruption();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = crate::pool::pool(jobs)?;
+    let threads = crate::base::pool::pool(jobs)?;
     let mut cells: Vec<(FrontierCell, f64)> = Vec::new();
     for x in 0..search.axes[0].values.len() {
         for y in 0..search.axes[1].values.len() {
@@ -143,7 +143,11 @@ impl<'a> Search<'a> {
         let mut sources = Sources::default();
         for argument in &args.over {
             let axis = grid::axis_argument(argument, &mut sources).map_err(|wrong| {
-                Error::Invalid(crate::diagnostic::draw(wrong, &sources, Terminal::colours_errors()))
+                Error::Invalid(crate::base::diagnostic::draw(
+                    wrong,
+                    &sources,
+                    Terminal::colours_errors(),
+                ))
             })?;
             let values = axis.values.iter().map(|value| text(&plain(value))).collect();
             axes.push(Axis { path: axis.path, values });
@@ -219,7 +223,7 @@ impl<'a> Search<'a> {
             Err(error) => {
                 let words = error.to_string();
                 let line = words.lines().next().unwrap_or_default();
-                cell.refused = Some(crate::diagnostic::clean(line));
+                cell.refused = Some(crate::base::diagnostic::clean(line));
                 return (cell, f64::INFINITY);
             }
         };
@@ -273,7 +277,12 @@ impl<'a> Search<'a> {
                 let mut laid = self.args.scenario.over.overrides();
                 laid.set.extend(settings.iter().cloned());
                 let command = |seed| {
-                    crate::reproduce::trace_command(&scenario, &scenario.points[0], &laid, seed)
+                    crate::debug::reproduce::trace_command(
+                        &scenario,
+                        &scenario.points[0],
+                        &laid,
+                        seed,
+                    )
                 };
                 *worst = Worst {
                     attack: attack.clone(),
@@ -374,7 +383,7 @@ fn write(
     args: &FrontierArgs,
 ) -> Result<std::path::PathBuf, Error> {
     let figure = reports::save(dir, "frontier", found.picture()?)?;
-    let mut words = vec![format!("{} frontier", crate::registry::program())];
+    let mut words = vec![format!("{} frontier", crate::base::registry::program())];
     words.push(super::quoted(&args.scenario.scenario));
     words.push(format!("--seeds {}", args.seeds));
     words.extend(args.scenario.over.set.iter().map(|set| format!("--set {}", super::quoted(set))));
@@ -395,6 +404,6 @@ fn write(
         command: &words.join(" "),
     };
     let path = dir.join(super::page::REPORT);
-    crate::text_file::write(&path, page.html()?)?;
+    crate::base::text_file::write(&path, page.html()?)?;
     Ok(path)
 }

@@ -8,19 +8,19 @@ use sim_core::outcome::Outcome;
 use sim_core::trace::StepKind;
 
 use super::screen::{self, Screen};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::error::Error;
+use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::{Terminal, plural};
 use crate::cli::flags::FuzzFlags;
 use crate::cli::{Format, FuzzArgs, OverArgs};
 use crate::debug::fuzz::kept::{Kept, Shelf};
 use crate::debug::fuzz::{Budget, Case, Search, Swarm, changes};
-use crate::diagnostic::{clean, clipped};
-use crate::error::Error;
-use crate::evaluate::{verdict_code, worst};
-use crate::expect::Claim;
-use crate::point::{self, Point, at};
-use crate::scenario::{self, Overrides, Scenario};
-use crate::shrink::{self, MOST_TRIES, OTHERS, Shrunk, Task, regression_test, sentence};
-use crate::stopwatch::Stopwatch;
-use crate::terminal::{Terminal, plural};
+use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Shrunk, Task, regression_test, sentence};
+use crate::findings::evaluate::{verdict_code, worst};
+use crate::load::expect::Claim;
+use crate::load::point::{self, Point, at};
+use crate::load::scenario::{self, Overrides, Scenario};
 
 /// The work of a search and of shrinking, in events of Raft: about a minute and about 20 s on two cores.
 const SEARCH: u64 = 170_000_000;
@@ -50,7 +50,7 @@ pub(crate) fn fuzz_with(
     super::announce(&scenario, terminal);
     super::note_earlier_rules(&scenario.points, terminal);
     super::repeatable(&scenario.points[0])?;
-    let pool = crate::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
+    let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
     let (stopped, swarm) = (super::threads::interruption(), Swarm::new(&scenario));
     let shelf = Shelf::new(&scenario, flags.out.as_deref());
     let (kept, mut notes) = shelf.replay();
@@ -276,13 +276,16 @@ impl Finding<'_> {
         let shrunk = shrink(SHRINKING, &|smaller| {
             if let Some(file) = saved {
                 // The last write reports an error.
-                let _ =
-                    crate::text_file::write(file, crate::program::kept_in(file, &text_of(smaller)));
+                let _ = crate::base::text_file::write(
+                    file,
+                    crate::load::program::kept_in(file, &text_of(smaller)),
+                );
             }
         })?;
         let (text, settings) = (text_of(&shrunk), self.needed(&shrunk));
         let file = file.and_then(|file| {
-            crate::text_file::write(&file, crate::program::kept_in(&file, &text)).map(|()| file)
+            crate::base::text_file::write(&file, crate::load::program::kept_in(&file, &text))
+                .map(|()| file)
         });
         for (key, value) in [
             ("way", json!(way)),
@@ -300,7 +303,7 @@ impl Finding<'_> {
             match &file {
                 Ok(file) => terminal.exact(&format!(
                     "trace    {} trace {}",
-                    crate::registry::program(),
+                    crate::base::registry::program(),
                     super::quoted(&file.to_string_lossy())
                 ))?,
                 // That took long to find.
@@ -328,7 +331,7 @@ impl Finding<'_> {
         let word = |path: &String| {
             Some(format!(
                 "{}={}",
-                crate::label::key(&small, path),
+                crate::load::label::key(&small, path),
                 point::text(at(&resolved, path)?)
             ))
         };
@@ -348,7 +351,7 @@ impl Finding<'_> {
     ) -> Result<(), Error> {
         let Shrunk { before, after, is_finished, .. } = shrunk;
         let Some(point) = shrink::kept_point(shrunk) else { return Ok(()) };
-        let (outcome, trace) = crate::reproduce::traced(&point, after.seed)?;
+        let (outcome, trace) = crate::debug::reproduce::traced(&point, after.seed)?;
         let failed = outcome.first_violation().map_or(outcome.ended, |breach| breach.at);
         let events = trace
             .steps

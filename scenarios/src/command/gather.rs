@@ -8,34 +8,34 @@ use std::io::{BufRead as _, BufReader, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use records::aggregate::Aggregate;
 use reports::cell::number_cell;
 use sim_core::outcome::Metrics;
 
-use crate::aggregate::Aggregate;
-use crate::capacity;
-use crate::error::Error;
-use crate::expect::Claim;
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::point::Point;
-use crate::pool::{both, pool};
-pub use crate::precision::Adaptive;
-use crate::precision::Precision;
-use crate::progress::Progress;
-use crate::question;
-use crate::results::Folder;
-use crate::run_log::{Appender, Kept, Series, compact};
-use crate::sample::{Repeated, Sample};
-use crate::seeds::Seeds;
-use crate::shard::Shard;
-use crate::sweep::{self, Origin, RunResult, Work};
-use crate::terminal::{Terminal, plural};
+use crate::base::error::Error;
+use crate::base::pool::{both, pool};
+use crate::base::seeds::Seeds;
+use crate::base::terminal::{Terminal, plural};
+use crate::load::expect::Claim;
+use crate::load::point::Point;
+use crate::load::question;
+use crate::output::progress::Progress;
+use crate::runs::capacity;
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+pub use crate::runs::precision::Adaptive;
+use crate::runs::precision::Precision;
+use crate::runs::results::Folder;
+use crate::runs::run_log::{Appender, Kept, Series, compact};
+use crate::runs::sample::{Repeated, Sample};
+use crate::runs::shard::Shard;
+use crate::runs::sweep::{self, Origin, RunResult, Work};
 
 use super::failures::{Failure, Failures};
 use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
+use crate::base::terminal::SHOWN;
 pub use crate::renamed::gather::*;
-use crate::terminal::SHOWN;
 
 /// What is to be gathered, and where.
 pub struct SweepJob<'a> {
@@ -206,8 +206,8 @@ pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
         recipe.write(folder)?;
         recipe.stems().iter().enumerate().try_for_each(|(index, stem)| {
             let resolved = super::explain::resolved(plan, index);
-            let name = format!("{stem}{}", crate::catalog::RESOLVED);
-            let resolved = crate::moved::stored_in(&folder.dir().join(&name), &resolved);
+            let name = format!("{stem}{}", crate::load::catalog::RESOLVED);
+            let resolved = crate::load::moved::stored_in(&folder.dir().join(&name), &resolved);
             folder.write(&name, resolved.as_bytes())
         })
     };
@@ -248,7 +248,7 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         let is_counted = !plan.scenario_of(index).per_year.is_empty();
         let wanted = wanted.chain(is_counted.then_some(Metrics::IN_TIME));
         let wanted = wanted.chain(capacity::is_loaded(point).then_some(Metrics::CARRIED));
-        let of_service = [Metrics::CARRIED, Metrics::LATENCY, crate::phrase::UNAVAILABLE];
+        let of_service = [Metrics::CARRIED, Metrics::LATENCY, crate::load::phrase::UNAVAILABLE];
         let wanted = wanted
             .chain(of_service.into_iter().filter(|_| is_small && point.entry.about.is_service));
         let mut wanted: Vec<&str> = wanted.collect();
@@ -256,7 +256,7 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
             wanted.extend(crate::findings::table::needed(point));
         }
         if is_small && index < SHOWN {
-            wanted.extend(crate::aggregate::headlines(point.entry.metrics));
+            wanted.extend(records::aggregate::headlines(point.entry.metrics));
         }
         if wanted.iter().any(|metric| records::outage::is_part(metric)) {
             wanted.push(records::outage::OUTAGE);
@@ -268,7 +268,7 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
         }
         aggregate
     };
-    crate::pool::all(0..plan.points.len(), aggregate)
+    crate::base::pool::all(0..plan.points.len(), aggregate)
 }
 
 /// Learns how long a horizon the points need whose runs were too short, as far as they are shown.

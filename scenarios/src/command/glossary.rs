@@ -2,14 +2,14 @@
 
 use super::list;
 use super::screen::WIDTH;
-use crate::form::LIE;
+use crate::base::registry;
+use crate::base::setting_names::{NAMES, SHORT, stored};
+use crate::base::terminal::wrapped;
 use crate::load::flags;
+use crate::load::form::LIE;
+use crate::load::phrase;
 use crate::load::places::PLACES;
 use crate::load::{systems, vocabulary};
-use crate::phrase;
-use crate::registry;
-use crate::setting_names::{NAMES, SHORT, stored};
-use crate::terminal::wrapped;
 
 /// The protocol whose defaults are shown for settings that all protocols have.
 const EXAMPLE: &str = "raft-kv";
@@ -59,7 +59,7 @@ const TERMS: [(&str, &str); 10] = [
 pub(super) fn overview() -> Vec<String> {
     let kinds = sim_core::fault::FaultKind::ALL.iter().map(|it| it.name);
     let groups: [(&str, Vec<&str>); 5] = [
-        ("protocols", crate::registry::entries().iter().map(|it| it.name).collect()),
+        ("protocols", crate::base::registry::entries().iter().map(|it| it.name).collect()),
         ("systems", systems::names()),
         ("settings", SHORT.map(|it| it.0).into()),
         ("faults", kinds.chain(["kill", "stop", BYZANTINE, "chaos"]).collect()),
@@ -68,7 +68,9 @@ pub(super) fn overview() -> Vec<String> {
     let lines = groups.iter().flat_map(|(title, words)| {
         wrapped(&format!("{title:<11}{}", words.join(", ")), &" ".repeat(11), WIDTH)
     });
-    lines.chain([format!("\nnext       {} explain WORD", crate::registry::program())]).collect()
+    lines
+        .chain([format!("\nnext       {} explain WORD", crate::base::registry::program())])
+        .collect()
 }
 
 /// What Byzantine nodes are, how to ask for them, and which protocols tolerate them.
@@ -174,7 +176,7 @@ fn listed(word: &str) -> Vec<String> {
     } else if is_short {
         lines.push(format!("{word} is short for the setting `{}`", stored(word)));
         last(stored(word))
-    } else if crate::form::is_exit(word) {
+    } else if crate::load::form::is_exit(word) {
         lines.push(format!("{word} is a crash with how = \"{word}\""));
         "how"
     } else {

@@ -9,12 +9,12 @@ use sim_core::coverage::CoverageMark;
 use sim_core::fault::{FaultKind, KEYS, Profile, Shape};
 use sim_core::simulation::Entry;
 
-use crate::catalog;
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::sources::Sources;
+use crate::base::terminal::{Terminal, aligned};
 use crate::cli::{Format, ListArgs, Topic};
-use crate::error::Error;
-use crate::registry;
-use crate::sources::Sources;
-use crate::terminal::{Terminal, aligned};
+use crate::load::catalog;
 
 mod keys;
 mod protocols;
@@ -105,7 +105,7 @@ pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
     }
     // Protocols that give a key the same meaning share its lines.
     let mut own: Vec<(Vec<&str>, Vec<String>)> = Vec::new();
-    for entry in crate::registry::entries() {
+    for entry in crate::base::registry::entries() {
         let mut meanings = Vec::new();
         for (section, keys) in
             [("protocol", keys::of_protocol(entry)), ("workload", keys::of_workload(entry))]
@@ -153,8 +153,9 @@ pub(super) fn byzantine_protocols() -> Vec<&'static str> {
 /// The value that a setting has where a command names only a protocol.
 pub(super) fn applying(protocol: &str, path: &str) -> Option<String> {
     let scenario =
-        crate::scenario::of_text(protocol, &format!("protocol = \"{protocol}\"")).ok()?;
-    crate::point::at(&scenario.points.first()?.resolved(), path).map(crate::point::inline)
+        crate::load::scenario::of_text(protocol, &format!("protocol = \"{protocol}\"")).ok()?;
+    crate::load::point::at(&scenario.points.first()?.resolved(), path)
+        .map(crate::load::point::inline)
 }
 
 const fn name(topic: Topic) -> &'static str {
@@ -364,7 +365,9 @@ fn title(text: &str) -> String {
     let source = sources.add("catalog", text);
     let settings = sources.parse(source).ok();
     let title = settings.as_ref().and_then(|settings| settings.get("title"));
-    title.map_or_else(String::new, |title| crate::point::text(&crate::point::plain(title)))
+    title.map_or_else(String::new, |title| {
+        crate::load::point::text(&crate::load::point::plain(title))
+    })
 }
 
 fn json(topic: Topic) -> Json {
@@ -439,5 +442,7 @@ fn json(topic: Topic) -> Json {
 
 /// All that `protocol.kind` can name: the protocols, and a program.
 fn kinds() -> impl Iterator<Item = &'static sim_core::simulation::Entry> {
-    registry::entries().iter().chain(crate::program::entry(&sim_core::settings::Settings::empty()))
+    registry::entries()
+        .iter()
+        .chain(crate::load::program::entry(&sim_core::settings::Settings::empty()))
 }

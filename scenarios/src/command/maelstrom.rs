@@ -5,12 +5,12 @@ use std::path::Path;
 
 use serde_json::json;
 
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::{Terminal, quoted};
 use crate::cli::maelstrom::{Concurrency, Distribution, MODELS, Test};
-use crate::diagnostic::clean;
-use crate::error::Error;
-use crate::program::PROGRAM;
-use crate::registry;
-use crate::terminal::{Terminal, quoted};
+use crate::load::program::PROGRAM;
 
 /// The kinds from which Jepsen draws (`partition-specs` in `nemesis/combined.clj`). They take turns, if there are more than
 /// three nodes.

@@ -6,10 +6,10 @@ use std::path::Path;
 use clap::Command;
 use clap_mangen::Man;
 
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::{self, ManArgs};
-use crate::diagnostic::{clean, did_you_mean};
-use crate::error::Error;
-use crate::terminal::Terminal;
 
 /// Writes one page, or all of them into a folder.
 ///
@@ -41,7 +41,7 @@ fn all(command: &Command, folder: &Path, terminal: &mut Terminal) -> Result<u8, 
     fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     for page in std::iter::once(command).chain(command.get_subcommands()) {
         let path = folder.join(format!("{}.1", name(page)));
-        crate::text_file::write(&path, roff(page)?)?;
+        crate::base::text_file::write(&path, roff(page)?)?;
         terminal.exact(&format!("  wrote    {}", path.display()))?;
     }
     Ok(0)

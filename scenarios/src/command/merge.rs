@@ -6,14 +6,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::{Format, MergeArgs};
-use crate::error::Error;
-use crate::evaluate::worst;
-use crate::plan_file::{self, PlanFile};
-use crate::precision::{Adaptive, Precision};
-use crate::results::{self, Folder, Lock};
-use crate::sample::Repeated;
-use crate::terminal::Terminal;
+use crate::findings::evaluate::worst;
+use crate::runs::plan_file::{self, PlanFile};
+use crate::runs::precision::{Adaptive, Precision};
+use crate::runs::results::{self, Folder, Lock};
+use crate::runs::sample::Repeated;
 
 use super::conclude::{Finished, conclude, tell_kept, title};
 use super::gather::{SweepJob, gather};
@@ -101,7 +101,7 @@ fn of_versions(error: Error, engines: &[String]) -> Error {
         Error::Nondeterministic { message, .. } if engines.len() > 1 => Error::Foreign {
             message: format!(
                 "{message}; the folders are of different versions of Synod ({})",
-                crate::diagnostic::clean(&engines.join(", "))
+                crate::base::diagnostic::clean(&engines.join(", "))
             ),
             next: "synod merge, with the folders of one version; DIR/latest is the newest in DIR"
                 .into(),

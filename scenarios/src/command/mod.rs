@@ -32,22 +32,22 @@ pub mod completions;
 pub mod man;
 pub(crate) mod maelstrom;
 
-use crate::catalog::PROTOCOL;
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, quoted};
 use crate::cli::OverArgs;
-use crate::error::Error;
 pub use crate::findings::marks;
 use crate::findings::{assumptions, failure, judged, outcome};
+use crate::load::catalog::PROTOCOL;
+use crate::load::point::Point;
+use crate::load::scenario::{self, Scenario};
 #[cfg(feature = "charts")]
 pub use crate::output::page;
 use crate::output::screen;
 pub use crate::output::{answer, manifest, summary};
 #[cfg(feature = "charts")]
 use crate::output::{charts, figure};
-use crate::point::Point;
 use crate::runs::memory;
 pub use crate::runs::tables;
-use crate::scenario::{self, Scenario};
-use crate::terminal::{Terminal, quoted};
 
 /// Reads the scenario of a command that makes one run, and says which point it will be.
 fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenario, Point), Error> {
@@ -60,7 +60,7 @@ fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenari
     let count = scenario.points.len();
     if count > 1 {
         let first = &scenario.points[0];
-        let label = crate::label::label(first);
+        let label = crate::load::label::label(first);
         terminal.note(&format!(
             "the first of {count} points: {} {label}  (choose another with --set)",
             first.entry.name

@@ -7,13 +7,13 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::SweepArgs;
-use crate::error::Error;
-use crate::plan::Plan;
-use crate::plan_file::{self, PlanFile};
-use crate::results::{self, ENGINE, Folder, HeldLock, Lock};
-use crate::sample::Repeated;
-use crate::terminal::Terminal;
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::{self, PlanFile};
+use crate::runs::results::{self, ENGINE, Folder, HeldLock, Lock};
+use crate::runs::sample::Repeated;
 
 use super::gather::{SweepJob, describe};
 use super::threads::hold;
@@ -132,7 +132,7 @@ impl Opening<'_> {
             Repeated::Changed(difference) => Ok(Some(difference)),
             // The parts were deleted or are of other seeds, so the table is the only copy of its runs.
             Repeated::Identical(0) if !is_ours && dir.join("runs.csv").is_file() => {
-                match crate::rerun::check(dir, 0) {
+                match crate::runs::rerun::check(dir, 0) {
                     Err(Error::Foreign { message, .. }) => Ok(Some(message)),
                     checked => checked.map(|()| None),
                 }

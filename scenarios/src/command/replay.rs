@@ -6,17 +6,17 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::Trace;
 
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, painted};
 use crate::cli::{Format, ReplayArgs};
-use crate::divergence::{first, first_step, sentence, steps_of};
-use crate::error::Error;
-use crate::evaluate::{self, worst};
-use crate::point::Point;
-use crate::reproduce::TracedRun;
-use crate::rerun::{self, Recorded};
-use crate::results::{self, ENGINE};
-use crate::run_file::{Finding, RunFile};
-use crate::scenario::Scenario;
-use crate::terminal::{Terminal, painted};
+use crate::debug::reproduce::TracedRun;
+use crate::findings::evaluate::{self, worst};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::divergence::{first, first_step, sentence, steps_of};
+use crate::runs::rerun::{self, Recorded};
+use crate::runs::results::{self, ENGINE};
+use crate::runs::run_file::{Finding, RunFile};
 
 use super::changed::{self, Parting};
 use super::outcome::{broken, concluded};
@@ -140,7 +140,7 @@ fn of_row(folder: &Path, number: u64) -> Result<Rerun, Error> {
     if let Some(parting) = change.parting {
         told.details["event"] = json!(parting.event);
     }
-    let label = crate::label::label(&point);
+    let label = crate::load::label::label(&point);
     Ok(Rerun { scenario, point, run, label, was: (verdict, None), is_ours, told })
 }
 
@@ -156,7 +156,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
     let file = RunFile::load(path)?;
     let (scenario, point, unknown) = file.known_scenario(path)?;
     for key in unknown {
-        let (path, engine) = (path.display(), crate::diagnostic::clean(&file.head.engine));
+        let (path, engine) = (path.display(), crate::base::diagnostic::clean(&file.head.engine));
         terminal
             .warn(&format!("{path}: ignored the key `{key}` of {engine}, unknown in this build"));
     }
@@ -189,8 +189,8 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
             word: if part == "verdict" { "verdict changed" } else { "retold" },
             lines: vec![
                 format!("{part} changed, though all {} events {went}", outcome.events),
-                format!("  expected  {}", crate::diagnostic::clean(&expected)),
-                format!("  got       {}", crate::diagnostic::clean(&got)),
+                format!("  expected  {}", crate::base::diagnostic::clean(&expected)),
+                format!("  got       {}", crate::base::diagnostic::clean(&got)),
             ],
             details: json!({ "part": part, "expected": expected, "got": got }),
         },
@@ -198,7 +198,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
     if !told.alike && !is_ours {
         told.lines.splice(1..1, changed::of_trace(&file, outcome));
     }
-    let label = crate::diagnostic::clean(&file.head.point);
+    let label = crate::base::diagnostic::clean(&file.head.point);
     let was = (file.head.verdict, Some(file.head.reason));
     Ok(Rerun { scenario, point, run, label, was, is_ours, told })
 }
@@ -210,7 +210,7 @@ fn alike(outcome: &Outcome) -> ReplayReport {
 
 /// The same events, which this build judges otherwise than the one that made the run.
 fn judged_anew(was: &str, outcome: &Outcome) -> ReplayReport {
-    let (was, is) = (crate::diagnostic::clean(was), outcome.verdict);
+    let (was, is) = (crate::base::diagnostic::clean(was), outcome.verdict);
     let line = format!(
         "{} identical: {} events; was {was}, is {is} by today's rules",
         painted("✓"),
@@ -261,7 +261,7 @@ impl Rerun {
 
     fn lines(&self) -> Vec<String> {
         let (name, protocol) =
-            (crate::diagnostic::clean(&self.scenario.name), self.point.entry.name);
+            (crate::base::diagnostic::clean(&self.scenario.name), self.point.entry.name);
         let title = format!("{name}  {protocol}  seed {}  {}", self.run.outcome.seed, self.label);
         let mut lines = vec![title.trim_end().to_owned()];
         lines.extend(self.told.lines.iter().cloned());
@@ -288,7 +288,7 @@ impl Rerun {
             "expected_verdict": self.was.0,
             "verdict": self.run.outcome.verdict.word(),
             "reason": self.run.outcome.reason,
-            "assumptions": crate::table::assumptions(self.run.outcome.assumptions_held),
+            "assumptions": crate::runs::table::assumptions(self.run.outcome.assumptions_held),
             "violations": breaches.collect::<Vec<_>>(),
             "events_count": self.run.outcome.events,
             "trace_hash": format!("{:016x}", self.run.outcome.fingerprint),

@@ -6,14 +6,14 @@ use reports::plot::Asked;
 use serde_json::json;
 
 use super::{charts, figure};
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::{Format, ReportArgs};
-use crate::error::Error;
 use crate::findings::caveat;
 use crate::output::listed_chart;
-use crate::plan::Plan;
-use crate::plan_file::{self, PlanFile};
-use crate::results;
-use crate::terminal::Terminal;
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::{self, PlanFile};
+use crate::runs::results;
 
 /// Draws the folder and lists what was drawn and what was not.
 ///
@@ -96,10 +96,11 @@ pub(super) fn write_file(
     jobs: usize,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
-    let note = crate::pool::pool(jobs)?.install(|| match listed_chart::named(file, plan) {
-        Some(chart) => listed_chart::write(file, &chart, plan, dir),
-        None => figure::of_sweep(file, plan, dir).map(|()| None),
-    })?;
+    let note =
+        crate::base::pool::pool(jobs)?.install(|| match listed_chart::named(file, plan) {
+            Some(chart) => listed_chart::write(file, &chart, plan, dir),
+            None => figure::of_sweep(file, plan, dir).map(|()| None),
+        })?;
     note.iter().for_each(|note| terminal.note(note));
     terminal.wrote("chart", file)
 }
@@ -121,7 +122,7 @@ impl Folder {
         let mut folder = Self { charts, with_usual: !are_wanted, added: Vec::new() };
         let path = dir.join(ADDED);
         if path.exists() {
-            let texts: Vec<String> = serde_json::from_str(&crate::text_file::read(&path)?)
+            let texts: Vec<String> = serde_json::from_str(&crate::base::text_file::read(&path)?)
                 .map_err(|error| Error::io("read", &path)(error.into()))?;
             for text in &texts {
                 folder.add(text, plan)?;
@@ -159,7 +160,7 @@ pub(super) fn write(
     wanted: &[String],
     jobs: usize,
 ) -> Result<(reports::Rendered, Option<PathBuf>), Error> {
-    crate::pool::pool(jobs)?.install(|| write_in_pool(dir, known, wanted))
+    crate::base::pool::pool(jobs)?.install(|| write_in_pool(dir, known, wanted))
 }
 
 fn write_in_pool(
@@ -185,7 +186,7 @@ fn write_in_pool(
         return Ok((rendered, Some(page)));
     }
     let texts: Vec<&String> = folder.added.iter().map(|(text, _)| text).collect();
-    crate::text_file::write(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
+    crate::base::text_file::write(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
     folder.charts.retain(|asked| names.contains(&asked.spec.name));
     Ok((charts::read_tables(dir, &plan, &folder.charts, false)?.write()?, Some(page)))
 }
@@ -196,7 +197,7 @@ pub fn drawn(rendered: &reports::Rendered, dir: &Path) -> String {
     format!(
         "  charts   {figures} drawn, {} without data: {} report {}",
         rendered.skipped.len(),
-        crate::registry::program(),
+        crate::base::registry::program(),
         super::quoted(&dir.to_string_lossy())
     )
 }

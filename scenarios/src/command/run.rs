@@ -1,28 +1,28 @@
 //! `synod run`: runs one seed and shows its verdict, faults and metrics.
 
+use records::aggregate::Aggregate;
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::{Measure, Outcome};
 use sim_core::report::Block;
 
-use crate::aggregate::Aggregate;
+use crate::base::error::Error;
+use crate::base::pool::pool;
+use crate::base::seeds::Seeds;
+use crate::base::terminal::{Terminal, aligned, painted, wrapped};
 use crate::cli::{Format, RunArgs};
-use crate::error::Error;
-use crate::evaluate::{self, Answer, Evaluation, Found};
-use crate::expect::{Claim, Expectation, Share, Stat};
 use crate::findings::budget::Budget;
+use crate::findings::evaluate::{self, Answer, Evaluation, Found};
 use crate::findings::ignored;
 use crate::findings::sweep::{Findings, evaluate_run};
-use crate::guard::shielded;
+use crate::load::expect::{Claim, Expectation, Share, Stat};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
 use crate::output::answer::Summary;
 use crate::output::check;
 use crate::output::extra_runs::Checked;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::pool::pool;
-use crate::scenario::Scenario;
-use crate::seeds::Seeds;
-use crate::table::{assumptions, class_word};
-use crate::terminal::{Terminal, aligned, painted, wrapped};
+use crate::runs::plan::Plan;
+use crate::runs::table::{assumptions, class_word};
 use sim_core::edition::Edition;
 
 pub use super::outcome::verdict_mark;
@@ -37,7 +37,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let laid = &args.scenario.over;
     let (mut scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
-    let outcome = crate::progress::run_one(&point, seed, terminal);
+    let outcome = crate::output::progress::run_one(&point, seed, terminal);
     let (checks, code) = alone(&scenario, &point, &outcome);
     let limits =
         scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
@@ -106,7 +106,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     }
     terminal.exact(&format!(
         "next     {}",
-        crate::reproduce::trace_command(scenario, point, &laid.overrides(), seed)
+        crate::debug::reproduce::trace_command(scenario, point, &laid.overrides(), seed)
     ))?;
     Ok(code)
 }
@@ -176,8 +176,9 @@ fn human(
     outcome: &Outcome,
     decided: Option<(&str, String)>,
 ) -> Vec<String> {
-    let (name, protocol, seed) = (crate::diagnostic::clean(name), point.entry.name, outcome.seed);
-    let title = format!("{name}  {protocol}  seed {seed}  {}", crate::label::label(point));
+    let (name, protocol, seed) =
+        (crate::base::diagnostic::clean(name), point.entry.name, outcome.seed);
+    let title = format!("{name}  {protocol}  seed {seed}  {}", crate::load::label::label(point));
     let mut lines = vec![title.trim_end().to_owned()];
     lines.extend(concluded(point, outcome));
     lines.extend(decided.map(|(title, text)| format!("{title:<10}{text}")));
@@ -277,7 +278,7 @@ fn document(
         .collect();
     json!({
         "schema": "synod.run/1",
-        "engine": crate::results::ENGINE,
+        "engine": crate::runs::results::ENGINE,
         "scenario": name,
         "protocol": point.entry.name,
         "seed": outcome.seed,

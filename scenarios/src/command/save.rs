@@ -7,25 +7,25 @@ use std::path::Path;
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings};
 
-use crate::catalog::PROTOCOL;
-use crate::defaults::NEWEST;
-use crate::derived::Assumed;
-use crate::document::{splice, take};
-use crate::draft::compared::{COMPARED, LOAD};
-use crate::error::Error;
-use crate::grid::{Axis, axis_argument};
-use crate::layers::{apply_set, key_of};
+use crate::base::document::{splice, take};
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::base::setting_names::{SHORT, first_step, short_setting};
+use crate::base::sources::Sources;
+use crate::base::terminal::Terminal;
+use crate::debug::shrink::in_toml;
+use crate::load::catalog::PROTOCOL;
 use crate::load::curve;
+use crate::load::defaults::NEWEST;
+use crate::load::derived::Assumed;
+use crate::load::draft::compared::{COMPARED, LOAD};
+use crate::load::grid::{Axis, axis_argument};
+use crate::load::layers::{apply_set, key_of};
+use crate::load::point::{Point, at, inline, plain, settings};
+use crate::load::program::seen_from;
+use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::variant::Variant;
-use crate::point::{Point, at, inline, plain, settings};
-use crate::program::seen_from;
 use crate::runs::resolved;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::seeds::Seeds;
-use crate::setting_names::{SHORT, first_step, short_setting};
-use crate::shrink::in_toml;
-use crate::sources::Sources;
-use crate::terminal::Terminal;
 
 /// Writes the file, unless there is one of that name.
 pub(super) fn save(
@@ -108,7 +108,7 @@ pub(super) fn save(
     }
     for (name, path) in SHORT.into_iter().filter(|(_, path)| !path.starts_with("protocol.")) {
         let section = path.split_once('.').and_then(|(section, key)| {
-            Some((crate::document::entry_mut(&mut root, section)?, key))
+            Some((crate::base::document::entry_mut(&mut root, section)?, key))
         });
         if let Some(field) = section.and_then(|(section, key)| take(section, key)) {
             let _ = splice(&mut root, name, Origin(0), field.settings);
@@ -138,9 +138,9 @@ pub(super) fn save(
         text += &format!("{}{key} = {values}\n", if place == 0 { "\n[matrix]\n" } else { "" });
     }
     let short =
-        |defaults| crate::rewrite::shortened(&text, defaults).unwrap_or_else(|| text.clone());
+        |defaults| crate::load::rewrite::shortened(&text, defaults).unwrap_or_else(|| text.clone());
     let source = sources.add("", short(None));
-    let is_new = sources.parse(source).is_ok_and(|it| crate::form::is_new(&it));
+    let is_new = sources.parse(source).is_ok_and(|it| crate::load::form::is_new(&it));
     let defaults = scenarios[0].points[0].defaults();
     let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
     let text = faithful(text, file, scenarios, seeds);
@@ -188,7 +188,7 @@ fn faithful(
         return text;
     }
     let whole = resolved::file(&scenarios[0], &points, seeds.unwrap_or(&scenarios[0].seeds));
-    crate::program::kept_in(file, &whole)
+    crate::load::program::kept_in(file, &whole)
 }
 
 /// A document as text: its plain values, then its tables.

@@ -1,9 +1,9 @@
 //! `synod schema`: the JSON Schema of scenario files.
 
-use crate::error::Error;
-use crate::registry;
-use crate::schema;
-use crate::terminal::Terminal;
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::Terminal;
+use crate::load::schema;
 
 /// Writes the JSON Schema of scenario files.
 ///
@@ -13,7 +13,7 @@ pub fn schema(terminal: &mut Terminal) -> Result<u8, Error> {
     terminal.document(&schema::of_scenarios(
         &[
             registry::entries(),
-            crate::program::entry(&sim_core::settings::Settings::empty()).copied().as_slice(),
+            crate::load::program::entry(&sim_core::settings::Settings::empty()).copied().as_slice(),
         ]
         .concat(),
     ))?;

@@ -13,19 +13,19 @@ use sim_core::trace::{Step, Trace};
 use sim_core::workload::ClientsAt;
 
 use super::outcome::verdict_mark;
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, painted};
+use crate::base::values::pretty;
 use crate::cli::{Export, Format, ViewArgs};
-use crate::diagnostic::{clean, did_you_mean};
-use crate::error::Error;
-use crate::export::history::{Form, history};
-use crate::export::past::causal_past;
-use crate::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
+use crate::debug::export::history::{Form, history};
+use crate::debug::export::past::causal_past;
+use crate::debug::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
+use crate::debug::reproduce::TracedRun;
 use crate::load::names::Names;
-use crate::point::Point;
-use crate::reproduce::TracedRun;
-use crate::run_file::{Chain, RunFile};
-use crate::scenario::Scenario;
-use crate::terminal::{Terminal, painted};
-use crate::values::pretty;
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::run_file::{Chain, RunFile};
 
 /// The view with the nodes that `--node` names. Refuses those that the run does not have. Clients on the network are
 /// nodes too, with the numbers after those of the cluster.
@@ -304,7 +304,7 @@ fn write_lines(
     let Some(path) = out else {
         return make(&mut |line| print(terminal, line).map(|()| !terminal.is_closed()));
     };
-    crate::text_file::write_with(path, |file: &mut dyn Write| {
+    crate::base::text_file::write_with(path, |file: &mut dyn Write| {
         make(&mut |line| writeln!(file, "{line}").map(|()| true).map_err(Error::io("write", path)))
     })?;
     if path.is_file() {

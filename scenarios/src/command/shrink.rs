@@ -6,15 +6,15 @@ use std::path::Path;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::{Format, ScenarioArgs, ShrinkArgs};
-use crate::error::Error;
-use crate::point::Point;
-use crate::rerun::{self, Recorded};
-use crate::results;
-use crate::scenario::Scenario;
-use crate::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
-use crate::table::assumptions;
-use crate::terminal::Terminal;
+use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::rerun::{self, Recorded};
+use crate::runs::results;
+use crate::runs::table::assumptions;
 
 /// Shrinks one run, and writes the scenario that is left.
 ///
@@ -51,7 +51,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
     }
     let text = regression_test(&point, seed, &shrunk, args.known.as_deref());
     let kept = match &args.out {
-        Some(out) => crate::text_file::write(out, crate::program::kept_in(out, &text)),
+        Some(out) => crate::base::text_file::write(out, crate::load::program::kept_in(out, &text)),
         None => Ok(()),
     };
     if format == Format::Json {
@@ -123,7 +123,7 @@ fn spare(scenario: &Scenario, out: &Path) -> Result<(), Error> {
 /// That there is nothing to shrink.
 fn sound(scenario: &Scenario, outcome: &Outcome, has_limits: bool) -> Error {
     let colon = if outcome.reason.is_empty() { "" } else { ": " };
-    let reason = crate::diagnostic::clean(&outcome.reason);
+    let reason = crate::base::diagnostic::clean(&outcome.reason);
     let (seed, verdict) = (outcome.seed, outcome.verdict);
     let within = if has_limits { ", and every metric is within its limits" } else { "" };
     Error::Usage {
@@ -150,7 +150,7 @@ fn document(scenario: &Scenario, point: &Point, seed: u64, shrunk: &Shrunk, text
     };
     json!({
         "schema": "synod.shrink/1",
-        "engine": crate::results::ENGINE,
+        "engine": crate::runs::results::ENGINE,
         "scenario": scenario.name,
         "protocol": point.entry.name,
         "seed": seed,

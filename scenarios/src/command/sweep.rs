@@ -5,20 +5,20 @@ use std::path::PathBuf;
 use rayon::prelude::*;
 use serde_json::{Map, Value as Json, json};
 
-use crate::capacity;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::pool::pool;
+use crate::base::terminal::{Terminal, plural};
 use crate::cli::{Format, SweepArgs};
-use crate::diagnostic::clean;
-use crate::error::Error;
-use crate::evaluate::undecidable;
+use crate::findings::evaluate::undecidable;
 use crate::load::curve::{CURVE, RATE};
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::point::{Point, inline};
-use crate::pool::pool;
-use crate::results::{self, ENGINE};
-use crate::scenario::{self, Overrides, Scenario};
-use crate::shard::Shard;
-use crate::terminal::{Terminal, plural};
+use crate::load::point::{Point, inline};
+use crate::load::scenario::{self, Overrides, Scenario};
+use crate::runs::capacity;
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results::{self, ENGINE};
+use crate::runs::shard::Shard;
 
 use super::conclude::{Finished, conclude, tell_kept, title};
 use super::gather::{SweepJob, SweepResult, gather};
@@ -239,7 +239,7 @@ fn conclude_shard(
         terminal.line(&title(plan))?;
         terminal.line(&format!("  shard    {shard}: {made} of {planned} runs"))?;
         terminal.exact(&format!("  results  {dir}"))?;
-        let program = crate::registry::program();
+        let program = crate::base::registry::program();
         terminal.exact(&format!("  next     {program} merge, with the folders of all shards"))?;
     }
     Ok(if *made < planned { 5 } else { 0 })

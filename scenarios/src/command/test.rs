@@ -7,29 +7,29 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::json;
 
-use crate::catalog;
+use crate::base::error::Error;
+use crate::base::sources::Sources;
+use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::Terminal;
 use crate::cli::{Format, TestArgs};
-use crate::error::Error;
-use crate::evaluate::{Answer, worst};
-use crate::evidence::FailingSeeds;
-use crate::export::mermaid;
+use crate::debug::export::mermaid;
+use crate::findings::evaluate::{Answer, worst};
+use crate::findings::evidence::FailingSeeds;
 use crate::findings::sweep::{Findings, forgiven};
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::progress;
-use crate::results::{self, ENGINE, Folder, Lock};
-use crate::scenario::{self, Overrides};
-use crate::sources::Sources;
-use crate::stopwatch::Stopwatch;
-use crate::suite::{self, Suite, Tried, Wording, github, junit};
-use crate::sweep;
-use crate::terminal::Terminal;
+use crate::load::catalog;
+use crate::load::scenario::{self, Overrides};
+use crate::output::progress;
+use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results::{self, ENGINE, Folder, Lock};
+use crate::runs::sweep;
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen};
 use super::tables::Tables;
-use crate::reproduce::traced;
+use crate::debug::reproduce::traced;
 
 /// Seconds from which on the end of a scenario is told at once.
 const SLOW_S: f64 = 2.0;
@@ -81,7 +81,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             .filter(|it| plans.len() > 1 && (it.seconds > SLOW_S || terminal.is_verbose()))
         {
             let (ended, all) = (suites.len(), plans.len());
-            let (name, word) = (crate::diagnostic::clean(&suite.name), suite.answer().word());
+            let (name, word) = (crate::base::diagnostic::clean(&suite.name), suite.answer().word());
             terminal.note(&format!("  {ended}/{all} {name}: {word}"));
         }
         if interrupted.load(Ordering::Relaxed) {
@@ -125,7 +125,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     }
     // What was found is told by now, whether or not a file takes it.
     let junit = args.junit.as_ref().map(|path| {
-        crate::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
+        crate::base::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
         terminal.wrote("junit", path)
     });
     if format != Format::Json {
@@ -165,7 +165,7 @@ fn arguments_for(plan: &Plan, args: &TestArgs) -> Vec<String> {
 
 /// The command that repeats a test.
 fn again(args: &TestArgs, overrides: &Overrides, terminal: &Terminal) -> String {
-    let mut words = vec![format!("{} test", crate::registry::program())];
+    let mut words = vec![format!("{} test", crate::base::registry::program())];
     if let Some(plain) = terminal.plain_words() {
         words.push(plain.to_owned());
     } else {
@@ -297,7 +297,7 @@ fn one(
     let (folds, evidence) = (&folds[..], &evidence[..]);
     let tried = Tried { plan, sources, folds, evidence, judgements, code, seconds };
     let repro = |point: usize, seed: u64| {
-        crate::reproduce::trace_command(
+        crate::debug::reproduce::trace_command(
             &plan.scenarios[0],
             &plan.points[point],
             &recipe.overrides,

@@ -7,9 +7,9 @@ use std::sync::{Arc, LazyLock};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use crate::error::Error;
-use crate::results::{Folder, HeldLock, Lock};
-use crate::terminal::Terminal;
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
+use crate::runs::results::{Folder, HeldLock, Lock};
 
 /// The signals that end a sweep in good order.
 const SIGNALS: &[i32] = &[
@@ -81,7 +81,7 @@ pub fn hold(
     let mut told = false;
     let mut keep_waiting = |holder: &str| {
         if !told {
-            let holder = crate::diagnostic::clean(holder);
+            let holder = crate::base::diagnostic::clean(holder);
             let holder = if holder.is_empty() { "another sweep" } else { &holder };
             let dir = folder.dir().display();
             terminal.warn(&format!("waiting for {holder}, which is writing to {dir}"));

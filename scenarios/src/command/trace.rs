@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::flags::TraceFlags;
 use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
-use crate::error::Error;
-use crate::export::record::{self as page, Page};
-use crate::point::Point;
-use crate::reproduce::{TracedRun, uncaught};
-use crate::rerun::{self, Recorded};
-use crate::results;
-use crate::run_file::{RunFile, text_of};
-use crate::scenario::Scenario;
-use crate::terminal::Terminal;
+use crate::debug::export::record::{self as page, Page};
+use crate::debug::reproduce::{TracedRun, uncaught};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::rerun::{self, Recorded};
+use crate::runs::results;
+use crate::runs::run_file::{RunFile, text_of};
 
 use super::shown::{Shown, with_nodes, write};
 
@@ -86,7 +86,8 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
         }
         let (scenario, point) = super::one(name, over, terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
-        let again = crate::reproduce::trace_command(&scenario, &point, &over.overrides(), seed);
+        let again =
+            crate::debug::reproduce::trace_command(&scenario, &point, &over.overrides(), seed);
         return Ok((scenario, point, seed, again));
     }
     if !over.set.is_empty() || over.profile.is_some() {
@@ -98,16 +99,17 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
     }
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed), Ok)?;
     let Recorded { scenario, point, seed, .. } = rerun::find(&folder, run)?;
-    let label = crate::label::label(&point);
+    let label = crate::load::label::label(&point);
     terminal.note(
         format!(
             "asked    run {run} of {}: seed {seed} {label}",
-            crate::diagnostic::clean(&scenario.name)
+            crate::base::diagnostic::clean(&scenario.name)
         )
         .trim_end(),
     );
     super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
-    let again = format!("{} trace {} --run {run}", crate::registry::program(), super::quoted(name));
+    let again =
+        format!("{} trace {} --run {run}", crate::base::registry::program(), super::quoted(name));
     Ok((scenario, point, seed, again))
 }
 

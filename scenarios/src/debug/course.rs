@@ -11,9 +11,9 @@ use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 
 use super::event::Event;
-use crate::numbers::spoken;
-use crate::point::Point;
-use crate::terminal::plural;
+use crate::base::numbers::spoken;
+use crate::base::terminal::plural;
+use crate::load::point::Point;
 use nodes::{NodeLog, NodeStates};
 use period::Period;
 use progress::{Progress, ProgressLog};

@@ -10,7 +10,7 @@ use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind, StepSink};
 
 use super::event::Event;
-use crate::export::witness::operations;
+use crate::debug::export::witness::operations;
 
 /// The bytes of steps that are kept before the violation, and again after it.
 const ROOM: usize = 32 << 20;

@@ -2,18 +2,18 @@
 
 use std::ops::ControlFlow;
 
+use records::guard::shielded;
 use sim_core::outcome::Outcome;
 use sim_core::trace::{Link, Step, StepSink, Struck, Trace};
 
 use super::excerpt::Excerpt;
-use crate::derived::Timing;
-use crate::error::Error;
-use crate::guard::shielded;
-use crate::point::Point;
-use crate::registry;
-use crate::scenario::{Overrides, Scenario};
-use crate::terminal::quoted;
-use crate::values::{argument, inline, plain};
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::quoted;
+use crate::base::values::{argument, inline, plain};
+use crate::load::derived::Timing;
+use crate::load::point::Point;
+use crate::load::scenario::{Overrides, Scenario};
 
 /// The command that shows one run of a sweep step by step.
 pub(crate) fn trace_command(
@@ -35,7 +35,7 @@ pub(crate) fn trace_command(
         words.push(format!("--set protocol.kind={}", point.entry.name));
     }
     for (path, written) in &point.params {
-        if path == crate::grid::TOLERATES {
+        if path == crate::load::grid::TOLERATES {
             words.push(format!("--set protocol.nodes={}", point.simulation.setup().nodes));
             continue;
         }

@@ -3,14 +3,14 @@
 //! Their bound is in events and is charged batch by batch, so the same runs are made on any machine.
 
 use rayon::prelude::*;
+use records::guard::counted;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
-use crate::guard::counted;
-use crate::plan::Plan;
-use crate::point::{Point, build, settings};
-use crate::program::PROGRAM;
-use crate::terminal::ExtraRuns;
+use crate::base::terminal::ExtraRuns;
+use crate::load::point::{Point, build, settings};
+use crate::load::program::PROGRAM;
+use crate::runs::plan::Plan;
 
 /// The bound follows the cost of the sweep between these two, in events of Raft.
 const LEAST: u64 = 2_200_000;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use records::aggregate::{Aggregate, Requests};
 use records::outage::OUTAGE;
 use reports::stats::is_share;
 use serde::Serialize;
@@ -13,13 +14,12 @@ use sim_core::time::{Duration, DurationRange};
 use super::columns::{self, LONGEST_WAIT, lacks_worst_failover};
 use super::estimate::Estimate;
 use super::judged::properties;
-use crate::aggregate::{Aggregate, Requests};
-use crate::diagnostic::clean;
-use crate::label::Labels;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::results::ENGINE;
-use crate::terminal::SHOWN;
+use crate::base::diagnostic::clean;
+use crate::base::terminal::SHOWN;
+use crate::load::label::Labels;
+use crate::load::point::Point;
+use crate::runs::plan::Plan;
+use crate::runs::results::ENGINE;
 
 /// One caveat. JSON has its name as `kind`, and its fields.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]

@@ -1,9 +1,9 @@
 //! Safety and liveness over some runs, each with its own verdict.
 
+use records::aggregate::{Aggregate, Tested};
 use sim_core::outcome::Verdict;
 
 use super::judged::properties;
-use crate::aggregate::{Aggregate, Tested};
 
 /// What runs show of one class of properties.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,17 +2,17 @@
 
 use protocols::problem::decision::DECIDED_OPTION;
 use protocols::problem::register::{LINEARIZABILITY, REGULARITY};
+use records::aggregate::Aggregate;
 use records::outage::{OUTAGE, UNAVAILABLE};
 use reports::stats::{CensoredSample, Observation, is_share};
 use sim_core::fault::FaultKind;
 use sim_core::meaning::{Better, Column, Described, steady};
 
 use super::harm::{has_default, meant};
-use crate::aggregate::Aggregate;
-use crate::phrase::short_name;
-use crate::point::Point;
-use crate::question::{defaults, plain_words};
-use crate::registry::meaning;
+use crate::base::registry::meaning;
+use crate::load::phrase::short_name;
+use crate::load::point::Point;
+use crate::load::question::{defaults, plain_words};
 
 /// The longest heading in words; a metric with a longer one is shown by its name.
 const HEADING: usize = 26;

@@ -11,11 +11,11 @@ use super::harm::{Amount, meant, sizes};
 use super::outage::Waits;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::sweep::Findings;
-use crate::capacity::is_carried;
-use crate::comparison::{About, Row, Side, Wanted};
-use crate::point::{Point, build, entry, settings};
-use crate::question::is_latency;
-use crate::registry::kind_of_answer;
+use crate::base::registry::kind_of_answer;
+use crate::findings::comparison::{About, Row, Side, Wanted};
+use crate::load::point::{Point, build, entry, settings};
+use crate::load::question::is_latency;
+use crate::runs::capacity::is_carried;
 
 /// The column of the metric that was fixed before the runs.
 pub(crate) const FIXED: usize = 0;
@@ -248,7 +248,7 @@ impl<'a> Compared<'a> {
         use sim_core::places::{Place, of_place};
 
         use super::columns::{Cell, is_mean, of_metric};
-        use crate::expect::Stat;
+        use crate::load::expect::Stat;
 
         let sides = self.sides;
         let fixed = self.ranking.columns.get(FIXED).map(|it| it.column.metric);

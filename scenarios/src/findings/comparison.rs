@@ -13,14 +13,14 @@ use reports::stats::{
 use serde_json::Value as Json;
 use sim_core::meaning::Better;
 
-use crate::expect::Stat;
-use crate::plan::Plan;
-use crate::point::{Point, at};
-use crate::question::is_latency;
-use crate::registry::{self, kind_of_answer};
+use crate::base::registry::{self, kind_of_answer};
+use crate::load::expect::Stat;
+use crate::load::point::{Point, at};
+use crate::load::question::is_latency;
+use crate::load::tolerance::Tolerance;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::comparison::*;
-use crate::tolerance::Tolerance;
+use crate::runs::plan::Plan;
 
 /// One side of a comparison.
 #[derive(Debug)]
@@ -366,7 +366,7 @@ impl Threshold {
     /// What is wrong with it.
     pub fn read(text: &str) -> Result<Self, String> {
         let shape = "write a metric, a statistic and a limit, as in 'outage=p99 +5%'";
-        let long = crate::phrase::with_colons(text);
+        let long = crate::load::phrase::with_colons(text);
         let mut parts = long.splitn(3, ':');
         let (Some(metric), Some(stat), Some(limit)) = (parts.next(), parts.next(), parts.next())
         else {
@@ -423,7 +423,7 @@ impl Threshold {
 pub fn stat_of(word: &str) -> Result<Stat, String> {
     let all = [Stat::Mean, Stat::P50, Stat::P90, Stat::P99];
     all.into_iter().find(|stat| stat.word() == word).ok_or_else(|| {
-        let shown = crate::diagnostic::clean(word);
+        let shown = crate::base::diagnostic::clean(word);
         format!("`{shown}` is not a statistic that can be compared: write mean, p50, p90 or p99")
     })
 }

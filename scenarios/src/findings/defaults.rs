@@ -4,8 +4,8 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::Origin;
 use sim_core::time::{Duration, DurationRange};
 
-use crate::numbers::{short, spoken_range};
-use crate::point::{Point, at, text};
+use crate::base::numbers::{short, spoken_range};
+use crate::load::point::{Point, at, text};
 
 /// Settings of every protocol, with their names in a sentence. They are tried first.
 const GENERAL: [(&str, &str); 9] = [

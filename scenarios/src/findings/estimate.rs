@@ -1,5 +1,6 @@
 //! What the runs of one point measured: the median run beside the worst one.
 
+use records::aggregate::Aggregate;
 use records::outage::{OUTAGE, UNAVAILABLE};
 use reports::stats::{CensoredSample, Interval, Median, Observation, is_share, metric_mean};
 use sim_core::meaning::Column;
@@ -9,11 +10,10 @@ use sim_core::places::of_place;
 use super::columns::{badness, is_all_zero};
 use super::outage::is_usually_without_outage;
 use super::overload::is_overloaded;
-use crate::aggregate::Aggregate;
-use crate::expect::{Claim, Stat};
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::question::{expected, is_latency, usual};
+use crate::load::expect::{Claim, Stat};
+use crate::load::point::Point;
+use crate::load::question::{expected, is_latency, usual};
+use crate::runs::plan::Plan;
 
 /// One metric at one point.
 #[derive(Clone, Copy, Debug)]

@@ -8,6 +8,7 @@ mod enough;
 mod limits;
 pub(crate) mod unjudged;
 
+use records::aggregate::Aggregate;
 use reports::stats::{Interval, Proportion};
 use sim_core::checker::Class;
 use sim_core::fault::FaultKind;
@@ -17,9 +18,8 @@ use sim_core::time::Duration;
 pub use self::enough::undecidable;
 use self::limits::{metric, rate_would_tell, within};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
-use crate::aggregate::Aggregate;
-use crate::expect::{Claim, Expectation, Share};
-pub use crate::numbers::number;
+pub use crate::base::numbers::number;
+use crate::load::expect::{Claim, Expectation, Share};
 
 /// The answer for one expectation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -434,7 +434,7 @@ mod tests {
     use sim_core::time::Duration;
 
     use super::*;
-    use crate::aggregate::{Broken, Reached};
+    use records::aggregate::{Broken, Reached};
 
     fn aggregate(verdicts: &[(Verdict, u64)]) -> Aggregate {
         let mut aggregate = Aggregate::new(&Setup::new(3, Duration::from_secs(1)), &[], []);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
-use crate::expect::{Claim, Share};
+use crate::load::expect::{Claim, Share};
 #[cfg(feature = "command-line")]
 pub use crate::renamed::evidence::*;
 
@@ -125,7 +125,7 @@ mod tests {
     use sim_core::outcome::Metrics;
 
     use super::*;
-    use crate::expect::Stat;
+    use crate::load::expect::Stat;
 
     fn run(seed: u64, verdict: Verdict, ops: f64) -> Outcome {
         let mut outcome = Outcome::panicked(seed, String::new());

@@ -1,5 +1,6 @@
 //! The outcome of some runs as data: what clients or agents experienced, whatever the protocol guarantees.
 
+use records::aggregate::Aggregate;
 use records::outage::{OUTAGE, UNAVAILABLE};
 use reports::stats::Observation;
 use sim_core::coverage::CoverageMark;
@@ -13,8 +14,7 @@ use super::harm::{Amount, meant, sizes};
 use super::outage::Waits;
 use super::overload::is_overloaded;
 use super::table::{cell, needed};
-use crate::aggregate::Aggregate;
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// The most harms that are named.
 const NAMED: usize = 2;

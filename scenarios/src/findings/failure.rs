@@ -2,9 +2,9 @@
 
 use sim_core::outcome::{Outcome, Verdict};
 
-use crate::plan::Plan;
-use crate::shrink;
-use crate::sweep::RunResult;
+use crate::debug::shrink;
+use crate::runs::plan::Plan;
+use crate::runs::sweep::RunResult;
 
 /// A run that failed, as it is told at once.
 pub struct Failure {
@@ -33,7 +33,7 @@ impl Failure {
                 let assumed = if breach.assumptions_held { "" } else { ", assumptions exceeded" };
                 format!("{} @ {} s{assumed}", breach.property, breach.at)
             }
-            None => crate::diagnostic::clean(&made.outcome.reason),
+            None => crate::base::diagnostic::clean(&made.outcome.reason),
         };
         let witness = breach.map_or_else(String::new, |breach| breach.witness.clone());
         let shown = shrink::Failure::of(&made.outcome);
@@ -48,7 +48,7 @@ impl Failure {
     /// One line on it.
     pub fn line(&self, plan: &Plan) -> String {
         let point = &plan.points[self.point];
-        let label = crate::label::with_protocol(point, None);
+        let label = crate::load::label::with_protocol(point, None);
         let (run, seed, verdict) = (self.run, self.seed, self.verdict);
         format!("  ✗ {verdict}  {label} seed={seed} (run {run})  {}", self.what)
     }

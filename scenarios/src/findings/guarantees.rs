@@ -3,8 +3,8 @@
 use protocols::problem::register::LINEARIZABILITY;
 use sim_core::audit::AUDITS;
 
-use crate::point::Point;
-use crate::tolerance::Tolerance;
+use crate::load::point::Point;
+use crate::load::tolerance::Tolerance;
 
 /// The contract of one side, as far as it sets the side apart.
 #[derive(Default)]

@@ -1,12 +1,12 @@
 //! Counts the harms that a problem declares.
 
+use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use reports::stats::Observation;
 use sim_core::fault::FaultKind::{Corrupt, DiskCorrupt, DiskLie, Rollback, Wipe};
 use sim_core::harm::{Count, Harm};
 
-use crate::aggregate::Aggregate;
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// How much of a harm one configuration had.
 #[derive(Clone, Copy)]

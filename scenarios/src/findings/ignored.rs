@@ -1,18 +1,18 @@
 //! Settings of the command line that made no difference: some runs are repeated without each.
 
 use rayon::prelude::*;
+use records::guard::shielded;
 use serde::Serialize;
 use sim_core::outcome::{Measure, Verdict};
 
 use super::budget::{Budget, cost, variant};
-use crate::diagnostic::{clean, clipped};
-use crate::guard::shielded;
-use crate::layers::key_of;
-use crate::plan::Plan;
-use crate::point::{Point, plain};
-use crate::scenario::{self, Overrides, Scenario};
-use crate::terminal::SHOWN;
-use crate::values::at;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::terminal::SHOWN;
+use crate::base::values::at;
+use crate::load::layers::key_of;
+use crate::load::point::{Point, plain};
+use crate::load::scenario::{self, Overrides, Scenario};
+use crate::runs::plan::Plan;
 
 /// The beginnings of the paths of settings that are simulated. The others select, check or limit runs.
 const SIMULATED: [&str; 9] = [
@@ -81,7 +81,7 @@ pub(crate) fn find(plan: &Plan, overrides: &[Overrides], budget: &mut Budget) ->
         }
         let runs = equal_runs(plan, &pairs, &mut firsts, budget);
         if let (1.., Some((_, value))) = (runs, argument.split_once('=')) {
-            let key = crate::label::key(&plan.points[pairs[0].0], key_of(argument));
+            let key = crate::load::label::key(&plan.points[pairs[0].0], key_of(argument));
             let setting = format!("{key}={}", clipped(&clean(value), 40));
             let (path, twin) = (key_of(argument), pairs[0].1.resolved());
             let is_derived =

@@ -1,15 +1,15 @@
 //! What was kept, and what was not judged, of runs and of sweeps.
 
+use records::aggregate::{Aggregate, Tested};
 use serde_json::{Value as Json, json};
 use sim_core::fault::Fault;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
 use sim_core::target::{Target, Targets};
 
-use crate::aggregate::{Aggregate, Tested};
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::tolerance::Tolerance;
+use crate::load::point::Point;
+use crate::load::tolerance::Tolerance;
+use crate::runs::plan::Plan;
 
 /// What a run kept and what it did not judge, in lines for people.
 pub(crate) fn lines(outcome: &Outcome) -> Vec<String> {

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use records::aggregate::{Aggregate, Reached};
 use serde_json::{Value as Json, json};
-
-use crate::aggregate::{Aggregate, Reached};
 
 /// The most points of which the summary tells one by one; of more it tells what none reached.
 const SHOWN: usize = 12;

@@ -1,14 +1,14 @@
 //! Which waits are an outage, and in which regions.
 
+use records::aggregate::Aggregate;
 use records::outage::{self, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use reports::stats::{CensoredSample, Observation};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
 use super::columns::{Cell, FIRST_FAILOVER, NO_OUTAGE, is_all_zero};
-use crate::aggregate::Aggregate;
-use crate::pace::{slowest, usual_round_trip};
-use crate::point::Point;
+use crate::load::pace::{slowest, usual_round_trip};
+use crate::load::point::Point;
 
 /// What the longest waits of the runs of one configuration mean.
 #[derive(Clone, Debug)]

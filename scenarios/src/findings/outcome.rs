@@ -2,9 +2,9 @@
 
 use sim_core::outcome::{Outcome, Verdict};
 
-use crate::point::Point;
-use crate::table::{assumptions, class_word};
-use crate::terminal::painted;
+use crate::base::terminal::painted;
+use crate::load::point::Point;
+use crate::runs::table::{assumptions, class_word};
 
 /// The mark of a verdict.
 pub const fn verdict_mark(verdict: Verdict) -> &'static str {
@@ -17,7 +17,7 @@ pub const fn verdict_mark(verdict: Verdict) -> &'static str {
 
 /// What was concluded, and when.
 pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
-    let reason = crate::diagnostic::clean(&outcome.reason);
+    let reason = crate::base::diagnostic::clean(&outcome.reason);
     let colon = if reason.is_empty() { "" } else { ": " };
     let mark = painted(verdict_mark(outcome.verdict));
     let mut lines = vec![format!("verdict   {mark} {}{colon}{reason}", outcome.verdict)];
@@ -36,7 +36,7 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
 /// The witness with the names that the scenario gives its nodes and options: who "decided B" decided "B (Vue)".
 pub(crate) fn with_options(witness: &str, point: &Point) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
-    let (mut before, witness) = ("", crate::label::with_names(point, witness));
+    let (mut before, witness) = ("", crate::load::label::with_names(point, witness));
     let words = witness.split(' ').map(|word| {
         let letter = word.trim_end_matches([',', ';', '.']);
         let name = if BEFORE.contains(&before) { point.option_name(letter) } else { None };
@@ -56,7 +56,10 @@ pub(crate) fn broken(outcome: &Outcome, point: &Point) -> Vec<String> {
         let (mark, at) = (painted("✗"), breach.at);
         [
             format!("  {mark} {} ({class}, assumptions {assumed}) at {at} s", breach.property),
-            format!("    {}", crate::diagnostic::clean(&with_options(&breach.witness, point))),
+            format!(
+                "    {}",
+                crate::base::diagnostic::clean(&with_options(&breach.witness, point))
+            ),
         ]
     });
     breaches.collect()

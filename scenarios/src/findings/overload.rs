@@ -1,14 +1,14 @@
 //! Overload: a backlog of requests that keeps growing while the service answers.
 
+use records::aggregate::Aggregate;
 use sim_core::fault::FaultKind;
 use sim_core::latency::Latency;
 use sim_core::outcome::{Metrics, Verdict};
 
-use crate::aggregate::Aggregate;
-use crate::capacity::{is_carried, is_loaded, requests};
-use crate::pace::work_key;
-use crate::point::Point;
-use crate::registry::services;
+use crate::base::registry::services;
+use crate::load::pace::work_key;
+use crate::load::point::Point;
+use crate::runs::capacity::{is_carried, is_loaded, requests};
 
 /// The parts into which the last two thirds of the load are divided.
 const PARTS: usize = 4;

@@ -1,5 +1,7 @@
 //! The run of a sweep that its picture shows: a failing one, or else a typical one.
 
+use records::aggregate::Aggregate;
+use records::guard::shielded;
 use sim_core::outcome::Outcome;
 use sim_core::trace::StepSink as _;
 
@@ -9,10 +11,8 @@ use super::experience::{Experience, aggregate_of};
 use super::failure::Failure;
 use super::outage::Waits;
 use super::sweep::Findings;
-use crate::aggregate::Aggregate;
 use crate::debug::course::{Course, Recorder};
-use crate::guard::shielded;
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// The bound of the run, in events of Raft. Reading its steps takes several times as long as the run itself.
 const MOST_EVENTS: u64 = 400_000;

@@ -8,10 +8,10 @@ use sim_core::outcome::Verdict;
 use super::columns::{self, Cell, NO_OUTAGE};
 use super::comparison::{Meaning, Row, Side, Wanted, correct, is_comparable, rows, sign_test};
 use super::outage::Waits;
-use crate::expect::Stat;
-use crate::point::Point;
-use crate::question::is_latency;
-use crate::registry::{self, meaning};
+use crate::base::registry::{self, meaning};
+use crate::load::expect::Stat;
+use crate::load::point::Point;
+use crate::load::question::is_latency;
 
 pub(crate) const OVERLOADED: Cell = Cell::Absent("overloaded");
 

@@ -7,7 +7,7 @@ use rayon::prelude::*;
 use serde::Serialize;
 
 use super::panels::Gain;
-use crate::plan::Plan;
+use crate::runs::plan::Plan;
 
 /// The numbers of samples that are counted, beside that of all.
 const SIZES: [usize; 7] = [1, 3, 5, 10, 20, 40, 100];

@@ -1,18 +1,18 @@
 //! The resource that limits throughput, and the peaks of curves.
 
+use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use serde::Serialize;
 use sim_core::meaning::{Described, steady};
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::overload::is_overloaded;
-use crate::aggregate::Aggregate;
-use crate::capacity::highest_rate;
-use crate::label::Labels;
 use crate::load::curve::RATE;
-use crate::pace::usual_round_trip;
-use crate::plan::Plan;
-use crate::point::Point;
+use crate::load::label::Labels;
+use crate::load::pace::usual_round_trip;
+use crate::load::point::Point;
+use crate::runs::capacity::highest_rate;
+use crate::runs::plan::Plan;
 
 /// The latency of a curve. With clients in several regions, a median jumps from one of them to another.
 pub(super) const MEAN_LATENCY: &str = "decide_mean_ms";

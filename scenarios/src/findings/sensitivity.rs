@@ -3,6 +3,7 @@
 //! All changes get a few seeds. With so many of them some move a figure by chance, so the largest are confirmed on
 //! further seeds before they are named.
 
+use records::aggregate::Aggregate;
 use records::outage::OUTAGE;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::Value as Json;
@@ -14,12 +15,11 @@ use super::compared::{Compared, FIXED};
 use super::outage::Waits;
 use super::sweep::Findings;
 use super::{columns, defaults};
-use crate::aggregate::Aggregate;
-use crate::expect::Stat;
-use crate::plan::Plan;
-use crate::point::{Point, at};
-use crate::registry::meaning;
-use crate::seeds::Seeds;
+use crate::base::registry::meaning;
+use crate::base::seeds::Seeds;
+use crate::load::expect::Stat;
+use crate::load::point::{Point, at};
+use crate::runs::plan::Plan;
 
 /// The seeds that each change gets at least, and those on which it is confirmed.
 const FEW: u64 = 3;

@@ -1,5 +1,6 @@
 //! What a sweep showed. It is computed once, and every output only formats it.
 
+use records::aggregate::{Aggregate, Requests};
 use reports::stats::Proportion;
 use sim_core::outcome::Verdict;
 
@@ -11,12 +12,11 @@ use super::failure::Failure;
 use super::harm::has_default;
 use super::judged::properties;
 use super::overload::{is_overloaded, keeps_up};
-use crate::aggregate::{Aggregate, Requests};
-use crate::diagnostic::clean;
-use crate::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
-use crate::expect::{Claim, Expectation, Share};
-use crate::label::Labels;
-use crate::plan::Plan;
+use crate::base::diagnostic::clean;
+use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
+use crate::load::expect::{Claim, Expectation, Share};
+use crate::load::label::Labels;
+use crate::runs::plan::Plan;
 
 /// The findings of a sweep.
 pub(crate) struct Findings<'a> {
@@ -253,7 +253,7 @@ impl<'a> Findings<'a> {
     pub(crate) fn untried_attack(&self, point: usize) -> Option<String> {
         let attack = self.plan.points[point].param("protocol.attack")?;
         let successes = self.aggregates[point].samples.get("attack_success_ratio")?;
-        successes.is_empty().then(|| crate::values::text(&attack))
+        successes.is_empty().then(|| crate::base::values::text(&attack))
     }
 
     /// Whether no point has a fault.

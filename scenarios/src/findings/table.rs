@@ -2,6 +2,7 @@
 
 use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use records::aggregate::Aggregate;
 use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use serde_json::json;
 use sim_core::harm::{Count, Harm};
@@ -19,10 +20,9 @@ use super::harm::Amount;
 use super::outage::{Waits, is_without_outage};
 use super::saturation::MEAN_LATENCY;
 use super::sweep::Findings;
-use crate::aggregate::Aggregate;
-use crate::expect::Claim;
+use crate::load::expect::Claim;
+use crate::load::point::Point;
 use crate::load::template::{self, Part, Template};
-use crate::point::Point;
 
 /// The most rows of a table.
 pub(crate) const ROWS: usize = 24;

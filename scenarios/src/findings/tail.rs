@@ -1,10 +1,10 @@
 //! Measured delay distributions whose tail is too rare for a run to meet.
 
+use records::aggregate::Aggregate;
 use sim_core::latency::Latency;
 
 use super::caveat::Caveat;
-use crate::aggregate::Aggregate;
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// A tail matters if it reaches so many times as far as the delays that a run meets.
 const REACH: u64 = 2;

@@ -5,18 +5,18 @@
 
 use std::collections::BTreeMap;
 
+use records::aggregate::Aggregate;
 use reports::stats::metric_mean;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::Metrics;
 
-use crate::aggregate::Aggregate;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::question::short;
-use crate::scenario::Scenario;
+use crate::load::point::Point;
+use crate::load::question::short;
+use crate::load::scenario::Scenario;
+use crate::runs::plan::Plan;
 
-use crate::label::with_protocol;
-use crate::terminal::SHOWN;
+use crate::base::terminal::SHOWN;
+use crate::load::label::with_protocol;
 
 /// What the faults of a year cost those who use one protocol with one set of settings.
 struct Year {

@@ -183,7 +183,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::input::seeded;
+    use crate::formats::input::seeded;
 
     fn table(text: &str) -> Result<AnswerTable, String> {
         read(&[("file", Input::new(text))], &Options::default()).map(|(table, _)| table)

@@ -6,9 +6,9 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::diagnostic::clean;
-use crate::input::{Format, Input, listed};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::clean;
+use crate::formats::input::{Format, Input, listed};
+use crate::formats::sheet::Wrong;
 
 mod preflib;
 mod blt;
@@ -229,7 +229,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[-0-9A-C:>=,/{}# \"\n]{0,60}") {

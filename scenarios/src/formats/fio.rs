@@ -3,9 +3,9 @@
 use serde_json::Value as Json;
 
 use super::histogram::{Histogram, Range};
-use crate::diagnostic::{clean, clipped};
-use crate::input::{Input, MOST_LINES, nanos_of};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::{clean, clipped};
+use crate::formats::input::{Input, MOST_LINES, nanos_of};
+use crate::formats::sheet::Wrong;
 
 const HEADING: &str = "sync percentiles (";
 
@@ -163,7 +163,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn text_and_json_agree(mut times in prop::array::uniform4(1..9_000_000_u64)) {

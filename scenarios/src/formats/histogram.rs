@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::diagnostic::{clean, clipped};
-use crate::input::{Input, MOST_LINES, listed};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::{clean, clipped};
+use crate::formats::input::{Input, MOST_LINES, listed};
+use crate::formats::sheet::Wrong;
 
 /// One histogram, summed over all its series.
 #[derive(Debug, PartialEq)]
@@ -212,7 +212,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn counts_come_back_summed(

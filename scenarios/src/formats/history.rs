@@ -19,7 +19,7 @@ use self::anomaly::Anomaly;
 use self::events::Exchange;
 use self::model::{Call, Model, Verb};
 use self::value::Value;
-use crate::input::Input;
+use crate::formats::input::Input;
 
 /// An operation of a history, with where it stands in its file.
 #[derive(Clone, Debug)]

@@ -1,14 +1,14 @@
 //! The one way in for data files. It finds the format of a text, hands out its lines or its table, and keeps
-//! account of what was not used. [`text_file`](crate::text_file) has decoded the bytes before.
+//! account of what was not used. [`text_file`](crate::base::text_file) has decoded the bytes before.
 
 use std::cell::RefCell;
 
 use csv::StringRecord;
 
 use super::markdown;
-use crate::diagnostic::clean;
-pub(crate) use crate::sheet::words;
-use crate::sheet::{Sheet, Wrong};
+use crate::base::diagnostic::clean;
+pub(crate) use crate::formats::sheet::words;
+use crate::formats::sheet::{Sheet, Wrong};
 
 /// The most lines of a table or a history.
 pub(crate) const MOST_LINES: usize = 2_000_000;

@@ -37,10 +37,10 @@ pub(crate) fn tables(text: &str) -> impl Iterator<Item = String> {
 mod tests {
     use proptest::prelude::*;
 
-    use crate::input::Input;
+    use crate::formats::input::Input;
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn cells_and_lines_come_back(

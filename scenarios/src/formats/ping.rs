@@ -7,9 +7,9 @@ use std::net::Ipv4Addr;
 
 use sim_core::time::Duration;
 
-use crate::diagnostic::{clean, clipped};
-use crate::input::{Input, MOST_LINES};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::{clean, clipped};
+use crate::formats::input::{Input, MOST_LINES};
+use crate::formats::sheet::Wrong;
 
 /// Sequence numbers have 16 bits.
 const NUMBERS: i64 = 1 << 16;

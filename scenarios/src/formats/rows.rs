@@ -7,9 +7,9 @@ use sim_core::fault::{FaultKind, KEYS};
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
-use crate::diagnostic::clean;
-use crate::input::Input;
-use crate::sheet::{Sheet, Wrong};
+use crate::base::diagnostic::clean;
+use crate::formats::input::Input;
+use crate::formats::sheet::{Sheet, Wrong};
 
 /// A setting that is a list of tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -437,7 +437,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[a-d,;\t\"\n0-9:TZ{}\\[\\]é-]{0,60}") {

@@ -13,8 +13,8 @@ use serde::Deserialize;
 use sim_core::time::Duration;
 
 pub(crate) use self::graph::Field;
-use crate::input::Input;
-use crate::sheet::Wrong;
+use crate::formats::input::Input;
+use crate::formats::sheet::Wrong;
 
 /// Links between places, in CSV, GraphML or GML; the first places are the nodes.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -170,7 +170,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn any_text_is_read_or_refused(text in "[a-c,;\t\"\n0-9.<>=é]{0,60}") {

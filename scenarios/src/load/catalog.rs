@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 use include_dir::{Dir, include_dir};
 use sim_core::settings::Origin;
 
-use crate::diagnostic::{Diagnostic, draw, nearest};
-use crate::error::Error;
+use crate::base::diagnostic::{Diagnostic, draw, nearest};
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::sources::Sources;
 use crate::load::systems;
 use crate::load::variant::Variant;
-use crate::registry;
-use crate::sources::Sources;
 
 static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
 
@@ -97,7 +97,7 @@ pub(crate) const ANSWERS: &str = "answers:";
 fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
     let file = name.strip_prefix(ANSWERS).unwrap_or(name);
     let path = beside.map_or_else(|| PathBuf::from(file), |folder| folder.join(file));
-    let text = crate::text_file::read(&path)?;
+    let text = crate::base::text_file::read(&path)?;
     Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder: None })
 }
 
@@ -110,8 +110,9 @@ pub fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
     if let Some(name) = reference.strip_prefix(DATA) {
         return data(name, beside);
     }
-    if let Some(program) = reference.strip_prefix(crate::program::PLACE) {
-        let (text, shown) = (crate::program::place(program, beside)?, "the program".to_owned());
+    if let Some(program) = reference.strip_prefix(crate::load::program::PLACE) {
+        let (text, shown) =
+            (crate::load::program::place(program, beside)?, "the program".to_owned());
         return Ok(Found { shown, stem: "program".to_owned(), text, folder: None });
     }
     if let Some(variant) = Variant::of(reference) {
@@ -229,7 +230,7 @@ pub(crate) fn shortest(reference: &str) -> &str {
 /// The default scenario of the protocol or system of this name.
 fn by_protocol(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix(PROTOCOL).unwrap_or(reference);
-    let text = if name == crate::program::PROGRAM {
+    let text = if name == crate::load::program::PROGRAM {
         format!("nodes = 3\n\n[protocol]\nkind = \"{name}\"\n")
     } else if registry::entries().iter().any(|entry| entry.name == name) {
         format!("protocol = \"{name}\"\n")
@@ -288,7 +289,7 @@ fn text(
     }
     // What PowerShell writes with `>`.
     let is_utf16 = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
-    let bytes = if is_utf16 { crate::text_file::text(&bytes).into_bytes() } else { bytes };
+    let bytes = if is_utf16 { crate::base::text_file::text(&bytes).into_bytes() } else { bytes };
     let text = String::from_utf8(bytes).map_err(|error| {
         let good = error.utf8_error().valid_up_to();
         let line = 1 + error.as_bytes()[..good].iter().filter(|byte| **byte == b'\n').count();
@@ -356,7 +357,7 @@ fn not_found(reference: &str) -> Error {
     let scenario = nearest(reference, &names).or_else(|| nearest(reference, &stems));
     let protocol = nearest(reference, &protocols).filter(|near| scenario != Some(near));
     let near: Vec<&str> = protocol.into_iter().chain(scenario).collect();
-    let shown = crate::diagnostic::clean(reference);
+    let shown = crate::base::diagnostic::clean(reference);
     let mut message = format!("`{shown}` is neither a file nor a scenario nor a protocol");
     if !near.is_empty() {
         let quoted: Vec<String> = near.iter().map(|near| format!("`{near}`")).collect();
@@ -366,7 +367,7 @@ fn not_found(reference: &str) -> Error {
 }
 
 fn shown(path: &Path) -> String {
-    crate::diagnostic::clean(&path.to_string_lossy())
+    crate::base::diagnostic::clean(&path.to_string_lossy())
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place, place_metrics};
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::diagnostic::{Diagnostic, clean};
-use crate::expect::{Stat, condition, entries, known_metric, meets};
-use crate::point::{self, Point};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::load::expect::{Stat, condition, entries, known_metric, meets};
+use crate::load::point::{self, Point};
 
 /// The keys of a `[[chart]]`.
 #[derive(Clone, Debug, PartialEq, serde::Deserialize, schemars::JsonSchema)]
@@ -156,7 +156,7 @@ pub fn read(
         Some(verdict) => Ok(verdict.word()),
         None if name == records::outage::OUTAGE => Ok(records::outage::OUTAGE),
         None => {
-            let name = crate::phrase::metric(name).unwrap_or(name);
+            let name = crate::load::phrase::metric(name).unwrap_or(name);
             known_metric(name, at("y"), &known, &places).map(|metric| metric.name)
         }
     };
@@ -383,7 +383,7 @@ pub(crate) fn varied(points: &[Point]) -> Vec<String> {
 
 /// The path that a name means: the whole, or its last part if no other ends so.
 pub(crate) fn path<'a>(name: &str, varied: &'a [String]) -> Option<&'a String> {
-    let whole = varied.iter().find(|path| *path == crate::setting_names::stored(name));
+    let whole = varied.iter().find(|path| *path == crate::base::setting_names::stored(name));
     let is_end = |path: &&String| path.rsplit('.').next() == Some(name);
     let mut ends = varied.iter().filter(is_end);
     whole.or_else(|| ends.next().filter(|_| ends.next().is_none()))

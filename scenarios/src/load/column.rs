@@ -4,7 +4,7 @@ use reports::cell::{number_cell, text_cell};
 use serde_json::Value as Json;
 use sim_core::time::Duration;
 
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// A swept setting as a column.
 #[derive(Clone, PartialEq, Eq, Debug)]

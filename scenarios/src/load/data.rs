@@ -12,12 +12,12 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Field, Origin, Settings, Value};
 use sim_core::time::Duration;
 
-use crate::catalog::Find;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, items, items_mut, splice, take};
-use crate::rows::{self, List};
-use crate::sources::Sources;
-pub(crate) use crate::values::settings_at;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, items, items_mut, splice, take};
+use crate::base::sources::Sources;
+pub(crate) use crate::base::values::settings_at;
+use crate::formats::rows::{self, List};
+use crate::load::catalog::Find;
 
 mod files;
 pub(crate) mod measured;
@@ -110,13 +110,14 @@ fn place_programs(
     folder: Option<&Path>,
     find: Find<'_>,
 ) -> Result<(), Diagnostic> {
-    if let Some(reference) = crate::program::reference(protocol) {
+    if let Some(reference) = crate::load::program::reference(protocol) {
         let found = find(&reference, folder)
             .map_err(|error| Diagnostic::new("E0104", error.to_string(), protocol.origin))?;
         let keys: Json = toml::from_str(&found.text).unwrap_or_else(|_| serde_json::json!({}));
-        *protocol = crate::document::merge(protocol.clone(), settings_at(&keys, protocol.origin));
+        *protocol =
+            crate::base::document::merge(protocol.clone(), settings_at(&keys, protocol.origin));
     }
-    crate::document::items_mut(protocol)
+    crate::base::document::items_mut(protocol)
         .iter_mut()
         .try_for_each(|it| place_programs(it, folder, find))
 }

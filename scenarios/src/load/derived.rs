@@ -9,6 +9,7 @@ mod churn;
 mod benchmark;
 
 use protocols::problem::decision::{Answers, THEN};
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
@@ -17,15 +18,14 @@ use sim_core::setup::{NetworkSpec, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
-use crate::data::settings_at;
-use crate::diagnostic::{Diagnostic, clean, did_you_mean};
-use crate::document::{items, splice, text_of};
-use crate::guard::shielded;
+use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
+use crate::base::document::{items, splice, text_of};
+use crate::base::numbers::{spoken, spoken_range};
+use crate::load::data::settings_at;
 use crate::load::places::{self, PLACES};
 use crate::load::systems::System;
 use crate::load::variant;
-use crate::numbers::{spoken, spoken_range};
-use crate::{form, pace, regions};
+use crate::load::{form, pace, regions};
 
 pub(crate) use timing::Timing;
 
@@ -144,7 +144,7 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
     {
         let mut copy = root.clone();
         Derivation { root: &mut copy, entry, assumed: Vec::new() }.times();
-        if let Some(faults) = crate::document::take(&mut copy, "fault") {
+        if let Some(faults) = crate::base::document::take(&mut copy, "fault") {
             let _ = splice(root, "fault", faults.key, faults.settings);
         }
     }
@@ -352,7 +352,7 @@ impl Derivation<'_> {
     /// Names the defaults of the workload that are known to decide comparisons.
     fn load(&mut self) {
         let is_current =
-            crate::defaults::edition(self.root).is_none_or(|edition| edition >= Edition::V4);
+            crate::load::defaults::edition(self.root).is_none_or(|edition| edition >= Edition::V4);
         if self.entry.name == "plumtree" && is_current && !self.has("workload.operations") {
             self.assume(
                 "workload.start",
@@ -374,7 +374,10 @@ impl Derivation<'_> {
                 named.push(("keys", format!("{} keys", load["keys"])));
                 named.push((
                     "reads",
-                    format!("{} reads", crate::values::text(&load["reads"]).replace('%', " %")),
+                    format!(
+                        "{} reads",
+                        crate::base::values::text(&load["reads"]).replace('%', " %")
+                    ),
                 ));
             }
             "directory" => named.push(("keys", format!("{} keys per writer", load["keys"]))),
@@ -393,7 +396,7 @@ impl Derivation<'_> {
                     .as_array()
                     .into_iter()
                     .flatten()
-                    .map(crate::values::text)
+                    .map(crate::base::values::text)
                     .collect();
                 named.push((
                     "opinions",

@@ -15,9 +15,9 @@ mod repair;
 
 use sim_core::settings::{Origin, Settings};
 
-use crate::diagnostic::Diagnostic;
-use crate::document::splice;
-use crate::error::Error;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::splice;
+use crate::base::error::Error;
 
 /// The passes over each file. A file that it extends goes through the whole list first.
 const FILE: &[fn(&mut Draft<file::Context<'_>>) -> Step] = &[
@@ -90,7 +90,7 @@ impl<C> Draft<C> {
     fn set_default(&mut self, path: &str, value: &serde_json::Value) {
         if self.root.at(path).is_none() {
             // A section that is no table is reported where it is read.
-            let _ = splice(&mut self.root, path, Origin(0), crate::values::settings(value));
+            let _ = splice(&mut self.root, path, Origin(0), crate::base::values::settings(value));
         }
     }
 

@@ -9,8 +9,8 @@ use sim_core::rng::{Random as _, Ratio, Stream, Streams};
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
-use crate::defaults::{Change, Defaults};
-use crate::schema;
+use crate::load::defaults::{Change, Defaults};
+use crate::load::schema;
 
 /// The most points that are drawn for each combination of the axes.
 pub const MOST_DRAWS: usize = 10_000;
@@ -229,7 +229,7 @@ fn around(value: &Json) -> Vec<Json> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry;
+    use crate::base::registry;
 
     #[test]
     fn a_draw_depends_on_its_number_alone_and_reaches_every_value() {

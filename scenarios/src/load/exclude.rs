@@ -3,9 +3,9 @@
 use serde_json::Value as Json;
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::diagnostic::{Diagnostic, clean};
-use crate::point::{plain, text};
-use crate::sources::Sources;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::sources::Sources;
+use crate::load::point::{plain, text};
 
 /// An entry of `exclude`: the settings of the points that are left out.
 #[derive(Clone, PartialEq, Debug)]

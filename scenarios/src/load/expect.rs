@@ -1,6 +1,6 @@
 //! Expectations of a scenario: its `[[expect]]` tables.
 //!
-//! How it is written is in `keys`, whether it came true is judged in [`evaluate`](crate::evaluate).
+//! How it is written is in `keys`, whether it came true is judged in [`evaluate`](crate::findings::evaluate).
 
 mod keys;
 
@@ -12,7 +12,7 @@ use sim_core::outcome::{Metric, Metrics, Verdict};
 use sim_core::places::place_metrics;
 use sim_core::settings::Origin;
 
-use crate::point::{Point, text};
+use crate::load::point::{Point, text};
 use records::outage;
 
 #[cfg(feature = "charts")]

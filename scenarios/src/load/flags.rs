@@ -10,10 +10,10 @@ use sim_core::simulation::Entry;
 
 use self::flag::{Flag, Given};
 use self::tables::TABLES;
-use crate::defaults::schemas;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, splice, take, text_of};
-use crate::values::{plain, settings_at};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, splice, take, text_of};
+use crate::base::values::{plain, settings_at};
+use crate::load::defaults::schemas;
 
 /// A flag as it was written: its name, where that stands, and its value.
 type Written = (String, Origin, Settings);
@@ -121,7 +121,7 @@ fn imply_preset(
     if !has_preset(entry)
         || root.at("protocol.like").is_some_and(|like| text_of(like) != Some(system))
     {
-        let owners = crate::registry::entries().iter().filter(|it| has_preset(it));
+        let owners = crate::base::registry::entries().iter().filter(|it| has_preset(it));
         let owners = Vec::from_iter(owners.map(|it| it.name)).join(" and ");
         let title = format!("flags of {system} apply only to {owners} with like={system}");
         return Err(Diagnostic::new("E0110", title, origin)
@@ -187,7 +187,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::point::{build, settings};
+    use crate::load::point::{build, settings};
 
     fn resolved(system: &str, flags: &Json) -> Result<Json, Vec<Diagnostic>> {
         let kind = crate::load::systems::protocol(system).unwrap().name;
@@ -210,7 +210,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn any_value_is_read_or_refused(text in "-?[0-9]{1,20}(ms|s|d)?|[a-zA-Z]{0,6}") {

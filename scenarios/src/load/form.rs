@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use sim_core::fault::{Exit, FaultKind, KindInfo, Profile};
 use sim_core::settings::{Field, Origin, Settings, Value};
 
-use crate::diagnostic::Diagnostic;
-use crate::document::{entry_mut, items_mut, splice, table, take, text_of, word};
-use crate::setting_names::{SHORT, stored};
-use crate::sources::Sources;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{entry_mut, items_mut, splice, table, take, text_of, word};
+use crate::base::setting_names::{SHORT, stored};
+use crate::base::sources::Sources;
 
 /// The target that stands for one point for each region.
 pub(crate) const EACH_REGION: &str = "each region";
@@ -63,7 +63,8 @@ fn is_names(settings: &Settings) -> bool {
 
 /// Makes a table of the name of a protocol or a system.
 fn named(name: &mut Settings) {
-    let is_free = |name: &&str| crate::registry::entries().iter().all(|entry| entry.name != *name);
+    let is_free =
+        |name: &&str| crate::base::registry::entries().iter().all(|entry| entry.name != *name);
     *name = match text_of(name).filter(is_free).and_then(super::systems::protocol) {
         Some(entry) => {
             let kind = Settings { value: Value::Text(entry.name.to_owned()), origin: name.origin };
@@ -209,7 +210,7 @@ pub(crate) fn each_region(root: &mut Settings, wrong: &mut Vec<Diagnostic>) {
     if !axes.is_empty() {
         let over = Settings { value: Value::Table(axes), origin: Origin(0) };
         let added = table(root.origin, [("sweep", table(Origin(0), [("over", over)]))]);
-        *root = crate::document::merge(added, root.clone());
+        *root = crate::base::document::merge(added, root.clone());
     }
 }
 

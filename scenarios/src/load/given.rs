@@ -2,12 +2,12 @@
 
 use sim_core::settings::{Settings, Value};
 
-use crate::catalog;
-use crate::diagnostic::{clean, clipped};
-use crate::grid::Axis;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::sources::Sources;
+use crate::base::values::{plain, text};
+use crate::load::catalog;
+use crate::load::grid::Axis;
 use crate::load::{curve, flags};
-use crate::sources::Sources;
-use crate::values::{plain, text};
 
 /// The sections that describe the simulated system.
 const SECTIONS: [&str; 6] = ["protocol", "workload", "network", "disk", "cost", "clock"];

@@ -7,9 +7,9 @@ use std::ops::Range;
 
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::diagnostic::Diagnostic;
-use crate::setting_names::stored;
-use crate::sources::Sources;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::setting_names::stored;
+use crate::base::sources::Sources;
 
 /// A path into the scenario and the values that it takes.
 #[derive(Clone, PartialEq, Debug)]

@@ -7,10 +7,10 @@ use serde_json::Value as Json;
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
+use crate::load::pace::{OUTLASTS, usual_round_trip};
+use crate::load::point::Point;
 use crate::load::preset_rules::{breaches, has_bounds};
-use crate::pace::{OUTLASTS, usual_round_trip};
-use crate::point::Point;
-use crate::schema;
+use crate::load::schema;
 
 /// A line for each timeout that is shorter than a round trip, at the point of each protocol with the longest one.
 pub(crate) fn notes(points: &[Point]) -> Vec<String> {
@@ -65,7 +65,7 @@ fn of_point(entry: &Entry, trip: Duration, point: &Point) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::of_text;
+    use crate::load::scenario::of_text;
 
     #[test]
     fn a_timeout_below_a_round_trip_is_told() {

@@ -10,14 +10,14 @@ use sim_core::fault::FaultKind;
 use sim_core::id::NodeId;
 use sim_core::settings::{Settings, Value};
 
-use crate::defaults::schemas;
-use crate::diagnostic::{clean, clipped};
-use crate::document::{items, text_of};
-use crate::draft::panel;
-use crate::form;
-use crate::point::Point;
-use crate::setting_names::{LISTS, first_step, is_reserved, short_setting};
-use crate::values::{plain, text};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::document::{items, text_of};
+use crate::base::setting_names::{LISTS, first_step, is_reserved, short_setting};
+use crate::base::values::{plain, text};
+use crate::load::defaults::schemas;
+use crate::load::draft::panel;
+use crate::load::form;
+use crate::load::point::Point;
 
 /// The most characters of one value.
 const LONGEST_VALUE: usize = 32;

@@ -2,9 +2,9 @@
 //!
 //! These are the public paths of what the passes of `draft` are made of.
 
-pub use crate::catalog::Find;
-pub use crate::draft::LayerError;
-pub use crate::draft::file::{Chain, extended, unify_names};
-pub use crate::draft::scenario::{apply_profile, apply_set, key_of};
+pub use crate::load::catalog::Find;
+pub use crate::load::draft::LayerError;
+pub use crate::load::draft::file::{Chain, extended, unify_names};
+pub use crate::load::draft::scenario::{apply_profile, apply_set, key_of};
 #[cfg(feature = "command-line")]
 pub use crate::renamed::layers::*;

@@ -6,15 +6,15 @@ use std::sync::OnceLock;
 
 use toml_edit::{DocumentMut, Item, Table};
 
-use crate::program::{PROGRAM, seen_from};
+use crate::load::program::{PROGRAM, seen_from};
 
 /// What `--program-folder` names.
 static NAMED: OnceLock<PathBuf> = OnceLock::new();
 
 /// Makes this the folder of every stored program.
 #[cfg(feature = "command-line")]
-pub(crate) fn name_folder(folder: &Path) -> Result<(), crate::error::Error> {
-    let folder = fs::canonicalize(folder).map_err(crate::error::Error::io("find", folder))?;
+pub(crate) fn name_folder(folder: &Path) -> Result<(), crate::base::error::Error> {
+    let folder = fs::canonicalize(folder).map_err(crate::base::error::Error::io("find", folder))?;
     NAMED.get_or_init(|| folder);
     Ok(())
 }

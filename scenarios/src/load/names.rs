@@ -143,7 +143,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn a_valid_name_returns_from_its_node(name in "[a-z0-9.:/@é -]{0,6}", any in ".{0,20}") {

@@ -21,12 +21,12 @@ use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use crate::defaults::schemas;
-use crate::derived::{Assumed, DEFAULT};
+use crate::base::numbers::spoken;
+use crate::base::registry::has_controller;
+use crate::base::values::text;
+use crate::load::defaults::schemas;
+use crate::load::derived::{Assumed, DEFAULT};
 use crate::load::names::CONTROLLER;
-use crate::numbers::spoken;
-use crate::registry::has_controller;
-use crate::values::text;
 
 /// The entry of a key's schema that states its need.
 pub(crate) const NEEDS: &str = "x-needs";

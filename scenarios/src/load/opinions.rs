@@ -3,8 +3,8 @@
 use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 
-use crate::point::Point;
-use crate::values::text;
+use crate::base::values::text;
+use crate::load::point::Point;
 
 /// What each agent says: the answer that it always gives, or else its opinion.
 pub(crate) fn stated(point: &Point) -> Option<Vec<String>> {

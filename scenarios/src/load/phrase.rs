@@ -4,11 +4,12 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::settings::{Settings, Value};
 
-use crate::data::settings_at;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, splice, take, text_of};
-use crate::sources::Sources;
-use crate::{form, registry};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, splice, take, text_of};
+use crate::base::registry;
+use crate::base::sources::Sources;
+use crate::load::data::settings_at;
+use crate::load::form;
 pub(crate) use records::outage::{OUTAGE, UNAVAILABLE};
 
 /// The keys of the long form of an expectation.

@@ -10,6 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, OnceLock};
 
 use protocols::problem::decision::Answers;
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::adversary::AttackSpec;
 use sim_core::edition::Edition;
@@ -21,25 +22,25 @@ use sim_core::setup::{MAX_NODES, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
-use crate::data::DRAWN;
-pub use crate::defaults::DEFAULTS;
-use crate::defaults::{Change, Defaults};
-use crate::derived::Derived;
-use crate::diagnostic::Diagnostic;
-use crate::document::{splice, take_at};
-use crate::draft::point::{Context, prepare};
-use crate::draft::{Draft, panel};
-use crate::grid::{Axis, combination};
-use crate::guard::shielded;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{splice, take_at};
+use crate::base::registry;
+use crate::base::values::section;
+pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
+use crate::load::data::DRAWN;
+pub use crate::load::defaults::DEFAULTS;
+use crate::load::defaults::{Change, Defaults};
+use crate::load::derived::Derived;
+use crate::load::draft::point::{Context, prepare};
+use crate::load::draft::{Draft, panel};
+use crate::load::grid::{Axis, combination};
 use crate::load::need;
+use crate::load::program::PROGRAM;
+pub use crate::load::program::protocol_of;
 use crate::load::template::{self, Template};
+use crate::load::tolerance::Tolerance;
 use crate::load::variant;
-use crate::program::PROGRAM;
-pub use crate::program::protocol_of;
-use crate::tolerance::Tolerance;
-use crate::values::section;
-pub use crate::values::{argument, at, inline, plain, read, settings, text};
-use crate::{form, presets, regions, registry};
+use crate::load::{form, presets, regions};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -187,7 +188,7 @@ impl Point {
         let Some(answers) = &self.answers else {
             return self.derived.names.clone().and(self.simulation.controller());
         };
-        let name = |agent: &usize| crate::diagnostic::clean(&answers.table().agents[*agent]);
+        let name = |agent: &usize| crate::base::diagnostic::clean(&answers.table().agents[*agent]);
         let agents: Vec<String> = self.derived.seats.agents.iter().map(name).collect();
         crate::load::names::Names::of(&agents, self.entry)
     }
@@ -349,7 +350,7 @@ pub fn build(
     let document = Document::Whole(Arc::new(document));
     let understand = |(path, written): &(String, Settings)| {
         let is_median =
-            path == panel::RULE && crate::document::text_of(written) == Some(panel::MEDIAN);
+            path == panel::RULE && crate::base::document::text_of(written) == Some(panel::MEDIAN);
         if has_gap && path.starts_with("fault[") || is_median {
             None
         } else {
@@ -553,7 +554,7 @@ fn budget(root: &Settings, errors: &mut Vec<Diagnostic>) -> (Option<u32>, u32) {
     }
     let excess = text.strip_prefix('+').and_then(|digits| digits.parse().ok());
     if excess.is_none() {
-        let title = format!("wrong value for `budget`: `{}`", crate::diagnostic::clean(text));
+        let title = format!("wrong value for `budget`: `{}`", crate::base::diagnostic::clean(text));
         let label = "a number of nodes, or \"+1\" for one more than the protocol tolerates";
         errors.push(Diagnostic::new("E0110", title, settings.origin).label(label));
     }

@@ -39,7 +39,7 @@ fn part(whole: Duration, parts: u64) -> Duration {
 pub(crate) fn followers(system: &str, written: &Json, preset: &Json) -> Vec<Follower> {
     let mut all = Vec::new();
     let mut follow = |key: &str, value: Json, reason| {
-        if crate::values::at(written, key).is_none() {
+        if crate::base::values::at(written, key).is_none() {
             all.push(Follower { key: key.to_owned(), value, reason });
         }
     };
@@ -126,7 +126,7 @@ pub(crate) fn breaches(system: &str, protocol: &Json) -> Vec<(&'static str, Stri
         if !holds {
             all.push((
                 key,
-                format!("{key} is {}, but {bound}", crate::values::text(&protocol[key])),
+                format!("{key} is {}, but {bound}", crate::base::values::text(&protocol[key])),
             ));
         }
     };

@@ -4,13 +4,13 @@ use sim_core::edition::Edition;
 use sim_core::settings::{Field, Settings, Value};
 use sim_core::simulation::Entry;
 
-use crate::data::settings_at;
-use crate::defaults::Defaults;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::splice;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::splice;
+use crate::base::values::{plain, text};
+use crate::load::data::settings_at;
+use crate::load::defaults::Defaults;
 use crate::load::preset_rules::{self, Follower};
 use crate::load::systems::{self, System};
-use crate::values::{plain, text};
 
 /// Names that presets had before, with those of today.
 const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
@@ -55,7 +55,8 @@ pub(crate) fn apply(
     defaults: Defaults,
     on_derived: &mut dyn FnMut(String, String, &'static str),
 ) -> Result<Option<&'static System>, Diagnostic> {
-    let is_old = crate::defaults::edition(document).is_some_and(|edition| edition < Edition::V4);
+    let is_old =
+        crate::load::defaults::edition(document).is_some_and(|edition| edition < Edition::V4);
     // Without presets the key is unknown, like any other.
     let Value::Table(sections) = &mut document.value else { return Ok(None) };
     if entry.presets.is_empty() {
@@ -106,7 +107,7 @@ pub(crate) fn apply(
 
 #[cfg(test)]
 mod tests {
-    use crate::point::{build, settings};
+    use crate::load::point::{build, settings};
 
     #[test]
     fn an_old_name_of_a_preset_still_works() {

@@ -7,9 +7,9 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 
-use crate::diagnostic::Diagnostic;
-use crate::error::Error;
-use crate::registry;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::error::Error;
+use crate::base::registry;
 
 /// The `kind` of a protocol that is a program.
 pub(crate) const PROGRAM: &str = "program";
@@ -118,7 +118,7 @@ pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
     };
     let program = || if word == PROGRAM { entry(table) } else { None };
     registry::entries().iter().find(|entry| entry.name == word).or_else(program).ok_or_else(|| {
-        let title = format!("unknown protocol `{}`", crate::diagnostic::clean(word));
+        let title = format!("unknown protocol `{}`", crate::base::diagnostic::clean(word));
         Diagnostic::unknown("E0108", title, kind.origin, word, &names).help("synod list protocols")
     })
 }

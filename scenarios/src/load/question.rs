@@ -8,10 +8,10 @@ use sim_core::outcome::{Metric, Metrics};
 use sim_core::places::{Place, of_place, place_metrics};
 use sim_core::simulation::Entry;
 
-use crate::expect::{Claim, Expectation, Stat};
-pub use crate::numbers::{short, unit};
-use crate::point::Point;
-use crate::registry::meaning;
+pub use crate::base::numbers::{short, unit};
+use crate::base::registry::meaning;
+use crate::load::expect::{Claim, Expectation, Stat};
+use crate::load::point::Point;
 
 /// A statistic that belongs to the answer.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -130,17 +130,17 @@ pub fn words(metric: &str) -> String {
     }
 }
 
-/// The old path of [`kind_of_answer`](crate::registry::kind_of_answer).
+/// The old path of [`kind_of_answer`](crate::base::registry::kind_of_answer).
 #[deprecated = "moved to `registry::kind_of_answer`"]
 pub fn kind_of_answer(problem: &str) -> &str {
-    crate::registry::kind_of_answer(problem)
+    crate::base::registry::kind_of_answer(problem)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::registry;
-    use crate::scenario::of_text;
+    use crate::base::registry;
+    use crate::load::scenario::of_text;
 
     #[test]
     fn every_problem_has_a_metric_that_it_is_about() {

@@ -16,7 +16,7 @@ use sim_core::fault::Fault;
 use sim_core::id::Cluster;
 use sim_core::rng::Ratio;
 
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// The keys of `[protocol]` that name systems.
 const ROLES: [&str; 3] = ["quorum", "read", "write"];

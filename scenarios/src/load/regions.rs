@@ -7,9 +7,9 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 use sim_core::setup::{LinkSpec, NetworkSpec, Setup};
 use sim_core::time::{Duration, DurationRange};
 
-use crate::diagnostic::Diagnostic;
-use crate::document::{entry_mut, items, text_of};
-use crate::numbers::spoken_range;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{entry_mut, items, text_of};
+use crate::base::numbers::spoken_range;
 
 /// Writes `regions = ["eu", "us"]` out as a table: the nodes go to the regions in turn. Anything else
 /// stays as it is.
@@ -62,20 +62,20 @@ pub(crate) fn pairs(names: &[String]) -> impl Iterator<Item = (&String, &String)
 
 /// Writes `round_trip = "80ms"` out for each two regions.
 pub(crate) fn all_alike(document: &mut Settings) {
-    let names = crate::form::regions(document);
+    let names = crate::load::form::regions(document);
     let trip = entry_mut(document, "network").and_then(|it| entry_mut(it, "round_trip"));
     if let Some(trip) = trip.filter(|_| (2..=MOST_ALIKE).contains(&names.len()))
         && let Some(time) = text_of(trip)
     {
         let all = pairs(&names).map(|(one, other)| serde_json::json!([one, other, time]));
-        *trip = crate::data::settings_at(&all.collect(), trip.origin);
+        *trip = crate::load::data::settings_at(&all.collect(), trip.origin);
     }
 }
 
 /// Leaves out the diagonal of a measured table where `latency` gives the delays within regions, or where its
 /// place is no region. Entries that the scenario itself lists stay.
 pub(crate) fn choose_diagonal(document: &mut Settings) {
-    let names = crate::form::regions(document);
+    let names = crate::load::form::regions(document);
     let has_latency = document.at("network.latency").is_some();
     let trips = entry_mut(document, "network").and_then(|it| entry_mut(it, "round_trip"));
     let Some(Settings { value: Value::List(trips), origin }) = trips else { return };

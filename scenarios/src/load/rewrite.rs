@@ -2,8 +2,8 @@
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Key, Table, TableLike, Value, value};
 
-use crate::phrase::{is_free, short_name};
-use crate::setting_names::short_setting;
+use crate::base::setting_names::short_setting;
+use crate::load::phrase::{is_free, short_name};
 
 /// The keys at the top of a file that come first, in this order.
 const FIRST: [&str; 9] =

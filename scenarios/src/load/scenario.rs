@@ -14,30 +14,30 @@ use sim_core::corrections::Correction;
 use sim_core::fault::FaultKind;
 use sim_core::settings::Settings;
 
-use crate::catalog::{self, Found};
+use crate::base::diagnostic::{Diagnostic, draw};
+use crate::base::document::{table, take, text_of};
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::base::sources::Sources;
+use crate::base::values::section;
+use crate::load::catalog::{self, Found};
 #[cfg(feature = "charts")]
-use crate::chart::{self, Chart};
-use crate::defaults::edition;
-use crate::derived::Timing;
-use crate::diagnostic::{Diagnostic, draw};
-use crate::document::{table, take, text_of};
-use crate::draft::example::{ADAPT, TEMPLATE};
-use crate::draft::panel;
-use crate::draft::scenario::{Context, prepare};
-use crate::draft::team::TEAM;
-use crate::error::Error;
-use crate::exclude;
-use crate::expect::{self, Expectation};
-use crate::grid::{self, Axis};
-use crate::layers::{Chain, LayerError, apply_set, extended, key_of};
+use crate::load::chart::{self, Chart};
 use crate::load::curve;
+use crate::load::defaults::edition;
+use crate::load::derived::Timing;
+use crate::load::draft::example::{ADAPT, TEMPLATE};
+use crate::load::draft::panel;
+use crate::load::draft::scenario::{Context, prepare};
+use crate::load::draft::team::TEAM;
 use crate::load::dropped::Dropped;
+use crate::load::exclude;
+use crate::load::expect::{self, Expectation};
+use crate::load::grid::{self, Axis};
+use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
+use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
-use crate::point::{self, Point, plain};
-use crate::seeds::Seeds;
-use crate::sources::Sources;
-use crate::values::section;
-use crate::{form, phrase};
+use crate::load::{form, phrase};
 use sim_core::edition::Edition;
 
 use listed::Listing;
@@ -205,7 +205,7 @@ fn load_with<'a>(
             Ok(scenario) => scenarios.push(scenario),
             Err(LayerError::Error(error)) => return Err(error),
             Err(LayerError::Wrong(mistakes)) => {
-                let shown = crate::diagnostic::clean(reference);
+                let shown = crate::base::diagnostic::clean(reference);
                 errors.extend(
                     mistakes.into_iter().map(|error| {
                         error.or_help(&format!("after the fix: synod explain {shown}"))
@@ -286,7 +286,7 @@ fn read(
             #[cfg(feature = "command-line")]
             Files::Unwritten(own) if files.is_empty() => own.clone(),
             Files::Kept(kept) => kept.get(files.len()).cloned().ok_or_else(|| {
-                let what = crate::diagnostic::clean(reference);
+                let what = crate::base::diagnostic::clean(reference);
                 Error::Foreign {
                     message: format!("the stored sweep has no copy of {what}"),
                     next: "synod sweep SCENARIO, with the original file".into(),
@@ -428,8 +428,8 @@ fn read(
         let out = (excluded.len(), grid::count(&axes));
         notes.push(exclude::summary(&exclusions, &counts, out, sources));
     }
-    notes.extend(crate::haste::notes(&points));
-    notes.extend(crate::haste::beyond_systems(&points));
+    notes.extend(crate::load::haste::notes(&points));
+    notes.extend(crate::load::haste::beyond_systems(&points));
     notes.extend(crate::load::unmet::notes(&root, &axes, &points));
     let (mut expectations, has_template) = (Vec::new(), root.get(TEMPLATE).is_some());
     // A profile may sweep over fewer values than are spoken of.

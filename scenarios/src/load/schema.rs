@@ -16,11 +16,11 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
-use crate::defaults::NEWEST;
-use crate::expect;
+use crate::base::setting_names::{NAMES, SHORT};
+use crate::load::defaults::NEWEST;
+use crate::load::expect;
 use crate::load::flags;
 use crate::load::need::{NEEDS, PACE_NEEDS};
-use crate::setting_names::{NAMES, SHORT};
 
 /// The schema, in draft 7, which editors understand.
 pub fn of_scenarios(entries: &[Entry]) -> Json {
@@ -81,7 +81,7 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
         json!({ "anyOf": [region, { "type": "integer" }, { "type": "array", "items": region }] })
     };
     let more = [
-        ("FaultSpec", "kind", json!({ "enum": [crate::form::LIE, "kill", "stop"] })),
+        ("FaultSpec", "kind", json!({ "enum": [crate::load::form::LIE, "kill", "stop"] })),
         ("FaultSpec", "target", named.clone()),
         ("FaultSpec", "from", named.clone()),
         ("FaultSpec", "to", named),
@@ -123,23 +123,23 @@ fn file<O: schemars::JsonSchema>() -> Json {
 
 /// Lets data files stand for a latency, round trips, links and opinions.
 fn allow_files(definitions: &mut Map<String, Json>) {
-    use crate::data::delays::Delays;
-    use crate::data::measured::Trips;
+    use crate::load::data::delays::Delays;
+    use crate::load::data::measured::Trips;
     let or_name = |table: Json| json!({ "description": table["description"], "anyOf": [{ "type": "string" }, table] });
     let widen = |own: &mut Json, table: Json| {
         *own = json!({ "description": own["description"], "anyOf": [own, table] });
     };
     if let Some(voting) = definitions.get_mut("workload decision") {
-        voting["properties"]["ballots"] = or_name(file::<crate::ballots::Options>());
+        voting["properties"]["ballots"] = or_name(file::<crate::formats::ballots::Options>());
     }
     if let Some(store) = definitions.get_mut("protocol quorum-store") {
-        for key in crate::derived::sizes::COUNTS {
+        for key in crate::load::derived::sizes::COUNTS {
             widen(&mut store["properties"][key], json!({ "enum": ["majority", "all"] }));
         }
     }
     if let Some(network) = definitions.get_mut("NetworkSpec") {
         widen(&mut network["properties"]["round_trip"], file::<Trips>());
-        network["properties"]["topology"] = or_name(file::<crate::topology::Options>());
+        network["properties"]["topology"] = or_name(file::<crate::formats::topology::Options>());
     }
     definitions.get_mut("Latency").into_iter().for_each(|latency| widen(latency, file::<Delays>()));
 }
@@ -400,7 +400,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "type": "string",
             "description": "Says that the first expectation is known to fail. The scenario reports this, and fails when it is gone.",
         },
-        "timing": section(generator.subschema_for::<crate::derived::Timing>(), "Least values from which open times follow; a command gives all its points the same."),
+        "timing": section(generator.subschema_for::<crate::load::derived::Timing>(), "Least values from which open times follow; a command gives all its points the same."),
         "per_year": {
             "type": "object",
             "description": "How often each kind of fault happens in a year, by which the answer tells the minutes without an answer within the deadline.",
@@ -426,7 +426,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "additionalProperties": { "type": "object" },
         },
     });
-    let agent = generator.subschema_for::<crate::draft::team::Agent>().to_value();
+    let agent = generator.subschema_for::<crate::load::draft::team::Agent>().to_value();
     keys["team"] = json!({
         "description": "The agents: their names, a table for each, or a file with [[agent]] tables.",
         "anyOf": [{ "type": "string" }, { "type": "array", "items": { "anyOf": [{ "type": "string" }, agent] } }],
@@ -446,7 +446,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
     });
     keys["adapt"] = json!({
         "type": "array",
-        "items": generator.subschema_for::<crate::draft::example::Part>(),
+        "items": generator.subschema_for::<crate::load::draft::example::Part>(),
         "description": "The parts of a built-in use case that give way to your settings; `example = false` means all.",
     });
     keys["template"] = json!({
@@ -462,7 +462,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
 /// The keys of `[sweep]`.
 #[cfg(feature = "charts")]
 fn chart(generator: &mut SchemaGenerator) -> Json {
-    crate::chart::schema(generator).to_value()
+    crate::load::chart::schema(generator).to_value()
 }
 
 /// A program without charts reads scenarios that ask for some.
@@ -518,7 +518,7 @@ fn sweep() -> Json {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::setting_names;
+    use crate::base::setting_names;
 
     #[test]
     fn the_schema_has_the_keys_that_are_read() {

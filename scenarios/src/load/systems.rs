@@ -71,7 +71,7 @@ impl Trials {
 pub(crate) fn protocol(system: &str) -> Option<&'static Entry> {
     find(system)?;
     let has_preset = |entry: &&Entry| entry.presets.iter().any(|preset| preset.name == system);
-    crate::registry::entries().iter().find(has_preset)
+    crate::base::registry::entries().iter().find(has_preset)
 }
 
 /// The systems that can be named in place of a protocol.
@@ -142,7 +142,7 @@ pub(crate) fn find(preset: &str) -> Option<&'static System> {
 mod tests {
     use std::collections::BTreeSet;
 
-    use crate::defaults::schemas;
+    use crate::load::defaults::schemas;
 
     #[test]
     fn a_preset_inherits_nothing_unchecked() {

@@ -2,10 +2,11 @@
 
 use sim_core::settings::Settings;
 
-use crate::diagnostic::{Diagnostic, clean, nearest};
-use crate::document::{items, text_of};
-use crate::setting_names::stored;
-use crate::{phrase, registry};
+use crate::base::diagnostic::{Diagnostic, clean, nearest};
+use crate::base::document::{items, text_of};
+use crate::base::registry;
+use crate::base::setting_names::stored;
+use crate::load::phrase;
 
 /// A piece of a sentence.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -129,7 +130,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn text_stays_and_braces_become_parts(before in "[^{]{0,8}", after in "[^{]{0,8}", any in ".{0,12}") {

@@ -1,5 +1,6 @@
 //! The warning for a key that is written, although its need is not met.
 
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::Fault;
 use sim_core::settings::Settings;
@@ -7,14 +8,13 @@ use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use crate::defaults::{Defaults, NEWEST};
-use crate::document::items;
-use crate::draft::team::is_open;
-use crate::grid::Axis;
-use crate::guard::shielded;
+use crate::base::document::items;
+use crate::load::defaults::{Defaults, NEWEST};
+use crate::load::draft::team::is_open;
+use crate::load::grid::Axis;
 use crate::load::need::{NEEDS, Need, PACE_NEEDS, SECTIONS};
-use crate::point::Point;
-use crate::schema;
+use crate::load::point::Point;
+use crate::load::schema;
 
 /// The schemas of those keys of a protocol and its workload that have a need, each with its section.
 pub(crate) fn keys_with_needs(entry: &Entry) -> Vec<(&'static str, String, Json)> {

@@ -7,14 +7,14 @@ use sim_core::settings::Settings;
 use sim_core::simulation::Entry;
 use sim_core::workload::Pace;
 
-use crate::defaults::schemas;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::text_of;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::text_of;
+use crate::base::registry;
+use crate::base::setting_names::stored;
+use crate::base::values::inline;
+use crate::load::defaults::schemas;
+use crate::load::schema::own_keys;
 use crate::load::systems;
-use crate::registry;
-use crate::schema::own_keys;
-use crate::setting_names::stored;
-use crate::values::inline;
 
 pub(crate) const LABEL: &str = "label";
 

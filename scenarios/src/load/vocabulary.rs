@@ -5,8 +5,8 @@ use sim_core::fault::FaultKind;
 use sim_core::simulation::Entry;
 use sim_core::workload::Pace;
 
-use crate::schema;
-use crate::setting_names::{SHORT, first_step, is_reserved};
+use crate::base::setting_names::{SHORT, first_step, is_reserved};
+use crate::load::schema;
 
 /// The word for a link that is cut in both directions: `cut=frankfurt:london`.
 pub(crate) const CUT: &str = "cut";

@@ -7,20 +7,20 @@ use sim_core::fault::{FaultKind, KindInfo, Profile};
 use sim_core::simulation::Entry;
 
 use super::fault_defaults::{defaults, names_leader, without_leader};
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::registry::{self, services};
+use crate::base::setting_names::KEYS;
+use crate::base::setting_names::{first_step, short_setting, stored};
 use crate::base::typed::Generated;
-use crate::diagnostic::clean;
-use crate::draft::panel::PANEL;
-use crate::draft::team::TEAM;
-use crate::error::Error;
-use crate::form::{LIE, TIMES, is_fault_key, kind, main_key};
 use crate::formats::answers::LISTS;
+use crate::load::draft::panel::PANEL;
+use crate::load::draft::team::TEAM;
 use crate::load::flags;
+use crate::load::form::{LIE, TIMES, is_fault_key, kind, main_key};
+use crate::load::point::{Point, inline, text};
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
-use crate::point::{Point, inline, text};
-use crate::registry::{self, services};
-use crate::setting_names::KEYS;
-use crate::setting_names::{first_step, short_setting, stored};
 
 /// The values of `for` that take the default end from a fault. The first is also a word of its own.
 const FOREVER: [&str; 2] = ["permanently", "forever"];
@@ -82,7 +82,8 @@ pub(crate) fn read(
             keys: Map::from_iter([("profile".to_owned(), json!(word))]),
             varied: Vec::new(),
         });
-        let name = vocabulary.translate(word).filter(|_| crate::catalog::find(word, None).is_err());
+        let name =
+            vocabulary.translate(word).filter(|_| crate::load::catalog::find(word, None).is_err());
         let name = name.as_deref().unwrap_or(word);
         let meant = schedule.or_else(|| Some(Word::fault(name, kind(name)?, None)));
         return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();
@@ -111,7 +112,7 @@ pub(crate) fn read(
         before.push(Word::Setting { path: "fault".to_owned(), value: "[]".to_owned() });
         return true;
     }
-    let is_setting = KEYS.contains(&first_step(key)) || key == crate::grid::TOLERATES;
+    let is_setting = KEYS.contains(&first_step(key)) || key == crate::load::grid::TOLERATES;
     if !is_setting && is_limit {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
     } else if is_setting || stored(key) != key {
@@ -174,7 +175,7 @@ fn unknown(key: &str, protocol: &str) -> Error {
     let key = clean(key);
     let mut next =
         format!("synod explain {protocol}, for its keys; synod explain, for all other words");
-    let what = if crate::phrase::metric(&key).is_some() {
+    let what = if crate::load::phrase::metric(&key).is_some() {
         next = format!("for a limit, write {key}='max < VALUE'");
         "a metric, which takes a limit and no value".to_owned()
     } else if TIMES.contains(&key.as_str()) || owners.is_empty() && is_fault_key(&key) {

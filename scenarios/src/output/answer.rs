@@ -1,5 +1,6 @@
 //! The answer of a sweep in words. The terminal, JSON, the page, JUnit and GitHub all show these sentences.
 
+use records::aggregate::{Aggregate, Capacity};
 use records::outage;
 use serde_json::{Value as Json, json};
 use sim_core::meaning::Better;
@@ -7,26 +8,25 @@ use sim_core::outcome::Verdict;
 
 use super::verdict::{bound, boundary, guarantees};
 use super::{caveat, check};
-use crate::aggregate::{Aggregate, Capacity};
-use crate::document::text_of;
-use crate::evaluate::Evaluation;
-use crate::expect::Stat;
+use crate::base::document::text_of;
+pub use crate::base::numbers::capitalised;
+use crate::base::numbers::{observed, short};
+use crate::base::registry::meaning;
+use crate::base::terminal::plural;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
+use crate::findings::evaluate::Evaluation;
 use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::{columns, yearly};
-use crate::label::with_protocol;
-pub use crate::label::{label, protocol_name};
 use crate::load::dropped::{self, Dropped};
-pub use crate::numbers::capitalised;
-use crate::numbers::{observed, short};
+use crate::load::expect::Stat;
+use crate::load::label::with_protocol;
+pub use crate::load::label::{label, protocol_name};
+use crate::load::question::plain_words;
 use crate::output::outcome::{Mark, sentence, template};
-use crate::plan::Plan;
-use crate::question::plain_words;
-use crate::registry::meaning;
 pub use crate::renamed::answer::*;
-use crate::terminal::plural;
+use crate::runs::plan::Plan;
 
 /// The most items that a sentence names.
 const NAMED: usize = 4;

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::deployment;
 use super::screen::{Block, Screen};
-use crate::error::Error;
-use crate::point::Point;
+use crate::base::error::Error;
+use crate::load::point::Point;
 
 /// The file in the folder of a sweep. Only `synod report` reads it.
 const FILE: &str = "brief.json";
@@ -74,9 +74,9 @@ pub(crate) fn spelled(text: &str) -> String {
         let (word, end) = piece.split_at(piece.trim_end_matches(|it| !is_letter(it)).len());
         let of_region = sim_core::places::of_place(word).map(|place| place.described.metric.name);
         match of_region
-            .or_else(|| word.contains('_').then(|| crate::phrase::metric(word)).flatten())
+            .or_else(|| word.contains('_').then(|| crate::load::phrase::metric(word)).flatten())
         {
-            Some(metric) => crate::question::label(metric) + end,
+            Some(metric) => crate::load::question::label(metric) + end,
             None => piece.to_owned(),
         }
     };
@@ -87,7 +87,7 @@ impl Brief {
     pub(crate) fn write(&self, dir: &Path) -> Result<(), Error> {
         let text =
             serde_json::to_string(self).map_err(|error| Error::Internal(error.to_string()))?;
-        crate::text_file::write(&dir.join(FILE), text)
+        crate::base::text_file::write(&dir.join(FILE), text)
     }
 
     /// The brief of a folder; `None` if a release wrote it that had none.

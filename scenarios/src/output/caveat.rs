@@ -5,12 +5,12 @@ use std::fmt;
 use records::numbers::spoken;
 use serde_json::{Value as Json, json};
 
+use crate::base::terminal::painted;
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
-use crate::point::Point;
-use crate::question::plain_words;
-use crate::results::ENGINE;
-use crate::terminal::painted;
+use crate::load::point::Point;
+use crate::load::question::plain_words;
+use crate::runs::results::ENGINE;
 
 /// The name of a scenario before what is said of it, if it has one.
 fn prefix(scenario: &str) -> String {
@@ -124,7 +124,7 @@ impl fmt::Display for Caveat {
             Self::LongWaits { wait, place } => write!(
                 f,
                 "Some requests waited {}{place}. The outage omits this, since others were answered.",
-                crate::numbers::spoken(wait.as_millis_f64())
+                crate::base::numbers::spoken(wait.as_millis_f64())
             ),
             Self::InstantDisks => write!(
                 f,

@@ -3,9 +3,9 @@
 use reports::plot::summary::{Measure, Row, Summary, Value};
 use sim_core::places::{Place, of_place};
 
+use crate::base::numbers::{amount, and, capitalised};
 use crate::findings::columns::RIGHT;
 use crate::findings::recorded::Agreement;
-use crate::numbers::{amount, and, capitalised};
 
 /// The heading of what the runs of a vote ended in.
 pub(super) const OUTCOMES: &str = "outcome";

@@ -11,25 +11,25 @@ use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place, place_metrics};
 
 use super::answer::capitalised;
-use crate::chart::{Chart, REGION, list, path, read, varied};
-use crate::column::Parameter;
-use crate::diagnostic::draw;
-use crate::error::Error;
-use crate::expect::Stat;
-use crate::grid::{PROTOCOL_AXES, TOLERATES};
+use crate::base::diagnostic::draw;
+use crate::base::error::Error;
+use crate::base::registry::kind_of_answer;
+use crate::base::sources::Sources;
+use crate::base::terminal::Terminal;
+use crate::load::chart::{Chart, REGION, list, path, read, varied};
+use crate::load::column::Parameter;
 use crate::load::curve::RATE;
-use crate::plan::Plan;
-use crate::point::{self, Point};
-use crate::question::{asked, is_latency, label, region_of, unit};
-use crate::registry::kind_of_answer;
-use crate::scenario::Scenario;
-use crate::sources::Sources;
-use crate::terminal::Terminal;
+use crate::load::expect::Stat;
+use crate::load::grid::{PROTOCOL_AXES, TOLERATES};
+use crate::load::point::{self, Point};
+use crate::load::question::{asked, is_latency, label, region_of, unit};
+use crate::load::scenario::Scenario;
+use crate::runs::plan::Plan;
 use records::outage::{OUTAGE, UNAVAILABLE};
 
 /// Whether a name stands for a chart of `synod list charts`. One that also stands for a metric keeps that meaning.
 pub(crate) fn is_listed(name: &str) -> bool {
-    CHARTS.iter().any(|chart| chart.name == name) && crate::phrase::metric(name).is_none()
+    CHARTS.iter().any(|chart| chart.name == name) && crate::load::phrase::metric(name).is_none()
 }
 
 /// Reads a chart that the command line asks for: the keys of a `[[chart]]`, separated by commas.
@@ -37,7 +37,7 @@ pub(crate) fn is_listed(name: &str) -> bool {
 /// # Errors
 /// What is wrong with it.
 pub(crate) fn argument(text: &str, points: &[Point]) -> Result<Chart, Error> {
-    let long = crate::phrase::with_colons(text);
+    let long = crate::load::phrase::with_colons(text);
     let text = match long.split_once(':') {
         _ if text.contains(['"', '\'', '=']) => text.to_owned(),
         _ if is_listed(text) => format!("kind = {text:?}"),
@@ -83,9 +83,13 @@ pub(crate) fn specs(plan: &Plan, wanted: &[Chart]) -> (Vec<Asked>, bool) {
             all.extend(charts.usual(index, scenario).into_iter().map(Asked::from));
         }
     }
-    let entries = crate::expect::entries(plan.points.iter());
+    let entries = crate::load::expect::entries(plan.points.iter());
     let caveat = |entry: &&sim_core::simulation::Entry| {
-        Some(format!(" {}: {}.", entry.name, crate::registry::caveat(entry)?.trim_end_matches('.')))
+        Some(format!(
+            " {}: {}.",
+            entry.name,
+            crate::base::registry::caveat(entry)?.trim_end_matches('.')
+        ))
     };
     let remark: String = entries.iter().filter_map(caveat).collect();
     for place in 0..all.len() {
@@ -124,7 +128,7 @@ pub(crate) fn read_tables<'a>(
     asked: &'a [Asked],
     with_usual: bool,
 ) -> Result<reports::Charts<'a>, Error> {
-    let label = |id: &str, column: &str| crate::plan::setting_of_column(plan, id, column);
+    let label = |id: &str, column: &str| crate::runs::plan::setting_of_column(plan, id, column);
     Ok(reports::Charts::read(dir, asked, with_usual)?.with_labels(&label))
 }
 
@@ -161,7 +165,7 @@ impl Charts<'_> {
         };
         let name = match self.plan.points.iter().find(|point| point.param(path).is_some()) {
             _ if path == TOLERATES => "faults that each protocol tolerates".to_owned(),
-            Some(point) => crate::label::key(point, path),
+            Some(point) => crate::load::label::key(point, path),
             None => path.to_owned(),
         };
         (name, unit)
@@ -426,7 +430,7 @@ fn quantity(metrics: &[&str]) -> String {
             format!("{} in each region", label(general))
         }
         _ if metrics.len() > 1 && metrics.iter().all(|it| is_latency(it)) => {
-            crate::question::plain_words(Metrics::LATENCY).to_owned()
+            crate::load::question::plain_words(Metrics::LATENCY).to_owned()
         }
         _ => labels.join(", "),
     }

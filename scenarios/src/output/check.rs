@@ -4,13 +4,13 @@ use records::outage::{OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
-use crate::evaluate::{Answer, Found};
-use crate::expect::{Claim, Expectation, limits};
-use crate::label;
-use crate::numbers::amount;
-use crate::phrase::{LATENCY, short_name};
-use crate::point::Point;
-use crate::values::text;
+use crate::base::numbers::amount;
+use crate::base::values::text;
+use crate::findings::evaluate::{Answer, Found};
+use crate::load::expect::{Claim, Expectation, limits};
+use crate::load::label;
+use crate::load::phrase::{LATENCY, short_name};
+use crate::load::point::Point;
 
 /// What a metric is called above a column or before a limit.
 pub(super) fn name(metric: &str) -> String {

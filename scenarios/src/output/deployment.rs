@@ -8,9 +8,9 @@ use sim_core::time::Duration;
 
 use super::answer::listed;
 use super::screen::{fault, stays};
-use crate::label::{Labels, protocol_name};
-use crate::numbers::{spoken, spoken_range};
-use crate::point::Point;
+use crate::base::numbers::{spoken, spoken_range};
+use crate::load::label::{Labels, protocol_name};
+use crate::load::point::Point;
 
 /// The most faults on the time line.
 const FAULTS: usize = 8;
@@ -217,8 +217,12 @@ pub(crate) fn omissions(points: &[Point]) -> Vec<String> {
         ),
         (true, "Only the faults above occur. The runs are a sample, and no proof."),
     ];
-    let own = crate::expect::entries(points.iter()).into_iter().filter_map(|entry| {
-        Some(format!("{}: {}.", entry.name, crate::registry::caveat(entry)?.trim_end_matches('.')))
+    let own = crate::load::expect::entries(points.iter()).into_iter().filter_map(|entry| {
+        Some(format!(
+            "{}: {}.",
+            entry.name,
+            crate::base::registry::caveat(entry)?.trim_end_matches('.')
+        ))
     });
     distinct(
         limits

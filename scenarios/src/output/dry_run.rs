@@ -6,10 +6,10 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use sim_core::progress::Probe;
 
 use super::estimate::{Estimator, Moment, arguments};
-use crate::error::Error;
-use crate::plan::Plan;
+use crate::base::error::Error;
+use crate::base::stopwatch::Stopwatch;
+use crate::runs::plan::Plan;
 use crate::runs::watch::watched;
-use crate::stopwatch::Stopwatch;
 
 /// The most runs that are tried, spread evenly over the plan.
 const PILOTS: u64 = 16;
@@ -18,7 +18,7 @@ const PILOTS: u64 = 16;
 pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
     let pilots = PILOTS.max(jobs as u64).min(plan.runs());
     let threads = jobs.min(pilots as usize).max(1);
-    let pool = crate::pool::pool(threads)?;
+    let pool = crate::base::pool::pool(threads)?;
     let [begun, made, csv_bytes] = [0; 3].map(AtomicU64::new);
     let (watch, is_enough, seen) = (Stopwatch::start(), AtomicBool::new(false), OnceLock::new());
     let estimator = Mutex::new(Estimator::new(&plan.points, jobs, arguments()));
@@ -35,11 +35,11 @@ pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
             let run = pilot * plan.runs() / pilots;
             let (at, seed) = plan.locate(run);
             let simulation = plan.points[at].simulation.as_ref();
-            let Some(outcome) = probe.watch(|| crate::guard::guarded(simulation, seed)) else {
+            let Some(outcome) = probe.watch(|| records::guard::guarded(simulation, seed)) else {
                 return;
             };
             // A short run takes less time than its rows.
-            let mut row = crate::table::run_row(run, at, plan, &outcome);
+            let mut row = crate::runs::table::run_row(run, at, plan, &outcome);
             row.push(records::codec::encode(&outcome, simulation.setup()));
             csv_bytes.fetch_add(row.iter().map(|cell| cell.len() as u64 + 1).sum(), Relaxed);
             made.fetch_add(1, Relaxed);

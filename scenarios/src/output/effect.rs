@@ -4,11 +4,11 @@ use sim_core::meaning::Column;
 use sim_core::places::of_place;
 
 use super::screen::table;
-use crate::expect::Stat;
+use crate::base::numbers::{amount, and, capitalised, observed};
 use crate::findings::columns::{Cell, NO_OUTAGE, RIGHT, UNDECIDED};
 use crate::findings::compared::Compared;
 use crate::findings::ranking::{Measured, REGIONAL, unequal_length};
-use crate::numbers::{amount, and, capitalised, observed};
+use crate::load::expect::Stat;
 
 /// The name of a column in a sentence, where no neighbouring heading explains it.
 pub(crate) fn noun(column: &Column) -> String {

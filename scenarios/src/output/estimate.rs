@@ -2,10 +2,10 @@
 
 use sim_core::time::Duration;
 
-use crate::point::Point;
+use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::quoted;
+use crate::load::point::Point;
 use crate::runs::memory::{Memory, resident_bytes};
-use crate::stopwatch::Stopwatch;
-use crate::terminal::quoted;
 
 /// A sweep that takes less of both gets no estimate.
 const LONG_SECONDS: f64 = 60.0;
@@ -216,7 +216,7 @@ impl Estimator {
             return None;
         }
         let (mut command, mut words) =
-            (vec![crate::registry::program().to_owned()], self.words.iter());
+            (vec![crate::base::registry::program().to_owned()], self.words.iter());
         while let Some(word) = words.next() {
             match word.split('=').next() {
                 Some("--seeds") if word == "--seeds" => _ = words.next(),

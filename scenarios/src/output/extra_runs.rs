@@ -4,10 +4,10 @@
 use reports::plot::sensitivity::{self as chart, Bar};
 use serde_json::{Value as Json, json};
 
+use crate::base::numbers::{amount, capitalised};
+use crate::base::terminal::plural;
 use crate::findings::ignored::Ignored;
 use crate::findings::sensitivity::{Change, Sensitivity, Varied};
-use crate::numbers::{amount, capitalised};
-use crate::terminal::plural;
 
 /// What the extra runs of a command found.
 #[derive(Default)]

@@ -11,12 +11,12 @@ use sim_core::outcome::Verdict;
 
 use super::brief::Brief;
 use super::table_chart::{self, Sampled};
-use crate::diagnostic::clean;
-use crate::error::Error;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
 use crate::findings::columns::{self, Cell};
-use crate::phrase;
-use crate::plan::Plan;
-use crate::question::asked;
+use crate::load::phrase;
+use crate::load::question::asked;
+use crate::runs::plan::Plan;
 
 /// The metric that a file is named after.
 pub(crate) fn named(file: &Path) -> Option<&'static str> {
@@ -123,5 +123,5 @@ pub(crate) fn save(file: &Path, picture: &Picture) -> Result<(), Error> {
         Some("png") => reports::plot::png(&picture.svg).map_err(Error::Internal)?,
         _ => picture.svg.clone().into_bytes(),
     };
-    crate::text_file::write(file, bytes)
+    crate::base::text_file::write(file, bytes)
 }

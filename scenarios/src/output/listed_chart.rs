@@ -5,9 +5,9 @@ use std::path::Path;
 use reports::plot::{Asked, Drawing};
 
 use super::{charts, figure};
-use crate::diagnostic::clean;
-use crate::error::Error;
-use crate::plan::Plan;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::runs::plan::Plan;
 
 /// The chart that a file is named after. Of a curve, a file with no known name gets the curve itself.
 pub(crate) fn named(file: &Path, plan: &Plan) -> Option<Asked> {
@@ -40,7 +40,7 @@ pub(crate) fn write(
             ),
             next: format!(
                 "synod report {}, which lists the charts that have data",
-                crate::terminal::quoted(&dir.to_string_lossy())
+                crate::base::terminal::quoted(&dir.to_string_lossy())
             ),
         });
     };

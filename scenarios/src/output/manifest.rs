@@ -2,27 +2,27 @@
 
 use std::collections::BTreeSet;
 
+use records::aggregate::Aggregate;
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
 use super::answer::Summary;
 use super::check;
-use crate::aggregate::Aggregate;
-use crate::error::Error;
-use crate::evaluate::{Answer, Cell, Evaluation, Found};
+use crate::base::error::Error;
+use crate::base::pool::in_order;
+use crate::findings::evaluate::{Answer, Cell, Evaluation, Found};
 use crate::findings::sweep::Findings;
-use crate::label::Labels;
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::point::{Point, plain};
-use crate::pool::in_order;
-use crate::results::{ENGINE, Folder, MANIFEST, SCHEMA, pretty};
-use crate::shard::Shard;
-use crate::table::class_word;
+use crate::load::label::Labels;
+use crate::load::point::{Point, plain};
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results::{ENGINE, Folder, MANIFEST, SCHEMA, pretty};
+use crate::runs::shard::Shard;
+use crate::runs::table::class_word;
 
-use crate::precision::{Adaptive, Precision};
 pub use crate::renamed::manifest::*;
+use crate::runs::precision::{Adaptive, Precision};
 
 /// One judged expectation.
 pub fn evaluation(evaluation: &Evaluation) -> Json {

@@ -1,6 +1,6 @@
 //! Text in Markdown as GitHub reads it (the GitHub Flavored Markdown specification, sections 4.5, 4.10 and 6.1).
 
-use crate::diagnostic::clean;
+use crate::base::diagnostic::clean;
 
 /// Text that stays in its cell, and is no markup.
 pub(crate) fn escaped(text: &str) -> String {

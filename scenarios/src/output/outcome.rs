@@ -5,10 +5,10 @@ pub(crate) mod template;
 use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
 
-use crate::evaluate::Answer;
+use crate::base::numbers::{amount, and, capitalised, in_runs};
+use crate::findings::evaluate::Answer;
 use crate::findings::experience::{Experience, Extent, Fact, Outage, Range, Unserved};
-use crate::label::Labels;
-use crate::numbers::{amount, and, capitalised, in_runs};
+use crate::load::label::Labels;
 
 /// Stands for any metric that is a share.
 pub(super) const SHARE: &str = "share_ratio";

@@ -8,14 +8,14 @@ use reports::page::{Expected, View};
 use reports::row::Runs;
 use serde::Deserialize;
 
-use crate::error::Error;
-use crate::evidence::FailingSeeds;
-use crate::expect::Claim;
-use crate::label::{self, Labels};
-use crate::plan::Plan;
-use crate::plan_file::PlanFile;
-use crate::results::MANIFEST;
-use crate::seeds::Seeds;
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::findings::evidence::FailingSeeds;
+use crate::load::expect::Claim;
+use crate::load::label::{self, Labels};
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results::MANIFEST;
 
 use super::brief::{Brief, Pictures, Story, spelled};
 use super::deployment;
@@ -236,7 +236,7 @@ impl Report<'_> {
             page.sentence("", &self.method(manifest, made, &seeds));
         });
         let path = dir.join(REPORT);
-        crate::text_file::write(&path, page.finish())?;
+        crate::base::text_file::write(&path, page.finish())?;
         Ok(path)
     }
 

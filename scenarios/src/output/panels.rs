@@ -1,12 +1,12 @@
 //! Panels of recorded agents in words: how they stand against one agent, and the table of the best ones.
 
-use crate::diagnostic::{clean, clipped};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::{amount, short};
 use crate::findings::columns::RIGHT;
 use crate::findings::panels::{Gain, HeldOut, Standing, relative_cost, standings, ties};
 use crate::findings::recorded::{self, Agreement, Sampled};
 use crate::findings::sweep::Findings;
 use crate::formats::answers::ACCEPTED;
-use crate::numbers::{amount, short};
 
 /// The most panels that get a sentence.
 const MOST: usize = 6;
@@ -137,7 +137,7 @@ pub(crate) fn hints(findings: &Findings<'_>) -> Vec<String> {
         let has_separator = agents.iter().any(|it| it.contains([',', ';']));
         let list =
             if has_separator { serde_json::json!(agents).to_string() } else { agents.join(",") };
-        let word = crate::terminal::quoted(&clean(&format!("cascade={list}")));
+        let word = crate::base::terminal::quoted(&clean(&format!("cascade={list}")));
         hints.push(format!("To ask the last agent only if the cheaper ones disagree, add {word}."));
     }
     hints

@@ -5,19 +5,19 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use records::guard::guarded;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
 
 pub(crate) use super::estimate::arguments;
 use super::estimate::{Estimator, Moment};
-use crate::error::Error;
-use crate::guard::guarded;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::shard::Shard;
-use crate::stopwatch::Stopwatch;
-use crate::sweep::{self, RunResult, Work, watched};
-use crate::terminal::Terminal;
+use crate::base::error::Error;
+use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::Terminal;
+use crate::load::point::Point;
+use crate::runs::plan::Plan;
+use crate::runs::shard::Shard;
+use crate::runs::sweep::{self, RunResult, Work, watched};
 
 /// Failures that are told at once; the others are counted.
 const TOLD: u64 = 5;

@@ -17,17 +17,17 @@ pub(crate) mod suite;
 use serde::{Deserialize, Serialize};
 
 use super::markdown;
-use crate::catalog::shortest;
-use crate::draft::compared::COMPARED;
-use crate::error::Error;
-use crate::layers::key_of;
-use crate::plan_file::PlanFile;
-use crate::point::Point;
-use crate::registry;
-use crate::scenario::Overrides;
-use crate::seeds::Seeds;
-use crate::setting_names::short_setting;
-use crate::terminal::{Terminal, aligned, painted, wrapped};
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::seeds::Seeds;
+use crate::base::setting_names::short_setting;
+use crate::base::terminal::{Terminal, aligned, painted, wrapped};
+use crate::load::catalog::shortest;
+use crate::load::draft::compared::COMPARED;
+use crate::load::layers::key_of;
+use crate::load::point::Point;
+use crate::load::scenario::Overrides;
+use crate::runs::plan_file::PlanFile;
 
 pub(crate) use setup::setup;
 #[cfg(feature = "charts")]
@@ -274,12 +274,12 @@ pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
             if !value.contains(['[', '{', '"', '<', '>'])
                 && value.contains(',') == (flag == "--over") =>
         {
-            crate::terminal::quoted(&format!("{}={value}", short_setting(path)))
+            crate::base::terminal::quoted(&format!("{}={value}", short_setting(path)))
         }
-        _ => format!("{flag} {}", crate::terminal::quoted(argument)),
+        _ => format!("{flag} {}", crate::base::terminal::quoted(argument)),
     };
     let names: Vec<String> =
-        references.map(|name| crate::terminal::quoted(shortest(name))).collect();
+        references.map(|name| crate::base::terminal::quoted(shortest(name))).collect();
     // Several names say themselves what is compared.
     let are_sides = names.len() > 1;
     let is_implied = |set: &str| are_sides && key_of(set) == COMPARED && !set.ends_with("[]");
@@ -287,6 +287,10 @@ pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
         .into_iter()
         .chain(laid.set.iter().filter(|it| !is_implied(it)).map(|it| word("--set", it)))
         .chain(laid.over.iter().map(|it| word("--over", it)))
-        .chain(laid.profile.iter().map(|it| format!("--profile {}", crate::terminal::quoted(it))));
+        .chain(
+            laid.profile
+                .iter()
+                .map(|it| format!("--profile {}", crate::base::terminal::quoted(it))),
+        );
     words.collect::<Vec<_>>().join(" ")
 }

@@ -4,6 +4,7 @@
 pub mod github;
 pub mod junit;
 
+use records::aggregate::Aggregate;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
@@ -11,14 +12,13 @@ use super::answer::{Summary, listed};
 use super::check;
 use super::outcome::Mark;
 use super::verdict::bound;
-use crate::aggregate::Aggregate;
-use crate::diagnostic::{clean, clipped};
-use crate::evaluate::{Answer, Evaluation};
-use crate::evidence::FailingSeeds;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::sources::Sources;
+use crate::base::terminal::plural;
+use crate::findings::evaluate::{Answer, Evaluation};
+use crate::findings::evidence::FailingSeeds;
 use crate::findings::sweep::Findings;
-use crate::plan::Plan;
-use crate::sources::Sources;
-use crate::terminal::plural;
+use crate::runs::plan::Plan;
 
 /// A scenario that was tried.
 #[derive(Debug)]
@@ -99,7 +99,7 @@ impl Wording {
             }
         }
         let seeds = match findings.unmet().and_then(|check| check.found.remedy) {
-            Some(crate::evaluate::Remedy::Seeds(seeds)) => Some(seeds),
+            Some(crate::findings::evaluate::Remedy::Seeds(seeds)) => Some(seeds),
             _ => None,
         };
         Self { summary: Summary::of(findings), seeds, messages }
@@ -336,9 +336,9 @@ fn unforeseen(
     };
     let at = tried.folds.iter().position(|aggregate| aggregate.count(verdict) > 0)?;
     let aggregate = &tried.folds[at];
-    let never = crate::expect::Claim::Verdict {
+    let never = crate::load::expect::Claim::Verdict {
         verdict,
-        share: crate::expect::Share::Between(None, Some(0.0)),
+        share: crate::load::expect::Share::Between(None, Some(0.0)),
     };
     let seeds = tried.evidence[at].against(&never);
     Some(Case {
@@ -357,7 +357,7 @@ fn unforeseen(
 fn witness(evidence: &FailingSeeds, seed: u64) -> Option<String> {
     const LONGEST: usize = 240;
     let words = evidence.witness(seed).filter(|words| !words.is_empty())?;
-    Some(clipped(&crate::diagnostic::clean(words), LONGEST))
+    Some(clipped(&crate::base::diagnostic::clean(words), LONGEST))
 }
 
 /// The runs that were unsafe or stalled.

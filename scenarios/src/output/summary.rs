@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use records::aggregate::{Aggregate, headlines};
 use reports::stats::is_share;
 use sim_core::fault::{FaultKind, FaultSpec};
 use sim_core::outcome::{Metrics, Verdict};
@@ -10,20 +11,19 @@ use sim_core::workload::ClientsAt;
 
 use super::screen::table::shown;
 use super::{caveat, check};
-use crate::aggregate::{Aggregate, headlines};
-use crate::diagnostic::{clean, clipped};
-use crate::evaluate::{Answer, Evaluation};
-use crate::expect::Expectation;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::{amount, observed};
+use crate::base::terminal::{SHOWN, fitted, painted, plural, wrapped};
 use crate::findings::caveat::{of_faults, of_settings};
 use crate::findings::estimate::approximate;
+use crate::findings::evaluate::{Answer, Evaluation};
 use crate::findings::sweep::Findings;
-use crate::label::{label, protocol_name};
-use crate::numbers::{amount, observed};
-use crate::plan::Plan;
-use crate::question::{asked, is_latency};
+use crate::load::expect::Expectation;
+use crate::load::label::{label, protocol_name};
+use crate::load::question::{asked, is_latency};
+use crate::load::scenario::Scenario;
 pub use crate::renamed::summary::*;
-use crate::scenario::Scenario;
-use crate::terminal::{SHOWN, fitted, painted, plural, wrapped};
+use crate::runs::plan::Plan;
 
 /// How the runs went that were made twice.
 pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
@@ -218,7 +218,7 @@ fn reasons(aggregate: &Aggregate) -> String {
         return "0".to_owned();
     }
     let words = aggregate.reasons.iter().map(|(reason, count)| format!("{count} {reason}"));
-    crate::diagnostic::clean(&words.collect::<Vec<_>>().join(", "))
+    crate::base::diagnostic::clean(&words.collect::<Vec<_>>().join(", "))
 }
 
 /// The expectations, each with the points where it does not hold.
@@ -260,7 +260,7 @@ fn listing(
             let unmet = cells.iter().enumerate().filter(|(_, cell)| cell.answer != Answer::Holds);
             for (at, cell) in unmet.take(SHOWN) {
                 let point = range.start + cell.point;
-                let label = crate::label::with_protocol(&plan.points[point], None);
+                let label = crate::load::label::with_protocol(&plan.points[point], None);
                 let (mark, found) = (painted(cell.answer.mark()), found([scenario, index, at]));
                 lines.push(format!("      {mark} p{point} {label}  {found}"));
             }

@@ -12,7 +12,8 @@ use super::chart_title::{self, OUTCOMES};
 use super::effect;
 use super::outcome::{self, SHARE};
 use super::screen::{setup, table};
-use crate::expect::Stat;
+use crate::base::numbers::{amount, observed};
+use crate::base::registry::meaning;
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
 use crate::findings::compared::Compared;
 use crate::findings::estimate::interval;
@@ -20,9 +21,8 @@ use crate::findings::experience::Experience;
 use crate::findings::sweep::{Conclusion, Findings};
 use crate::findings::table::{Baseline, Table};
 use crate::findings::{ranking, recorded};
-use crate::numbers::{amount, observed};
-use crate::plan::Plan;
-use crate::registry::meaning;
+use crate::load::expect::Stat;
+use crate::runs::plan::Plan;
 
 /// The most configurations of a chart.
 const ROWS: usize = 144;
@@ -180,7 +180,7 @@ pub(super) fn measures(column: &Column, stat: Stat, cells: &[Sampled]) -> Vec<Me
     let mut measure = Measure::default();
 
     measure.name = if column.label.contains('_') {
-        crate::question::label(column.metric)
+        crate::load::question::label(column.metric)
     } else {
         effect::noun(column)
     };
@@ -367,7 +367,7 @@ pub(crate) fn of_comparison(
                 .collect(),
         );
     }
-    let are_protocols = sides.iter().all(|side| crate::point::entry(&side.label).is_some());
+    let are_protocols = sides.iter().all(|side| crate::load::point::entry(&side.label).is_some());
     let mut summary =
         with_rows(rows, &words, if are_protocols { "protocol" } else { "configuration" });
     let mut all = Vec::new();

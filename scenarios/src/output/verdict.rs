@@ -2,10 +2,10 @@
 
 use sim_core::outcome::Verdict;
 
+use crate::base::numbers::in_runs;
+use crate::base::terminal::plural;
 use crate::findings::classes::{Classes, Standing};
 use crate::findings::sweep::{Findings, least_pass_rate};
-use crate::numbers::in_runs;
-use crate::terminal::plural;
 
 /// The most configurations that are named on each side of a boundary, if several settings differ.
 const NAMED: usize = 2;

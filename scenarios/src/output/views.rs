@@ -6,19 +6,19 @@ use std::path::Path;
 use reports::page::View;
 use reports::row::{Point as Row, Runs};
 
-use crate::error::Error;
-use crate::export::space_time::{MOST_STEPS, Run};
+use crate::base::error::Error;
+use crate::base::numbers::amount;
+use crate::debug::export::space_time::{MOST_STEPS, Run};
 use crate::findings::estimate::median_run;
-use crate::label::Labels;
-use crate::numbers::amount;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::question::{asked, label};
-use crate::rerun::StoredRow;
-use crate::results::ENGINE;
-use crate::run_file::{RunFile, one_point};
+use crate::load::label::Labels;
+use crate::load::point::Point;
+use crate::load::question::{asked, label};
+use crate::runs::plan::Plan;
+use crate::runs::rerun::StoredRow;
+use crate::runs::results::ENGINE;
+use crate::runs::run_file::{RunFile, one_point};
 
-use crate::reproduce::TracedRun;
+use crate::debug::reproduce::TracedRun;
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
 const FEW_STEPS: usize = 100_000;
@@ -129,7 +129,7 @@ impl Viewer<'_> {
             .find(|at| self.plan.seeds.get(*at) == chosen.seed)
             .unwrap_or(0);
         let run = at * self.plan.points.len() as u64 + chosen.point as u64;
-        let command = format!("{} trace . --run {run}", crate::registry::program());
+        let command = format!("{} trace . --run {run}", crate::base::registry::program());
         let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
         let mut note = format!("In the folder of this page: {command}");
         if self.has_changed(run, point, chosen.seed)? {
@@ -144,10 +144,10 @@ impl Viewer<'_> {
 
     /// Whether another version stored this run, with other events than it has today.
     fn has_changed(&self, run: u64, point: &Point, seed: u64) -> Result<bool, Error> {
-        if crate::plan_file::check(self.dir)?.iter().all(|engine| engine == ENGINE) {
+        if crate::runs::plan_file::check(self.dir)?.iter().all(|engine| engine == ENGINE) {
             return Ok(false);
         }
-        let today = crate::guard::guarded(point.simulation.as_ref(), seed);
+        let today = records::guard::guarded(point.simulation.as_ref(), seed);
         let row = StoredRow::read(self.dir, self.plan, run, &today)?;
         Ok(row.changed.iter().any(|cell| cell.column == "trace_hash"))
     }
@@ -165,7 +165,7 @@ fn smaller(folder: &Path, most: usize) -> Option<View> {
     let seed = head.seed;
     let (_, point) = one_point(&text).ok()?;
     // A later version may have fixed the failure.
-    let today = || crate::guard::guarded(point.simulation.as_ref(), seed).verdict;
+    let today = || records::guard::guarded(point.simulation.as_ref(), seed).verdict;
     if head.engine != ENGINE && today().word() != head.verdict {
         return None;
     }

@@ -7,21 +7,21 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
+use records::aggregate::{Aggregate, Capacity};
+use records::guard::guarded;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::json;
 use sim_core::meaning::steady;
 use sim_core::outcome::{Measure, Metrics};
 
-use crate::aggregate::{Aggregate, Capacity};
-use crate::error::Error;
-use crate::guard::guarded;
-use crate::label::{protocol_name, with_protocol};
+use crate::base::error::Error;
+use crate::base::pool::pool;
 use crate::load::curve::{CURVE, RATE, REQUESTS, Search, rounded};
-use crate::pace::usual_round_trip;
-use crate::plan::Plan;
-use crate::point::{Point, build, settings};
-use crate::pool::pool;
-use crate::results::{Folder, bytes};
+use crate::load::label::{protocol_name, with_protocol};
+use crate::load::pace::usual_round_trip;
+use crate::load::point::{Point, build, settings};
+use crate::runs::plan::Plan;
+use crate::runs::results::{Folder, bytes};
 
 /// The least share of the requests that is answered in the second half of the load while it is carried. What
 /// is under way at both ends moves it by a few per cent.

@@ -4,12 +4,12 @@ use protocols::problem::decision::{AnswerTable, DECIDED_OPTION};
 use reports::cell::{number_cell, text_cell};
 use sim_core::outcome::{Measure, Outcome};
 
-use crate::derived::Seats;
-use crate::diagnostic::{clean, clipped};
-use crate::draft::panel::MEDIAN;
-use crate::plan::Plan;
-use crate::point::Point;
-use crate::results::lines;
+use crate::base::diagnostic::{clean, clipped};
+use crate::load::derived::Seats;
+use crate::load::draft::panel::MEDIAN;
+use crate::load::point::Point;
+use crate::runs::plan::Plan;
+use crate::runs::results::lines;
 
 pub(crate) const FILE: &str = "decisions.csv";
 
@@ -38,7 +38,7 @@ pub(crate) fn has_rows(plan: &Plan, point: &Point) -> bool {
 
 /// By point: the cells from `point_id` to `rule`, each with its comma.
 pub(crate) fn starts(plan: &Plan) -> Vec<Vec<u8>> {
-    let labels = crate::label::Labels::of(&plan.points);
+    let labels = crate::load::label::Labels::of(&plan.points);
     let mut starts = Vec::new();
     for (at, point) in plan.points.iter().enumerate() {
         let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();

@@ -2,11 +2,11 @@
 //!
 //! These figures are of the machine. They go into warnings, never into results.
 
+use records::guard::guarded;
 use serde_json::json;
 
-use crate::guard::guarded;
-use crate::point::{Point, build, settings};
-use crate::stopwatch::Stopwatch;
+use crate::base::stopwatch::Stopwatch;
+use crate::load::point::{Point, build, settings};
 
 /// The smallest cluster that is tried; each further one is twice as large.
 const FIRST_NODES: u32 = 16;

@@ -9,13 +9,13 @@ use sim_core::fault::FaultKind;
 use sim_core::outcome::Metric;
 use sim_core::places::place_metrics;
 
-use crate::column::{Parameter, point_cells};
-use crate::error::Error;
-use crate::point::Point;
-use crate::pool::all;
-use crate::scenario::Scenario;
-use crate::seeds::{MOST_RUNS, Seeds};
-use crate::verify::Verify;
+use crate::base::error::Error;
+use crate::base::pool::all;
+use crate::base::seeds::{MOST_RUNS, Seeds};
+use crate::load::column::{Parameter, point_cells};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::verify::Verify;
 
 /// All that a sweep is going to do.
 pub struct Plan {
@@ -179,13 +179,13 @@ fn gauges(points: &[Point]) -> Vec<&'static Metric> {
 pub(crate) fn setting_of_column(plan: &Plan, id: &str, column: &str) -> Option<String> {
     let point = plan.points.get(id.strip_prefix('p')?.parse::<usize>().ok()?)?;
     let parameter = plan.parameters.iter().find(|parameter| parameter.column == column)?;
-    crate::label::setting(point, &parameter.path)
+    crate::load::label::setting(point, &parameter.path)
 }
 
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::scenario::of_text;
+    use crate::load::scenario::of_text;
 
     /// Three nodes vote, at two points.
     pub(crate) fn plan(seeds: Seeds) -> Plan {

@@ -13,16 +13,16 @@ use sim_core::corrections::Correction;
 use sim_core::digest::Digest;
 use sim_core::edition::Edition;
 
-use crate::catalog::{Found, stored_name};
-use crate::defaults::DEFAULTS;
-use crate::error::Error;
-use crate::moved;
-use crate::plan::Plan;
-use crate::precision::Precision;
-use crate::results::{self, Folder, MANIFEST, SCHEMA, slug};
-use crate::scenario::{self, Overrides, Recorded, Scenario};
-use crate::seeds::Seeds;
-use crate::terminal::Terminal;
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::base::terminal::Terminal;
+use crate::load::catalog::{Found, stored_name};
+use crate::load::defaults::DEFAULTS;
+use crate::load::moved;
+use crate::load::scenario::{self, Overrides, Recorded, Scenario};
+use crate::runs::plan::Plan;
+use crate::runs::precision::Precision;
+use crate::runs::results::{self, Folder, MANIFEST, SCHEMA, slug};
 
 /// All that is needed to plan a sweep again.
 pub struct PlanFile {
@@ -80,7 +80,10 @@ impl PlanFile {
         let corrections = serde_json::from_value::<Vec<Correction>>(stored["corrections"].clone());
         let corrections = corrections.unwrap_or_default();
         if corrections != Correction::ALL && !set.iter().any(|it| it.starts_with("corrections=")) {
-            set.insert(0, format!("corrections={}", crate::point::inline(&json!(corrections))));
+            set.insert(
+                0,
+                format!("corrections={}", crate::load::point::inline(&json!(corrections))),
+            );
         }
         let edition = serde_json::from_value(stored["edition"].clone()).unwrap_or(Edition::V3);
         if edition < Edition::LATEST && !set.iter().any(|it| pins_rules(it)) {
@@ -281,7 +284,7 @@ fn manifest(dir: &Path) -> Result<Option<Json>, Error> {
     if schema == SCHEMA {
         return Ok(Some(manifest));
     }
-    let schema = crate::diagnostic::clean(schema);
+    let schema = crate::base::diagnostic::clean(schema);
     Err(foreign(dir, &format!("its schema is {schema}, but this build reads {SCHEMA}")))
 }
 

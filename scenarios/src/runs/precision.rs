@@ -7,13 +7,13 @@
 use std::fmt;
 use std::str::FromStr;
 
+use records::aggregate::Aggregate;
 use reports::stats::{ALIKE_NEEDED, CensoredSample, Confidence, Interval, alike, metric_mean_at};
 use sim_core::outcome::Metric;
 
-use crate::aggregate::Aggregate;
-use crate::diagnostic::{clean, did_you_mean};
-use crate::expect::Stat;
-use crate::registry;
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::registry;
+use crate::load::expect::Stat;
 
 /// How precisely which statistic of which metric is to be known.
 #[derive(Clone, PartialEq, Debug)]
@@ -91,7 +91,7 @@ impl FromStr for Precision {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let text = crate::phrase::with_colons(text);
+        let text = crate::load::phrase::with_colons(text);
         let [metric, stat, percent] = text.split(':').collect::<Vec<_>>()[..] else {
             return Err(
                 "write a metric, a statistic and a precision, as in 'outage=p99 ±5%'".into()

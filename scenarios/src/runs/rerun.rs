@@ -9,14 +9,14 @@ use std::sync::atomic::AtomicBool;
 
 use sim_core::outcome::Outcome;
 
-use crate::error::Error;
-use crate::plan::Plan;
-use crate::plan_file::{self, PlanFile};
-use crate::point::Point;
-use crate::results::ENGINE;
-use crate::sample::{ChangedCell, Sample, changed_cells};
-use crate::scenario::Scenario;
-use crate::table::{run_row, runs_header};
+use crate::base::error::Error;
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::plan::Plan;
+use crate::runs::plan_file::{self, PlanFile};
+use crate::runs::results::ENGINE;
+use crate::runs::sample::{ChangedCell, Sample, changed_cells};
+use crate::runs::table::{run_row, runs_header};
 
 /// A run of a sweep, and what its row says.
 pub struct Recorded {
@@ -103,7 +103,7 @@ impl StoredRow {
 
     /// A cell, safe to print; empty where the table has none.
     pub(crate) fn cell(&self, column: &str) -> String {
-        self.cells.get(column).map(|cell| crate::diagnostic::clean(cell)).unwrap_or_default()
+        self.cells.get(column).map(|cell| crate::base::diagnostic::clean(cell)).unwrap_or_default()
     }
 }
 

@@ -8,18 +8,18 @@ use std::path::Path;
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::catalog::{Found, RESOLVED};
-use crate::defaults::DEFAULTS;
-use crate::derived::Derived;
-use crate::diagnostic::{clean, clipped};
-use crate::document::items;
-use crate::plan::Plan;
-use crate::point::{self, Edit, Point};
-use crate::scenario::listed::{KIND, LIST};
-use crate::scenario::{self, Overrides, Recorded, Scenario, alone, written};
-use crate::seeds::Seeds;
-use crate::setting_names::short_setting;
-use crate::values::{at, inline, plain, settings, text};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::document::items;
+use crate::base::seeds::Seeds;
+use crate::base::setting_names::short_setting;
+use crate::base::values::{at, inline, plain, settings, text};
+use crate::load::catalog::{Found, RESOLVED};
+use crate::load::defaults::DEFAULTS;
+use crate::load::derived::Derived;
+use crate::load::point::{self, Edit, Point};
+use crate::load::scenario::listed::{KIND, LIST};
+use crate::load::scenario::{self, Overrides, Recorded, Scenario, alone, written};
+use crate::runs::plan::Plan;
 
 /// The points of a scenario as one file: the first in full, and then each by what it changes.
 pub(crate) fn file(scenario: &Scenario, points: &[Point], seeds: &Seeds) -> String {
@@ -92,7 +92,7 @@ fn write_points(file: &mut String, points: &[Point]) {
         }
         entry
     };
-    let Ok(()) = crate::pool::in_order(points.len(), entry, |entry| {
+    let Ok(()) = crate::base::pool::in_order(points.len(), entry, |entry| {
         *file += &entry;
         Ok::<(), Infallible>(())
     });
@@ -173,7 +173,7 @@ pub(crate) fn answers(dir: &Path, stem: &str) -> Option<String> {
 
 /// The points of a stored file, read under the rules of today's `first` point.
 fn stored_points(path: &Path, scenario: &Scenario, first: &Point) -> Option<Vec<Point>> {
-    let text = crate::moved::opened_from(path, &fs::read_to_string(path).ok()?);
+    let text = crate::load::moved::opened_from(path, &fs::read_to_string(path).ok()?);
     let has = |start: &str| text.lines().any(|line| line.starts_with(start));
     // Up to 0.1.5, a sweep with axes and derived settings stored only what the user had written.
     let is_complete = ["recovery = ", "[adversary]", "[clock]", "[limits]"].into_iter().all(has);

@@ -15,12 +15,12 @@ use serde::Serialize;
 use serde_json::Value as Json;
 use sim_core::digest::Digest;
 
-use crate::error::Error;
-use crate::plan::Plan;
-use crate::pool::in_order;
+use crate::base::error::Error;
+use crate::base::pool::in_order;
+pub use crate::base::values::pretty;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::results::*;
-pub use crate::values::pretty;
+use crate::runs::plan::Plan;
 
 /// The name of this build, for people who ask what made a result: what `SYNOD_VERSION` was when it
 /// was compiled, as in `0.1.5+1a2b3c4`, or else the version of the package. Nothing is refused for it.
@@ -43,7 +43,7 @@ pub fn id(plan: &Plan) -> String {
     let text = |at: usize| {
         let (point, mut resolved) = (&plan.points[at], plan.points[at].resolved());
         // A program is known by the digests of its files, wherever they are.
-        if point.entry.name == crate::program::PROGRAM
+        if point.entry.name == crate::load::program::PROGRAM
             && point.simulation.edition() >= sim_core::edition::Edition::V4
         {
             resolved["protocol"]["folder"].take();

@@ -27,12 +27,12 @@ use sim_core::time::Time;
 use sim_core::trace::{EventKind, Trace};
 
 pub(crate) use self::chain::Chain;
-use crate::error::Error;
-use crate::moved;
-use crate::point::Point;
-use crate::results::ENGINE;
-use crate::scenario::{self, Scenario, resolved_point};
-use crate::table::{assumptions, class_word};
+use crate::base::error::Error;
+use crate::load::moved;
+use crate::load::point::Point;
+use crate::load::scenario::{self, Scenario, resolved_point};
+use crate::runs::results::ENGINE;
+use crate::runs::table::{assumptions, class_word};
 
 /// The largest file that is written or read, in bytes: some ten million events.
 pub const LARGEST: u64 = 64 << 20;
@@ -300,7 +300,7 @@ impl RunFile {
             let next = "shorten the run: --set horizon=10s, or --set limits.events=1000000".into();
             return Err(Error::Usage { message, next });
         }
-        crate::text_file::write(path, &bytes)?;
+        crate::base::text_file::write(path, &bytes)?;
         Ok(bytes.len())
     }
 

@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 
 use sim_core::digest::Digest;
 
-use crate::codec;
-use crate::error::Error;
-use crate::stopwatch::Stopwatch;
+use crate::base::error::Error;
+use crate::base::stopwatch::Stopwatch;
+use crate::runs::codec;
 
 /// The header of a part.
 const HEADER: &str = "run_id,outcome,check\n";
@@ -31,7 +31,7 @@ pub struct Series {
 
 impl Series {
     /// The series of an experiment with this digest and the seeds of this name: of
-    /// [`Seeds::series`](crate::seeds::Seeds::series), so that runs of one number are one run.
+    /// [`Seeds::series`](crate::base::seeds::Seeds::series), so that runs of one number are one run.
     pub fn new(id: &str, seeds: String) -> Self {
         Self { id: id.to_owned(), seeds }
     }
@@ -78,7 +78,7 @@ impl Series {
 pub struct Line {
     /// The number of the run.
     pub run: u64,
-    /// The outcome, as [`crate::codec`] writes it.
+    /// The outcome, as [`crate::runs::codec`] writes it.
     pub outcome: String,
     /// Whether it stands in a part of the folder that the runs go to, or only elsewhere.
     pub at_home: bool,

@@ -10,16 +10,16 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
+use records::guard::guarded;
 use reports::row::{FINGERPRINT, VERDICT};
 use sim_core::digest::Digest;
 use sim_core::outcome::{Outcome, Verdict};
 
-use crate::codec;
-use crate::error::Error;
-use crate::guard::guarded;
-use crate::plan::Plan;
-use crate::run_log::{Kept, Line};
-use crate::table::{run_row, runs_header};
+use crate::base::error::Error;
+use crate::runs::codec;
+use crate::runs::plan::Plan;
+use crate::runs::run_log::{Kept, Line};
+use crate::runs::table::{run_row, runs_header};
 
 /// Into about how many groups the runs are put, by their parts and again by their points; of each group,
 /// the sample has a run that passed and one that failed. So it has all runs of a small sweep.
@@ -169,7 +169,7 @@ impl<'a> Sample<'a> {
         jobs: usize,
         stopped: &AtomicBool,
     ) -> Result<usize, Error> {
-        let engines = crate::diagnostic::clean(&engines.join(", "));
+        let engines = crate::base::diagnostic::clean(&engines.join(", "));
         match self.repeat(jobs, stopped)? {
             Repeated::Identical(runs) => Ok(runs),
             Repeated::Changed(message) => Err(foreign(message, &format!(" ({engines})"))),
@@ -191,7 +191,7 @@ impl<'a> Sample<'a> {
             }
         }
         let runs: Vec<_> = runs.into_values().collect();
-        let pool = crate::pool::pool(jobs)?;
+        let pool = crate::base::pool::pool(jobs)?;
         let message = super::watch::watched((1, stopped), &|_| {}, |probes| {
             let differs = |stored: &&Stored| match stopped.load(Ordering::Relaxed) {
                 true => None,
@@ -238,7 +238,7 @@ pub(crate) fn changed_cells(
         }
         changed.push(ChangedCell {
             column: column.clone(),
-            stored: crate::diagnostic::clean(was),
+            stored: crate::base::diagnostic::clean(was),
             today: if is.is_empty() { "empty".to_owned() } else { is.clone() },
         });
     }

@@ -12,13 +12,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use sim_core::outcome::Outcome;
 use sim_core::progress::Probe;
 
-use crate::codec;
-use crate::error::Error;
-use crate::plan::Plan;
+use crate::base::error::Error;
 #[cfg(feature = "command-line")]
 pub use crate::renamed::sweep::*;
-use crate::run_log::Kept;
-use crate::shard::Shard;
+use crate::runs::codec;
+use crate::runs::plan::Plan;
+use crate::runs::run_log::Kept;
+use crate::runs::shard::Shard;
 
 pub(crate) use super::watch::Status;
 #[cfg(feature = "command-line")]
@@ -157,11 +157,11 @@ mod tests {
     use sim_core::workload::Workload;
 
     use super::*;
-    use crate::plan::tests::plan;
-    use crate::point::Point;
-    use crate::run_log::{Appender, Series};
-    use crate::seeds::Seeds;
-    use crate::verify::Verify;
+    use crate::base::seeds::Seeds;
+    use crate::load::point::Point;
+    use crate::runs::plan::tests::plan;
+    use crate::runs::run_log::{Appender, Series};
+    use crate::runs::verify::Verify;
 
     /// A simulation that calls a function with the seed before each run.
     struct Hooked(Box<dyn Simulation>, Box<dyn Fn(u64) + Send + Sync>);

@@ -6,6 +6,7 @@
 use std::cell::LazyCell;
 
 use protocols::problem::decision::OPTION_INDEX;
+use records::aggregate::witnessed;
 use reports::cell::{number_cell, text_cell};
 use reports::row::{CENSORED, FINGERPRINT, IDENTITY, VERDICT};
 use sim_core::fault::FaultKind;
@@ -13,9 +14,8 @@ use sim_core::gauge::Curve;
 use sim_core::outcome::{Metrics, Outcome};
 use sim_core::simulation::Simulation;
 
-use crate::aggregate::witnessed;
-use crate::plan::Plan;
-use crate::point::Point;
+use crate::load::point::Point;
+use crate::runs::plan::Plan;
 
 /// The header of `runs.csv`.
 pub fn runs_header(plan: &Plan) -> Vec<String> {
@@ -143,8 +143,8 @@ pub const fn assumptions(held: bool) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::of_text;
-    use crate::seeds::Seeds;
+    use crate::base::seeds::Seeds;
+    use crate::load::scenario::of_text;
 
     #[test]
     fn points_over_options_have_the_names_of_the_options() {

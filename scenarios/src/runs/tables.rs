@@ -1,19 +1,19 @@
 //! Writes the tables of a sweep's folder.
 
+use records::aggregate::Aggregate;
 use reports::cell::{number_cell, text_cell};
 use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
 use sim_core::outcome::Outcome;
 
 use super::decisions;
-use crate::aggregate::Aggregate;
-use crate::error::Error;
-use crate::plan::Plan;
-use crate::pool::in_order;
-use crate::quorums;
-use crate::results::{Folder, Lines, bytes, lines};
-use crate::sweep::RunResult;
-use crate::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
+use crate::base::error::Error;
+use crate::base::pool::in_order;
+use crate::load::quorums;
+use crate::runs::plan::Plan;
+use crate::runs::results::{Folder, Lines, bytes, lines};
+use crate::runs::sweep::RunResult;
+use crate::runs::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
 
 /// Larger sweeps have no `throughput.csv`: nobody looks at each of their points over time.
 const MOST_LOADS: usize = 100;
@@ -240,7 +240,7 @@ fn service_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
 }
 
 fn fault_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
-    let row = |fault: &crate::aggregate::Scripted| {
+    let row = |fault: &records::aggregate::Scripted| {
         vec![
             point.to_owned(),
             fault.kind.to_owned(),

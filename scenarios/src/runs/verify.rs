@@ -6,15 +6,15 @@
 
 use std::str::FromStr;
 
+use records::guard::{guarded, shielded};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
 use sim_core::rng::Ratio;
 use sim_core::simulation::Simulation;
 
-use crate::divergence::{first, first_step, sentence};
-use crate::guard::{guarded, shielded};
-use crate::pool::both;
-use crate::stopwatch::Stopwatch;
+use crate::base::pool::both;
+use crate::base::stopwatch::Stopwatch;
+use crate::runs::divergence::{first, first_step, sentence};
 
 /// The share of seeds whose runs are made twice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -5,10 +5,10 @@
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::FaultKind;
 
-use crate::document::items;
-use crate::form::kind;
-use crate::scenario::{Overrides, Scenario};
-use crate::values::{inline, plain};
+use crate::base::document::items;
+use crate::base::values::{inline, plain};
+use crate::load::form::kind;
+use crate::load::scenario::{Overrides, Scenario};
 
 /// The scenario that words change.
 pub(super) struct Inherited<'a> {
@@ -130,7 +130,7 @@ impl<'a> Inherited<'a> {
 /// A fault in a few words: `crash leader`.
 fn describe(fault: &Json) -> String {
     let words = ["profile", "kind", "target"].into_iter().filter_map(|key| fault.get(key));
-    words.map(crate::values::text).collect::<Vec<_>>().join(" ")
+    words.map(crate::base::values::text).collect::<Vec<_>>().join(" ")
 }
 
 fn is_of_faults(path: &str) -> bool {

@@ -9,10 +9,10 @@ use clap::Command;
 
 use super::positionals;
 use super::units::is_unit;
+use crate::base::setting_names::SHORT;
+use crate::load::point::entry;
 use crate::load::vocabulary::AGENTS;
-use crate::point::entry;
-use crate::setting_names::SHORT;
-use crate::{catalog, form};
+use crate::load::{catalog, form};
 
 /// Words that people use, and the names that they stand for.
 const ALIASES: [(&str, &str); 4] = [

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use sim_core::simulation::Entry;
 
-use crate::catalog::PROTOCOL;
-use crate::draft::compared::COMPARED;
+use crate::load::catalog::PROTOCOL;
+use crate::load::draft::compared::COMPARED;
+use crate::load::point::{entry, inline};
 use crate::load::systems;
 use crate::load::variant::Variant;
-use crate::point::{entry, inline};
 
 /// The protocols of these names, and of a word `protocol=A,B`. Empty unless there are several sides, and each is a
 /// protocol or a system: scenarios keep their workloads.

@@ -11,13 +11,14 @@ use clap::Command;
 use sim_core::time::Duration;
 
 use super::{chosen_command, positionals, repaired, vocabulary_of, write_out};
-use crate::diagnostic::nearest;
-use crate::error::Error;
+use crate::base::diagnostic::nearest;
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::terminal::quoted;
+use crate::load::scenario::{self, Overrides};
 use crate::load::systems;
 use crate::load::vocabulary::Vocabulary;
-use crate::scenario::{self, Overrides};
-use crate::terminal::quoted;
-use crate::{form, phrase, registry};
+use crate::load::{form, phrase};
 
 /// The most candidates that are loaded for one error.
 const MOST_LOADS: usize = 24;
@@ -238,7 +239,7 @@ fn behind_fault(line: &Suggestion, at: usize, fault: usize) -> Option<Suggestion
 
 /// The keys that differ from this one by a slip, or of which it is a part.
 fn near_keys<'a>(key: &str, vocabulary: &'a Vocabulary) -> Vec<&'a str> {
-    let key = crate::diagnostic::clipped(key, 64);
+    let key = crate::base::diagnostic::clipped(key, 64);
     let distance = |name: &str| strsim::osa_distance(&key, name);
     let is_near = |name: &&str| {
         name.len() > 2 && distance(name) <= (name.len().max(key.len()) / 4).max(1)

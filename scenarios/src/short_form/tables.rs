@@ -2,10 +2,10 @@
 
 use serde_json::json;
 
-use crate::catalog::is_table;
+use crate::load::catalog::is_table;
+use crate::load::point::inline;
+use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::word::{ANSWERS, Word};
-use crate::point::inline;
-use crate::scenario::{self, Overrides, Scenario};
 
 /// A scenario with only those of the words that say how to read its answers. Its errors are reported when it is run.
 pub(super) fn as_read(reference: &str, words: &[Word]) -> Option<Scenario> {

@@ -6,20 +6,20 @@ use serde_json::json;
 use sim_core::time::DurationRange;
 
 use super::inherited::kind_of;
-use crate::catalog::is_built_in;
-use crate::derived::OPINIONS;
-use crate::diagnostic::clean;
-use crate::document::items;
-use crate::draft::example::{ADAPT, BY_AGENT, EXAMPLE, Part, TEMPLATE};
-use crate::draft::team::TEAM;
-use crate::grid::TOLERATES;
-use crate::layers::key_of;
+use crate::base::diagnostic::clean;
+use crate::base::document::items;
+use crate::base::setting_names::first_step;
+use crate::base::values::{argument, inline, plain, text};
+use crate::load::catalog::is_built_in;
+use crate::load::derived::OPINIONS;
+use crate::load::draft::example::{ADAPT, BY_AGENT, EXAMPLE, Part, TEMPLATE};
+use crate::load::draft::team::TEAM;
+use crate::load::grid::TOLERATES;
+use crate::load::layers::key_of;
 use crate::load::names::services;
+use crate::load::scenario::Scenario;
 use crate::load::vocabulary::AGENTS;
 use crate::load::word::{Word, agent_names};
-use crate::scenario::Scenario;
-use crate::setting_names::first_step;
-use crate::values::{argument, inline, plain, text};
 
 /// The settings that say how a system is run, checked or shown, and leave it as it is.
 const BESIDE_THE_SYSTEM: [&str; 14] = [

@@ -3,13 +3,13 @@
 use serde_json::{Value as Json, json};
 
 use super::units;
-use crate::draft::panel::PANEL;
-use crate::form;
+use crate::base::setting_names::short_setting;
+use crate::load::draft::panel::PANEL;
+use crate::load::form;
 use crate::load::names;
+use crate::load::point::{Point, inline};
 use crate::load::vocabulary::{AGENTS, Vocabulary};
 use crate::load::word::{NONE, Word, agent_names};
-use crate::point::{Point, inline};
-use crate::setting_names::short_setting;
 
 /// The keys of a fault that name nodes.
 const TARGETS: [&str; 4] = ["target", "from", "to", "groups"];

@@ -1,5 +1,6 @@
 //! Replays the kept cases of a test against today's code.
 
+use records::guard::guarded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::FaultKind;
 use sim_core::outcome::{Outcome, Verdict};
@@ -9,7 +10,6 @@ use crate::base::registry::is_hosted;
 use crate::debug::fuzz::Swarm;
 use crate::debug::fuzz::kept::{Opened, Shelf};
 use crate::debug::shrink::{Failure, aimed, endless};
-use crate::guard::guarded;
 use crate::load::point::{self, Point};
 
 /// The writes and syncs at which a kept crash is aimed anew, and the seeds for each.

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use sim_core::digest::Digest;
 
+use crate::base::error::Error;
+use crate::base::terminal::{Terminal, Volume};
 use crate::cli::CompareArgs;
-use crate::error::Error;
 use crate::findings::compared::Compared;
 use crate::output::brief::Brief;
 use crate::output::charts;
@@ -13,9 +14,8 @@ use crate::output::compare::{page, unequal};
 use crate::output::extra_runs::Checked;
 use crate::output::screen::Screen;
 use crate::output::{figure, listed_chart, table_chart};
-use crate::plan::Plan;
-use crate::results::{self, Folder};
-use crate::terminal::{Terminal, Volume};
+use crate::runs::plan::Plan;
+use crate::runs::results::{self, Folder};
 
 /// The folder of a comparison, which is known by this id.
 pub(super) fn folder(args: &CompareArgs, id: &str) -> Result<Folder, Error> {
@@ -30,10 +30,10 @@ pub(super) fn write(
     terminal: &mut Terminal,
 ) -> (Option<PathBuf>, Result<(), Error>) {
     let name = |text: &String| {
-        let text = crate::phrase::with_colons(text);
+        let text = crate::load::phrase::with_colons(text);
         let name = text.split(':').next()?;
         let of_region = sim_core::places::of_place(name).map(|place| place.described.metric.name);
-        of_region.or_else(|| crate::phrase::metric(name))
+        of_region.or_else(|| crate::load::phrase::metric(name))
     };
     let named: Vec<&'static str> = args.metric.iter().filter_map(name).collect();
     let chart_of = |named: &[&'static str]| {
@@ -86,7 +86,8 @@ pub(super) fn write(
         command: command.to_owned(),
     };
     let written = folder(args, &id).and_then(|folder| {
-        crate::pool::pool(jobs)?.install(|| page::write(folder.dir(), brief, (compared, plan)))
+        crate::base::pool::pool(jobs)?
+            .install(|| page::write(folder.dir(), brief, (compared, plan)))
     });
     let chart = chart.unwrap_or(Ok(()));
     match written {

@@ -2,24 +2,24 @@
 
 use std::sync::atomic::AtomicBool;
 
+use records::aggregate::Aggregate;
 use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
 use super::sides::{EXAMPLE, Prepared, folder, meant, metrics};
-use crate::aggregate::Aggregate;
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
 use crate::cli::CompareArgs;
 use crate::command::gather;
-use crate::comparison::{About, Run, Runs, Side};
-use crate::error::Error;
 use crate::findings::compared::Observed;
+use crate::findings::comparison::{About, Run, Runs, Side};
 use crate::findings::sweep::Findings;
+use crate::load::scenario::Scenario;
 use crate::output::answer::Summary;
 use crate::output::compare::sides::Concluded;
-use crate::plan::Plan;
-use crate::progress;
-use crate::scenario::Scenario;
-use crate::sweep::RunResult;
-use crate::terminal::Terminal;
+use crate::output::progress;
+use crate::runs::plan::Plan;
+use crate::runs::sweep::RunResult;
 
 /// The sides of a comparison with their runs.
 pub(super) struct Ran {
@@ -126,13 +126,13 @@ fn make(
     };
     #[cfg(feature = "charts")]
     if args.keep.chart.is_some() {
-        let folder = super::pictures::folder(args, &crate::results::id(plan))?;
+        let folder = super::pictures::folder(args, &crate::runs::results::id(plan))?;
         let mut tables = crate::command::tables::Tables::begin(plan, &folder)?;
         run_all(&mut |made: RunResult| {
             take(&made);
             tables.add(plan, &made)
         })?;
-        return crate::pool::pool(jobs)?.install(|| tables.finish(aggregates));
+        return crate::base::pool::pool(jobs)?.install(|| tables.finish(aggregates));
     }
     let mut take = |made: RunResult| {
         take(&made);

@@ -5,26 +5,26 @@ use std::path::{Path, PathBuf};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
-use crate::catalog::{self, Prefer};
+use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::base::seeds::Seeds;
+use crate::base::terminal::Terminal;
 use crate::cli::CompareArgs;
-use crate::comparison::{About, Run, Runs, Side};
-use crate::diagnostic::{clean, did_you_mean};
-use crate::error::Error;
-use crate::expect::Stat;
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
-use crate::grid::{Axis, PROTOCOL_AXES, TOLERATES};
-use crate::layers::key_of;
-use crate::plan::Plan;
-use crate::plan::setting_of_column;
-use crate::plan_file::PlanFile;
-use crate::point::{Point, argument, plain};
-use crate::question::{Asked, expected, usual};
-use crate::registry;
-use crate::results;
-use crate::scenario::{self, Overrides, Scenario};
-use crate::seeds::Seeds;
-use crate::terminal::Terminal;
+use crate::findings::comparison::{About, Run, Runs, Side};
+use crate::load::catalog::{self, Prefer};
+use crate::load::expect::Stat;
+use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
+use crate::load::layers::key_of;
+use crate::load::point::{Point, argument, plain};
+use crate::load::question::{Asked, expected, usual};
+use crate::load::scenario::{self, Overrides, Scenario};
+use crate::runs::plan::Plan;
+use crate::runs::plan::setting_of_column;
+use crate::runs::plan_file::PlanFile;
+use crate::runs::results;
 
 use super::usage;
 
@@ -63,7 +63,7 @@ impl Prepared {
     pub(super) fn labels(&self) -> Vec<String> {
         match self {
             Self::Read(.., labels) => labels.clone(),
-            Self::Planned(_, plan) => plan.points.iter().map(crate::label::label).collect(),
+            Self::Planned(_, plan) => plan.points.iter().map(crate::load::label::label).collect(),
         }
     }
 
@@ -342,7 +342,7 @@ fn load(
 fn paths(by: &str) -> [String; 4] {
     [
         by.to_owned(),
-        crate::setting_names::stored(by).to_owned(),
+        crate::base::setting_names::stored(by).to_owned(),
         format!("protocol.{by}"),
         format!("workload.{by}"),
     ]

@@ -4,10 +4,10 @@ use serde_json::{Map, Value as Json, json};
 use sim_core::bounds::Bounds;
 use sim_core::simulation::Entry;
 
-use crate::defaults::{Defaults, NEWEST};
+use crate::base::registry;
+use crate::load::defaults::{Defaults, NEWEST};
 use crate::load::need::Need;
-use crate::registry;
-use crate::schema;
+use crate::load::schema;
 
 /// One key of `[protocol]` or `[workload]`.
 #[derive(Debug)]
@@ -23,7 +23,7 @@ pub(super) struct Key {
 impl Key {
     /// The cells of its row; with the section, where several are shown together.
     pub(super) fn row(&self, section: Option<&str>) -> Vec<String> {
-        let default = self.default.as_ref().map_or("none".to_owned(), crate::point::inline);
+        let default = self.default.as_ref().map_or("none".to_owned(), crate::load::point::inline);
         let mut cells = vec![self.name.clone()];
         cells.extend(section.map(str::to_owned));
         cells.extend([self.value.clone(), default, self.meaning.clone()]);
@@ -32,7 +32,7 @@ impl Key {
 
     /// The cells of its row where the schema has not every default: what it lacks is in the meaning.
     pub(super) fn general_row(&self) -> Vec<String> {
-        let default = self.default.as_ref().map_or_else(String::new, crate::point::inline);
+        let default = self.default.as_ref().map_or_else(String::new, crate::load::point::inline);
         vec![self.name.clone(), self.value.clone(), default, self.meaning.clone()]
     }
 
@@ -48,7 +48,7 @@ impl Key {
     pub(super) fn brief(&self, settings: &Json) -> [String; 2] {
         let value = settings.get(&self.name).or(self.default.as_ref());
         let word = match value.filter(|it| !it.is_null() && !it.is_array() && !it.is_object()) {
-            Some(value) => format!("{}={}", self.name, crate::point::text(value)),
+            Some(value) => format!("{}={}", self.name, crate::load::point::text(value)),
             None => self.name.clone(),
         };
         let ends = [". ", "; ", ": ", " (", ", such as", ", drawn"];
@@ -59,7 +59,7 @@ impl Key {
     /// With its default, as a scenario would write it.
     pub(super) fn written(&self) -> Option<String> {
         let default = self.default.as_ref()?;
-        Some(format!("{} = {}", self.name, crate::point::inline(default)))
+        Some(format!("{} = {}", self.name, crate::load::point::inline(default)))
     }
 }
 
@@ -163,7 +163,7 @@ fn meaning(property: &Json, definitions: &Map<String, Json>) -> String {
     }
     match Defaults(NEWEST).value(property) {
         Some(value) => {
-            format!("{said} With `defaults = {NEWEST}`: {}.", crate::point::inline(value))
+            format!("{said} With `defaults = {NEWEST}`: {}.", crate::load::point::inline(value))
         }
         None => said,
     }

@@ -4,11 +4,11 @@ use serde_json::{Value as Json, json};
 use sim_core::protocol::{Mutant, Preset};
 use sim_core::simulation::{Entry, Simulation};
 
+use crate::base::registry;
+use crate::base::sources::Sources;
+use crate::base::terminal::wrapped;
 use crate::command::assumptions::{live, safe};
 use crate::command::screen::WIDTH;
-use crate::registry;
-use crate::sources::Sources;
-use crate::terminal::wrapped;
 
 use super::keys::{self, Key};
 use super::table;
@@ -19,7 +19,7 @@ const SIZES: [u32; 5] = [7, 4, 3, 2, 1];
 /// A protocol in lines.
 pub(super) fn human(entry: &Entry, verbose: bool) -> Vec<String> {
     let mut lines = vec![format!("{}  {}", entry.name, entry.summary)];
-    if entry.name == crate::program::PROGRAM {
+    if entry.name == crate::load::program::PROGRAM {
         lines.push(
             "    solves what its key `problem` names: see docs/your-own-program.md".to_owned(),
         );
@@ -53,7 +53,7 @@ const MEANING_COLUMN: usize = 33;
 /// A protocol for `explain`: what it guarantees, and its keys with the values that they have on the command line.
 pub(super) fn explained(entry: &Entry) -> Vec<String> {
     let text = format!("protocol = \"{}\"", entry.name);
-    let scenario = crate::scenario::of_text(entry.name, &text).ok();
+    let scenario = crate::load::scenario::of_text(entry.name, &text).ok();
     let point = scenario.as_ref().and_then(|scenario| scenario.points.first());
     let mut lines = vec![format!("{}  {}", entry.name, entry.summary)];
     let mut add = |head: &str, text: &str, column: usize| {
@@ -202,7 +202,7 @@ pub(super) fn usual(entry: &Entry) -> Option<(u32, Box<dyn Simulation>)> {
         let mut sources = Sources::default();
         let source = sources.add("defaults", text);
         let document = sources.parse(source).ok()?;
-        let point = crate::point::build(entry.name, document, Vec::new()).ok()?;
+        let point = crate::load::point::build(entry.name, document, Vec::new()).ok()?;
         Some((nodes, point.simulation))
     })
 }

@@ -8,7 +8,7 @@ use sim_core::trace::{Step, StepKind};
 
 use super::period::Period;
 use crate::debug::event::{Event, Injected};
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// With more leaders than this beyond one for each fault, the protocol rotates them, and they would be noise.
 const MOST_LEADERS: usize = 60;

@@ -9,10 +9,10 @@ use sim_core::outcome::{Outcome, Verdict};
 use super::answers::{Requests, outages_of};
 use super::nodes::NodeStates;
 use super::period::Period;
+use crate::base::diagnostic::{clean, clipped};
 use crate::debug::event::{Event, Report};
 use crate::debug::incident::attacks;
-use crate::diagnostic::{clean, clipped};
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// The name of the lane of a membership.
 pub(super) const EVICTED: &str = "evicted";

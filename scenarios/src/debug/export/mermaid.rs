@@ -7,10 +7,10 @@ use sim_core::outcome::Outcome;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind, Trace};
 
-use crate::error::Error;
-use crate::export::TraceSelection;
-use crate::export::message::{Fate, Message};
-use crate::export::witness::story;
+use crate::base::error::Error;
+use crate::debug::export::TraceSelection;
+use crate::debug::export::message::{Fate, Message};
+use crate::debug::export::witness::story;
 use crate::load::names::Names;
 
 /// Mermaid refuses longer texts (`maxTextSize` in its configuration).

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 
 use sim_core::trace::Step;
 
-use crate::export::message::{Message, messages};
+use crate::debug::export::message::{Message, messages};
 #[cfg(feature = "command-line")]
 pub use crate::renamed::export::*;
 pub use records::messages as message;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::trace::Step;
 
-use crate::export::message::messages;
+use crate::debug::export::message::messages;
 
 /// The places of the steps of an event and of all that happened before it: what caused it, what
 /// the nodes concerned had seen until then, and so on. Empty if there is no such event.

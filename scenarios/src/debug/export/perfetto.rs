@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use sim_core::trace::{Step, StepKind};
 
-use crate::export::TraceSelection;
+use crate::debug::export::TraceSelection;
 use crate::load::names::Names;
 
 /// The length of a slice, in nanoseconds.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use sim_core::outcome::{Measure, Metrics, Outcome};
 use sim_core::report::{Block, Section};
 
-use crate::question::plain_words;
+use crate::load::question::plain_words;
 
 /// What a page is about.
 #[derive(Clone, Copy, Debug)]
@@ -60,7 +60,7 @@ fn write_block(text: &mut String, block: &Block) {
 
 /// Text that stays within its cell and is not taken for markup.
 fn cell(text: &str) -> String {
-    let clean = crate::diagnostic::clean(text);
+    let clean = crate::base::diagnostic::clean(text);
     clean.replace('\\', "\\\\").replace('|', "\\|").replace('<', "&lt;")
 }
 

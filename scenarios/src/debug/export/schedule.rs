@@ -3,7 +3,7 @@
 use serde_json::Value as Json;
 use sim_core::trace::Trace;
 
-use crate::shrink::in_toml;
+use crate::debug::shrink::in_toml;
 
 /// An `[[fault]]` entry for each strike that was drawn, in the order of the schedule; nothing for a
 /// run in which nothing struck.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::export::TraceSelection;
+use crate::debug::export::TraceSelection;
 
 /// The expression with which `ShiViz` parses a log, without anchors. It stands above the log, and an empty line
 /// between them.

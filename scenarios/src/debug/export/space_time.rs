@@ -12,9 +12,9 @@ use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
 use crate::debug::event::{Event, Injected};
-use crate::export::message::{Fate, messages};
-use crate::export::witness::named;
-use crate::point::Point;
+use crate::debug::export::message::{Fate, messages};
+use crate::debug::export::witness::named;
+use crate::load::point::Point;
 
 /// The most steps of a run that are shown: some 200,000 messages.
 pub const MOST_STEPS: usize = 650_000;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use records::guard::shielded;
 use sim_core::id::NodeId;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
 use crate::debug::event::{Event, Injected, variant};
-use crate::guard::shielded;
-use crate::point::Point;
+use crate::load::point::Point;
 
 /// The most nodes that are described. The state of each takes a run.
 const NODES: u32 = 7;

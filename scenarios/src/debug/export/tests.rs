@@ -11,7 +11,7 @@ use sim_core::trace::{Ends, Step, StepKind};
 use super::message::Fate;
 use super::past::causal_past;
 use super::{TraceSelection, mermaid, ndjson, perfetto, shiviz, text};
-use crate::error::Error;
+use crate::base::error::Error;
 
 fn step(event: u64, cause: u64, node: Option<u32>, kind: StepKind, what: &str) -> Step {
     let at = Time::from_nanos(event * 1_000_000);

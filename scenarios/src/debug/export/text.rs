@@ -1,6 +1,6 @@
 //! A trace as text: a line per step.
 
-use crate::export::TraceSelection;
+use crate::debug::export::TraceSelection;
 
 /// What the columns and marks mean.
 pub(crate) const LEGEND: &str = "\

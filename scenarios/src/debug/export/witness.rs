@@ -10,7 +10,7 @@ use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
 use crate::debug::event::{Event, is_operation, variant};
-use crate::export::past::causal_past;
+use crate::debug::export::past::causal_past;
 
 /// The most operations that are looked up: a witness may tell a whole order of them.
 const MOST_OPERATIONS: usize = 6;

@@ -1,5 +1,6 @@
 //! The scenario of each run: its size, its settings, its load and its faults.
 
+use records::guard::{guarded, shielded};
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
 use sim_core::fault::FaultKind;
@@ -10,12 +11,11 @@ use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
 use super::faults::Stage;
-use crate::draw::Draw;
-use crate::guard::{guarded, shielded};
+use crate::base::registry::is_hosted;
+use crate::load::draw::Draw;
+use crate::load::point::{self, Point};
+use crate::load::scenario::Scenario;
 use crate::load::variant;
-use crate::point::{self, Point};
-use crate::registry::is_hosted;
-use crate::scenario::Scenario;
 use sim_core::outcome::Verdict;
 
 /// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
@@ -218,7 +218,7 @@ impl<'a> Base<'a> {
         let patience = setup.patience.unwrap_or_else(|| part(setup.horizon, 2));
         Self {
             point,
-            draw: Draw::around(point.entry, &document, crate::defaults::NEWEST, &is_set),
+            draw: Draw::around(point.entry, &document, crate::load::defaults::NEWEST, &is_set),
             features: schema.get(FEATURES).and_then(Json::as_array).cloned().unwrap_or_default(),
             is_set: Box::new(is_set),
             only: None,
@@ -333,7 +333,7 @@ impl<'a> Base<'a> {
                     .extend(keys.map(|(key, value)| (format!("protocol.{key}"), value.clone())));
             }
             if self.point.entry.problem == "decision"
-                && !crate::derived::OPINIONS
+                && !crate::load::derived::OPINIONS
                     .iter()
                     .any(|key| (self.is_set)(&format!("workload.{key}")))
             {
@@ -347,7 +347,7 @@ impl<'a> Base<'a> {
             let is_fixed = !is_short
                 || (self.is_set)("protocol.nodes")
                 || !self.point.simulation.setup().network.regions.is_empty();
-            let services = crate::registry::services(self.point.entry);
+            let services = crate::base::registry::services(self.point.entry);
             let few: &[u32] = match self.point.simulation.contract().safety.byzantine {
                 0 => &[3, 3, 3, 3, 4, 4, 5, 5],
                 _ => &[4, 4, 4, 4, 4, 3, 5, 6, 7],
@@ -504,7 +504,7 @@ mod tests {
     fn every_fault_that_a_contract_allows_is_drawn() {
         protocols::REGISTRY.par_iter().for_each(|entry| {
             let text = format!("protocol = \"{}\"\n", entry.name);
-            let scenario = crate::scenario::of_text(entry.name, &text).unwrap_or_else(|_| panic!("{text}"));
+            let scenario = crate::load::scenario::of_text(entry.name, &text).unwrap_or_else(|_| panic!("{text}"));
             let swarm = Swarm::new(&scenario);
             let cases: Vec<Case> = (0..500).filter_map(|number| swarm.case(number, 1)).collect();
             assert!(cases.len() >= 450, "{}: only {} of 500 cases are valid", entry.name, cases.len());

@@ -4,9 +4,9 @@ use serde_json::{Map, Value as Json, json};
 use sim_core::digest::Digest;
 use sim_core::settings::{Origin, Value};
 
-use crate::data::DRAWN;
-use crate::point::{Edit, Point, at, settings};
-use crate::shrink::of_system;
+use crate::debug::shrink::of_system;
+use crate::load::data::DRAWN;
+use crate::load::point::{Edit, Point, at, settings};
 
 const RECORD: &str = "# Settings of the scenario: ";
 

@@ -3,16 +3,16 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use records::guard::guarded;
 use sim_core::outcome::Verdict;
 
 use super::changes;
-use crate::diagnostic::clean;
-use crate::error::Error;
-use crate::guard::guarded;
-use crate::label::protocol_name;
-use crate::point::{self, Edit, Point};
-use crate::scenario::{self, Overrides, Scenario};
-use crate::shrink::Failure;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::debug::shrink::Failure;
+use crate::load::label::protocol_name;
+use crate::load::point::{self, Edit, Point};
+use crate::load::scenario::{self, Overrides, Scenario};
 
 /// A kept case that still fails.
 pub(crate) struct Kept {
@@ -105,7 +105,7 @@ impl<'a> Shelf<'a> {
 
     /// The error says why it cannot be run.
     pub(crate) fn open(&self, file: &Path) -> Result<Opened, String> {
-        let text = crate::text_file::read(file).map_err(|error| error.to_string())?;
+        let text = crate::base::text_file::read(file).map_err(|error| error.to_string())?;
         let loaded =
             scenario::load(&[file.to_string_lossy().into_owned()], &Overrides::default(), false);
         let mut scenario = loaded.map_err(|error| error.to_string())?.0.remove(0);
@@ -133,7 +133,7 @@ impl<'a> Shelf<'a> {
 
     fn read(&self, file: PathBuf, notes: &mut Vec<String>) -> Option<Kept> {
         // Another scenario may begin with the same word, and is not run.
-        crate::text_file::read(&file).ok().filter(|text| text.contains("# Shrunk from "))?;
+        crate::base::text_file::read(&file).ok().filter(|text| text.contains("# Shrunk from "))?;
         let shown = file.display();
         let note = |reason: String| {
             notes.push(format!(
@@ -176,7 +176,7 @@ impl<'a> Shelf<'a> {
             });
             match fs::File::create_new(&name) {
                 Ok(_) => {
-                    let written = fs::write(&name, crate::program::kept_in(&name, text));
+                    let written = fs::write(&name, crate::load::program::kept_in(&name, text));
                     written
                         .inspect_err(|_| _ = fs::remove_file(&name))
                         .map_err(|error| refused(&name, error))?;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use rayon::prelude::*;
+use records::guard::counted;
 use sim_core::outcome::{Outcome, Verdict};
 
 use super::cases::{Case, Swarm};
-use crate::guard::counted;
-use crate::shrink::{Failure, cost};
+use crate::debug::shrink::{Failure, cost};
 
 /// Runs that are made before any is looked at, so that the result does not depend on the threads.
 const AT_ONCE: u64 = 32;

@@ -64,7 +64,8 @@ fn among(document: &Json, nodes: u32, name: &impl Fn(NodeId) -> Option<NodeId>) 
         }
     }
     if let Some(team) = document["team"].as_array() {
-        let entry = crate::point::entry(document["protocol"]["kind"].as_str().unwrap_or_default());
+        let entry =
+            crate::load::point::entry(document["protocol"]["kind"].as_str().unwrap_or_default());
         let services = entry.map_or([0, 0], |entry| services(entry).map(|it| it.len() as u32));
         smaller["team"] = smaller_team(team, services, nodes, name)?.into();
     }

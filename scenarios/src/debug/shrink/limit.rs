@@ -4,8 +4,8 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Measure, Metric, Outcome, Verdict};
 
 use super::Failure;
-use crate::expect::{Claim, Expectation, Stat, as_written};
-use crate::numbers::number;
+use crate::base::numbers::number;
+use crate::load::expect::{Claim, Expectation, Stat, as_written};
 
 /// A limit on a metric that an `[[expect]]` sets.
 #[derive(Clone, PartialEq, Debug)]

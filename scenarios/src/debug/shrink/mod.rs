@@ -24,6 +24,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use rayon::iter::{
     IndexedParallelIterator as _, IntoParallelRefIterator as _, ParallelIterator as _,
 };
+use records::guard::{counted, guarded, shielded};
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, FaultKind};
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -34,10 +35,9 @@ use sim_core::trace::StepKind;
 use sim_core::workload::ClientsAt;
 
 use self::document::{Step, below, without};
-use crate::error::Error;
-use crate::guard::{counted, guarded, shielded};
-use crate::point::{self, Point};
-use crate::seeds::Seeds;
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::load::point::{self, Point};
 
 pub use limit::Limit;
 pub(crate) use schedule::aimed;
@@ -209,7 +209,7 @@ pub(crate) fn of_system(point: &Point, with_nodes: bool) -> Vec<String> {
 
 /// The faults of a point that never end, but for crashes that a contract would count.
 pub(crate) fn endless(point: &Point) -> usize {
-    let is_hosted = crate::registry::is_hosted(point.entry);
+    let is_hosted = crate::base::registry::is_hosted(point.entry);
     let faults = point.simulation.setup().faults.iter();
     faults
         .filter(|spec| {
@@ -281,7 +281,7 @@ pub(crate) fn on_threads_until(
     progress: &(dyn Fn(&Case, u64) + Sync),
     stopped: &AtomicBool,
 ) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
-    let pool = crate::pool::pool(jobs)?;
+    let pool = crate::base::pool::pool(jobs)?;
     let fixed = of_system(task.point, false);
     Ok(pool
         .install(|| shrink_until(task, None, &fixed, &|it| progress(&it.after, it.tries), stopped)))
@@ -341,7 +341,7 @@ impl Shrinker<'_> {
             }
         }
         // A test has a small budget, which goes first to what its reader gains most from.
-        if crate::registry::is_hosted(self.task.point.entry) {
+        if crate::base::registry::is_hosted(self.task.point.entry) {
             for pass in [
                 Self::cut_short,
                 Self::leave_out_strikes,
@@ -504,7 +504,7 @@ impl Shrinker<'_> {
         };
         let case = |seed| self.case(candidate, &point, (seed, work));
         // The ticks of hosted code can outnumber the events of its requests by far.
-        let is_hosted = crate::registry::is_hosted(point.entry);
+        let is_hosted = crate::base::registry::is_hosted(point.entry);
         let is_small = |case: &Case| {
             case.events <= most && (!is_hosted || case.operations <= self.best.operations)
         };
@@ -638,7 +638,7 @@ impl Shrinker<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::of_text;
+    use crate::load::scenario::of_text;
 
     #[test]
     fn of_a_run_that_fails_before_its_first_event_there_is_none_with_fewer_events() {

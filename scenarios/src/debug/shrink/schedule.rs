@@ -1,5 +1,6 @@
 //! Shrinks the fault schedule: fixes each fault, removes faults, moves them closer together.
 
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::target::Target;
@@ -9,7 +10,6 @@ use super::cluster::smaller_clusters;
 use super::ddmin::minimise;
 use super::document::{Step, with};
 use super::{Allow, Shrinker};
-use crate::guard::shielded;
 
 /// The entries of a document's schedule.
 pub(super) fn entries(document: &Json) -> Vec<Json> {

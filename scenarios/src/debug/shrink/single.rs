@@ -1,5 +1,6 @@
 //! Replaces a drawn load by its requests and random loss by its drops, so that each can be left out alone.
 
+use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::FaultKind;
 use sim_core::time::{Duration, Time};
@@ -9,8 +10,7 @@ use super::ddmin::minimise;
 use super::document::{Step, below, with, without};
 use super::schedule::entries;
 use super::{Allow, Shrinker};
-use crate::data::DRAWN;
-use crate::guard::shielded;
+use crate::load::data::DRAWN;
 
 /// The most requests or drops that are written out for a try.
 const MOST_TRIED: usize = 600;

@@ -1,5 +1,6 @@
 //! Writes the smallest case as a scenario file, and as a short summary.
 
+use records::guard::{counted, guarded};
 use serde_json::{Map, Value as Json, json};
 use sim_core::corrections::Correction;
 use sim_core::edition::Edition;
@@ -10,13 +11,12 @@ use sim_core::time::Duration;
 use super::limit::measured;
 use super::schedule::{entries, spec};
 use super::{Case, Failure, Shrunk};
-use crate::defaults::DEFAULTS;
-use crate::diagnostic::clean;
-use crate::guard::{counted, guarded};
-use crate::point::{self, Point};
-use crate::results::ENGINE;
-use crate::seeds::Seeds;
-use crate::table::assumptions;
+use crate::base::diagnostic::clean;
+use crate::base::seeds::Seeds;
+use crate::load::defaults::DEFAULTS;
+use crate::load::point::{self, Point};
+use crate::runs::results::ENGINE;
+use crate::runs::table::assumptions;
 
 /// What became smaller: `faults 38→2 ▏ nodes 5→3 ▏ … 212 tries`.
 pub fn headline(shrunk: &Shrunk) -> String {
@@ -167,7 +167,7 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
     }
     // A test is for the program as it will be.
     if let Some(keys) =
-        root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::program::PROGRAM)
+        root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::load::program::PROGRAM)
     {
         keys.retain(|key, value| key != "files" && *value != json!([]));
     }
@@ -257,7 +257,7 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
             text.push_str(&in_toml(key, value));
         }
     }
-    crate::rewrite::shortened(&text, None).unwrap_or(text)
+    crate::load::rewrite::shortened(&text, None).unwrap_or(text)
 }
 
 /// The keys of a scenario in the order in which people write them.
@@ -304,8 +304,8 @@ mod tests {
     use sim_core::fault::FaultKind;
 
     use super::*;
-    use crate::catalog;
-    use crate::scenario::{Overrides, load};
+    use crate::load::catalog;
+    use crate::load::scenario::{Overrides, load};
 
     fn read(text: &str) -> FaultSpec {
         let mut table: BTreeMap<String, FaultSpec> =

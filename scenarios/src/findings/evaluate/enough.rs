@@ -2,7 +2,7 @@
 
 use reports::stats::{ALIKE_NEEDED, Proportion, is_share, sample_enclosing, sample_needed};
 
-use crate::expect::{Claim, Expectation, Share, Stat};
+use crate::load::expect::{Claim, Expectation, Share, Stat};
 
 /// The most seeds that are looked at.
 const MOST: u64 = 1 << 20;
@@ -73,7 +73,7 @@ fn of_share([min, max]: [Option<f64>; 2]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::of_text;
+    use crate::load::scenario::of_text;
 
     /// Each limit with one seed less than it needs, and with as many.
     #[test]

@@ -1,13 +1,13 @@
 //! Compares confidence intervals with limits, and estimates how many seeds a clear answer needs.
 
+use records::aggregate::Aggregate;
 use reports::stats::{
     ALIKE_NEEDED, CensoredSample, Interval, MetricMean, Proportion, alike, metric_mean,
 };
 
 use super::enough::of_quantile;
 use super::{Answer, Found, answer_of, number, worst};
-use crate::aggregate::Aggregate;
-use crate::expect::Stat;
+use crate::load::expect::Stat;
 
 /// Adds how many seeds would decide a rate whose interval straddles a limit.
 pub(super) fn rate_would_tell(found: Found, rate: Proportion, limits: [Option<f64>; 2]) -> Found {

@@ -1,11 +1,10 @@
 //! Says which runs were not checked, and what they would have needed.
 
+use records::aggregate::Aggregate;
 use reports::stats::Proportion;
 use sim_core::checker::Class;
 use sim_core::outcome::Verdict;
 use sim_core::time::Duration;
-
-use crate::aggregate::Aggregate;
 
 /// How many runs were judged.
 pub(super) const fn judged(aggregate: &Aggregate) -> u64 {
@@ -47,7 +46,7 @@ pub(super) fn property_text(name: &str, rate: Proportion, aggregate: &Aggregate)
         let needs = reasons.iter().filter_map(|reason| need(reason, aggregate));
         let needs: Vec<String> = needs.collect();
         match needs.is_empty() {
-            true => crate::diagnostic::clean(&reasons.join(", ")),
+            true => crate::base::diagnostic::clean(&reasons.join(", ")),
             false => format!("needs {}", needs.join(", and ")),
         }
     } else if is_liveness && aggregate.horizon_needed.is_some() {
@@ -68,7 +67,7 @@ fn unjudged(aggregate: &Aggregate) -> String {
     let mut told = format!("{count} of {} runs not checked", aggregate.runs);
     let reasons: Vec<&str> = aggregate.reasons.keys().map(String::as_str).collect();
     if !reasons.is_empty() {
-        told += &format!(" ({})", crate::diagnostic::clean(&reasons.join(", ")));
+        told += &format!(" ({})", crate::base::diagnostic::clean(&reasons.join(", ")));
     }
     let needs: Vec<String> =
         reasons.into_iter().filter_map(|reason| need(reason, aggregate)).collect();

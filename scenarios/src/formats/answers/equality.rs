@@ -154,7 +154,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn numbers_are_equal_if_their_values_are(cents in -300_i32..300, step in 0..2) {

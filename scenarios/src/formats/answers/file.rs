@@ -10,9 +10,9 @@ use super::layout::{self, Layout};
 use super::options::Options;
 use super::source::{Column, Source};
 use super::voices::{Voice, verdict};
-use crate::diagnostic::clipped;
-use crate::input::Input;
-use crate::sheet::Wrong;
+use crate::base::diagnostic::clipped;
+use crate::formats::input::Input;
+use crate::formats::sheet::Wrong;
 
 /// The largest seconds, tokens and cost of a call. The longest call takes a day.
 const LARGEST: [f64; 3] = [86_400.0, 1e12, 1e12];

@@ -9,9 +9,9 @@ mod lm_eval;
 use super::options::{Options, word};
 use super::source::Source;
 use super::voices::verdict;
-use crate::diagnostic::clipped;
-use crate::input::{Input, listed};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::clipped;
+use crate::formats::input::{Input, listed};
+use crate::formats::sheet::Wrong;
 
 /// What a harness says of a file beside its columns.
 #[derive(Default)]

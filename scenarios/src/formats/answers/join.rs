@@ -8,8 +8,8 @@ use protocols::problem::decision::{AnswerTable, folded};
 use super::equality::{key_and_spelling, loose_key_and_spelling, normalized};
 use super::harness::letter;
 use super::options::{Comparison, IN_ORDER, Options};
-use crate::diagnostic::clipped;
-use crate::input::{MOST_LINES, listed};
+use crate::base::diagnostic::clipped;
+use crate::formats::input::{MOST_LINES, listed};
 
 /// The most agents of a table. Each sample of a model is one.
 const MOST_AGENTS: usize = 200;

@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use crate::input::{DEEPEST, is_comment};
+use crate::formats::input::{DEEPEST, is_comment};
 
 /// A value, which borrows its text from the file.
 pub(super) struct Node<'a> {
@@ -201,7 +201,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn strings_survive(key in "[a-c\"\\\\é]{1,4}", text in "\\PC{0,6}|[\\\\\"\n]{0,4}") {

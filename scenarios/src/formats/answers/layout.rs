@@ -6,8 +6,8 @@ use super::kinds;
 use super::options::{IN_ORDER, Options, word};
 use super::source::{Column, Shape, Source};
 use super::voices::{AMOUNTS, ANSWER, Voice, is_called, suggestion, verdict};
-use crate::input::{Input, listed, words};
-use crate::sheet::Wrong;
+use crate::formats::input::{Input, listed, words};
+use crate::formats::sheet::Wrong;
 
 /// The names of each column, by precedence. The first is also its key among the options.
 const QUESTION: &str =

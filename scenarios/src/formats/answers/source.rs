@@ -7,8 +7,8 @@ use csv::StringRecord;
 
 use super::json::{self, Node};
 use super::options::{Options, word};
-use crate::input::{Input, MOST_LINES};
-use crate::sheet::{Sheet, Wrong};
+use crate::formats::input::{Input, MOST_LINES};
+use crate::formats::sheet::{Sheet, Wrong};
 
 /// The most columns of a file of JSON.
 const MOST_COLUMNS: usize = 1_024;

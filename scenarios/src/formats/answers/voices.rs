@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::json::Node;
 use super::source::{Column, Shape, Source};
-use crate::input::listed;
-use crate::sheet::Wrong;
+use crate::formats::input::listed;
+use crate::formats::sheet::Wrong;
 
 /// The names of these columns, by precedence. The first is also the key among the options.
 pub(super) const ANSWER: &str =

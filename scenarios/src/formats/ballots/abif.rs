@@ -1,8 +1,8 @@
 //! ABIF.
 
-use crate::diagnostic::clean;
-use crate::input::{Format, Input};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::clean;
+use crate::formats::input::{Format, Input};
+use crate::formats::sheet::Wrong;
 
 use super::{Election, Options, counted};
 

@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 
 use super::marks::{self, Marked};
 use super::{Election, Options};
-use crate::input::{Format, Input};
-use crate::sheet::Wrong;
+use crate::formats::input::{Format, Input};
+use crate::formats::sheet::Wrong;
 
 pub(super) const FORMAT: Format<Election, Options> = Format {
     name: "cast-vote records in NIST's JSON",

@@ -1,8 +1,8 @@
 //! The Condorcet Election Format (<https://github.com/CondorcetVote/CondorcetElectionFormat>).
 
 use super::{Election, Options, abif};
-use crate::input::{Format, Input};
-use crate::sheet::Wrong;
+use crate::formats::input::{Format, Input};
+use crate::formats::sheet::Wrong;
 
 pub(super) const FORMAT: Format<Election, Options> =
     Format { name: "the Condorcet Election Format", recognises, read };

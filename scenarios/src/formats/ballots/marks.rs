@@ -1,8 +1,8 @@
 //! Paper ballots: marks for options at ranks, as voters made them, in one of several contests.
 
 use super::{Election, Options};
-use crate::input::{Input, listed};
-use crate::sheet::Wrong;
+use crate::formats::input::{Input, listed};
+use crate::formats::sheet::Wrong;
 
 /// What counting programs write for a rank without a mark.
 const NO_MARK: [&str; 3] = ["", "skipped", "undervote"];

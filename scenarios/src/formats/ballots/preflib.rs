@@ -1,8 +1,8 @@
 //! PrefLib's files, of today and of before 2022.
 
-use crate::diagnostic::clean;
-use crate::input::Format;
-use crate::sheet::Wrong;
+use crate::base::diagnostic::clean;
+use crate::formats::input::Format;
+use crate::formats::sheet::Wrong;
 
 use super::{Election, Options, counted};
 

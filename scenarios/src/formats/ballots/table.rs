@@ -2,9 +2,9 @@
 
 use csv::StringRecord;
 
-use crate::diagnostic::clean;
-use crate::input::{Format, Input, words};
-use crate::sheet::{Sheet, Wrong, is_total};
+use crate::base::diagnostic::clean;
+use crate::formats::input::{Format, Input, words};
+use crate::formats::sheet::{Sheet, Wrong, is_total};
 
 use super::heading::Heading;
 use super::marks::{self, Marked};

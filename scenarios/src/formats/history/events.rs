@@ -7,7 +7,7 @@ use sim_core::time::Time;
 
 use super::Wrong;
 use super::value::{Reader, Value};
-use crate::input::{Format, Input, MOST_LINES, is_comment};
+use crate::formats::input::{Format, Input, MOST_LINES, is_comment};
 
 /// Events with their lines.
 type Events = Vec<(usize, Value)>;
@@ -218,7 +218,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn transactions_are_the_same_in_every_notation_and_a_cut_file_is_read_or_refused(
@@ -237,7 +237,7 @@ mod tests {
             texts[..2].iter_mut().for_each(|text| text.push(']'));
             let read = |text: &str| {
                 let all = exchanges(&Input::new(text))?;
-                Ok::<_, Wrong>((crate::history::transactions::read(&all)?.0, all.last().map(|it| it.lines.0)))
+                Ok::<_, Wrong>((crate::formats::history::transactions::read(&all)?.0, all.last().map(|it| it.lines.0)))
             };
             for text in &texts {
                 prop_assert_eq!(read(text), Ok((read(&texts[0]).expect("EDN").0, Some(2 * drawn.len()))));

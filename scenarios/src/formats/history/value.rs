@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde_json::Value as Json;
 
-use crate::input::DEEPEST;
+use crate::formats::input::DEEPEST;
 
 /// A value.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
@@ -313,7 +313,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         /// Whatever is read can be written and read again, and nothing makes the reader panic or stand still.
         #[test]

@@ -1,8 +1,8 @@
 //! GML (Himsolt, *GML: a portable graph file format*), as the Internet Topology Zoo, NetworkX and Shadow write it.
 
 use super::graph::{Element, Graph};
-use crate::input::{DEEPEST, Format, Input};
-use crate::sheet::Wrong;
+use crate::formats::input::{DEEPEST, Format, Input};
+use crate::formats::sheet::Wrong;
 
 pub(super) const FORMAT: Format<Graph, ()> = Format { name: "GML", recognises, read };
 

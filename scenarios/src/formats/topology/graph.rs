@@ -1,7 +1,7 @@
 //! Nodes and edges with their fields, as each format gives them, and what these fields mean.
 
-use crate::input::{nanos_of, words};
-use crate::sheet::Wrong;
+use crate::formats::input::{nanos_of, words};
+use crate::formats::sheet::Wrong;
 
 /// The most places and links of a topology.
 pub(super) const MOST: [usize; 2] = [2_000, 50_000];

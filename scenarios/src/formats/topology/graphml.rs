@@ -3,8 +3,8 @@
 use roxmltree::{Document, Node};
 
 use super::graph::{Element, Graph};
-use crate::input::{DEEPEST, Format, Input};
-use crate::sheet::Wrong;
+use crate::formats::input::{DEEPEST, Format, Input};
+use crate::formats::sheet::Wrong;
 
 pub(super) const FORMAT: Format<Graph, ()> =
     Format { name: "GraphML", recognises: |it| it.first().starts_with('<'), read };

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::graph::{Element, Field, Graph};
 use super::{Options, Path, Topology};
-use crate::input::{Input, listed};
-use crate::sheet::Wrong;
+use crate::formats::input::{Input, listed};
+use crate::formats::sheet::Wrong;
 
 /// Kilometres that light travels in glass in a millisecond.
 const KILOMETRES_PER_MS: f64 = 200.0;

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use csv::StringRecord;
 
 use super::graph::{Element, Field, Graph};
-use crate::diagnostic::nearest;
-use crate::input::{Format, Input, words};
-use crate::sheet::Wrong;
+use crate::base::diagnostic::nearest;
+use crate::formats::input::{Format, Input, words};
+use crate::formats::sheet::Wrong;
 
 pub(super) const FORMAT: Format<Graph, ()> = Format { name: "CSV", recognises: |_| true, read };
 

@@ -7,12 +7,12 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use super::files::{Files, wrong};
 use super::settings_at;
-use crate::catalog::{ANSWERS, DATA, is_table};
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, items, table, take, text_of};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, items, table, take, text_of};
+use crate::base::sources::Sources;
 use crate::formats::answers::Options;
-use crate::input::Input;
-use crate::sources::Sources;
+use crate::formats::input::Input;
+use crate::load::catalog::{ANSWERS, DATA, is_table};
 
 /// The key that replaces `file` once it is fetched: the numbers of its texts among the sources.
 const FETCHED: &str = "fetched";

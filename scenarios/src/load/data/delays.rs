@@ -5,12 +5,12 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::measured::{Way, counted, median, numbers_of, time, unit_in};
-use crate::diagnostic::clean;
+use crate::base::diagnostic::clean;
+use crate::base::numbers::{short, spoken};
 use crate::formats::histogram::{self, Histogram, Range};
+use crate::formats::input::{Input, nanos_of, words};
+use crate::formats::sheet::Wrong;
 use crate::formats::{fio, ping};
-use crate::input::{Input, nanos_of, words};
-use crate::numbers::{short, spoken};
-use crate::sheet::Wrong;
 
 /// Delays within this factor of each other are drawn as their mean, so that a long table makes a short scenario.
 const ALIKE: f64 = 1.01;

@@ -6,9 +6,9 @@ use sim_core::settings::{Settings, Value};
 
 use super::files::{Files, wrong};
 use super::{forget_nodes, protocols, set_nodes, settings_at};
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, splice, take};
-use crate::input::listed;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, splice, take};
+use crate::formats::input::listed;
 
 pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
     let Some(workload) = entry_mut(root, "workload") else { return Ok(()) };
@@ -23,7 +23,7 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
         [None, None, None] => {}
     }
     let (election, found) = files.read("the ballots", &field.settings, |input, options| {
-        let election = crate::ballots::read(input, &options)?;
+        let election = crate::formats::ballots::read(input, &options)?;
         match election.options.len() {
             0..=OPTIONS_MAX => Ok(election),
             count => Err((0, format!(

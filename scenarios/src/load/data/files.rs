@@ -5,12 +5,12 @@ use std::path::Path;
 use serde::de::DeserializeOwned;
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::catalog::{DATA, Find, Found};
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::take;
-use crate::input::{Input, at};
-use crate::sheet::Wrong;
-use crate::sources::Sources;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::take;
+use crate::base::sources::Sources;
+use crate::formats::input::{Input, at};
+use crate::formats::sheet::Wrong;
+use crate::load::catalog::{DATA, Find, Found};
 
 pub(super) struct Files<'a> {
     pub(super) folder: Option<&'a Path>,

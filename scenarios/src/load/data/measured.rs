@@ -7,11 +7,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use crate::diagnostic::clean;
-use crate::input::{Input, listed, nanos_of, words};
-use crate::numbers::spoken;
-use crate::sheet::{Sheet, Wrong};
-use crate::topology::Field;
+use crate::base::diagnostic::clean;
+use crate::base::numbers::spoken;
+use crate::formats::input::{Input, listed, nanos_of, words};
+use crate::formats::sheet::{Sheet, Wrong};
+use crate::formats::topology::Field;
 
 #[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -307,7 +307,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn numbers_come_back_from_every_way_to_write_a_table(

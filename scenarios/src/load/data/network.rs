@@ -6,11 +6,11 @@ use sim_core::settings::{Settings, Value};
 use super::files::{Files, wrong};
 use super::measured::median;
 use super::{forget_nodes, protocols, set_nodes, settings_at};
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, items_mut, splice, take};
-use crate::input::at;
-use crate::numbers::{short, spoken};
-use crate::topology::{self, Options, Path, Topology};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, items_mut, splice, take};
+use crate::base::numbers::{short, spoken};
+use crate::formats::input::at;
+use crate::formats::topology::{self, Options, Path, Topology};
 
 /// The most nodes of a cluster on a topology: there is a link for every two of them.
 const MOST_NODES: usize = 200;

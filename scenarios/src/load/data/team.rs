@@ -3,9 +3,9 @@
 use sim_core::settings::{Settings, Value};
 
 use super::files::{Files, wrong};
-use crate::catalog::DATA;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{entry_mut, take, text_of};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{entry_mut, take, text_of};
+use crate::load::catalog::DATA;
 
 pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Diagnostic> {
     let Some(setting) = entry_mut(root, "team") else { return Ok(()) };

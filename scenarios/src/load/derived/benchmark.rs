@@ -6,10 +6,10 @@ use sim_core::setup::{CostSpec, MAX_NODES};
 use sim_core::time::Duration;
 
 use super::{Derivation, times};
-use crate::defaults::schemas;
-use crate::document::items;
+use crate::base::document::items;
 use crate::load::curve::{self, CURVE, REASON, REQUESTS, Search};
-use crate::pace;
+use crate::load::defaults::schemas;
+use crate::load::pace;
 
 /// The warm-up and the measured time, in slowest round trips with a sync.
 const EXCHANGES: [u64; 2] = [8, 12];

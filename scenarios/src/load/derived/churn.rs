@@ -6,7 +6,7 @@ use sim_core::setup::MAX_NODES;
 use sim_core::time::{Duration, DurationRange};
 
 use super::{Derivation, OVERLAY_STANDS, spoken};
-use crate::document::text_of;
+use crate::base::document::text_of;
 
 impl Derivation<'_> {
     /// Starts churn a mean uptime before the request, which waits for it unless `start` is written.

@@ -1,5 +1,6 @@
 //! Words for numbers that follow from the number of nodes, so that one scenario fits clusters of any size.
 
+use records::guard::shielded;
 use serde_json::json;
 use sim_core::fault::FaultKind;
 use sim_core::id::NodeId;
@@ -8,10 +9,9 @@ use sim_core::setup::MAX_NODES;
 use sim_core::target::{Target, Targets};
 
 use super::{Assumed, Derivation};
-use crate::document::{entry_mut, items_mut, splice, text_of};
-use crate::guard::shielded;
-use crate::tolerance::Tolerance;
-use crate::values::settings_at;
+use crate::base::document::{entry_mut, items_mut, splice, text_of};
+use crate::base::values::settings_at;
+use crate::load::tolerance::Tolerance;
 
 /// The keys of a protocol that take "majority" and "all" for a number.
 pub(crate) const COUNTS: [&str; 3] = ["copies", "read_quorum", "write_quorum"];
@@ -68,7 +68,7 @@ impl Derivation<'_> {
         }
         // Each client that writes a key at the same time adds a sibling, and an entry to every version.
         const MOST_CLIENTS: u32 = 50;
-        let is_current = crate::defaults::edition(self.root)
+        let is_current = crate::load::defaults::edition(self.root)
             .is_none_or(|it| it >= sim_core::edition::Edition::V4);
         if nodes > MOST_CLIENTS && is_current && !self.has("workload.operations") {
             let words = format!("{MOST_CLIENTS} clients");

@@ -17,10 +17,10 @@ use sim_core::workload::Workload;
 
 use super::rounds::Rounds;
 use super::{Derivation, slowest_call, spoken, spoken_range, times};
-use crate::document::{items, merge, table, text_of};
-use crate::pace;
-use crate::program::PROGRAM;
-use crate::values::plain;
+use crate::base::document::{items, merge, table, text_of};
+use crate::base::values::plain;
+use crate::load::pace;
+use crate::load::program::PROGRAM;
 use sim_core::edition::Edition;
 
 /// Least values from which the times of a run follow. All points of a command share the largest, so that they are
@@ -135,7 +135,8 @@ impl Derivation<'_> {
         // A client may have to ask every node once.
         let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
         // Its agents take over as facilitator in turn, each one period after the one before.
-        let is_current = crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4);
+        let is_current =
+            crate::load::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4);
         let round = if self.entry.name == "consensus-builder" && is_current {
             round.max(times(period, 2 * nodes))
         } else {
@@ -283,7 +284,7 @@ impl Derivation<'_> {
     ) {
         let usual = Limits::default().events;
         let mut events = released;
-        if crate::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4) {
+        if crate::load::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4) {
             let at_rate = workload
                 .rate
                 .map(|it| until.min(horizon).as_nanos() / it.interval(1).as_nanos().max(1));
@@ -343,7 +344,8 @@ impl Derivation<'_> {
         let timeouts = keys().filter(is_timeout).filter_map(time);
         // What grew with the time that agents think is waited for, however long.
         let ready: Option<DurationRange> = self.read("workload.ready_after");
-        let is_capped = crate::defaults::edition(self.root).is_some_and(|it| it < Edition::V4);
+        let is_capped =
+            crate::load::defaults::edition(self.root).is_some_and(|it| it < Edition::V4);
         let thinking = if is_capped { None } else { ready.map(|range| times(range.max, 10)) };
         let longest = LONGEST_PERIOD.max(thinking.unwrap_or_default());
         // The limit of a program is in processor time.
@@ -432,7 +434,7 @@ impl Derivation<'_> {
                     .is_some_and(|it| it.contains("leader") || it == "followers");
                 let at = if lies && !has_role { json!("0s") } else { json!(moment) };
                 // Whether a fault comes before or after a ballot decides a vote.
-                let strikes = at != "0s" && !crate::form::has_no_target(fault);
+                let strikes = at != "0s" && !crate::load::form::has_no_target(fault);
                 let words = if self.entry.problem == "decision" && strikes {
                     format!("faults begin at {} (at=0s: before any ballot)", spoken_range(moment))
                 } else {

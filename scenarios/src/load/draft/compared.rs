@@ -7,11 +7,11 @@ use sim_core::simulation::Entry;
 
 use super::point::{Context, RATE_OF_LONG_RUNS};
 use super::{Draft, Step};
-use crate::diagnostic::Diagnostic;
-use crate::document::{items, take_at};
-use crate::registry;
-use crate::schema::own_keys;
-use crate::values::section;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{items, take_at};
+use crate::base::registry;
+use crate::base::values::section;
+use crate::load::schema::own_keys;
 
 pub(crate) const COMPARED: &str = "compared";
 

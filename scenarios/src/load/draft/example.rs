@@ -15,12 +15,12 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 
 use super::{Draft, Step, scenario};
-use crate::catalog::is_built_in;
-use crate::defaults::NEWEST;
-use crate::document::{at_mut, items, splice, take, take_at};
+use crate::base::document::{at_mut, items, splice, take, take_at};
+use crate::base::sources::Sources;
+use crate::base::values::{plain, section};
+use crate::load::catalog::is_built_in;
+use crate::load::defaults::NEWEST;
 use crate::load::dropped::Dropped;
-use crate::sources::Sources;
-use crate::values::{plain, section};
 
 pub(crate) const EXAMPLE: &str = "example";
 pub(crate) const ADAPT: &str = "adapt";

@@ -10,14 +10,14 @@ use serde_json::json;
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 use super::{Draft, FILE, LayerError, Step};
-use crate::catalog::{self, Find, Found};
-use crate::defaults::NEWEST;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{merge, take};
-use crate::form;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{merge, take};
+use crate::base::setting_names::{short_setting, stored, unify};
+use crate::base::sources::Sources;
+use crate::load::catalog::{self, Find, Found};
+use crate::load::defaults::NEWEST;
+use crate::load::form;
 use crate::load::variant::Variant;
-use crate::setting_names::{short_setting, stored, unify};
-use crate::sources::Sources;
 
 /// How many files may extend each other.
 const LONGEST_CHAIN: usize = 16;
@@ -101,10 +101,10 @@ pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
 pub(super) fn read_data_files(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { found, sources, find, .. } = &mut draft.context;
     if let Some(corrections) = draft.root.get("corrections") {
-        let is_whole = |it| crate::document::text_of(it) == Some("whole-files");
-        sources.reads_as_stored |= !crate::document::items(corrections).iter().any(is_whole);
+        let is_whole = |it| crate::base::document::text_of(it) == Some("whole-files");
+        sources.reads_as_stored |= !crate::base::document::items(corrections).iter().any(is_whole);
     }
-    Ok(crate::data::read_in(&mut draft.root, found.folder.as_deref(), find, sources)?)
+    Ok(crate::load::data::read_in(&mut draft.root, found.folder.as_deref(), find, sources)?)
 }
 
 pub(super) fn merge_extended_file(draft: &mut Draft<Context<'_>>) -> Step {

@@ -7,11 +7,11 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 use super::{Draft, Step, point, scenario};
-use crate::derived::{Assumed, Seats};
-use crate::diagnostic::Diagnostic;
-use crate::document::{entry_mut, items, items_mut, splice, take, text_of, word};
-use crate::grid::Axis;
-use crate::values::{plain, settings_at};
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{entry_mut, items, items_mut, splice, take, text_of, word};
+use crate::base::values::{plain, settings_at};
+use crate::load::derived::{Assumed, Seats};
+use crate::load::grid::Axis;
 
 /// The setting that names the agents of a vote.
 pub(crate) const PANEL: &str = "workload.panel";
@@ -112,7 +112,7 @@ fn add_cascades(root: &Settings, axes: &mut Vec<Axis>) {
 
 /// Reads the answers. Each question is one seed.
 pub(super) fn read_answers(draft: &mut Draft<scenario::Context<'_>>) -> Step {
-    crate::data::answers::read(&mut draft.root, draft.context.sources)
+    crate::load::data::answers::read(&mut draft.root, draft.context.sources)
         .map_err(|error| vec![error])?;
     if let Some(answers) = answers(&draft.root) {
         draft.set_default("sweep.seeds", &json!(format!("0..{}", answers.table().questions.len())));

@@ -8,15 +8,15 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
 use super::{Draft, LayerError, POINT, Step};
-use crate::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
-use crate::derived::{self, Assumed, Derived, Timing};
-use crate::diagnostic::Diagnostic;
-use crate::document::text_of;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::text_of;
+use crate::base::registry::has_controller;
+use crate::base::values::section;
 use crate::load::curve;
+use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
+use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::registry::has_controller;
-use crate::values::section;
-use crate::{form, presets, program, regions};
+use crate::load::{form, presets, program, regions};
 
 /// What the passes over a point find out.
 pub(crate) struct Context {

@@ -6,9 +6,9 @@ use sim_core::settings::{Settings, Value};
 use super::example::{EXAMPLE, OPTIONS, TEMPLATE};
 use super::file::{Context, extended};
 use super::{Draft, Step};
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{merge, take, text_of};
-use crate::values::plain;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{merge, take, text_of};
+use crate::base::values::plain;
 
 /// What `fuzz` and `shrink` kept of a named team has neither the team nor its size, which only the header gives.
 pub(super) fn restore_size_of_kept_case(draft: &mut Draft<Context<'_>>) -> Step {
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        #![proptest_config(crate::input::seeded())]
+        #![proptest_config(crate::formats::input::seeded())]
 
         #[test]
         fn only_the_header_of_one_version_gives_the_size(nodes in 1..5_000_u32, any in ".{0,20}") {

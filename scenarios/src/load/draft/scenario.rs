@@ -8,15 +8,16 @@ use sim_core::simulation::Entry;
 
 use super::file::{append, unify_names};
 use super::{Draft, LayerError, SCENARIO, Step};
-use crate::catalog::Find;
-use crate::defaults::NEWEST;
-use crate::derived::usual_nodes;
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{merge, splice};
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{merge, splice};
+use crate::base::registry;
+use crate::base::setting_names::stored;
+use crate::base::sources::Sources;
+use crate::load::catalog::Find;
+use crate::load::defaults::NEWEST;
+use crate::load::derived::usual_nodes;
 use crate::load::dropped::Dropped;
-use crate::setting_names::stored;
-use crate::sources::Sources;
-use crate::{data, form, phrase, program, registry};
+use crate::load::{data, form, phrase, program};
 
 /// What the passes over a scenario know.
 pub(crate) struct Context<'a> {

@@ -14,12 +14,12 @@ use sim_core::time::{Duration, DurationRange};
 
 use super::panel::by_name;
 use super::{Draft, Step, point, scenario};
-use crate::derived::{Assumed, OPINIONS};
-use crate::diagnostic::{Diagnostic, clean, did_you_mean};
-use crate::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of};
-use crate::form;
+use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
+use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of};
+use crate::base::values::{read, settings_at};
+use crate::load::derived::{Assumed, OPINIONS};
+use crate::load::form;
 use crate::load::names::{self, Names};
-use crate::values::{read, settings_at};
 
 pub(crate) const TEAM: &str = "team";
 const NODES: &str = "protocol.nodes";
@@ -294,7 +294,7 @@ fn seat_services(root: &mut Settings, entry: &Entry) {
 /// Replaces the name of a controller. It follows the replicas, so their number is settled here.
 fn seat_controller(draft: &mut Draft<point::Context>, entry: &Entry) {
     const USUAL_COPIES: usize = 3;
-    if !crate::registry::has_controller(entry) {
+    if !crate::base::registry::has_controller(entry) {
         return;
     }
     let copies = match draft.root.at("network.regions").map(|it| &it.value) {
@@ -302,7 +302,7 @@ fn seat_controller(draft: &mut Draft<point::Context>, entry: &Entry) {
             let placed = regions.values().flat_map(|region| items(&region.settings));
             placed.filter(|node| text_of(node) != Some(names::CONTROLLER)).count()
         }
-        _ => crate::form::regions(&draft.root).len().max(USUAL_COPIES),
+        _ => crate::load::form::regions(&draft.root).len().max(USUAL_COPIES),
     };
     draft.assume(NODES, &json!(copies), &format!("{copies} nodes"));
     let nodes = draft
@@ -379,7 +379,7 @@ fn replace_names(root: &mut Settings, names: &Names) {
 fn keyed_by_node(table: &Settings, names: &Names) -> Option<BTreeMap<String, Json>> {
     let mut by_node = BTreeMap::new();
     for (name, value) in by_name(table) {
-        by_node.insert(names.node(&name)?.to_string(), crate::values::plain(&value));
+        by_node.insert(names.node(&name)?.to_string(), crate::base::values::plain(&value));
     }
     (!by_node.is_empty()).then_some(by_node)
 }

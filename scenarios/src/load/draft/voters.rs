@@ -6,9 +6,9 @@ use sim_core::id::NodeId;
 use sim_core::settings::{Settings, Value};
 
 use super::{Draft, Step, point};
-use crate::diagnostic::Diagnostic;
-use crate::document::{entry_mut, items, items_mut, splice, take, text_of};
-use crate::values::{read, settings_at};
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{entry_mut, items, items_mut, splice, take, text_of};
+use crate::base::values::{read, settings_at};
 
 const WEIGHTS: &str = "protocol.voters.weights";
 /// The most decimals of a weight.
@@ -46,7 +46,7 @@ pub(super) fn read_voters(draft: &mut Draft<point::Context>) -> Step {
 
 /// The number of nodes, which the settings of single voters fix.
 fn nodes(draft: &mut Draft<point::Context>) -> u32 {
-    let usual = draft.context.entry.map_or(1, crate::derived::usual_nodes);
+    let usual = draft.context.entry.map_or(1, crate::load::derived::usual_nodes);
     draft.assume("protocol.nodes", &json!(usual), &format!("{usual} nodes"));
     let nodes = draft.root.at("protocol.nodes").and_then(|it| it.read().ok());
     nodes.unwrap_or(0).min(sim_core::setup::MAX_NODES)

@@ -13,10 +13,10 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use crate::diagnostic::{Diagnostic, clean};
-use crate::grid::Axis;
-use crate::point::{Point, at, plain, text};
-use crate::registry;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::registry;
+use crate::load::grid::Axis;
+use crate::load::point::{Point, at, plain, text};
 
 use super::{Claim, Expectation, Share, Stat};
 
@@ -290,7 +290,7 @@ pub(crate) fn condition(
         }
         let wanted = plain(&field.settings);
         let is_known = |kind: &Json| {
-            *kind == crate::program::PROGRAM
+            *kind == crate::load::program::PROGRAM
                 || registry::entries().iter().any(|entry| *kind == entry.name)
         };
         let values = wanted.as_array().map_or(std::slice::from_ref(&wanted), Vec::as_slice);
@@ -355,7 +355,7 @@ pub(crate) fn known_metric(
     let of_places = of_places.iter().copied();
     let known: Vec<&'static Metric> = Metrics::COLUMNS.iter().chain(own).chain(of_places).collect();
     let names: Vec<&str> = known.iter().map(|known| known.name).collect();
-    let meant = crate::phrase::metric_among(metric, &names);
+    let meant = crate::load::phrase::metric_among(metric, &names);
     known.iter().find(|known| Some(known.name) == meant).copied().ok_or_else(|| {
         let title = format!("unknown metric `{}`", clean(metric));
         Diagnostic::unknown("E0402", title, origin, metric, &names).help("synod list metrics")

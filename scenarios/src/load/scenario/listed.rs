@@ -8,13 +8,13 @@ use std::sync::Arc;
 use serde_json::json;
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::diagnostic::{Diagnostic, clean};
-use crate::document::{items, take_at, text_of};
-use crate::form;
-use crate::grid::{self, Axis};
-use crate::point::{self, Document, Edit, Point, plain, text};
-use crate::pool::all;
-use crate::sources::Sources;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{items, take_at, text_of};
+use crate::base::pool::all;
+use crate::base::sources::Sources;
+use crate::load::form;
+use crate::load::grid::{self, Axis};
+use crate::load::point::{self, Document, Edit, Point, plain, text};
 
 use super::points::push_new;
 

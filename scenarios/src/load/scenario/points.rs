@@ -5,18 +5,18 @@ use std::sync::Arc;
 use serde_json::Value as Json;
 use sim_core::settings::{Origin, Settings, Value};
 
-use crate::diagnostic::Diagnostic;
-use crate::document::entry_mut;
-use crate::document::splice;
-use crate::draft::panel;
-use crate::draw::Draw;
-use crate::exclude::Exclusion;
-use crate::grid::{self, Axis};
-use crate::layers::unify_names;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::entry_mut;
+use crate::base::document::splice;
+use crate::base::pool::{all, in_order};
+use crate::base::sources::Sources;
 use crate::load::curve;
-use crate::point::{self, Document, Point, Swept, plain};
-use crate::pool::{all, in_order};
-use crate::sources::Sources;
+use crate::load::draft::panel;
+use crate::load::draw::Draw;
+use crate::load::exclude::Exclusion;
+use crate::load::grid::{self, Axis};
+use crate::load::layers::unify_names;
+use crate::load::point::{self, Document, Point, Swept, plain};
 
 /// How often settings are drawn for each point that is wanted.
 const TRIES: usize = 100;

@@ -6,13 +6,13 @@ use sim_core::fault::FaultKind;
 use sim_core::settings::{Settings, Value};
 
 use super::DEFAULT_SEEDS;
-use crate::diagnostic::{Diagnostic, nearest};
-use crate::draw::MOST_DRAWS;
-use crate::exclude::{self, Exclusion};
-use crate::grid::{self, Axis};
-use crate::point::{self, Point};
-use crate::seeds::Seeds;
-use crate::setting_names::{KEYS, SHORT};
+use crate::base::diagnostic::{Diagnostic, nearest};
+use crate::base::seeds::Seeds;
+use crate::base::setting_names::{KEYS, SHORT};
+use crate::load::draw::MOST_DRAWS;
+use crate::load::exclude::{self, Exclusion};
+use crate::load::grid::{self, Axis};
+use crate::load::point::{self, Point};
 
 /// How often each kind of fault happens in a year. Each is to be alone at some point, where its cost can be seen.
 pub(super) fn per_year(
@@ -48,7 +48,7 @@ pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
     let strange = fields.iter().filter(|(key, _)| !KEYS.contains(&key.as_str()));
     strange
         .map(|(key, field)| {
-            let title = format!("unknown key `{}` at the top", crate::diagnostic::clean(key));
+            let title = format!("unknown key `{}` at the top", crate::base::diagnostic::clean(key));
             let error = Diagnostic::unknown("E0107", title, field.key, key, &names);
             match nearest(key, &names) {
                 Some(_) => error,
@@ -72,7 +72,7 @@ pub(super) fn sweep(
     };
     if let Value::Table(fields) = &sweep.value {
         for (key, field) in fields.iter().filter(|(key, _)| !SWEEP_KEYS.contains(&key.as_str())) {
-            let title = format!("unknown key `{}` in [sweep]", crate::diagnostic::clean(key));
+            let title = format!("unknown key `{}` in [sweep]", crate::base::diagnostic::clean(key));
             errors.push(Diagnostic::unknown("E0107", title, field.key, key, &SWEEP_KEYS));
         }
     }

@@ -3,12 +3,12 @@
 use sim_core::settings::{Origin, Settings, Value};
 
 use super::{Files, Overrides, Profiles, Scenario, read, written};
-use crate::catalog::Found;
-use crate::diagnostic::{Diagnostic, draw};
-use crate::error::Error;
-use crate::layers::LayerError;
-use crate::point::plain;
-use crate::sources::Sources;
+use crate::base::diagnostic::{Diagnostic, draw};
+use crate::base::error::Error;
+use crate::base::sources::Sources;
+use crate::load::catalog::Found;
+use crate::load::layers::LayerError;
+use crate::load::point::plain;
 
 /// Reads a scenario that is all in this text; `shown` says where the text stands.
 ///

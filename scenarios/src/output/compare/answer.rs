@@ -5,10 +5,10 @@ use sim_core::outcome::Verdict;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
+use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
 use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
-use crate::numbers::{and, capitalised};
 use crate::output::outcome::{Mark, noun};
 use crate::output::{caveat, effect};
 

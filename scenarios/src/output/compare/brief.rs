@@ -6,7 +6,7 @@ use crate::findings::caveat::Caveat;
 use crate::findings::compared::Compared;
 use crate::output::extra_runs::Checked;
 use crate::output::screen::{Block, Screen, setup};
-use crate::plan::Plan;
+use crate::runs::plan::Plan;
 
 /// The most warnings of a screen that is not whole.
 const WARNINGS: usize = 3;

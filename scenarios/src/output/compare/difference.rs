@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use reports::stats::{Difference, Interval};
 use sim_core::meaning::Better;
 
-use crate::comparison::{Meaning, Row};
+use crate::base::numbers::{capitalised, short, unit};
+use crate::base::registry::meaning;
+use crate::base::terminal::plural;
 use crate::findings::compared::Compared;
-use crate::numbers::{capitalised, short, unit};
+use crate::findings::comparison::{Meaning, Row};
+use crate::load::question::words;
 use crate::output::answer::statistic;
-use crate::question::words;
-use crate::registry::meaning;
-use crate::terminal::plural;
 
 /// The most sides of which each has its figure in the sentence.
 const NAMED: usize = 3;

@@ -2,17 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
+use records::guard::guarded;
 use sim_core::outcome::Verdict;
 
-use crate::error::Error;
+use crate::base::error::Error;
 use crate::findings::compared::Compared;
-use crate::guard::guarded;
+use crate::load::point::Point;
 use crate::output::brief::{Brief, Story};
 use crate::output::page::REPORT;
 use crate::output::screen::Block;
 use crate::output::{deployment, views};
-use crate::plan::Plan;
-use crate::point::Point;
+use crate::runs::plan::Plan;
 
 /// The first run with the worst verdict, among the sides that were run: its side, point and seed.
 fn first_failure<'a>(compared: &Compared<'a>, plan: &'a Plan) -> Option<(&'a str, &'a Point, u64)> {
@@ -61,6 +61,6 @@ pub(crate) fn write(
                   Whiskers in the chart are intervals of each side alone. With -v the command prints every difference.";
     page.fold("How were the figures computed?", |page| page.sentence("", method));
     let path = dir.join(REPORT);
-    crate::text_file::write(&path, page.finish())?;
+    crate::base::text_file::write(&path, page.finish())?;
     Ok(path)
 }

@@ -4,11 +4,11 @@ use reports::cell::{number_cell, text_cell};
 use reports::stats::{Interval, LEVEL};
 use serde_json::{Value as Json, json};
 
-use crate::comparison::{Meaning, Row, Side, Threshold};
-use crate::evaluate::number;
+use crate::base::terminal::{fitted, painted, wrapped};
 use crate::findings::compared::{Compared, rate};
-use crate::results::bytes;
-use crate::terminal::{fitted, painted, wrapped};
+use crate::findings::comparison::{Meaning, Row, Side, Threshold};
+use crate::findings::evaluate::number;
+use crate::runs::results::bytes;
 use sim_core::outcome::Verdict;
 
 use super::difference::largest;

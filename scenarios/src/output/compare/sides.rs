@@ -7,12 +7,12 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
 
-use crate::diagnostic::clean;
+use crate::base::diagnostic::clean;
 use crate::findings::compared::{Compared, rate};
 use crate::output::answer::Summary;
 use crate::output::caveat;
 use crate::output::outcome::Mark;
-use crate::results::MANIFEST;
+use crate::runs::results::MANIFEST;
 
 /// What was concluded of a side, in the form of a manifest.
 #[derive(Serialize)]

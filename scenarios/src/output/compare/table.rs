@@ -1,9 +1,9 @@
 //! The table of a comparison: the metric of its answer, then the other columns of the problem in their order.
 
-use crate::diagnostic::clipped;
-use crate::expect::Stat;
+use crate::base::diagnostic::clipped;
 use crate::findings::compared::{Compared, FIXED};
 use crate::findings::ranking::Measured;
+use crate::load::expect::Stat;
 use crate::output::effect::noun;
 use crate::output::screen::{Block, Screen, table};
 

@@ -1,15 +1,15 @@
 //! What sets the sides of a comparison apart beside their figures: guarantees and settings.
 
 use super::sides::{Concluded, grouped, violations};
-use crate::comparison::{About, Side};
+use crate::base::numbers::and;
+use crate::base::registry::caveat;
+use crate::base::terminal::plural;
 use crate::findings::compared::Compared;
+use crate::findings::comparison::{About, Side};
 use crate::findings::guarantees::Guarantees;
-use crate::numbers::and;
+use crate::load::point::entry;
+use crate::load::tolerance::Tolerance;
 use crate::output::screen::differences::leaves;
-use crate::point::entry;
-use crate::registry::caveat;
-use crate::terminal::plural;
-use crate::tolerance::Tolerance;
 
 /// The most properties or cluster sizes that a sentence names.
 const NAMED: usize = 3;

@@ -9,8 +9,11 @@ use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::time::DurationRange;
 
-use crate::derived::OPINIONS;
-use crate::diagnostic::{clean, clipped};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::{amount, capitalised, in_runs, observed, spoken_range};
+use crate::base::registry::services;
+use crate::base::terminal::plural;
+use crate::base::values::{at, text};
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT, UNDECIDED, has_truth};
 use crate::findings::experience::{Outage, Runs};
 use crate::findings::harm::has_default;
@@ -18,13 +21,10 @@ use crate::findings::judged::size;
 use crate::findings::panels::Gain;
 use crate::findings::sweep::Findings;
 use crate::findings::table::{DECIDED_NODES, WELFARE, cell};
+use crate::load::derived::OPINIONS;
 use crate::load::opinions;
+use crate::load::point::Point;
 use crate::load::template::{self, Part, Template};
-use crate::numbers::{amount, capitalised, in_runs, observed, spoken_range};
-use crate::point::Point;
-use crate::registry::services;
-use crate::terminal::plural;
-use crate::values::{at, text};
 
 /// The most times that one sentence is said.
 const MOST: usize = 8;

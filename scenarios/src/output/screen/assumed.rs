@@ -4,11 +4,11 @@ use serde_json::json;
 use sim_core::time::DurationRange;
 
 use super::WIDTH;
-use crate::derived::Assumed;
+use crate::base::terminal::{SHOWN, plural, wrapped};
 use crate::findings::defaults::spoken;
+use crate::load::derived::Assumed;
+use crate::load::point::Point;
 use crate::output::outcome::template::thinking;
-use crate::point::Point;
-use crate::terminal::{SHOWN, plural, wrapped};
 
 const INDENT: &str = "         ";
 

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
 
-use crate::diagnostic::{clean, clipped};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::setting_names::short_setting;
+use crate::base::values::text;
 use crate::findings::compared::Compared;
 use crate::load::curve;
-use crate::point::Point;
-use crate::setting_names::short_setting;
-use crate::values::text;
+use crate::load::point::Point;
 
 /// The most sides that get a column.
 const MOST_SIDES: usize = 8;
@@ -51,7 +51,7 @@ impl SideSettings {
         }
         let [protocol, nodes] = ["kind", "nodes"].map(|key| text(&settings["protocol"][key]));
         // Clients that are part of the protocol choose their nodes themselves.
-        if crate::point::entry(&protocol).is_some_and(|entry| entry.clients_on_network)
+        if crate::load::point::entry(&protocol).is_some_and(|entry| entry.clients_on_network)
             && !notable.contains("workload.retry")
         {
             values.remove("workload.retry");
@@ -76,7 +76,7 @@ impl SideSettings {
     /// Those of the sides of a comparison, of which `plan` has the ones that were run.
     pub(crate) fn of_comparison(
         compared: &Compared<'_>,
-        plan: Option<&crate::plan::Plan>,
+        plan: Option<&crate::runs::plan::Plan>,
     ) -> Vec<Self> {
         let mut sides = Vec::new();
         for (side, name) in compared.sides.iter().zip(&compared.names) {

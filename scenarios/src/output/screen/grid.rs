@@ -1,7 +1,7 @@
 //! The table of a sweep over two settings: one metric, with a row for each value of one and a column for each of the other.
 
 use super::table::{self, fits};
-use crate::diagnostic::clipped;
+use crate::base::diagnostic::clipped;
 use crate::findings::sweep::Findings;
 use crate::findings::table::Table;
 

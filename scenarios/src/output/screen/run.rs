@@ -6,21 +6,21 @@ use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use super::setup::of_run;
 use super::{Block, Screen, lead};
-use crate::diagnostic::{clean, clipped};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::{amount, spoken};
+use crate::base::terminal::aligned;
 use crate::findings::caveat::Caveat;
 use crate::findings::experience::Unserved::{CutOff, Overloaded};
 use crate::findings::experience::{Experience, Fact, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
 use crate::findings::sweep::{Conclusion, Findings, undecided_liveness};
-use crate::label::{Labels, protocol_name};
-use crate::numbers::{amount, spoken};
+use crate::load::label::{Labels, protocol_name};
+use crate::load::point::Point;
+use crate::load::question::{about, plain_words};
 use crate::output::answer::{Summary, capitalised};
 use crate::output::extra_runs::Checked;
 use crate::output::outcome::{Mark, sentences};
-use crate::point::Point;
-use crate::question::{about, plain_words};
-use crate::terminal::aligned;
 
 /// The most faults that are listed.
 const FAULTS: usize = 6;
@@ -76,7 +76,7 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
             format!("PASS: {name} kept its guarantees with seed {}.", outcome.seed)
         }
         (Verdict::Inconclusive, _) => {
-            let need = crate::evaluate::unjudged::remedy(&outcome.reason)
+            let need = crate::findings::evaluate::unjudged::remedy(&outcome.reason)
                 .map(|it| format!(" It needs {it}."));
             format!(
                 "UNDECIDED: this run could not be checked ({reason}).{}",

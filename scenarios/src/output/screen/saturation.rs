@@ -3,12 +3,12 @@
 use serde_json::json;
 
 use super::{Block, Screen};
-use crate::defaults::schemas;
+use crate::base::numbers::{short, spoken};
 use crate::findings::saturation::{Curve, Limit, Resource, limit};
 use crate::findings::sweep::Findings;
-use crate::label::protocol_name;
-use crate::numbers::{short, spoken};
-use crate::point::Point;
+use crate::load::defaults::schemas;
+use crate::load::label::protocol_name;
+use crate::load::point::Point;
 
 fn words(limit: Limit) -> String {
     let resource = match limit.resource {

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
-use crate::diagnostic::{clean, clipped};
-use crate::label::{key, protocol_name};
-use crate::numbers::spoken_range;
-use crate::point::Point;
-use crate::terminal::plural;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::spoken_range;
+use crate::base::terminal::plural;
+use crate::load::label::{key, protocol_name};
+use crate::load::point::Point;
 
 /// The most items of one kind that are named.
 const NAMED: usize = 3;

@@ -1,11 +1,11 @@
 //! The lines that say what a stalled run waits for.
 
 use super::{Screen, WIDTH};
-use crate::diagnostic::{clean, clipped};
-use crate::export::stall::{Stall, Traffic, Waiting};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::spoken;
+use crate::base::terminal::wrapped;
+use crate::debug::export::stall::{Stall, Traffic, Waiting};
 use crate::load::names::Names;
-use crate::numbers::spoken;
-use crate::terminal::wrapped;
 
 /// The most kinds of message that are listed as repeated, and as lost.
 const KINDS: usize = 5;

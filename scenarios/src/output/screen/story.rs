@@ -7,19 +7,19 @@ use sim_core::outcome::{Measure, Outcome, Verdict};
 use sim_core::trace::{Step, StepKind};
 
 use super::{Screen, WIDTH, run, stall};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::spoken;
+use crate::base::terminal::wrapped;
 use crate::debug::course::outages;
 use crate::debug::event::Event;
+use crate::debug::export::message::{Fate, messages};
+use crate::debug::export::stall::Stall;
+use crate::debug::export::witness;
 use crate::debug::incident::{Incident, incidents};
-use crate::diagnostic::{clean, clipped};
-use crate::export::message::{Fate, messages};
-use crate::export::stall::Stall;
-use crate::export::witness;
 use crate::findings::experience::aggregate_of;
 use crate::findings::pictured::ordinary_wait;
-use crate::label::with_names;
-use crate::numbers::spoken;
-use crate::point::Point;
-use crate::terminal::wrapped;
+use crate::load::label::with_names;
+use crate::load::point::Point;
 
 /// A run with at most so many events is shown whole.
 const FEW_EVENTS: u64 = 30;

@@ -6,8 +6,8 @@ use reports::lanes::{Lane, Lanes, Span, State};
 use serde::{Deserialize, Serialize};
 
 use super::WIDTH;
+use crate::base::diagnostic::clipped;
 use crate::debug::course::{Course, Grid};
-use crate::diagnostic::clipped;
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::pictured;

@@ -1,11 +1,11 @@
 //! The first screen of `synod test`.
 
 use super::{Block, Screen};
-use crate::diagnostic::clean;
-use crate::evaluate::Answer;
+use crate::base::diagnostic::clean;
+use crate::base::terminal::{painted, plural};
+use crate::findings::evaluate::Answer;
 use crate::output::outcome::Mark;
-use crate::suite::{self, Case, Suite, Worded, Wording, junit};
-use crate::terminal::{painted, plural};
+use crate::output::suite::{self, Case, Suite, Worded, Wording, junit};
 
 /// The most failing cases of a scenario that `-v` lists.
 const CASES: usize = 5;

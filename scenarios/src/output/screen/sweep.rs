@@ -10,12 +10,10 @@ use crate::findings::saturation::curves;
 use sim_core::settings::Origin;
 
 use super::{Block, Screen, grid, lead, setup, strip, table, typed};
-use crate::diagnostic::{clean, clipped};
-use crate::draft::team::UNWEIGHTED;
-use crate::evaluate::unjudged::longer_horizon;
-use crate::evaluate::{Answer, Remedy};
-use crate::expect::Claim;
+use crate::base::diagnostic::{clean, clipped};
 use crate::findings::budget::Budget;
+use crate::findings::evaluate::unjudged::longer_horizon;
+use crate::findings::evaluate::{Answer, Remedy};
 use crate::findings::failure::Failure;
 use crate::findings::judged::{blame, lost_quorum};
 use crate::findings::outcome::{with_options, with_short_times};
@@ -23,11 +21,13 @@ use crate::findings::panels::HeldOut;
 use crate::findings::sweep::{Check, Conclusion, Findings};
 use crate::findings::table::Table;
 use crate::findings::{recorded, yearly};
+use crate::load::draft::team::UNWEIGHTED;
+use crate::load::expect::Claim;
+use crate::load::point::Point;
+use crate::load::scenario::Overrides;
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
-use crate::point::Point;
-use crate::scenario::Overrides;
 
 /// The most expectations that get a line.
 const CHECKS: usize = 3;

@@ -7,18 +7,18 @@ use sim_core::outcome::Verdict;
 use sim_core::places::of_place;
 
 use super::{Block, Screen, WIDTH};
-use crate::diagnostic::{clean, clipped};
-use crate::evaluate::Answer;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::{amount, observed, short};
+use crate::base::terminal::{SHOWN, aligned, columns};
 use crate::findings::budget::Budget;
 use crate::findings::columns::{Cell, is_mean};
+use crate::findings::evaluate::Answer;
 use crate::findings::experience::Experience;
 use crate::findings::sweep::Findings;
 pub(crate) use crate::findings::table::ROWS;
 use crate::findings::table::{Baseline, Table};
-use crate::numbers::{amount, observed, short};
 use crate::output::check::name;
 use crate::output::outcome::Mark;
-use crate::terminal::{SHOWN, aligned, columns};
 
 /// The longest label of a row that keeps its keys.
 const LABEL: usize = 40;

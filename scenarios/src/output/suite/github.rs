@@ -153,7 +153,7 @@ fn row(worded: Worded<'_>, name: &str) -> String {
 mod tests {
     use super::super::Place;
     use super::*;
-    use crate::evaluate::Answer;
+    use crate::findings::evaluate::Answer;
 
     fn suite(name: &str, failures: usize) -> Suite {
         let case = |number: usize| Case {

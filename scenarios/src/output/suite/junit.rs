@@ -5,8 +5,8 @@ use std::fmt::{self, Write as _};
 
 use anstream::adapter::strip_str;
 
-use crate::error::Error;
-use crate::evaluate::Answer;
+use crate::base::error::Error;
+use crate::findings::evaluate::Answer;
 use crate::load::dropped::Dropped;
 
 use super::{Case, Suite, Worded, Wording};

@@ -15,10 +15,10 @@ use sim_core::time::{Duration, Time};
 use sim_core::trace::EventKind;
 
 use super::{Head, Link, RunFile};
-use crate::catalog::MAGIC;
-use crate::codec::{put, take};
-use crate::diagnostic::clean;
-use crate::error::Error;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::load::catalog::MAGIC;
+use crate::runs::codec::{put, take};
 
 /// The version of the format.
 const VERSION: &str = "2";

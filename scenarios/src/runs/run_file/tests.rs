@@ -6,7 +6,7 @@ use sim_core::digest::Digest;
 
 use super::bytes::Flaw;
 use super::*;
-use crate::catalog;
+use crate::load::catalog;
 
 const VOTE: &str = "\
 name = \"vote\"

@@ -13,11 +13,11 @@ use rayon::ScopeFifo;
 use sim_core::progress::Probe;
 
 use super::{Origin, RunResult, Status, Work, one};
-use crate::error::Error;
-use crate::run_log::{Kept, Line};
+use crate::base::error::Error;
+use crate::base::stopwatch::Stopwatch;
+use crate::runs::run_log::{Kept, Line};
+use crate::runs::sample::outcome_in;
 use crate::runs::watch::watched;
-use crate::sample::outcome_in;
-use crate::stopwatch::Stopwatch;
 
 /// Runs per thread and block: one at first, since only finished blocks are stored and a run may be
 /// long; at most so many that a block stays in the cache of a core.
@@ -52,7 +52,7 @@ pub(crate) fn sweep_with<T: Send>(
             has_ended: AtomicBool::new(false),
             spent: (0..work.jobs.max(1)).map(|_| Mutex::default()).collect(),
         };
-        crate::pool::pool(makers.spent.len())?.in_place_scope_fifo(|scope| {
+        crate::base::pool::pool(makers.spent.len())?.in_place_scope_fifo(|scope| {
             let taken = makers.in_blocks(scope, places, kept, take);
             makers.has_ended.store(true, Ordering::Relaxed);
             taken

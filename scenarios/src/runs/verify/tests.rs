@@ -11,7 +11,7 @@ use sim_core::trace::Trace;
 use sim_core::workload::Workload;
 
 use super::*;
-use crate::scenario::of_text;
+use crate::load::scenario::of_text;
 
 const VOTE: &str = "\
 horizon = \"2s\"

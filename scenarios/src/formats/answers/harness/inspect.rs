@@ -4,8 +4,8 @@ use super::super::json::Node;
 use super::super::options::{Options, Unscored};
 use super::super::source::Source;
 use super::{Harness, Row, choose_score, map};
-use crate::input::Input;
-use crate::sheet::Wrong;
+use crate::formats::input::Input;
+use crate::formats::sheet::Wrong;
 
 /// The seconds, tokens and cost of one model call.
 const OF_CALL: [&str; 3] = ["output.time", "output.usage.total_tokens", "output.usage.total_cost"];

@@ -8,8 +8,8 @@ use super::super::options::{FILTER, Options, word};
 use super::super::source::Source;
 use super::super::voices::verdict;
 use super::{Harness, Row, choose_score, letter, map};
-use crate::input::{Input, listed};
-use crate::sheet::Wrong;
+use crate::formats::input::{Input, listed};
+use crate::formats::sheet::Wrong;
 
 /// The metrics that are taken before any other.
 const USUAL: [&str; 2] = ["acc", "exact_match"];

@@ -5,12 +5,12 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
 use super::{ADAPT, BY_AGENT, Part, TEMPLATE, has_own, inherited};
-use crate::derived::slowest_call;
-use crate::document::{at_mut, entry_mut, items, items_mut, splice, take, take_at, text_of};
-use crate::draft::team::{is_open, options_for};
-use crate::draft::{Draft, Step, point};
+use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, take_at, text_of};
+use crate::base::values::{plain, settings_at};
+use crate::load::derived::slowest_call;
+use crate::load::draft::team::{is_open, options_for};
+use crate::load::draft::{Draft, Step, point};
 use crate::load::dropped::Dropped;
-use crate::values::{plain, settings_at};
 
 /// The model calls that an agent makes during the load of an example, at least.
 const CALLS: u64 = 6;

@@ -5,11 +5,11 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 
 use super::has_own;
-use crate::defaults::schemas;
-use crate::derived::Assumed;
-use crate::diagnostic::{clean, clipped};
-use crate::numbers::spoken_range;
-use crate::values::{plain, text};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::numbers::spoken_range;
+use crate::base::values::{plain, text};
+use crate::load::defaults::schemas;
+use crate::load::derived::Assumed;
 
 /// The tables whose keys are settings of the system.
 const SECTIONS: [&str; 6] =
