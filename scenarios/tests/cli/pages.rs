@@ -90,7 +90,7 @@ fn update_gallery(page: &str, desk: &Desk) {
         fs::copy(drawn, root().join("reports/gallery").join(name)).expect(name);
     };
     if page == "README.md" {
-        // The page gives this flag in its text.
+        // The tutorial shows this picture.
         desk.says("raft crash=leader --chart run.png", 0, "run.png");
         for name in ["run.png", "curve.png"] {
             publish(desk.path(name), name);

@@ -121,7 +121,7 @@ impl Batch {
     pub fn digest(&self) -> Fingerprint {
         /// Shorter batches are hashed as quickly as they are looked up.
         const LONG: usize = 16;
-        const REMEMBERED: usize = 64;
+        const REMEMBERED: usize = 256;
         thread_local! {
             /// All replicas ask for the same few batches. A weak reference keeps an address from being used again.
             static KNOWN: RefCell<VecDeque<(Weak<[Request]>, Fingerprint)>> = const { RefCell::new(VecDeque::new()) };

@@ -63,8 +63,28 @@ impl ViewChange {
 
 impl sim_core::message::Message for Message {
     fn content_digest(&self) -> u64 {
+        let with_batch = |before: u64, it: &PrePrepare| {
+            Digest::of(&(before, it.proposal, it.batch.digest(), it.seal))
+        };
+        let with_change = |before: u64, change: &ViewChange| {
+            let ViewChange { view, replica, stable, prepared, offered, signature } = change;
+            let head = Digest::of(&(before, view, replica, stable, offered, signature));
+            prepared.iter().fold(head, |before, it| {
+                Digest::of(&(with_batch(before, &it.pre_prepare), &it.prepares))
+            })
+        };
         match self {
-            Self::PrePrepare(it) => Digest::of(&(it.proposal, it.batch.digest(), it.seal)),
+            Self::PrePrepare(it) => with_batch(0, it),
+            Self::ViewChange(it) => with_change(0, it),
+            Self::NewView(new) => {
+                let head = new
+                    .view_changes
+                    .iter()
+                    .fold(Digest::of(&(new.view, new.signature)), |before, it| {
+                        with_change(before, it)
+                    });
+                new.proposals.iter().fold(head, |before, it| with_batch(before, it))
+            }
             _ => Digest::of(self),
         }
     }

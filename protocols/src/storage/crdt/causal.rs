@@ -212,9 +212,12 @@ impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
 
     fn join(&mut self, mine: &Context, other: &Self, theirs: &Context) {
         let nothing = S::default();
-        let mut shared = 0;
+        let (mut others, mut unknown) = (other.0.iter().peekable(), Vec::new());
         self.0.retain(|key, store| {
-            match other.0.get(key).inspect(|_| shared += 1) {
+            while let Some(earlier) = others.next_if(|(other, _)| *other < key) {
+                unknown.push(earlier);
+            }
+            match others.next_if(|(other, _)| *other == key).map(|(_, there)| there) {
                 Some(there) if there == store => {}
                 Some(there) => {
                     Arc::make_mut(store).join(mine, there, theirs);
@@ -227,13 +230,7 @@ impl<K: Copy + Ord + Debug + Hash, S: DotStore> DotStore for DotMap<K, S> {
             }
             !store.is_empty()
         });
-        if shared == other.0.len() {
-            return;
-        }
-        for (key, theirs_there) in &other.0 {
-            if self.0.contains_key(key) {
-                continue;
-            }
+        for (key, theirs_there) in unknown.into_iter().chain(others) {
             if nothing.precedes(mine, theirs_there) && !theirs_there.is_empty() {
                 self.0.insert(*key, Arc::clone(theirs_there));
             } else {

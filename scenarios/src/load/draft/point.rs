@@ -44,7 +44,7 @@ impl Draft<Context> {
 }
 
 /// The default load of systems whose controllers take many seconds to act, so that their runs last minutes.
-pub(super) const RATE_OF_LONG_RUNS: &str = "20/s";
+pub(super) const RATE_OF_LONG_RUNS: &str = "10/s";
 
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
