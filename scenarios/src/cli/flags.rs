@@ -85,6 +85,9 @@ pub(crate) struct CompareFlags {
     /// Write no report.
     #[arg(long, conflicts_with = "chart")]
     pub(crate) no_figures: bool,
+    /// Estimate the time of the comparison from a few pilot runs; write nothing.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
 }
 
 #[derive(Args, Default)]

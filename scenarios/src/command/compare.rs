@@ -51,6 +51,9 @@ pub(crate) fn compare_with(
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
     let (prepared, overrides) = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
+    if flags.dry_run {
+        return running::estimate(prepared, args, terminal).map(|()| 0);
+    }
     let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
     let laid = Overrides { set, over: args.over.clone(), profile };
     if let Some(file) = &args.keep.save {

@@ -36,7 +36,9 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     if args.dry_run {
         terminal.line(&title(&plan))?;
-        for line in crate::output::dry_run::lines(&plan, jobs)? {
+        for line in
+            crate::output::dry_run::lines(&plan, args.share().unwrap_or(Shard::WHOLE), jobs)?
+        {
             terminal.line(&line)?;
         }
         return Ok(0);

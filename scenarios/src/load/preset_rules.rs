@@ -61,6 +61,9 @@ pub(crate) fn followers(system: &str, written: &Json, preset: &Json) -> Vec<Foll
                 follow("leader_lease", json!(lease), reason);
             }
         }
+        "etcd" if written["transfer"] == true => {
+            follow("transfer_on_removal", json!(true), "from `transfer`");
+        }
         // The model is one range. Its replicas are the first nodes, and its leader is one of them.
         "cockroachdb" => {
             let has_more =

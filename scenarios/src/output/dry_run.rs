@@ -9,21 +9,28 @@ use super::estimate::{Estimator, Moment, arguments};
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
 use crate::runs::plan::Plan;
+use crate::runs::shard::Shard;
 use crate::runs::watch::watched;
 
 /// The most runs that are tried, spread evenly over the plan.
 const PILOTS: u64 = 16;
 
 /// The lines of the estimate.
-pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
-    let pilots = PILOTS.max(jobs as u64).min(plan.runs());
+pub(crate) fn lines(plan: &Plan, shard: Shard, jobs: usize) -> Result<Vec<String>, Error> {
+    let runs = shard.runs(plan.runs());
+    if runs == 0 {
+        return Ok(vec!["0 runs".to_owned()]);
+    }
+    let pilots = PILOTS.max(jobs as u64).min(runs);
     let threads = jobs.min(pilots as usize).max(1);
     let pool = crate::base::pool::pool(threads)?;
     let [begun, made, csv_bytes] = [0; 3].map(AtomicU64::new);
     let (watch, is_enough, seen) = (Stopwatch::start(), AtomicBool::new(false), OnceLock::new());
-    let estimator = Mutex::new(Estimator::new(&plan.points, jobs, arguments()));
+    let mut estimator = Estimator::of_plan(plan, jobs, arguments());
+    estimator.is_pilot = true;
+    let estimator = Mutex::new(estimator);
     let estimator = || estimator.lock().unwrap_or_else(PoisonError::into_inner);
-    let moment = |shares: &[f64]| Moment::of(&watch, [made.load(Relaxed), plan.runs()], shares);
+    let moment = |shares: &[f64]| Moment::of(&watch, [made.load(Relaxed), runs], shares);
     let status = |shares: &[f64]| {
         let now = moment(shares);
         if seen.get().is_none() && estimator().is_ready(&now) {
@@ -32,7 +39,7 @@ pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
     };
     let try_runs = |probe: &Probe| {
         while let Some(pilot) = Some(begun.fetch_add(1, Relaxed)).filter(|pilot| *pilot < pilots) {
-            let run = pilot * plan.runs() / pilots;
+            let run = shard.run(pilot * runs / pilots);
             let (at, seed) = plan.locate(run);
             let simulation = plan.points[at].simulation.as_ref();
             let Some(outcome) = probe.watch(|| records::guard::guarded(simulation, seed)) else {
@@ -51,15 +58,18 @@ pub(crate) fn lines(plan: &Plan, jobs: usize) -> Result<Vec<String>, Error> {
     });
     let (now, made) = (seen.get().unwrap_or(&last), last.made);
     let seconds = estimator().estimate(now).seconds;
+    let counted =
+        |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
     let mut line = format!(
-        "{} runs · pilot {} runs · about {seconds:.0} s on {threads} threads",
-        plan.runs(),
-        begun.load(Relaxed).min(pilots)
+        "{} · pilot {} · about {seconds:.0} s on {}",
+        counted(runs, "run"),
+        counted(begun.load(Relaxed).min(pilots), "run"),
+        counted(threads as u64, "thread")
     );
     if made > 0 {
         line += &format!(
             " · {:.1} MB CSV",
-            csv_bytes.load(Relaxed) as f64 / made as f64 * plan.runs() as f64 / 1e6
+            csv_bytes.load(Relaxed) as f64 / made as f64 * runs as f64 / 1e6
         );
     }
     let warning = estimator().warning(now);

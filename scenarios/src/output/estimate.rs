@@ -1,11 +1,13 @@
 //! The time and memory that a sweep will take, extrapolated from its first seconds, and a cheaper command.
 
+use sim_core::fault::When;
 use sim_core::time::Duration;
 
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::quoted;
 use crate::load::point::Point;
 use crate::runs::memory::{Memory, resident_bytes};
+use crate::runs::plan::Plan;
 
 /// A sweep that takes less of both gets no estimate.
 const LONG_SECONDS: f64 = 60.0;
@@ -19,6 +21,9 @@ const PACKED_SECONDS: f64 = 4.0;
 
 /// The seconds that the cheaper command should take.
 const CHEAP_SECONDS: f64 = 10.0;
+
+/// The repeats of a run whose determinism is checked.
+const REPEATS: f64 = 2.0;
 
 /// How far a sweep has come.
 #[derive(Clone, Copy)]
@@ -74,40 +79,46 @@ pub(super) struct Estimate {
 /// The setting that makes a run cheaper, with its value.
 #[derive(Clone, Copy)]
 enum Lever {
-    Length(&'static str, Duration),
+    /// The key, its value, and the least value that leaves room for the faults.
+    Length(&'static str, Duration, Duration),
     /// Requests a second.
     Rate(f64),
 }
 
 impl Lever {
-    fn of(points: &[Point], words: &[String]) -> Option<Self> {
+    fn length(points: &[Point], words: &[String]) -> Option<Self> {
         let simulations = || points.iter().map(|point| &point.simulation);
         let is_typed =
             |key: &str| words.iter().any(|word| word.split_once('=').is_some_and(|it| it.0 == key));
+        let mut least = Duration::ZERO;
+        for fault in simulations().flat_map(|it| &it.setup().faults) {
+            let When::At(start) = fault.when else { continue };
+            let end = start.max.saturating_add(fault.lasts.map_or(Duration::ZERO, |it| it.max));
+            least = least.max(end.saturating_add(end));
+        }
         if is_typed("workload.until") && !is_typed("duration") {
-            return Some(Self::Length(
-                "workload.until",
-                simulations().filter_map(|it| it.workload().until).max()?,
-            ));
+            let until = simulations().filter_map(|it| it.workload().until).max()?;
+            return Some(Self::Length("workload.until", until, least));
         }
         let is_free =
             simulations().all(|it| it.workload().until.is_none() && it.setup().faults.is_empty());
-        if is_free || is_typed("duration") && !is_typed("workload.until") {
-            return Some(Self::Length(
-                "duration",
-                simulations().map(|it| it.setup().horizon).max()?,
-            ));
-        }
+        let duration = simulations().map(|it| it.setup().horizon).max()?;
+        (is_free || is_typed("duration") && !is_typed("workload.until"))
+            .then_some(Self::Length("duration", duration, least))
+    }
+
+    fn rate(points: &[Point]) -> Option<Self> {
         let is_varied = points.iter().any(|point| point.param("workload.rate").is_some());
-        let rate = simulations().next().filter(|_| !is_varied)?.workload().rate?;
+        let rate = points.first().filter(|_| !is_varied)?.simulation.workload().rate?;
         Some(Self::Rate(1e3 / rate.interval(1).as_millis_f64()))
     }
 
     /// The key and the value with which a run takes a part of its work.
     fn divided(self, factor: f64) -> Option<(&'static str, String)> {
         match self {
-            Self::Length(key, length) => {
-                Some(match (length.as_millis_f64() / 1e3 / factor).max(1.0) as u64 {
+            Self::Length(key, length, least) => {
+                let seconds = (length.as_millis_f64() / 1e3 / factor).max(1.0) as u64;
+                (Duration::from_secs(seconds) >= least).then(|| match seconds {
                     seconds @ ..120 => (key, format!("{seconds}s")),
                     seconds @ ..7_200 => (key, format!("{}m", seconds / 60)),
                     seconds => (key, format!("{}h", seconds / 3_600)),
@@ -126,7 +137,12 @@ pub(super) struct Estimator {
     words: Vec<String>,
     points: f64,
     jobs: f64,
-    lever: Option<Lever>,
+    /// In the order of preference.
+    levers: Vec<Lever>,
+    /// How often the first run of each point is repeated.
+    repeats: f64,
+    /// The runs that are measured are never repeated.
+    pub(super) is_pilot: bool,
     /// The command makes one run, and takes no seeds.
     pub(super) is_one_run: bool,
     /// The earlier moment with which the present one is compared.
@@ -136,9 +152,31 @@ pub(super) struct Estimator {
 
 impl Estimator {
     pub(super) fn new(points: &[Point], jobs: usize, words: Vec<String>) -> Self {
-        let lever = Lever::of(points, &words);
+        let levers = Lever::length(points, &words).into_iter().chain(Lever::rate(points)).collect();
         let (points, jobs) = (points.len() as f64, jobs as f64);
-        Self { words, points, jobs, lever, is_one_run: false, settled: None, is_told: false }
+        Self {
+            words,
+            points,
+            jobs,
+            levers,
+            repeats: 0.0,
+            is_pilot: false,
+            is_one_run: false,
+            settled: None,
+            is_told: false,
+        }
+    }
+
+    pub(super) fn of_plan(plan: &Plan, jobs: usize, words: Vec<String>) -> Self {
+        let repeats = if plan.verify.0.is_never() { 0.0 } else { REPEATS };
+        Self { repeats, ..Self::new(&plan.points, jobs, words) }
+    }
+
+    /// The planned runs, with the repeats that the time so far does not account for.
+    fn work(&self, now: &Moment) -> f64 {
+        let planned = now.planned as f64;
+        let checked = if self.is_pilot || now.made == 0 { self.points.min(planned) } else { 0.0 };
+        planned + self.repeats * checked
     }
 
     /// Whether enough of the sweep has been seen.
@@ -159,7 +197,7 @@ impl Estimator {
     }
 
     pub(super) fn estimate(&self, now: &Moment) -> Estimate {
-        let mut seconds = now.seconds * now.planned as f64 / (now.made as f64 + now.running);
+        let mut seconds = now.seconds * self.work(now) / (now.made as f64 + now.running);
         let mut bytes = now.bytes;
         if let Some(then) =
             self.settled.filter(|then| now.made == 0 && now.furthest > then.furthest)
@@ -194,7 +232,7 @@ impl Estimator {
             return None;
         }
         let memory = large.map(|bytes| format!(" and {:.1} GB", bytes / 1e9)).unwrap_or_default();
-        let each = seconds * self.jobs.min(now.planned as f64) / now.planned as f64;
+        let each = seconds * self.jobs.min(now.planned as f64) / self.work(now);
         let cheaper = self
             .cheaper((now.planned, each), large)
             .map(|it| format!("; cheaper: {it}"))
@@ -208,10 +246,11 @@ impl Estimator {
         if has("--resume") || has("--shard") || self.words.first().is_some_and(|it| it == "merge") {
             return None;
         }
-        let one_seed = each * (self.points / self.jobs).max(1.0);
+        let one_seed = each * ((1.0 + self.repeats) * self.points / self.jobs).max(1.0);
         let seeds = (CHEAP_SECONDS * self.jobs / (each * self.points)).max(1.0) as u64;
         let factor = (one_seed / CHEAP_SECONDS).max(large.map_or(0.0, |it| 2.0 * it / LARGE_BYTES));
-        let shorter = self.lever.filter(|_| factor > 2.0).and_then(|lever| lever.divided(factor));
+        let shorter =
+            self.levers.iter().filter(|_| factor > 2.0).find_map(|lever| lever.divided(factor));
         if shorter.is_none() && seeds * self.points as u64 >= planned {
             return None;
         }
@@ -249,7 +288,7 @@ mod tests {
         let new = Estimator::new(&[], 2, words.split(' ').map(str::to_owned).collect());
         Estimator {
             points: 1.0,
-            lever: Some(Lever::Length("duration", Duration::from_secs(86_400))),
+            levers: vec![Lever::Length("duration", Duration::from_secs(86_400), Duration::ZERO)],
             ..new
         }
     }
@@ -269,7 +308,7 @@ mod tests {
     #[test]
     fn a_run_that_gets_slower_is_extrapolated_so() {
         let mut estimator =
-            Estimator { lever: Some(Lever::Rate(500.0)), ..estimator("crdt rate=500/s") };
+            Estimator { levers: vec![Lever::Rate(500.0)], ..estimator("crdt rate=500/s") };
         let line = |tick: u32| {
             let seconds = f64::from(tick) / 8.0;
             let share = libm::sqrt(seconds / 600.0);
@@ -286,6 +325,29 @@ mod tests {
             (1..40).find_map(line).unwrap(),
             "estimate about 10 min; cheaper: synod crdt rate=8/s --seeds 0..1"
         );
+    }
+
+    #[test]
+    fn the_cheaper_command_keeps_the_faults_and_counts_the_repeats() {
+        for (at, cheaper) in [("1s", "duration=40s"), ("10m", "rate=20/s")] {
+            let text = format!(
+                "protocol = 'raft'\nrate = '600/s'\nduration = '20m'\nseeds = '0..1'\n\
+                 [[fault]]\nkind = 'crash'\ntarget = 'n0'\nat = '{at}'\npermanent = true"
+            );
+            let scenario = crate::load::scenario::of_text("long", &text).unwrap();
+            let plan = Plan::new(vec![scenario], None).unwrap();
+            let estimator = Estimator::of_plan(&plan, 1, vec!["duration=20m".to_owned()]);
+            let now = Moment {
+                seconds: 25.0,
+                made: 0,
+                planned: 1,
+                running: 0.25,
+                furthest: 0.25,
+                bytes: None,
+            };
+            let line = estimator.warning(&now).unwrap();
+            assert!(line.contains("about 5 min") && line.contains(cheaper), "{line}");
+        }
     }
 
     #[test]

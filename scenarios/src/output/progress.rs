@@ -121,7 +121,7 @@ impl<'a> Progress<'a> {
 
     /// What is told of the runs under way. It moves the bar, and gives the estimate of an expensive sweep.
     pub(crate) fn status(&self, plan: &Plan, jobs: usize) -> impl Fn(&[f64]) + Sync + use<'a> {
-        self.status_with(Estimator::new(&plan.points, jobs, arguments()))
+        self.status_with(Estimator::of_plan(plan, jobs, arguments()))
     }
 
     fn status_with(&self, estimator: Estimator) -> impl Fn(&[f64]) + Sync + use<'a> {
@@ -231,7 +231,7 @@ pub(crate) fn run_in_memory(
 ) -> Result<u64, Error> {
     let progress = Progress::new(plan.runs(), terminal);
     let work = Work { plan, shard: Shard::WHOLE, jobs, stopped, made: &progress.ticker() };
-    let status = progress.status_with(Estimator::new(&plan.points, jobs, arguments));
+    let status = progress.status_with(Estimator::of_plan(plan, jobs, arguments));
     let result = sweep::run_in_memory_showing((&work, &status), take);
     progress.finish();
     result

@@ -124,10 +124,12 @@ fn the_nodes_liars_and_groups_that_are_named_are_those_of_the_run() {
         let scenario = of_text("a relation", &text).ok()?;
         let run = scenario.points[0].simulation.run(0);
         let labels: Vec<&str> = run.strikes.iter().map(|strike| strike.label.as_str()).collect();
+        let controller = if text.contains("primary-backup") { ", n6" } else { "" };
+        let partition = format!("partition {{n0, n3}} | {{n1, n2, n4, n5{controller}}}");
         let is_right = labels
             .iter()
             .any(|label| label.starts_with("corrupt") && label.matches('n').count() == 3)
-            && labels.contains(&"partition {n0, n3} | {n1, n2, n4, n5}");
+            && labels.contains(&partition.as_str());
         Some(if is_right { Vec::new() } else { vec![format!("{labels:?}")] })
     });
 }

@@ -181,7 +181,7 @@ fn fuzz_finds_the_planted_bugs() {
 fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
     let desk = Desk::new("failover-picture");
     desk.put("k.toml", "protocol = 'kafka'\nseeds = '0..3'");
-    let said = desk.says("k.toml crash=n1 --no-figures", 0, "\n  writes ");
+    let said = desk.says("k.toml crash=n1 --no-figures", 0, " writes █");
     assert!(!said.out.contains("recur"), "{}", said.out);
     desk.says(
         "k.toml regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",

@@ -229,6 +229,12 @@ fn added_metrics_shift_no_stored_ones() {
         let (setup, metrics) = (point.simulation.setup(), point.entry.metrics);
         let mut outcome = point.simulation.run(0);
         let added = added + steady::ALL.iter().filter(|it| metrics.contains(&it.metric)).count();
+        let added = added
+            + if kind == "raft-kv" {
+                ["lost writes", "their span", "two primaries"].len()
+            } else {
+                0
+            };
         outcome.gauges.drain(metrics.len() - added..metrics.len());
         let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
         assert_eq!(back.gauges, outcome.gauges, "{kind}");

@@ -321,6 +321,8 @@ fn a_dry_run_runs_nothing_and_writes_nothing() {
     let desk = Desk::with_vote("dry");
     let said = desk.synod(&["sweep", "vote.toml", "--seeds", "0..1000000", "--dry-run"]).exits(0);
     assert!(said.out.contains("1000000 runs · pilot 16 runs"), "{}", said.out);
+    desk.says("sweep vote.toml --seeds 0..170 --shard 3/10 --dry-run", 0, "17 runs · pilot");
+    desk.says("compare raft pbft seeds=0..3 rate=1/s --dry-run", 0, "6 runs · pilot");
     assert!(!desk.path("results").exists());
 }
 

@@ -60,7 +60,8 @@ fn every_protocol_can_be_killed_and_stopped_and_says_so() {
             ]);
             let screen = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(screen.contains(&format!("{word} n0")), "{screen}{}", said.err);
-            let acts_as_kill = word == "stop" && !entry.name.starts_with("raft");
+            let acts_as_kill =
+                word == "stop" && !["raft", "raft-kv", "primary-backup"].contains(&entry.name);
             assert_eq!(screen.contains("stop acts as kill"), acts_as_kill, "{screen}");
             said.code
         });
@@ -156,7 +157,7 @@ fn an_answer_with_a_preset_says_what_was_measured() {
     desk.says("raft like=etcd nodes=7 rate=5/s seeds=0..2", 0, "etcd preset, not validated here");
     for entry in protocols::REGISTRY {
         for preset in entry.presets.iter().filter(|preset| preset.name != "paper") {
-            desk.says(&format!("explain {} like={}", entry.name, preset.name), 0, "left out");
+            desk.says(&format!("explain {} like={}", entry.name, preset.name), 0, "differs");
         }
     }
 }

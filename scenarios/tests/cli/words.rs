@@ -166,11 +166,13 @@ fn systems_stand_for_their_presets() {
         let said = desk.synod(&split(&line));
         assert!(said.out.contains("election_timeout=2s..4s"), "{}{}", said.err, said.out);
     }
-    for system in ["kafka", "PostgreSQL", "redis", "mysql"] {
-        let said = desk.says(&format!("{system} crash=leader"), 2, "primary-backup");
-        assert!(suggested(&said.err).is_some_and(|it| it.starts_with("explain")), "{}", said.err);
+    for (system, nearest) in
+        [("PostgreSQL", "patroni"), ("redis", "sentinel"), ("mysql", "primary-backup")]
+    {
+        let said = desk.says(&format!("{system} crash=leader"), 2, "has no preset");
+        assert!(suggested(&said.err).is_some_and(|it| it.starts_with(nearest)), "{}", said.err);
     }
-    assert!(!desk.path("results/kafka").exists());
+    assert!(!desk.path("results/redis").exists());
 }
 
 #[test]

@@ -73,7 +73,10 @@ impl<Pr: Problem> Bench<Pr> {
         let promise = Promise(Pr::PROPERTIES.to_vec());
         let mut properties = Pr::properties(CLUSTER, &promise);
         let names = properties.iter().map(|property| property.name);
-        assert!(names.eq(Pr::PROPERTIES.iter().copied()), "every property has its checker");
+        // The kernel checks the writes of a store, since that needs the state of its nodes.
+        let is_own = |name: &&str| *name != sim_core::durability::NO_LOST_WRITE;
+        let own = Pr::PROPERTIES.iter().copied().filter(is_own);
+        assert!(names.filter(is_own).eq(own), "every property has its checker");
         let mut found = Vec::new();
         for entry in entries::<Pr>(history) {
             for property in &mut properties {

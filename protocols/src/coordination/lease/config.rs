@@ -64,7 +64,7 @@ pub struct Config {
     #[schemars(extend("x-round-trip" = true, "x-above-zero" = "30s"))]
     pub lease: Duration,
     /// Time between renewals, or "never"; default: a quarter of the lease.
-    #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-drawn" = false, "x-assumed" = "renewed after ¼ of the lease"))]
     pub renew: Option<Renew>,
     /// When a holder stops: this long after it sent the last claim or renewal that was confirmed, at the "refusal" of
     /// a renewal, or "never"; default: three quarters of the lease, and never without renewals.

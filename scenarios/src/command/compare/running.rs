@@ -19,6 +19,7 @@ use crate::output::answer::Summary;
 use crate::output::compare::sides::Concluded;
 use crate::output::progress;
 use crate::runs::plan::Plan;
+use crate::runs::shard::Shard;
 use crate::runs::sweep::RunResult;
 
 /// The sides of a comparison with their runs.
@@ -105,6 +106,26 @@ pub(super) fn run(
         }
     }
     Ok(Ran { sides, plan, events, conclusions, observed })
+}
+
+/// Says what the runs of the sides that were not read would cost.
+pub(super) fn estimate(
+    prepared: Vec<Prepared>,
+    args: &CompareArgs,
+    terminal: &mut Terminal,
+) -> Result<(), Error> {
+    let (mut scenarios, mut seeds) = (Vec::new(), None);
+    for side in prepared {
+        let Prepared::Planned(name, mut plan) = side else { continue };
+        scenarios.push(Scenario { name, points: plan.points, ..plan.scenarios.remove(0) });
+        seeds = Some(plan.seeds);
+    }
+    if scenarios.is_empty() {
+        return terminal.line("0 runs: all sides are stored");
+    }
+    let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
+    let lines = crate::output::dry_run::lines(&Plan::new(scenarios, seeds)?, Shard::WHOLE, jobs)?;
+    lines.iter().try_for_each(|line| terminal.line(line))
 }
 
 /// Makes the runs and adds each to the aggregate of its point; for a chart, their tables are kept.

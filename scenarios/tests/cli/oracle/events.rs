@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::outcome::Outcome;
-use sim_core::simulation::Simulation;
+use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::Time;
 use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 
@@ -40,6 +40,7 @@ pub(super) struct Run {
     pub(super) is_remote: bool,
     /// Whether each client is the agent at its node.
     pub(super) has_agents: bool,
+    pub(super) has_controller: bool,
     pub(super) steps: Vec<Step>,
     pub(super) operations: BTreeMap<String, Operation>,
 }
@@ -104,7 +105,8 @@ pub(super) fn split_operation(text: &str) -> (Option<&str>, &str) {
 }
 
 impl Run {
-    pub(super) fn of(simulation: &dyn Simulation, problem: &str, seed: u64) -> (Outcome, Self) {
+    pub(super) fn of(simulation: &dyn Simulation, entry: &Entry, seed: u64) -> (Outcome, Self) {
+        let problem = entry.problem;
         let nodes = simulation.setup().nodes;
         let mut recorder = Recorder { nodes, ..Recorder::default() };
         let (outcome, _) = simulation.stream(seed, &mut recorder);
@@ -124,6 +126,7 @@ impl Run {
             },
             timeout,
             is_remote: steps.iter().any(is_carried),
+            has_controller: entry.name == "primary-backup",
             has_agents: ["decision", "bargain", "estimate", "broadcast"].contains(&problem),
             steps,
             operations: BTreeMap::new(),

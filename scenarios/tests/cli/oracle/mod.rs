@@ -99,7 +99,7 @@ fn check(entry: &Entry) -> (BTreeSet<&'static str>, Vec<String>) {
         let text = scenario(entry.name, &schedule);
         let read = of_text("oracle", &text).unwrap_or_else(|_| panic!("invalid:\n{text}"));
         let simulation = read.points[0].simulation.as_ref();
-        let (outcome, run) = Run::of(simulation, entry.problem, seed);
+        let (outcome, run) = Run::of(simulation, entry, seed);
         let busy_ms = *busy_ms.get_or_insert(run.end);
         schedule = faults(entry, run.nodes, busy_ms, seed + 1);
         if outcome.is_cut {
@@ -145,6 +145,7 @@ fn columns_match_the_trace() {
         "stale_reads_ratio",
         "detect_all_ms",
         "takeover_ms",
+        "two_primaries_ms",
         "replica_lag_ms",
     ] {
         assert!(compared.contains(name), "no run had {name}, only {compared:?}");

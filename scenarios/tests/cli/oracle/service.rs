@@ -25,6 +25,7 @@ pub(super) fn metric(run: &Run, name: &str) -> Option<Measure> {
         "node_msgs_per_s" => Value(messages() / f64::from(run.nodes) / (run.end / 1e3)),
         "failover_max_ms" => worst_failover(run),
         "leader_changes_count" => leader_changes(run),
+        "two_primaries_ms" => two_primaries(run),
         "stale_reads_ratio" => stale_reads(run),
         _ => return None,
     })
@@ -163,6 +164,32 @@ fn removes(fault: &str, node: u32) -> bool {
         "partition" => sets.split('|').any(|side| numbers(side) == [u64::from(node)]),
         _ => false,
     }
+}
+
+fn two_primaries(run: &Run) -> Measure {
+    if !run.has_controller {
+        return Measure::None;
+    }
+    let (mut leading, mut pauses): (Vec<u32>, Vec<&str>) = (Vec::new(), Vec::new());
+    let (mut total, mut since) = (0.0, None);
+    for step in &run.steps {
+        let (at, text) = (ms(step.at), step.what.as_str());
+        if text.starts_with("Leader {") && !leading.contains(&node(step)) {
+            leading.push(node(step));
+        } else if text.starts_with("Follower {") {
+            leading.retain(|it| *it != node(step));
+        } else if let Some(ended) = text.strip_prefix("end of ") {
+            pauses.retain(|pause| *pause != ended);
+        } else if step.kind == StepKind::Fault && text.starts_with("pause") {
+            pauses.push(text);
+        } else if step.kind == StepKind::Fault && text.starts_with("crash") {
+            leading.retain(|it| !removes(text, *it));
+        }
+        let acting = leading.iter().filter(|it| !pauses.iter().any(|pause| removes(pause, **it)));
+        total += at - since.unwrap_or(at);
+        since = (acting.count() > 1).then_some(at);
+    }
+    since.map_or(Value(total), |since| Measure::Censored(total + run.end - since))
 }
 
 fn worst_failover(run: &Run) -> Measure {
