@@ -59,7 +59,7 @@ pub(crate) fn lines(plan: &Plan, shard: Shard, jobs: usize) -> Result<Vec<String
     let (now, made) = (seen.get().unwrap_or(&last), last.made);
     let seconds = estimator().estimate(now).seconds;
     let counted =
-        |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+        |count: u64, noun: &str| format!("{count} {noun}{}", crate::base::terminal::plural(count));
     let mut line = format!(
         "{} · pilot {} · about {seconds:.0} s on {}",
         counted(runs, "run"),

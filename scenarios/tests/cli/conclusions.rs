@@ -229,8 +229,8 @@ fn growing_backlog_is_overload() {
     for (line, code, is_overloaded) in [
         ("server rate=2000/s", 0, true),
         ("server rate=800/s", 0, false),
-        ("tendermint like=cometbft nodes=4 crash=n1 batch=64", 0, true),
-        ("tendermint like=cometbft nodes=4 crash=n1 batch=64 rate=5/s", 0, false),
+        ("tendermint like=cometbft nodes=4 crash=n1 batch=100", 0, true),
+        ("tendermint like=cometbft nodes=4 crash=n1 batch=100 rate=5/s", 0, false),
         ("raft message_cost=2ms rate=2000/s", 11, true),
         ("server rate=2000/s pause=all for=100ms", 0, true),
         // Outages and clients that are cut off also leave requests open.
