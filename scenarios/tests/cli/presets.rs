@@ -20,7 +20,12 @@ fn restating_a_default_changes_nothing() {
             let plain = resolved(entry.name, preset.name, "");
             for line in preset.settings.lines() {
                 let restated = scenario(entry.name, preset.name, line);
-                assert_eq!(restated.points[0].resolved()["protocol"], plain, "{line}");
+                let mut expected = plain.clone();
+                // Whoever writes the key asks for all of it, though etcd itself hands over only when it is stopped.
+                if (preset.name, line) == ("etcd", "transfer = true") {
+                    expected["transfer_on_removal"] = true.into();
+                }
+                assert_eq!(restated.points[0].resolved()["protocol"], expected, "{line}");
                 assert_eq!(restated.notes, [""; 0], "{}: {line}", preset.name);
             }
         }
