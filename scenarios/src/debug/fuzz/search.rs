@@ -1,6 +1,7 @@
 //! The search through the cases: its budget, and what it has seen.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use rayon::prelude::*;
 use records::guard::counted;
@@ -89,15 +90,26 @@ impl<'a> Search<'a> {
             Budget::Work(_) => (at_once, longest),
         };
         let (swarm, first) = (self.swarm, self.next);
+        // A bug can make runs very slow, so none begins after one that is certain to be returned.
+        let first_unsafe = AtomicU64::new(u64::MAX);
         let run = |at: u64| {
+            if at > first_unsafe.load(Ordering::Relaxed) {
+                return None;
+            }
             let case = swarm.case(first.wrapping_add(at), limit)?;
             let (outcome, events) = counted(case.point.simulation.as_ref(), case.seed);
+            let is_new =
+                |it: Failure| it.assumptions_held && !self.skipped.contains_key(&it.reason);
+            if outcome.verdict == Verdict::Unsafe && Failure::of(&outcome).is_some_and(is_new) {
+                first_unsafe.fetch_min(at, Ordering::Relaxed);
+            }
             Some((case, outcome, events))
         };
         let runs: Vec<_> =
             (0..count as usize).into_par_iter().with_max_len(1).map(|at| run(at as u64)).collect();
         let mut found = None;
-        for run in runs {
+        // Which of the later runs were made depends on the threads, so they do not count.
+        for (_, run) in (0..=first_unsafe.into_inner()).zip(runs) {
             let events = run.as_ref().map_or(0, |(.., events)| *events);
             // A case that its protocol refuses takes a step towards either limit.
             self.events += events.max(1);
