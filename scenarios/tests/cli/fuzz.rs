@@ -95,9 +95,15 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
             desk.says(&format!("{bug} --seeds 0..8 --no-figures{line}"), code, part);
         }
     }
-    for (bug, audit) in
-        [("epaxos mutant=EP5", "survives_restart"), ("raft mutant=R13", "justified_steps")]
-    {
+    for (bug, audit) in [
+        ("epaxos mutant=EP5", "survives_restart"),
+        ("raft mutant=R13", "justified_steps"),
+        ("raft mutant=R21", "justified_steps"),
+        ("raft mutant=R30", "justified_steps"),
+        ("epaxos mutant=EP1", "justified_steps"),
+        ("hotstuff mutant=H01", "justified_steps"),
+        ("protocol:consensus-builder mutant=CB1", "justified_steps"),
+    ] {
         let found = fuzz(&desk, &format!("{bug} --events 3000000"), 10);
         assert_eq!(found["failure"], audit, "{bug}");
         let fixed: Vec<&str> = found["document"]
@@ -107,7 +113,7 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
             .filter(|it| !it.starts_with("mutant"))
             .collect();
         desk.put("fixed.toml", fixed.join("\n"));
-        desk.says("test fixed.toml", 0, "PASS");
+        desk.says("test fixed.toml", 0, "and liveness held in all");
     }
 }
 

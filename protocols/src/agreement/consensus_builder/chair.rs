@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::audit::StepCheck;
 use sim_core::id::NodeId;
 use sim_core::protocol::Context;
 use sim_core::protocol_event::ProtocolEvent;
@@ -34,6 +35,35 @@ impl Chair {
         match self.minutes {
             None => self.reports.contains_key(&node),
             Some(_) => self.ballots.contains_key(&node),
+        }
+    }
+
+    /// Audits a step from this state. As in phase 1 of Paxos, a view begins with the promises of a majority, and with
+    /// the latest minutes among their reports.
+    pub(super) fn justify(&self, step: &mut StepCheck<'_, ConsensusBuilder>) {
+        let (None, Some((_, Message::Minutes { view, minutes }))) =
+            (&self.minutes, step.sent().first())
+        else {
+            return;
+        };
+        let majority = step.cluster().majority();
+        step.require_quorum(
+            majority,
+            format_args!("opened view {view}"),
+            "have entered it",
+            |it| it.view >= *view,
+        );
+        let mut reported =
+            Vec::from_iter(self.reports.values().filter_map(|(_, kept)| kept.as_ref()));
+        if let Some((_, Message::Report { kept: Some(kept), .. })) = step.received() {
+            reported.push(kept);
+        }
+        if let Some((earlier, latest)) =
+            reported.into_iter().max_by_key(|(view, it)| (*view, it.rounds.len()))
+        {
+            step.require(minutes == latest, || {
+                format!("opened view {view} without the record of view {earlier}, which was reported to it")
+            });
         }
     }
 

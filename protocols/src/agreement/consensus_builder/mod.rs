@@ -37,7 +37,7 @@ pub use monitor::{FAITHFUL_RECORD, Invariants, ONE_RECORD};
 
 use std::sync::Arc;
 
-use sim_core::audit::RestartCheck;
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -264,6 +264,16 @@ impl Protocol for ConsensusBuilder {
             check.at_least("view", &self.view, &after.view);
             check.keeps("accepted record", self.kept == after.kept);
         }
+    }
+
+    fn check_step(&self, step: &mut StepCheck<'_, Self>) {
+        if let Some(chair) = step.before().and_then(|it| it.chair.as_ref()) {
+            chair.justify(step);
+        }
+    }
+
+    fn copy_before_step(&self) -> Option<Self> {
+        self.chair.is_some().then(|| self.clone())
     }
 
     fn monitor(config: &Config, cluster: Cluster) -> Invariants {

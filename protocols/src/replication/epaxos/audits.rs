@@ -5,7 +5,7 @@ use sim_core::id::NodeId;
 
 use super::Epaxos;
 use super::instances::{Entry, Phase};
-use super::message::{Instance, Message, Record};
+use super::message::{Evidence, Instance, Message, Record};
 
 impl Epaxos {
     pub(super) fn compare_restart(&self, after: &Self, check: &mut RestartCheck<'_, Self>) {
@@ -44,6 +44,14 @@ impl Epaxos {
                 Message::PreAccepted { instance, .. } => (instance, 0),
                 _ => continue,
             };
+            // Sutra (2020): recovery picks by the ballot of the vote, which a promise must not raise.
+            if let Message::Promise { evidence: Evidence::Accepted { ballot: told, .. }, .. } = sent
+            {
+                let accepted = self.instances.get(instance).map_or(0, |entry| entry.accepted);
+                step.require(*told == accepted, || {
+                    format!("told {to} that it accepted {instance:?} in ballot {told}, but did so in ballot {accepted}")
+                });
+            }
             let promised = self.instances.get(instance).map(|entry| entry.ballot);
             step.require(promised == Some(ballot), || {
                 format!(

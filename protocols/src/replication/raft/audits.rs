@@ -1,9 +1,11 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
+use sim_core::id::NodeSet;
 use sim_core::protocol_event::ProtocolEvent;
 
-use super::message::{AppendResult, Message};
+use super::membership::Voters;
+use super::message::{AppendResult, Message, Payload, Record};
 use super::reads::Reads;
 use super::{Raft, Role};
 use crate::replication::machine::Machine;
@@ -21,6 +23,7 @@ impl<M: Machine> Raft<M> {
 
     pub(super) fn justify(&self, step: &mut StepCheck<'_, Self>) {
         self.justify_replies(step);
+        self.justify_members(step);
         // With other members, the voters before the step may differ from those after it.
         if step.nodes_where(|it| it.members.latest().is_none()).len() < step.cluster().n {
             return;
@@ -28,6 +31,12 @@ impl<M: Machine> Raft<M> {
         let (me, majority, term) = (step.node(), step.cluster().majority(), self.term);
         for event in step.announced() {
             match *event {
+                // Dissertation, 9.6: a timeout alone begins no term.
+                ProtocolEvent::Candidate { .. } if step.config().pre_vote && majority > 1 => {
+                    step.require(step.received().is_some(), || {
+                        format!("stood for election in term {term} without a pre-vote")
+                    });
+                }
                 ProtocolEvent::Leader { .. } => {
                     step.require_quorum(
                         majority,
@@ -70,6 +79,47 @@ impl<M: Machine> Raft<M> {
         step.require_heard(|request| {
             if reads_locally && M::is_read(M::command(request)) { 0 } else { majority }
         });
+    }
+
+    /// The rules by which the majorities of successive members intersect; see [`ChangesAt`](super::ChangesAt).
+    fn justify_members(&self, step: &mut StepCheck<'_, Self>) {
+        let term = self.term;
+        for record in step.persisted() {
+            let (Role::Leader(_), Record::Append { entries, .. }) = (&self.role, record) else {
+                continue;
+            };
+            for entry in entries.as_slice() {
+                if entry.term == term && matches!(entry.payload, Payload::Members(_)) {
+                    step.require(self.log.get(self.commit).is_some_and(|it| it.term == term), || {
+                        format!("changed the members before it had committed an entry of term {term}")
+                    });
+                }
+            }
+        }
+        let mut asked = NodeSet::EMPTY;
+        for (to, sent) in step.sent() {
+            if matches!(sent, Message::RequestVote { .. } | Message::PreVote { .. }) {
+                asked.insert(*to);
+            }
+        }
+        if asked.is_empty() || self.members.latest().is_none() {
+            return;
+        }
+        // Read from the log, since the list of members is derived state. All changes but the last are committed.
+        let mut voters: Vec<NodeSet> = Vec::new();
+        for index in 1..=self.log.last_index() {
+            if let Some(Payload::Members(members)) = self.log.get(index).map(|it| it.payload) {
+                let others = step.cluster().others(step.node());
+                voters.push(others.filter(|node| Voters::Some(members).includes(*node)).collect());
+            }
+        }
+        if let [.., committed, latest] = &voters[..] {
+            step.require(asked == *committed || asked == *latest, || {
+                format!(
+                    "asked {asked:?} for votes, but its log shows that these members were replaced"
+                )
+            });
+        }
     }
 
     /// Votes and acknowledgements, by the rules of Figure 2 of Ongaro and Ousterhout (USENIX ATC 2014).

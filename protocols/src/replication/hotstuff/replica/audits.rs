@@ -1,6 +1,7 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
+use sim_core::protocol_event::ProtocolEvent;
 
 use super::super::HotStuff;
 use super::super::message::{Message, Record};
@@ -40,6 +41,17 @@ impl Replica {
             });
                 }
             }
+        }
+        if step.announced().iter().any(|it| matches!(it, ProtocolEvent::Committed { .. })) {
+            // Section 5 of Yin et al. (PODC 2019): a three-chain with direct parents.
+            let view = self.committed.view;
+            let mut grandchildren = self.blocks.values().filter(|it| it.header.view == view + 2);
+            let has_chain = grandchildren.any(|it| it.justify.block.parent == self.committed.id());
+            step.require(has_chain, || {
+                format!(
+                    "committed the block of view {view}, which the next two views did not extend"
+                )
+            });
         }
         let view = self.high.block.view;
         let did = format_args!("holds a certificate of view {view}");
