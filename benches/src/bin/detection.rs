@@ -13,8 +13,8 @@ use scenarios::stopwatch::Stopwatch;
 
 /// Set for the processes that are `synod`.
 const CHILD: &str = "SYNOD_BENCH_DETECTION";
-/// The time for each search.
-const LIMIT: &str = "30s";
+/// The seconds for each search.
+const LIMIT: f64 = 30.0;
 /// The settings that enable the feature in which a bug is.
 const FEATURES: [(&str, &str); 3] = [
     (
@@ -44,7 +44,7 @@ fn search(protocol: &str, bug: &str, folder: &Path) -> io::Result<Option<Finding
         FEATURES.iter().filter(|(id, _)| *id == bug).flat_map(|(_, words)| words.split(' '));
     let mut command = synod()?;
     command.args(["fuzz", protocol, &format!("mutant={bug}")]).args(features);
-    command.args(["-j1", "--max-time", LIMIT, "-o"]).arg(folder);
+    command.args(["-j1", "--max-time", &format!("{LIMIT}s"), "-o"]).arg(folder);
     let (began, mut child) = (Stopwatch::start(), command.stdout(Stdio::piped()).spawn()?);
     let mut lines = BufReader::new(child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?).lines();
     let found = lines
@@ -57,6 +57,10 @@ fn search(protocol: &str, bug: &str, folder: &Path) -> io::Result<Option<Finding
     let Some(failure) = found else {
         return if status.success() { Ok(None) } else { Err(io::Error::other(status.to_string())) };
     };
+    // A search finishes the runs that it has begun.
+    if seconds > LIMIT {
+        return Ok(None);
+    }
     let kept = fs::read_dir(folder)?.next().ok_or(io::ErrorKind::NotFound)??.path();
     let text = fs::read_to_string(&kept)?;
     let fixed: Vec<&str> = text.lines().filter(|line| !line.starts_with("mutant = ")).collect();
@@ -99,7 +103,7 @@ fn main() -> ExitCode {
     let tests = found.iter().filter(|it| it.is_test).count();
     let quick = found.iter().filter(|it| it.seconds < 1.0).count();
     println!(
-        "{} of {} found within {LIMIT}, {quick} of them within 1s; {tests} kept cases pass without their bug",
+        "{} of {} found within {LIMIT}s, {quick} of them within 1s; {tests} kept cases pass without their bug",
         found.len(),
         bugs.len()
     );
