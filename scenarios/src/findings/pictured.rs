@@ -2,6 +2,7 @@
 
 use records::aggregate::Aggregate;
 use records::guard::shielded;
+use sim_core::harm::Count;
 use sim_core::outcome::Outcome;
 use sim_core::trace::StepSink as _;
 
@@ -47,7 +48,17 @@ pub(crate) fn run(
 fn typical(findings: &Findings<'_>) -> Option<u64> {
     let aggregate = &findings.aggregates[0];
     let headline = findings.headline.map(|estimate| estimate.metric);
-    let metrics = headline.iter().chain(&findings.metrics);
+    // The title of the picture has the size of a harm before any other figure.
+    let mut sizes = Vec::new();
+    for harm in findings.plan.points[0].simulation.harms() {
+        if let Count::Sizes([metric, ..]) = harm.count
+            && let Some(sample) = aggregate.samples.get(metric)
+            && 2 * sample.iter().filter(|it| it.value > 0.0).count() > sample.len()
+        {
+            sizes.push(*metric);
+        }
+    }
+    let metrics = sizes.iter().chain(&headline).chain(&findings.metrics);
     let mut samples = metrics.filter_map(|metric| aggregate.samples.get(metric));
     let sample =
         samples.find(|sample| sample.len() > 1 && sample.len() as u64 == aggregate.runs)?;

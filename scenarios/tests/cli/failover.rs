@@ -208,3 +208,13 @@ fn raft_hands_over_only_where_its_system_does() {
     assert!(median("like=etcd remove=leader") > 900.0);
     assert!(median("like=cockroachdb deploy=all") < 100.0);
 }
+
+#[test]
+fn the_typical_run_has_the_median_loss() {
+    let desk = Desk::new("failover-typical");
+    let line = "patroni partition=leader for=70s rate=20/s reads=0% --seeds 0..9 --no-figures";
+    let said = desk.says(line, 0, "typical seed");
+    let lost = crate::clusters::sample(&desk.text("results/latest/runs.csv"), LOST);
+    assert!(lost[0] < lost[4] && lost[4] < lost[8], "{lost:?}");
+    assert!(said.out.contains(&format!("{} writes", lost[4])), "{lost:?}\n{}", said.out);
+}
