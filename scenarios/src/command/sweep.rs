@@ -192,10 +192,18 @@ fn search_peaks(
         .filter(|it| it.derived.curve.is_some() && it.param(RATE).is_none())
         .collect();
     if peaks.is_empty() && !open.is_empty() {
-        if args.dry_run || open.len() < plan.points.len() {
+        if args.dry_run {
             return Err(Error::Usage {
-                message: "a curve takes neither --dry-run nor scenarios without `curve`".to_owned(),
-                next: "the same command without them".to_owned(),
+                message:
+                    "a curve has no estimate, since its loads follow from a search for the peak"
+                        .to_owned(),
+                next: "the same command without --dry-run".to_owned(),
+            });
+        }
+        if open.len() < plan.points.len() {
+            return Err(Error::Usage {
+                message: "some of these scenarios have `curve`, and others do not".to_owned(),
+                next: "one command for each of the two groups".to_owned(),
             });
         }
         terminal.note(&format!(

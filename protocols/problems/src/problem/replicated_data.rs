@@ -314,7 +314,11 @@ impl Problem for ReplicatedData {
             "The replicas ended in different states",
         )
         .or_absent("All replicas converged"),
-        Harm::new("lost updates", Count::Runs("updates_lost_count"), "Updates were lost"),
+        Harm::new(
+            "lost updates",
+            Count::Runs("updates_lost_count"),
+            "Updates that only crashed replicas had were lost",
+        ),
         Harm::new(
             "overwritten writes",
             Count::Runs("updates_discarded_count"),
