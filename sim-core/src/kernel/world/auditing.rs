@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use rustc_hash::FxHashMap;
+
 use super::World;
 use crate::checking::checker::{Class, Violation};
 use crate::environment::setup::Setup;
@@ -33,8 +35,8 @@ pub(super) struct Audits {
     /// By instance. A crash keeps them, since the disk may hold what the node has heard.
     clocks: BTreeMap<InstanceId, Clock>,
     /// The clock at the last sending of each message, by its sender and digest. For a message that was sent
-    /// twice that is too late, which may hide a violation but invents none.
-    sent: BTreeMap<(NodeId, u64), Clock>,
+    /// twice that is too late, which may hide a violation but invents none. It is never iterated.
+    sent: FxHashMap<(NodeId, u64), Clock>,
     /// The event in which each operation was first requested.
     requested: BTreeMap<OpId, u64>,
 }
@@ -135,8 +137,9 @@ impl World<'_> {
     /// Advances the clock of an instance by an input.
     fn tick(&mut self, audits: &mut Audits, instance: InstanceId, input: &Input) -> Clock {
         let (nodes, identity) = (self.setup.nodes as usize, self.nodes[instance.index()].identity);
-        let mut clock =
-            audits.clocks.get(&instance).map_or_else(|| vec![0; nodes], |known| known.to_vec());
+        let mut shared =
+            audits.clocks.get(&instance).map_or_else(|| vec![0; nodes].into(), Rc::clone);
+        let clock = Rc::make_mut(&mut shared);
         match *input {
             Input::Message(from, message) => {
                 // A message that was altered, or sent at a boot, tells all that its sender knows by now.
@@ -155,9 +158,8 @@ impl World<'_> {
         if let Some(own) = clock.get_mut(identity.index()) {
             *own = self.event;
         }
-        let clock = Clock::from(clock);
-        audits.clocks.insert(instance, Rc::clone(&clock));
-        clock
+        audits.clocks.insert(instance, Rc::clone(&shared));
+        shared
     }
 
     /// What the run showed of each audit that it was asked for.
