@@ -150,7 +150,7 @@ fn replicated_data() {
                 );
                 cost_of(&text).expect("a safe run")
             };
-            let seconds = if kind == "rga" { 10 } else { 30 };
+            let seconds = if kind == "rga" { 5 } else { 30 };
             let ([_, time, _, sent], [_, longer, _, more]) = (cost(seconds), cost(10 * seconds));
             format!("{:>10.1}{:>6.0}", longer / time, more / sent)
         };
