@@ -113,7 +113,7 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
             .filter(|it| !it.starts_with("mutant"))
             .collect();
         desk.put("fixed.toml", fixed.join("\n"));
-        desk.says("test fixed.toml", 0, "and liveness held in all");
+        desk.says("test fixed.toml", 0, "and liveness held");
     }
 }
 
