@@ -1,5 +1,8 @@
-//! The numbers of a run as cells of a table.
+//! The cells of tables, written and read. These loops are here because this crate is optimised in every build.
 
+use std::ops::Range;
+
+use csv::{StringRecord, Writer};
 use sim_core::gauge::{Measure, Metric};
 use sim_core::outcome::{Metrics, Outcome};
 
@@ -32,4 +35,40 @@ pub fn push_metrics(row: &mut Vec<String>, outcome: &Outcome, gauges: &[&'static
             row.push(censored.to_owned());
         }
     }
+}
+
+/// Appends a row to a table in memory.
+///
+/// # Errors
+/// When the table wants rows of equal length, and this one has another.
+pub fn write_row(table: &mut Writer<Vec<u8>>, row: Vec<String>) -> csv::Result<()> {
+    table.write_record(row)
+}
+
+/// Reads a finite number, or `None` from an empty cell.
+///
+/// # Errors
+/// The column, if it has anything else.
+pub fn read_number(row: &StringRecord, column: usize) -> Result<Option<f64>, usize> {
+    let cell = &row[column];
+    if cell.is_empty() {
+        return Ok(None);
+    }
+    // A spreadsheet that saved semicolons wrote decimal commas, too.
+    match cell.parse::<f64>().or_else(|_| cell.replacen(',', ".", 1).parse()) {
+        Ok(number) if number.is_finite() => Ok(Some(number)),
+        _ => Err(column),
+    }
+}
+
+/// Reads several columns as [`read_number`] does.
+///
+/// # Errors
+/// The first column that has neither a number nor an empty cell.
+pub fn read_numbers(row: &StringRecord, columns: Range<usize>) -> Result<Vec<Option<f64>>, usize> {
+    let mut numbers = Vec::with_capacity(columns.len());
+    for column in columns {
+        numbers.push(read_number(row, column)?);
+    }
+    Ok(numbers)
 }

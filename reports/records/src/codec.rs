@@ -523,16 +523,14 @@ pub fn padded_base64(bytes: &[u8]) -> String {
 }
 
 fn digits(bytes: &[u8], all: &[u8; 64]) -> String {
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
+    let mut text = Vec::with_capacity(bytes.len().div_ceil(3) * 4);
     for chunk in bytes.chunks(3) {
-        let mut word = [0; 4];
-        word[1..=chunk.len()].copy_from_slice(chunk);
-        let word = u32::from_be_bytes(word);
-        for digit in 0..=chunk.len() {
-            text.push(char::from(all[(word >> (18 - 6 * digit)) as usize & 63]));
-        }
+        let byte = |at: usize| chunk.get(at).map_or(0, |byte| usize::from(*byte));
+        let word = byte(0) << 16 | byte(1) << 8 | byte(2);
+        text.extend_from_slice(&[18, 12, 6, 0].map(|shift| all[word >> shift & 63]));
     }
-    text
+    text.truncate((bytes.len() * 4).div_ceil(3));
+    String::from_utf8(text).expect("the digits are ASCII")
 }
 
 /// The bytes of such digits; `None` if there is another character.

@@ -6,9 +6,11 @@
 use crate::error::Error;
 use csv::{Reader, StringRecord};
 use rayon::prelude::*;
+use records::cells::{read_number, read_numbers};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 /// Opens a table, also one that a spreadsheet saved with semicolons or tabs between the cells.
@@ -183,15 +185,16 @@ impl<'a> Cells<'a> {
 
     /// A number, or `None` for an empty cell.
     pub(super) fn number(&self, column: usize) -> Result<Option<f64>, Error> {
-        let cell = &self.record[column];
-        if cell.is_empty() {
-            return Ok(None);
-        }
-        // A spreadsheet that saved semicolons wrote decimal commas, too.
-        match cell.parse::<f64>().or_else(|_| cell.replacen(',', ".", 1).parse()) {
-            Ok(number) if number.is_finite() => Ok(Some(number)),
-            _ => Err(self.cell_error(column, "a finite number or an empty cell")),
-        }
+        read_number(self.record, column).map_err(|column| self.no_number(column))
+    }
+
+    /// The same for several columns.
+    pub(super) fn numbers(&self, columns: Range<usize>) -> Result<Vec<Option<f64>>, Error> {
+        read_numbers(self.record, columns).map_err(|column| self.no_number(column))
+    }
+
+    fn no_number(&self, column: usize) -> Error {
+        self.cell_error(column, "a finite number or an empty cell")
     }
 
     /// A number that must be there.

@@ -164,14 +164,8 @@ impl Runs {
         let mut counted = BTreeMap::<String, Counted>::new();
         let [of_params, of_metrics] =
             [&params, &metrics].map(|it| header.names[it.clone()].to_vec());
-        let numbers = |cells: Cells<'_>| {
-            let mut own = Vec::with_capacity(metrics.len());
-            for column in metrics.clone() {
-                own.push(cells.number(column)?);
-            }
-            Ok::<_, Error>(own)
-        };
-        let read = |cells: Cells<'_>| (cells.place() <= most).then(|| numbers(cells));
+        let read =
+            |cells: Cells<'_>| (cells.place() <= most).then(|| cells.numbers(metrics.clone()));
         table.each(read, |cells, metrics| {
             let point_id = cells.text(id);
             let &mut (index, first_line) =

@@ -528,7 +528,9 @@ pub fn bytes(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Ve
 /// Rows as bytes.
 pub(crate) fn lines(rows: impl IntoIterator<Item = Vec<String>>) -> Vec<u8> {
     let mut writer = csv::Writer::from_writer(Vec::new());
-    rows.into_iter().for_each(|row| writer.write_record(row).expect("rows are of equal length"));
+    for row in rows {
+        records::cells::write_row(&mut writer, row).expect("rows are of equal length");
+    }
     writer.into_inner().expect("memory takes every byte")
 }
 

@@ -1,6 +1,7 @@
 //! Writes the tables of a sweep's folder.
 
 use records::aggregate::Aggregate;
+use records::cells::write_row;
 use reports::cell::{number_cell, text_cell};
 use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
@@ -51,7 +52,7 @@ impl Rows {
         // Both tables begin with the run, its point and its seed.
         csv.write_record(row[..3].iter().chain(plan.parameter_cells(*point)))?;
         let of_plan = end(&mut csv)?;
-        csv.write_record(row)?;
+        write_row(&mut csv, row)?;
         let of_runs = end(&mut csv)?;
         for mut row in failure_rows(*run, outcome) {
             let [.., witness] = &mut row;
@@ -59,11 +60,12 @@ impl Rows {
             csv.write_record(row)?;
         }
         let of_failures = end(&mut csv)?;
-        series_rows(*run, *point, plan, outcome).try_for_each(|row| csv.write_record(row))?;
+        series_rows(*run, *point, plan, outcome)
+            .try_for_each(|row| write_row(&mut csv, row.into()))?;
         let ends = [of_plan, of_runs, of_failures, end(&mut csv)?];
         if decisions::has_rows(plan, &plan.points[*point]) {
             decisions::row(&plan.points[*point], outcome)
-                .map_or(Ok(()), |row| csv.write_record(row))?;
+                .map_or(Ok(()), |row| write_row(&mut csv, row))?;
         }
         let bytes = csv.into_inner().map_err(csv::IntoInnerError::into_error)?;
         Ok(Self { bytes, ends, place: (*run, *point) })
