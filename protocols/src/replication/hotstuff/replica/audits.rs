@@ -45,7 +45,12 @@ impl Replica {
         if step.announced().iter().any(|it| matches!(it, ProtocolEvent::Committed { .. })) {
             // Section 5 of Yin et al. (PODC 2019): a three-chain with direct parents.
             let view = self.committed.view;
-            let mut grandchildren = self.blocks.values().filter(|it| it.header.view == view + 2);
+            // Mostly the highest certificate ends the chain, which spares a search of all blocks.
+            let highest = self.blocks.get(&self.high.block.id());
+            let mut grandchildren = highest
+                .into_iter()
+                .chain(self.blocks.values())
+                .filter(|it| it.header.view == view + 2);
             let has_chain = grandchildren.any(|it| it.justify.block.parent == self.committed.id());
             step.require(has_chain, || {
                 format!(
