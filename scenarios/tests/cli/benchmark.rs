@@ -147,6 +147,7 @@ fn a_curve_finds_exact_peaks_and_latencies() {
     assert_eq!(all[1]["limit"]["resource"], "batch");
     desk.says("curve gossip", 2, "neither a log nor a store");
     desk.says("curve raft rate=1/s,2/s", 3, "its own rates");
+    desk.says("curve raft --dry-run", 2, "a curve has no estimate");
 }
 
 #[test]
