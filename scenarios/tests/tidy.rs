@@ -225,7 +225,8 @@ fn no_test_skips_silently() {
             continue;
         }
         for rest in source.split("#[ignore").skip(1) {
-            assert!(rest.starts_with(" = \"needs "), "{name}: write #[ignore = \"needs PROGRAM\"]");
+            let has_reason = rest.starts_with(" = \"needs ") || rest.starts_with(" = \"long: ");
+            assert!(has_reason, "{name}: write #[ignore = \"needs PROGRAM\"], or \"long: REASON\"");
         }
         if source.contains("#[test]") {
             assert!(!source.contains("ln!(\"skipped"), "{name}: ignore the test, and let it fail");

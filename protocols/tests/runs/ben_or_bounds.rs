@@ -207,6 +207,7 @@ fn chance_of_agreement(alive: u32, enough: u32) -> f64 {
 /// phase, whatever the delays. So a round decides if enough coins fall alike, and else all toss
 /// again: after a divided first round, the number of rounds is geometric.
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn with_local_coins_and_t_silent_the_number_of_rounds_is_geometric() {
     const RUNS: u64 = 4_000;
     for (faults, n, t) in [

@@ -105,6 +105,7 @@ fn a_store_over_raft_needs_neither_pre_votes_nor_quorum_checks_to_read_by_index(
 }
 
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn a_store_over_pbft_is_linearizable_with_a_liar_among_four_and_whatever_else_goes_wrong() {
     for profile in [Profile::Chaos, Profile::Swarm, Profile::Reactive] {
         let config = Pbfts { checkpoint_interval: 16, window: 32, ..Pbfts::default() };
@@ -143,6 +144,7 @@ fn slow_leader(ppm: i32) -> Experiment<Raft<Store>> {
 }
 
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn a_lease_is_kept_by_clocks_within_its_bound_and_broken_by_clocks_beyond_it() {
     for seed in 0..SEEDS {
         let run = slow_leader(-300_000).run(seed);

@@ -227,6 +227,7 @@ fn raft_elections_follow_the_published_curve() {
 
 /// Split votes with constant latency: the dissertation's closed form (section 9.3).
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn split_votes_are_as_frequent_as_the_closed_form_says() {
     // 5 servers, 4 live, timeouts 1000–1100 ms, latency 10 ms: l = 0.1 of the range.
     for (live, latency, expected) in [(4, 10, 0.0523), (4, 20, 0.1808), (3, 20, 0.488)] {

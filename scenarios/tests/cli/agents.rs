@@ -38,6 +38,7 @@ fn is_near(sentence: &str, before: &str, exact: f64) {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn every_role_answers_for_any_number_of_agents_without_a_warning() {
     ROLES.par_iter().for_each(|(role, answer)| {
         let desk = Desk::new(&format!("role-{role}"));

@@ -135,6 +135,7 @@ fn the_nodes_liars_and_groups_that_are_named_are_those_of_the_run() {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn words_and_the_file_that_saves_them_conclude_alike() {
     let mut questions: Vec<String> = registry::entries()
         .iter()

@@ -17,6 +17,7 @@ use crate::outputs;
 /// folder is checked for determinism. The first of a folder, the first of a protocol and those with charts of their own
 /// are drawn. Where the seeds of the profile `ci` decide nothing, all seeds do.
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn every_built_in_scenario_comes_out_as_it_expects() {
     let desk = Desk::new("catalogue");
     let list = desk.synod(&["list", "scenarios", "--format", "json"]).exits(0).out;

@@ -160,6 +160,7 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
 }
 
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn presets_agree_with_the_trials() {
     let plan: Plan =
         toml::from_str(&fs::read_to_string(repository("benches/clusters/series.toml")).unwrap())

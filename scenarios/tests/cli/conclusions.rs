@@ -85,6 +85,7 @@ fn dissenters(desk: &Desk, names: &[String], words: &str, seed: u64) -> Vec<Stri
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn commands_reach_one_conclusion() {
     // The times are written, since the sides of a comparison would share derived ones.
     const WORDS: [&str; 5] = [

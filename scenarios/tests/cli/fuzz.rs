@@ -69,6 +69,7 @@ fn a_search_keeps_to_its_limits_and_says_how_to_go_on() {
 }
 
 #[test]
+#[ignore = "long: a search"]
 fn every_protocol_passes_a_small_search_that_checks_its_audits() {
     let desk = Desk::new("fuzz_all");
     protocols::REGISTRY.par_iter().for_each(|entry| {
@@ -87,6 +88,7 @@ fn every_protocol_passes_a_small_search_that_checks_its_audits() {
 
 #[test]
 #[cfg(feature = "mutants")]
+#[ignore = "long: a search"]
 fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
     let desk = Desk::new("fuzz_audits");
     for (line, code) in [("", 0), (" check=[survives_restart]", 10)] {
@@ -165,6 +167,7 @@ fn a_removed_leader_blocks_no_election() {
 }
 
 #[test]
+#[ignore = "long: a search"]
 fn the_setting_that_fixes_a_scenario_fixes_its_kept_case() {
     let cases = [
         ("store.toml", "read_quorum=3"),

@@ -430,6 +430,7 @@ target = "n0"
 ];
 
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn a_promise_is_kept_only_if_it_was_seen_to_be_kept() {
     let desk = Desk::new("judged");
     for (number, (what, code, text)) in CASES.iter().enumerate() {

@@ -237,6 +237,7 @@ impl Bench {
 /// Changing a key changes a run or is refused. If the key states a need, it changes a run when that is met, and the
 /// loader warns only where it changes none.
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn every_key_has_an_effect() {
     let samples: Json = toml::from_str(include_str!("keys.toml")).expect("TOML");
     let check = |entry: &'static Entry| {

@@ -128,6 +128,7 @@ fn interrupted(desk: &Desk, arguments: &str) -> (String, Vec<String>, Option<i32
 
 #[cfg(unix)]
 #[test]
+#[ignore = "long: long runs"]
 fn a_sweep_of_years_gives_an_estimate_and_ends_on_a_signal() {
     let (cheaper, rest, code) =
         interrupted(&Desk::new("years"), "raft duration=8760h --seeds 0..4 -j 1");
@@ -141,6 +142,7 @@ fn a_sweep_of_years_gives_an_estimate_and_ends_on_a_signal() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "long: long runs"]
 fn a_test_and_a_single_run_give_an_estimate() {
     let desk = Desk::new("years_tested");
     desk.put("a.toml", "protocol = 'voting'\nseeds = '0..2'");

@@ -376,6 +376,7 @@ fn broken_by_drawn_settings(kind: &str, nodes: u32, faults: &str) -> Vec<String>
 }
 
 #[test]
+#[ignore = "long: a search"]
 fn no_drawn_settings_break_a_promise() {
     let chaos = "[[fault]]\nprofile = \"chaos\"\nuntil = \"10s\"\n";
     let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {

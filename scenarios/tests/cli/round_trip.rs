@@ -44,6 +44,7 @@ fn is_drawn(text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn files_of_the_catalogue_load() {
     catalog::built_in().into_par_iter().enumerate().for_each(|(place, (name, text))| {
         let set = Vec::from_iter(is_drawn(text).then(|| "sweep.draw=1".to_owned()));

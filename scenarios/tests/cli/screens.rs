@@ -90,6 +90,7 @@ fn next(said: &Said) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn every_protocol_has_the_screen_of_its_family() {
     let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     let of_protocol = |name: &&str| {

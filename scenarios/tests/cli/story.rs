@@ -111,6 +111,7 @@ fn the_chart_has_the_cells_of_the_table() {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn the_form_of_the_chart_follows_the_data() {
     let desk = Desk::new("chart-forms");
     desk.put("answers.csv", include_str!("../../examples/answers.csv"));

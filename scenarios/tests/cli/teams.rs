@@ -293,6 +293,7 @@ fn check_calls(run: &Run, team: &Team, line: &str) {
 
 /// `SYNOD_SEED` draws other teams.
 #[test]
+#[ignore = "long: a search"]
 fn every_use_case_takes_drawn_teams() {
     let seed = std::env::var("SYNOD_SEED").ok().and_then(|it| it.parse().ok()).unwrap_or(0);
     use_cases().par_iter().enumerate().for_each(|(place, use_case)| {

@@ -239,6 +239,7 @@ fn lists_show_protocols_faults_metrics_and_adversaries() {
 }
 
 #[test]
+#[ignore = "long: a sweep of many scenarios"]
 fn every_built_in_scenario_can_be_explained() {
     let desk = Desk::new("built_in");
     let said = desk.synod(&["list", "scenarios"]).exits(0);

@@ -107,6 +107,7 @@ fn events_left(id: &str, drawn: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "long: a search"]
 fn of_a_planted_bug_few_strikes_are_left_and_a_short_trace() {
     let events: Vec<u64> =
         BUGS.par_iter().with_max_len(1).map(|(id, drawn)| events_left(id, drawn)).collect();

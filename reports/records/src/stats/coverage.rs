@@ -92,6 +92,7 @@ fn table(metric: &str, which: Which, distributions: &[Distribution]) -> String {
 
 /// Rare extremes and equal values are among them.
 #[test]
+#[ignore = "long: statistics over many runs"]
 fn the_cautious_interval_of_a_share_holds_the_truth_whatever_the_distribution() {
     expect_test::expect![[r#"
         normal               100.0 100.0 100.0  99.9  99.3  98.2

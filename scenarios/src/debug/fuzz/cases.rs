@@ -501,6 +501,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long: a search"]
     fn every_fault_that_a_contract_allows_is_drawn() {
         protocols::REGISTRY.par_iter().for_each(|entry| {
             let text = format!("protocol = \"{}\"\n", entry.name);

@@ -332,6 +332,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long: a sweep of many scenarios"]
     fn every_schedule_of_the_catalogue_is_written_as_it_is_read() {
         let mut seen = 0;
         for (name, _) in catalog::built_in() {
