@@ -169,6 +169,8 @@ pub struct Charts<'a> {
     dir: &'a Path,
     tables: Tables,
     wanted: Vec<Wanted<'a>>,
+    /// The column `protocol` of each point, where the tables have identities in its place.
+    protocols: Option<Vec<String>>,
 }
 
 /// A picture of a chart.
@@ -191,6 +193,7 @@ impl<'a> Charts<'a> {
             dir,
             tables: read(dir, asked)?,
             wanted: Wanted::all(asked, with_usual).collect(),
+            protocols: None,
         })
     }
 
@@ -235,7 +238,7 @@ impl<'a> Charts<'a> {
         };
         let points = || {
             write_atomically(&self.dir.join("points.csv"), |file| {
-                warnings = write_points(&tables.runs, file)?;
+                warnings = write_points(&tables.runs, self.protocols.as_deref(), file)?;
                 Ok(())
             })
         };
@@ -260,6 +263,20 @@ impl<'a> Charts<'a> {
     #[doc(hidden)]
     pub fn with_labels(mut self, label: &dyn Fn(&str, &str) -> Option<String>) -> Self {
         self.tables.runs.set_labels(label);
+        self
+    }
+
+    /// Names each configuration by its identity, such as `etcd`, in the charts and on the page, and adds that to
+    /// `points.csv`. `identity` takes the id of a point.
+    #[doc(hidden)]
+    pub fn with_identities(mut self, identity: &dyn Fn(&str) -> Option<String>) -> Self {
+        let points = &mut self.tables.runs.points;
+        self.protocols.get_or_insert_with(|| points.iter().map(|it| it.protocol.clone()).collect());
+        for point in points {
+            if let Some(name) = identity(&point.id) {
+                point.protocol = name;
+            }
+        }
         self
     }
 

@@ -38,12 +38,17 @@ pub struct PointsTable {
 /// twin also `rate_censored`. A mean over censored values is not identified and left empty.
 pub fn points_table(runs: &Runs) -> PointsTable {
     let mut csv = Vec::new();
-    let warnings = write_points(runs, &mut csv).expect("memory takes every byte");
+    let warnings = write_points(runs, None, &mut csv).expect("memory takes every byte");
     PointsTable { csv: String::from_utf8(csv).expect("only text was written"), warnings }
 }
 
-/// Writes the table of [`points_table`] a few points at a time, and returns its warnings.
-pub(crate) fn write_points(runs: &Runs, mut out: impl Write + Send) -> io::Result<Vec<String>> {
+/// Writes the table of [`points_table`] a few points at a time, and returns its warnings. Given the
+/// `protocols` of the points, what these have in that place is their identity, which gets a last column.
+pub(crate) fn write_points(
+    runs: &Runs,
+    protocols: Option<&[String]>,
+    mut out: impl Write + Send,
+) -> io::Result<Vec<String>> {
     let mut header: Vec<&str> = vec!["point_id", "protocol", "fault_script"];
     header.extend(runs.params.iter().map(String::as_str));
     header.extend([
@@ -56,12 +61,13 @@ pub(crate) fn write_points(runs: &Runs, mut out: impl Write + Send) -> io::Resul
         "ci_level",
         "ci_method",
     ]);
+    header.extend(protocols.map(|_| "identity"));
     let mut csv = csv::Writer::from_writer(&mut out);
     csv.write_record(header.iter().map(|name| Cell::text(name)))?;
     csv.flush()?;
     drop(csv);
     let (mut warnings, mut others) = (Vec::new(), 0);
-    let rows = |at| Writer::rows(runs, &runs.points[at]);
+    let rows = |at| Writer::rows(runs, &runs.points[at], protocols.map(|all| &all[at]));
     in_order(runs.points.len(), rows, |rows| {
         let (bytes, mut own) = rows?;
         others += own.split_off(own.len().min(WARNINGS_MAX - warnings.len())).len();
@@ -84,17 +90,25 @@ struct Writer {
     csv: csv::Writer<Vec<u8>>,
     /// The cells that all its rows begin with.
     point: Vec<Cell>,
+    /// The cell that they end with.
+    identity: Option<Cell>,
     warnings: Vec<String>,
 }
 
 impl Writer {
     /// The rows of a point, and their warnings.
-    fn rows(runs: &Runs, point: &Point) -> io::Result<(Vec<u8>, Vec<String>)> {
-        let names = [&point.id, &point.protocol, &point.fault_script];
+    fn rows(
+        runs: &Runs,
+        point: &Point,
+        protocol: Option<&String>,
+    ) -> io::Result<(Vec<u8>, Vec<String>)> {
+        let names = [&point.id, protocol.unwrap_or(&point.protocol), &point.fault_script];
+        let identity = protocol.map(|_| Cell::text(&point.protocol));
         let names = names.into_iter().map(|name| Cell::text(name));
         let params = point.params[..runs.params.len()].iter().map(|param| Cell::parameter(param));
         let csv = csv::Writer::from_writer(Vec::new());
-        let mut table = Self { csv, point: names.chain(params).collect(), warnings: Vec::new() };
+        let mut table =
+            Self { csv, point: names.chain(params).collect(), identity, warnings: Vec::new() };
         table.verdicts(runs, point)?;
         for (metric, column) in runs.columns() {
             let sample: Vec<Observation> =
@@ -170,7 +184,7 @@ impl Writer {
         for cell in &self.point {
             self.csv.write_field(cell)?;
         }
-        self.csv.write_record([
+        let cells = [
             Cell::text(metric),
             Cell::text(stat),
             Cell::count(samples),
@@ -179,7 +193,8 @@ impl Writer {
             Cell::number(known.and_then(|i| i.hi)),
             Cell::number(known.map(|_| LEVEL)),
             Cell::text(known.map_or("", |_| method)),
-        ])?;
+        ];
+        self.csv.write_record(cells.iter().chain(&self.identity))?;
         Ok(())
     }
 }

@@ -101,6 +101,26 @@ pub enum Command {
     Man(ManArgs),
 }
 
+impl Command {
+    /// What the command lays over its scenarios, if it takes any.
+    pub(crate) const fn overrides_mut(&mut self) -> Option<&mut OverArgs> {
+        match self {
+            Self::Sweep(SweepArgs { laid, .. })
+            | Self::Test(TestArgs { laid, .. })
+            | Self::Compare(CompareArgs { laid, .. }) => Some(laid),
+            Self::Run(RunArgs { scenario, .. })
+            | Self::Trace(TraceArgs { run: RunArgs { scenario, .. }, .. })
+            | Self::Shrink(ShrinkArgs { scenario, .. })
+            | Self::Explore(ExploreArgs { scenario, .. })
+            | Self::Fuzz(FuzzArgs { scenario, .. })
+            | Self::Explain(ExplainArgs { scenario, .. }) => Some(&mut scenario.over),
+            #[cfg(feature = "charts")]
+            Self::Frontier(FrontierArgs { scenario, .. }) => Some(&mut scenario.over),
+            _ => None,
+        }
+    }
+}
+
 /// The whole command line under the name of this program.
 pub fn command() -> clap::Command {
     let program = registry::program();

@@ -19,6 +19,7 @@ use crate::cli::flags::Flags;
 use crate::cli::maelstrom::{Foreign, Go, Maelstrom};
 use crate::cli::{Cli, Color, Command, Format};
 use crate::load::curve::CURVE;
+use crate::load::scenario::selection;
 use crate::{cli, command, short_form};
 
 /// The whole command line, as the `main` of a program with these protocols.
@@ -83,12 +84,25 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
         Ok(None) => (typed.clone(), None),
         Err(error) => {
             tell_with_repair(&error, &typed, &terminal);
+            if let Ok(matches) = command.try_get_matches_from(short_form::with_command(&typed))
+                && let Ok(Cli { command: Command::Test(args), .. }) =
+                    Cli::from_arg_matches(&matches)
+            {
+                command::test::report_error(
+                    &args,
+                    &[("command line".to_owned(), &error)],
+                    &terminal,
+                );
+            }
             return ExitCode::from(error.code());
         }
     };
     let matches = command.get_matches_from(words);
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let flags = Flags::of(&matches).unwrap_or_else(|error| error.exit());
+    if let Some(overrides) = cli.command.overrides_mut().filter(|_| !flags.only.is_empty()) {
+        overrides.set.push(selection::setting(&flags.only));
+    }
     let code = run_with(cli, &flags, plain, &typed);
     command::threads::end_as_interrupted();
     ExitCode::from(code)

@@ -11,6 +11,8 @@ mod template;
 mod sides;
 mod repair;
 mod suggestion;
+#[cfg(test)]
+mod released_words;
 
 use std::ffi::OsString;
 use std::ops::Range;
@@ -115,6 +117,12 @@ pub(crate) fn write_out(
             }
         }
     }
+    if let Some((times, fault)) = word::join_times(&mut meant) {
+        for place in times {
+            let own = std::mem::take(&mut spans[place]);
+            spans[fault].extend(own);
+        }
+    }
     if !["test", "compare"].contains(&first)
         && let Some(files) = tables::joined(&scenarios, &meant)
     {
@@ -176,6 +184,18 @@ pub(crate) fn write_out(
         _ => None,
     });
     let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    let points = scenario.iter().flat_map(|scenario| &scenario.points);
+    let systems = sides::systems(if sides.is_empty() { &[] } else { &scenarios }, points);
+    for place in 0..meant.len() {
+        let mut flags = meant[place].as_flags(&systems, &vocabulary).into_iter();
+        if let Some(flag) = flags.next() {
+            meant[place] = flag;
+        }
+        for flag in flags {
+            meant.push(flag);
+            spans.push(spans[place].clone());
+        }
+    }
     let mut values = Values::new(&meant, first, &vocabulary);
     let mut entries: Vec<_> = match &kinds {
         Some(kinds) => kinds.split(',').filter_map(crate::load::point::entry).collect(),
@@ -235,7 +255,7 @@ pub(crate) fn write_out(
     }
     let names_sides = paths.iter().chain(&set_arguments(words)).any(|it| key_of(it) == COMPARED);
     if !sides.is_empty() && !names_sides {
-        overrides.set.push(sides::setting(&sides));
+        overrides.set.push(sides::setting(&sides, &sides::systems(&scenarios, [].iter())));
     }
     let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
     // The file of a team may say what its agents think.
@@ -269,8 +289,11 @@ pub(crate) fn write_out(
         long.extend(values.iter().flat_map(|value| [flag.into(), value.into()]));
     }
     let short = meant.iter().zip(&are_paths).filter(|(_, is_path)| !**is_path);
-    let clashes: Vec<String> =
-        short.filter_map(|(word, _)| entries.iter().find_map(|entry| word.clash(entry))).collect();
+    let clash = |(word, _): (&Word, _)| {
+        let with_flag = || systems.iter().find_map(|system| word.clash_with_flag(system));
+        entries.iter().find_map(|entry| word.clash(entry)).or_else(with_flag)
+    };
+    let clashes: Vec<String> = short.filter_map(clash).collect();
     meant.retain(|word| *word != Word::Unused);
     let asked = scenarios.iter().map(|name| clean(name)).chain(meant.iter().map(Word::to_string));
     let asked = (!meant.is_empty()).then(|| asked.collect::<Vec<_>>().join(" · "));
@@ -285,13 +308,13 @@ pub(crate) fn write_out(
         .chain(inherited.notes)
         .collect();
     let is_override = |word: &OsString| {
-        ["--set", "--over", "--profile", "--resume"]
+        ["--set", "--over", "--only", "--profile", "--resume"]
             .iter()
             .any(|it| word.to_string_lossy().starts_with(it))
     };
     let plain: Vec<String> = places
         .iter()
-        .map(|at| crate::base::terminal::quoted(&words[*at].to_string_lossy()))
+        .map(|at| crate::base::diagnostic::quoted(&words[*at].to_string_lossy()))
         .collect();
     let plain = (!meant.is_empty() && !words.iter().any(is_override)).then(|| plain.join(" "));
     Ok(Some(WrittenOut { words: long, meanings, notes, asked, plain, typed }))
@@ -307,6 +330,17 @@ fn chosen_command<'a>(words: &[OsString], command: &'a Command) -> Option<(&'a C
         None => (command.find_subcommand(implied(first, words))?, place),
     };
     chosen.get_arguments().any(|it| it.get_long() == Some("set")).then_some((chosen, from))
+}
+
+/// A command line with the command that it implies, and with its plain words as they are.
+pub(crate) fn with_command(words: &[OsString]) -> Vec<OsString> {
+    let (mut words, command) = (words.to_vec(), crate::cli::command());
+    if let Some((chosen, from)) = chosen_command(&words, &command)
+        && words[from - 1] != chosen.get_name()
+    {
+        words.insert(from, chosen.get_name().into());
+    }
+    words
 }
 
 /// Whether a text may be a setting or a fault.

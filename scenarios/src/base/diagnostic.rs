@@ -232,6 +232,13 @@ pub fn clean(text: &str) -> String {
     text.chars().map(|c| if shown(c) { c } else { '\u{fffd}' }).collect()
 }
 
+/// A word as a shell takes it.
+pub(crate) fn quoted(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
+    let word = clean(word);
+    if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
+}
+
 /// The section of a path, as files write it: `in [network]`, `in [[fault]]`, `at the top`.
 fn section(path: &str) -> String {
     let Some((section, _)) = path.rsplit_once('.') else {

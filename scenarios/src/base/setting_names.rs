@@ -33,6 +33,23 @@ pub(crate) const SHORT: [(&str, &str); 18] = [
     ("uplink", "cost.bytes_per_second"),
 ];
 
+/// Further short names, at the top of a file and in its matrix. On the command line they are keys of the workload, and
+/// give way to those of a protocol.
+pub(crate) const SHORT_IN_FILES: [(&str, &str); 4] = [
+    ("kilobyte_cost", "workload.kilobyte_cost"),
+    ("payload", "workload.payload"),
+    ("send_cost", "workload.send_cost"),
+    ("warm_up", "workload.warm_up"),
+];
+
+/// The path of a key in a file, by either kind of short name.
+pub(crate) fn path_in_file(name: &str) -> &str {
+    SHORT_IN_FILES
+        .iter()
+        .find(|(short, _)| *short == name)
+        .map_or_else(|| stored(name), |(_, path)| path)
+}
+
 /// The name of a setting for people: its short one, or else its path.
 pub(crate) fn short_setting(path: &str) -> &str {
     SHORT.iter().find(|(_, long)| *long == path).map_or(path, |(name, _)| name)

@@ -367,13 +367,6 @@ pub fn wrapped(text: &str, indent: &str, width: usize) -> Vec<String> {
 /// Points that a table shows; the others are in `points.csv`.
 pub(crate) const SHOWN: usize = 40;
 
-/// A word as a shell takes it.
-pub(crate) fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
-    let word = crate::base::diagnostic::clean(word);
-    if word.chars().all(plain) { word } else { format!("'{}'", word.replace('\'', r"'\''")) }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -20,6 +20,28 @@ pub(crate) struct Flags {
     pub(crate) check: Option<CheckFlags>,
     pub(crate) program_folder: Option<std::path::PathBuf>,
     pub(crate) extra_runs: Option<ExtraRuns>,
+    /// The values of `--only`.
+    pub(crate) only: Vec<String>,
+}
+
+const ONLY: &str = "only";
+
+/// Gives `--only` to a command that takes scenarios.
+fn with_selector(command: Command) -> Command {
+    let has = |id: &str| command.get_arguments().any(|it| it.get_id() == id);
+    if !has("set") {
+        return command;
+    }
+    // These name stored runs.
+    let excluded: Vec<&str> =
+        ["resume", "run", "number"].into_iter().filter(|id| has(id)).collect();
+    let only = Arg::new(ONLY)
+        .long(ONLY)
+        .value_name("NAME")
+        .action(clap::ArgAction::Append)
+        .conflicts_with_all(excluded)
+        .help("Take only the configuration with this label, preset or protocol; may be given several times");
+    command.arg(only)
 }
 
 /// The commands that open stored runs.
@@ -120,7 +142,7 @@ impl Flags {
             .value_name("DIR")
             .value_parser(clap::value_parser!(std::path::PathBuf))
             .help("Folder of the program of stored runs, if it has moved");
-        Foreign::augment_subcommands(command)
+        Foreign::augment_subcommands(command.mut_subcommands(with_selector))
             .mut_subcommands(|it| match OPENERS.contains(&it.get_name()) {
                 true => it.arg(folder.clone()),
                 false => it,
@@ -160,7 +182,9 @@ impl Flags {
             };
         let viewer = matches.subcommand().filter(|(name, _)| VIEWERS.contains(name));
         let nodes = viewer.and_then(|(_, it)| it.get_many::<String>(NAMED_NODE));
+        let only = matches.subcommand().and_then(|(_, it)| it.try_get_many::<String>(ONLY).ok()?);
         Ok(Self {
+            only: only.into_iter().flatten().cloned().collect(),
             nodes: nodes.into_iter().flatten().cloned().collect(),
             extra_runs,
             fuzz: fuzz.transpose()?.unwrap_or_default(),

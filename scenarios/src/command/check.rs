@@ -60,7 +60,8 @@ pub(crate) fn check_as(
         let layout = named.and_then(Object::model).unwrap_or(Model::Register);
         let history = history::operations(&all, layout, args.dialect, &input).map_err(wrong)?;
         let object = object(&history, named, &shown)?;
-        let found = object.map(|object| linearizability(&all, &history, object, args.states));
+        let found =
+            object.map(|object| linearizability(&all, &history, (object, args.states), terminal));
         (found.unwrap_or_else(Finding::nothing), object.map(Object::name))
     };
     if found.code == 0 && !all.iter().any(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
@@ -146,6 +147,9 @@ fn object(
     }
 }
 
+/// A round with so many states for each key may take seconds, and is announced.
+const SLOW_STATES: usize = 1_000_000;
+
 /// The most characters of an operation on the screen. A read may have found very many elements.
 const LONGEST_WORDS: usize = 200;
 
@@ -160,12 +164,20 @@ fn reason(history: &[Recorded], object: Object) -> String {
 fn linearizability<'a>(
     all: &'a [Exchange],
     history: &[Recorded],
-    object: Object,
-    states: usize,
+    (object, states): (Object, usize),
+    terminal: &Terminal,
 ) -> Finding<'a> {
     let model = object.name();
     let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
-    match object.judge(history, states) {
+    let on_round = |keys: usize, budget: usize| {
+        if budget >= SLOW_STATES {
+            terminal.note(&format!(
+                "  {keys} undecided key{}: searching up to {budget} states",
+                plural(keys as u64)
+            ));
+        }
+    };
+    match object.judge(history, states, &on_round) {
         Found::Linearizable => Finding::holds(format!(
             "Linearizable: a {model} could have given all answers to {count}."
         )),

@@ -17,6 +17,8 @@ use crate::findings::evaluate::worst;
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::{caveat, ignored};
 use crate::load::expect::Stat;
+use crate::load::grid::SIDES;
+use crate::load::point::inline;
 use crate::load::scenario::Overrides;
 use crate::output::compare::{answer, brief, print};
 use crate::output::extra_runs::Checked;
@@ -29,7 +31,7 @@ mod pictures;
 mod running;
 
 use self::running::Ran;
-use self::sides::Prepared;
+use self::sides::{Prepared, Sides};
 use super::screen;
 
 /// Makes or reads the runs of every side and says how far each is from the first.
@@ -49,10 +51,11 @@ pub(crate) fn compare_with(
 ) -> Result<u8, Error> {
     let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
-    let (prepared, overrides) = sides::prepare(args, terminal)?;
+    let Sides { prepared, overrides, released_names } =
+        sides::prepare(args, flags.dry_run, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
     if flags.dry_run {
-        return running::estimate(prepared, args, terminal).map(|()| 0);
+        return running::estimate(prepared, args, format, terminal).map(|()| 0);
     }
     let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
     let laid = Overrides { set, over: args.over.clone(), profile };
@@ -60,11 +63,14 @@ pub(crate) fn compare_with(
         if args.faults.is_some() {
             return Err(usage("--save cannot be used with --faults".into()));
         }
+        let mut laid = laid.clone();
+        laid.set
+            .extend(sides::axis_of_sides(args).map(|by| format!("{SIDES}={}", inline(&json!(by)))));
         super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
     }
     let labels = prepared[0].labels();
     let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
-    let Ran { sides, plan, events, conclusions, observed } =
+    let Ran { sides, plan, events, conclusions, observed, curves } =
         running::run(prepared, args, terminal)?;
     let rows = rows(&sides, &metrics);
     let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
@@ -72,6 +78,7 @@ pub(crate) fn compare_with(
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
     let usual: Vec<&str> = metrics.iter().filter(|it| it.is_asked).map(|it| &*it.metric).collect();
     let mut compared = Compared::of(&sides, &rows, labels, (&named, &usual, &observed));
+    compared.curves = curves;
     compared.caveats.extend(caveat::of_models(points));
     for caveat in sides::of_versions(args) {
         if !compared.caveats.contains(&caveat) {
@@ -82,6 +89,7 @@ pub(crate) fn compare_with(
     let code = worst(limits.chain(is_unsafe.then_some(10)));
     let mut extra = None;
     if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())
+        && compared.curves.is_empty()
         && let Some(mut budget) = Budget::of(terminal.extra_runs(), plan, events)
     {
         let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
@@ -111,7 +119,7 @@ pub(crate) fn compare_with(
     let table = args.out.as_ref().map(|dir| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
         let file = dir.join("compare.csv");
-        crate::base::text_file::write(&file, print::table(&rows))?;
+        crate::base::text_file::write(&file, print::table(&rows, &released_names))?;
         terminal.wrote("table", &file)
     });
     let (page, pictures): (Option<std::path::PathBuf>, _) = match flags.no_figures {
@@ -133,6 +141,7 @@ pub(crate) fn compare_with(
             "page": page,
         });
         answer::add_to(&compared, &conclusions, &mut document);
+        print::use_released_names(&mut document, &released_names);
         if has_extra {
             extra.add_to(&mut document);
         }

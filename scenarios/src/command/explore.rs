@@ -3,12 +3,15 @@
 use serde_json::{Value as Json, json};
 use sim_core::exploration::Bounds;
 
+use super::honoured::{self, Topic};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::cli::{ExploreArgs, Format, OverArgs};
 use crate::debug::explore::{Failure, Found, Task, search};
 use crate::debug::shrink::file_of;
+use crate::load::expect::Claim;
+use crate::load::identity::identity;
 use crate::load::point::{Point, plain};
 use crate::load::scenario::{self, Overrides};
 
@@ -34,10 +37,10 @@ const SETTINGS: [&str; 11] = [
 /// When the scenario is wrong, or the file cannot be written.
 pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let mut over: OverArgs = args.scenario.over.clone();
-    let asked = asked(&args.scenario.scenario, &over)?;
+    let asked = asked(&args.scenario.scenario, &over, terminal)?;
     over.set.extend(SETTINGS.map(str::to_owned));
     over.set.push(format!("check={}", json!(asked)));
-    let (scenario, point) = super::one(&args.scenario.scenario, &over, terminal)?;
+    let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
     super::note_earlier_rules(std::slice::from_ref(&point), terminal);
     let point = timeless(point);
     let left_out = left_out(&point);
@@ -83,11 +86,12 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     };
     if format == Format::Json {
         let mut document = document(&found, point.entry.name, code);
+        document["identity"] = json!(identity(&point));
         document["left_out"] = json!(left_out);
         terminal.document(&document)?;
         return Ok(code);
     }
-    for line in wrapped(&sentence(&found, point.entry.name), "", terminal.width()) {
+    for line in wrapped(&sentence(&found, &identity(&point)), "", terminal.width()) {
         terminal.line(&line)?;
     }
     if found.failure.is_none() {
@@ -113,12 +117,20 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     Ok(code)
 }
 
-/// The properties that the scenario asks for beside those that its protocol promises.
-fn asked(reference: &str, laid: &OverArgs) -> Result<Vec<String>, Error> {
+/// The properties that the scenario asks for beside those that its protocol promises. It also says what is ignored.
+fn asked(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<Vec<String>, Error> {
     let OverArgs { set, profile } = laid.clone();
     let overrides = Overrides { set, over: Vec::new(), profile };
     let (scenarios, _) =
         scenario::load(&[reference.to_owned()], &overrides, Terminal::colours_errors())?;
+    for scenario in &scenarios {
+        let is_checked =
+            |claim: &Claim| matches!(claim, Claim::Property { .. } | Claim::Sound { .. });
+        let has_others = scenario.expectations.iter().any(|it| !is_checked(&it.claim));
+        let honoured =
+            if has_others { honoured::EXPLORE } else { honoured::EXPLORE.and(Topic::Expectations) };
+        honoured.note_others(scenario, terminal);
+    }
     let first = scenarios.first().and_then(|scenario| scenario.points.first());
     Ok(first.map_or_else(Vec::new, |point| point.simulation.setup().check.clone()))
 }

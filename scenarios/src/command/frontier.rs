@@ -13,6 +13,7 @@ use serde_json::json;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::protocol::Contract;
 
+use super::honoured::{self, Topic};
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::{Terminal, wrapped};
@@ -169,9 +170,21 @@ impl<'a> Search<'a> {
             message: format!("there are {count} axes; a frontier has two"),
             next: "--over protocol.nodes=4..10:1 --over liars=0..3:1".into(),
         })?;
+        let counts_faults = axes.iter().any(|axis| [LIARS, CRASHES].contains(&axis.path.as_str()));
+        let honoured =
+            if counts_faults { honoured::FRONTIER } else { honoured::FRONTIER.and(Topic::Faults) };
+        // As it is written, it may be valid only with the settings of the search.
+        let written = scenario::load(
+            std::slice::from_ref(&args.scenario.scenario),
+            &args.scenario.over.overrides(),
+            false,
+        );
+        if let Ok((scenarios, _)) = written {
+            scenarios.iter().for_each(|scenario| honoured.note_others(scenario, terminal));
+        }
         let usual = ATTACKS.map(str::to_owned).to_vec();
         let attacks = if args.attack.is_empty() { usual } else { args.attack.clone() };
-        let name = format!("{} in {}", point.entry.name, base.name);
+        let name = format!("{} in {}", crate::load::identity::identity(point), base.name);
         Ok(Self { args, name, axes, attacks })
     }
 

@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 use sim_core::trace::StepKind;
 
+use super::honoured::{self, Topic};
 use super::screen::{self, Screen};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::error::Error;
@@ -18,7 +19,7 @@ use crate::debug::fuzz::kept::{Kept, Shelf};
 use crate::debug::fuzz::{Budget, Case, Search, Swarm, changes};
 use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Shrunk, Task, regression_test, sentence};
 use crate::findings::evaluate::{verdict_code, worst};
-use crate::load::expect::Claim;
+use crate::load::expect::{Claim, Share};
 use crate::load::point::{self, Point, at};
 use crate::load::scenario::{self, Overrides, Scenario};
 
@@ -48,6 +49,10 @@ pub(crate) fn fuzz_with(
         .filter(|it| !it.points.is_empty())
         .ok_or_else(|| Error::Internal("a scenario without points".into()))?;
     super::announce(&scenario, terminal);
+    // The seeds of recorded answers are their questions.
+    let is_recorded = scenario.points[0].answers.is_some();
+    let honoured = if is_recorded { honoured::FUZZ.and(Topic::Seeds) } else { honoured::FUZZ };
+    honoured.note_others(&scenario, terminal);
     super::note_earlier_rules(&scenario.points, terminal);
     super::repeatable(&scenario.points[0])?;
     let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
@@ -55,6 +60,7 @@ pub(crate) fn fuzz_with(
     let shelf = Shelf::new(&scenario, flags.out.as_deref());
     let (kept, mut notes) = shelf.replay();
     notes.extend(ignored_limits(&scenario));
+    notes.extend(ignored_expectations(&scenario));
     let budget = match (flags.has_default_budget, flags.max_time) {
         (false, _) => Budget::Events(args.events),
         (true, None) => Budget::Work(SEARCH),
@@ -156,6 +162,35 @@ fn ignored_limits(scenario: &Scenario) -> Option<String> {
             clipped(&clean(&limits.join("; ")), 200)
         )
     })
+}
+
+/// A search counts only violations of what the protocol guarantees, and keeps no statistics.
+fn ignored_expectations(scenario: &Scenario) -> Option<String> {
+    let mut ignored = Vec::new();
+    for expectation in &scenario.expectations {
+        let is_ignored = match &expectation.claim {
+            Claim::Property { name, holds: true } => {
+                expectation.points.iter().any(|at| is_not_guaranteed(&scenario.points[*at], name))
+            }
+            Claim::Bites { .. }
+            | Claim::Reaches { .. }
+            | Claim::Verdict { share: Share::Between(Some(_), _), .. } => true,
+            _ => false,
+        };
+        ignored.extend(is_ignored.then(|| expectation.to_string()));
+    }
+    (!ignored.is_empty()).then(|| {
+        format!(
+            "Only the protocol's guarantees are searched; `test` also checks: {}.",
+            clipped(&clean(&ignored.join("; ")), 200)
+        )
+    })
+}
+
+/// Whether this is a property of the problem that the protocol does not guarantee with these settings.
+fn is_not_guaranteed(point: &Point, property: &str) -> bool {
+    point.entry.properties.contains(&property)
+        && !point.simulation.contract().promise.includes(property)
 }
 
 fn marks(search: &Search<'_>) -> String {

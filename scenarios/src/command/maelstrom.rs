@@ -5,10 +5,10 @@ use std::path::Path;
 
 use serde_json::json;
 
-use crate::base::diagnostic::clean;
+use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::base::terminal::{Terminal, quoted};
+use crate::base::terminal::Terminal;
 use crate::cli::maelstrom::{Concurrency, Distribution, MODELS, Test};
 use crate::load::program::PROGRAM;
 

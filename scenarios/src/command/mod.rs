@@ -1,6 +1,8 @@
 //! The commands of `synod`, one file each.
 
 pub(crate) mod threads;
+mod honoured;
+mod curve;
 mod save;
 mod shown;
 mod changed;
@@ -32,14 +34,15 @@ pub mod completions;
 pub mod man;
 pub(crate) mod maelstrom;
 
+use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
-use crate::base::terminal::{Terminal, quoted};
+use crate::base::terminal::Terminal;
 use crate::cli::OverArgs;
 pub use crate::findings::marks;
 use crate::findings::{assumptions, failure, judged, outcome};
 use crate::load::catalog::PROTOCOL;
 use crate::load::point::Point;
-use crate::load::scenario::{self, Scenario};
+use crate::load::scenario::{self, Scenario, selection};
 #[cfg(feature = "charts")]
 pub use crate::output::page;
 use crate::output::screen;
@@ -49,22 +52,33 @@ use crate::output::{charts, figure};
 use crate::runs::memory;
 pub use crate::runs::tables;
 
-/// Reads the scenario of a command that makes one run, and says which point it will be.
-fn one(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<(Scenario, Point), Error> {
+/// Reads the scenario of a command that makes one run, and says which point it will be. A command that replaces
+/// settings has said itself what it ignores.
+fn one(
+    reference: &str,
+    laid: &OverArgs,
+    honoured: Option<honoured::Honoured>,
+    terminal: &Terminal,
+) -> Result<(Scenario, Point), Error> {
     let overrides = laid.overrides();
     let (mut scenarios, _) =
         scenario::load(&[reference.to_owned()], &overrides, Terminal::colours_errors())?;
     let internal = || Error::Internal("a scenario without points".into());
     let mut scenario = scenarios.pop().ok_or_else(internal)?;
     announce(&scenario, terminal);
+    honoured.iter().for_each(|it| it.note_others(&scenario, terminal));
     let count = scenario.points.len();
     if count > 1 {
         let first = &scenario.points[0];
-        let label = crate::load::label::label(first);
-        terminal.note(&format!(
-            "the first of {count} points: {} {label}  (choose another with --set)",
-            first.entry.name
-        ));
+        let label = crate::load::label::with_protocol(first, None);
+        let has_sides = selection::identities(scenario.points.iter()).len() > 1;
+        let flags = match (has_sides, first.params.is_empty()) {
+            (true, true) => "--only",
+            (true, false) => "--only or --set",
+            (false, _) => "--set",
+        };
+        terminal
+            .note(&format!("the first of {count} points: {label}  (choose another with {flags})"));
     }
     if scenario.points.is_empty() {
         return Err(internal());

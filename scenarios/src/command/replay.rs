@@ -260,8 +260,10 @@ impl Rerun {
     }
 
     fn lines(&self) -> Vec<String> {
-        let (name, protocol) =
-            (crate::base::diagnostic::clean(&self.scenario.name), self.point.entry.name);
+        let (name, protocol) = (
+            crate::base::diagnostic::clean(&self.scenario.name),
+            crate::load::identity::identity(&self.point),
+        );
         let title = format!("{name}  {protocol}  seed {}  {}", self.run.outcome.seed, self.label);
         let mut lines = vec![title.trim_end().to_owned()];
         lines.extend(self.told.lines.iter().cloned());
@@ -281,6 +283,7 @@ impl Rerun {
             "schema": "synod.replay/1",
             "scenario": self.scenario.name,
             "protocol": self.point.entry.name,
+            "identity": crate::load::identity::identity(&self.point),
             "seed": self.run.outcome.seed,
             "seed_text": self.run.outcome.seed.to_string(),
             "replay": self.told.word,

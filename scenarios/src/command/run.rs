@@ -35,7 +35,8 @@ use super::screen;
 /// When the scenario is wrong or stdout takes nothing.
 pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let laid = &args.scenario.over;
-    let (mut scenario, point) = super::one(&args.scenario.scenario, laid, terminal)?;
+    let (mut scenario, point) =
+        super::one(&args.scenario.scenario, laid, Some(super::honoured::RUN), terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
     let outcome = crate::output::progress::run_one(&point, seed, terminal);
     let (checks, code) = alone(&scenario, &point, &outcome);
@@ -113,7 +114,31 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
 
 /// What one run of the first point says of the expectations that one run can decide, and the exit code.
 pub(super) fn alone(scenario: &Scenario, point: &Point, outcome: &Outcome) -> (Vec<Check>, u8) {
-    let own = || scenario.expectations.iter().filter(|it| it.points.contains(&0));
+    at_place((scenario, 0), point, outcome)
+}
+
+/// A sentence for each limit that a run exceeds, at the point with this place in its scenario.
+pub(super) fn unmet_limits(
+    at: (&Scenario, usize),
+    point: &Point,
+    outcome: &Outcome,
+) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for (Evaluation { answer, expectation, .. }, found) in at_place(at, point, outcome).0 {
+        if matches!((&expectation.claim, answer), (Claim::Metric { .. }, Answer::Broken(_))) {
+            sentences
+                .push(format!("expected {}", check::sentence(&expectation.claim, point, &found)));
+        }
+    }
+    sentences
+}
+
+fn at_place(
+    (scenario, place): (&Scenario, usize),
+    point: &Point,
+    outcome: &Outcome,
+) -> (Vec<Check>, u8) {
+    let own = || scenario.expectations.iter().filter(|it| it.points.contains(&place));
     let metrics = own().filter_map(|expectation| match expectation.claim {
         Claim::Metric { metric, .. } => Some(metric.name),
         _ => None,
@@ -176,8 +201,11 @@ fn human(
     outcome: &Outcome,
     decided: Option<(&str, String)>,
 ) -> Vec<String> {
-    let (name, protocol, seed) =
-        (crate::base::diagnostic::clean(name), point.entry.name, outcome.seed);
+    let (name, protocol, seed) = (
+        crate::base::diagnostic::clean(name),
+        crate::load::identity::identity(point),
+        outcome.seed,
+    );
     let title = format!("{name}  {protocol}  seed {seed}  {}", crate::load::label::label(point));
     let mut lines = vec![title.trim_end().to_owned()];
     lines.extend(concluded(point, outcome));
@@ -281,6 +309,7 @@ fn document(
         "engine": crate::runs::results::ENGINE,
         "scenario": name,
         "protocol": point.entry.name,
+        "identity": crate::load::identity::identity(point),
         "seed": outcome.seed,
         "seed_text": outcome.seed.to_string(),
         "allowed": point.allowed,

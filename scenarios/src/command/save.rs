@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Write as _;
 use std::path::Path;
 
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 use sim_core::settings::{Origin, Settings};
 
 use crate::base::document::{splice, take};
@@ -19,12 +19,13 @@ use crate::load::curve;
 use crate::load::defaults::NEWEST;
 use crate::load::derived::Assumed;
 use crate::load::draft::compared::{COMPARED, LOAD};
-use crate::load::grid::{Axis, axis_argument};
+use crate::load::grid::{Axis, SIDES, axis_argument};
 use crate::load::layers::{apply_set, key_of};
-use crate::load::point::{Point, at, inline, plain, settings};
+use crate::load::point::{Point, at, entry, inline, plain, settings};
 use crate::load::program::seen_from;
 use crate::load::scenario::{self, Overrides, Scenario};
-use crate::load::variant::Variant;
+use crate::load::systems;
+use crate::load::variant::{SET, Variant};
 use crate::runs::resolved;
 
 /// Writes the file, unless there is one of that name.
@@ -46,9 +47,9 @@ pub(super) fn save(
     let names: Option<Vec<&str>> =
         scenarios.iter().map(|it| it.shown.strip_prefix(PROTOCOL)).collect();
     let mut root = settings(&match (names.as_deref(), &scenarios[..]) {
-        (Some([one]), _) => json!({ "protocol": { "kind": one } }),
+        (Some([one]), _) => json!({ "protocol": table_of(one) }),
         (Some(names), _) => {
-            json!({ "protocol": names.iter().map(|it| json!({ "kind": it })).collect::<Json>() })
+            json!({ "protocol": names.iter().map(|it| table_of(it)).collect::<Json>() })
         }
         (None, [one]) => json!({ "extends": seen_from(file, &one.shown) }),
         _ => {
@@ -82,19 +83,27 @@ pub(super) fn save(
         );
     }
     for (place, reference) in references.iter().enumerate() {
-        let table = if references.len() > 1 {
-            format!("protocol[{place}].")
-        } else {
-            "protocol.".to_owned()
-        };
+        let mut others = Map::new();
         for argument in Variant::of(reference).iter().flat_map(Variant::arguments) {
-            let Some(own) = argument.strip_prefix("protocol.") else {
-                return Err(refuse(
-                    format!("in a file, `{}` is the same for all protocols", key_of(&argument)),
-                    "the same command without --save",
-                ));
-            };
-            apply_set(&mut root, &format!("{table}{own}"), &mut sources, &mut wrong);
+            let (path, value) = (key_of(&argument), argument.split_once('=').unwrap_or_default().1);
+            match path.strip_prefix("protocol.") {
+                _ if references.len() == 1 => {
+                    apply_set(&mut root, &argument, &mut sources, &mut wrong);
+                }
+                Some(key) => {
+                    let own = format!("protocol[{place}].{key}={value}");
+                    apply_set(&mut root, &own, &mut sources, &mut wrong);
+                }
+                None => {
+                    let mut alone = Settings::empty();
+                    apply_set(&mut alone, &format!("value={value}"), &mut sources, &mut wrong);
+                    others.insert(short_setting(path).to_owned(), plain(&alone)["value"].take());
+                }
+            }
+        }
+        if !others.is_empty() {
+            let path = format!("protocol[{place}].{SET}");
+            let _ = splice(&mut root, &path, Origin(0), settings(&others.into()));
         }
     }
     if !wrong.is_empty() {
@@ -143,7 +152,12 @@ pub(super) fn save(
     let is_new = sources.parse(source).is_ok_and(|it| crate::load::form::is_new(&it));
     let defaults = scenarios[0].points[0].defaults();
     let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
-    let text = faithful(text, file, scenarios, seeds);
+    let text = faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
+        refuse(
+            "no single file can hold these curves".into(),
+            "synod curve SCENARIO --save FILE, for each",
+        )
+    })?;
     match fs::File::create_new(file)
         .and_then(|mut it| it.write_all(text.as_bytes()).inspect_err(|_| _ = fs::remove_file(file)))
     {
@@ -154,6 +168,14 @@ pub(super) fn save(
         written => written
             .map(|()| terminal.note(&format!("saved    {shown}")))
             .map_err(Error::io("write", file)),
+    }
+}
+
+/// The `[protocol]` of the name of a protocol or a system.
+fn table_of(name: &str) -> Json {
+    match systems::protocol(name).filter(|_| entry(name).is_none()) {
+        Some(protocol) => json!({ "kind": protocol.name, "like": name }),
+        None => json!({ "kind": name }),
     }
 }
 
@@ -173,22 +195,31 @@ fn write_common_load(root: &mut Settings, scenarios: &[Scenario]) {
 }
 
 /// The text, if it gives the points of the scenarios when it is read from this file. Otherwise all their settings
-/// are written out: a file cannot say which parts of a list that it replaces are inherited, for example.
+/// are written out: a file cannot say which parts of a list that it replaces are inherited, for example. `None` for
+/// a curve, which cannot be written out before its loads are known.
 fn faithful(
     text: String,
     file: &Path,
     mut scenarios: Vec<Scenario>,
-    seeds: Option<&Seeds>,
-) -> String {
+    (overrides, seeds): (&Overrides, Option<&Seeds>),
+) -> Option<String> {
     let points: Vec<Point> = scenarios.iter_mut().flat_map(|it| it.points.drain(..)).collect();
     let is_same = |read: Scenario| {
         read.points.iter().map(Point::resolved).eq(points.iter().map(Point::resolved))
     };
     if scenario::as_if_in(file, &text).is_some_and(is_same) {
-        return text;
+        return Some(text);
     }
-    let whole = resolved::file(&scenarios[0], &points, seeds.unwrap_or(&scenarios[0].seeds));
-    crate::load::program::kept_in(file, &whole)
+    if points.iter().any(|point| point.derived.curve.is_some()) {
+        return None;
+    }
+    let mut whole = resolved::file(&scenarios[0], &points, seeds.unwrap_or(&scenarios[0].seeds));
+    if let Some((_, sides)) =
+        overrides.set.iter().filter_map(|it| it.split_once('=')).rfind(|it| it.0 == SIDES)
+    {
+        whole = whole.replacen("\n[sweep]\n", &format!("\n[sweep]\nsides = {sides}\n"), 1);
+    }
+    Some(crate::load::program::kept_in(file, &whole))
 }
 
 /// A document as text: its plain values, then its tables.

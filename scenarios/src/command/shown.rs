@@ -174,6 +174,7 @@ impl Shown<'_> {
         self.with_names(json!({
             "scenario": self.scenario.name,
             "protocol": self.point.entry.name,
+            "identity": crate::load::identity::identity(self.point),
             "seed": outcome.seed,
             "seed_text": outcome.seed.to_string(),
             "verdict": outcome.verdict.word(),
@@ -197,6 +198,7 @@ impl Shown<'_> {
             "schema": "synod.trace/1",
             "scenario": self.scenario.name,
             "protocol": self.point.entry.name,
+            "identity": crate::load::identity::identity(self.point),
             "seed": outcome.seed,
             "seed_text": outcome.seed.to_string(),
             "verdict": outcome.verdict.word(),
@@ -226,7 +228,7 @@ impl Shown<'_> {
         terminal.line(&format!(
             "{}  {}  seed {}  {}",
             clean(&self.scenario.name),
-            self.point.entry.name,
+            crate::load::identity::identity(self.point),
             outcome.seed,
             verdict(outcome)
         ))?;

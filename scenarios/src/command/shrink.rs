@@ -93,7 +93,8 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
         None if source.join(results::MANIFEST).is_file() => Err(rerun::which("shrink", &source)),
         None => {
             let ScenarioArgs { scenario, over } = &args.scenario;
-            let (scenario, point) = super::one(scenario, over, terminal)?;
+            let (scenario, point) =
+                super::one(scenario, over, Some(super::honoured::SHRINK), terminal)?;
             let seed = super::seed(args.seed, &scenario, terminal);
             Ok(Wanted { scenario, point, place: 0, seed })
         }
@@ -153,6 +154,7 @@ fn document(scenario: &Scenario, point: &Point, seed: u64, shrunk: &Shrunk, text
         "engine": crate::runs::results::ENGINE,
         "scenario": scenario.name,
         "protocol": point.entry.name,
+        "identity": crate::load::identity::identity(point),
         "seed": seed,
         "seed_text": seed.to_string(),
         "mutant": point.simulation.setup().mutant,

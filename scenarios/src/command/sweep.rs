@@ -2,19 +2,14 @@
 
 use std::path::PathBuf;
 
-use rayon::prelude::*;
-use serde_json::{Map, Value as Json, json};
-
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, plural};
 use crate::cli::{Format, SweepArgs};
 use crate::findings::evaluate::undecidable;
-use crate::load::curve::{CURVE, RATE};
-use crate::load::point::{Point, inline};
 use crate::load::scenario::{self, Overrides, Scenario};
-use crate::runs::capacity;
+use crate::output::dry_run::Estimate;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, ENGINE};
@@ -26,6 +21,7 @@ use super::manifest::{Ending, manifest};
 use super::opening::{Opening, continued};
 pub use super::threads::hold;
 use super::threads::{interruption, jobs};
+use super::{curve, honoured};
 
 /// Makes all runs that are not there yet and says what all of them show.
 ///
@@ -35,12 +31,11 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
     let jobs = jobs(args.threads.jobs, terminal);
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     if args.dry_run {
-        terminal.line(&title(&plan))?;
-        for line in
-            crate::output::dry_run::lines(&plan, args.share().unwrap_or(Shard::WHOLE), jobs)?
-        {
-            terminal.line(&line)?;
+        if format != Format::Json {
+            terminal.line(&title(&plan))?;
         }
+        let estimate = Estimate::of(&plan, args.share().unwrap_or(Shard::WHOLE), jobs)?;
+        estimate.print(format == Format::Json, terminal)?;
         return Ok(0);
     }
     let stopped = interruption();
@@ -147,19 +142,16 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
         super::save::save(file, (&args.scenarios, &overrides), args.seeds.as_ref(), terminal)?;
     }
     let (scenarios, _) = scenario::load(&args.scenarios, &overrides, Terminal::colours_errors())?;
-    scenarios.iter().for_each(|scenario| super::announce(scenario, terminal));
+    for scenario in &scenarios {
+        super::announce(scenario, terminal);
+        honoured::SWEEP.note_others(scenario, terminal);
+    }
     let quick = if args.quick { scenarios.first().map(|first| first.seeds.tenth()) } else { None };
     let seeds = args.seeds.clone().or(quick);
-    let mut plan = Plan::new(scenarios, seeds.clone())?;
-    let (mut peaks, given) = (Map::new(), overrides.set.len());
-    while search_peaks(&plan, args, &mut peaks, terminal)? {
-        overrides.set.truncate(given);
-        overrides.set.push(format!("{CURVE}={}", inline(&json!(peaks))));
-        let recorded: Vec<_> = plan.scenarios.iter().map(Scenario::recorded).collect();
-        plan = Plan::new(
-            scenario::restore(&recorded, &overrides, Terminal::colours_errors())?,
-            seeds.clone(),
-        )?;
+    let mut plan = Plan::new(scenarios, seeds)?;
+    if has_open_curves(&plan, args)? {
+        curve::announce(plan.points.len(), terminal);
+        (plan, _) = curve::with_loads(&plan, &mut overrides, terminal)?;
     }
     // The usual share includes the first seed, and so every run of a curve.
     let is_unverified = plan.points[0].derived.curve.is_some() && Ok(args.verify) == "1%".parse();
@@ -179,45 +171,23 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     Ok((plan, recipe, None))
 }
 
-/// Searches for the peak of each curve that lacks its loads, and returns whether there is any.
-fn search_peaks(
-    plan: &Plan,
-    args: &SweepArgs,
-    peaks: &mut Map<String, Json>,
-    terminal: &Terminal,
-) -> Result<bool, Error> {
-    let open: Vec<&Point> = plan
-        .points
-        .iter()
-        .filter(|it| it.derived.curve.is_some() && it.param(RATE).is_none())
-        .collect();
-    if peaks.is_empty() && !open.is_empty() {
-        if args.dry_run {
-            return Err(Error::Usage {
-                message:
-                    "a curve has no estimate, since its loads follow from a search for the peak"
-                        .to_owned(),
-                next: "the same command without --dry-run".to_owned(),
-            });
-        }
-        if open.len() < plan.points.len() {
-            return Err(Error::Usage {
-                message: "some of these scenarios have `curve`, and others do not".to_owned(),
-                next: "one command for each of the two groups".to_owned(),
-            });
-        }
-        terminal.note(&format!(
-            "searching for {} peak load{}",
-            open.len(),
-            plural(open.len() as u64)
-        ));
+/// Whether the points are curves that lack their loads.
+fn has_open_curves(plan: &Plan, args: &SweepArgs) -> Result<bool, Error> {
+    let open = curve::open(&plan.points).len();
+    if open > 0 && args.dry_run {
+        return Err(Error::Usage {
+            message: "a curve has no estimate, since its loads follow from a search for the peak"
+                .to_owned(),
+            next: "the same command without --dry-run".to_owned(),
+        });
     }
-    let found: Vec<_> =
-        open.par_iter().with_max_len(1).map(|point| capacity::peak(plan, point)).collect();
-    for (point, search) in open.iter().zip(found) {
-        peaks.insert(point.derived.curve.clone().unwrap_or_default(), json!(search?));
+    if (1..plan.points.len()).contains(&open) {
+        return Err(Error::Usage {
+            message: "some of these scenarios have `curve`, and others do not".to_owned(),
+            next: "one command for each of the two groups".to_owned(),
+        });
     }
-    Ok(!open.is_empty())
+    Ok(open > 0)
 }
 
 /// Says what a shard made. Nothing is judged: a shard that found something has done its work.

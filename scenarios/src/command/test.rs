@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde_json::json;
 
 use crate::base::error::Error;
+use crate::base::pool::pool;
 use crate::base::sources::Sources;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
@@ -17,7 +18,7 @@ use crate::findings::evaluate::{Answer, worst};
 use crate::findings::evidence::FailingSeeds;
 use crate::findings::sweep::{Findings, forgiven};
 use crate::load::catalog;
-use crate::load::scenario::{self, Overrides};
+use crate::load::scenario::{self, Overrides, selection};
 use crate::output::progress;
 use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
 use crate::runs::plan::Plan;
@@ -29,6 +30,7 @@ use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen};
 use super::tables::Tables;
+use super::{curve, honoured};
 use crate::debug::reproduce::traced;
 
 /// Seconds from which on the end of a scenario is told at once.
@@ -40,28 +42,25 @@ const SLOW_S: f64 = 2.0;
 /// When a scenario is wrong (then nothing is run), the paths and filters leave none, or a file
 /// cannot be written.
 pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let references = references(&args.paths, &args.filter)?;
-    let overrides = Overrides {
-        set: args.laid.set.clone(),
-        over: Vec::new(),
-        profile: args.laid.profile.clone(),
-    };
-    let (scenarios, sources) =
-        scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
-    scenarios.iter().flat_map(|one| &one.notes).for_each(|note| terminal.note(note));
-    scenarios.iter().for_each(|one| super::warn_of_memory(one, terminal));
-    let plans = scenarios.into_iter().map(|one| {
-        let seeds = args.seeds.clone().or_else(|| args.quick.then(|| one.seeds.tenth()));
-        Plan::new(vec![one], seeds)
-    });
-    let plans = plans.collect::<Result<Vec<_>, _>>()?;
+    let overrides = args.laid.overrides();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let (planned, sources) = plan_all(args, jobs, terminal).inspect_err(|error| {
+        // A report of an earlier test would otherwise stay, and show a pass.
+        let own = if args.junit.is_some() { errors_by_file(args, error) } else { Vec::new() };
+        let mut errors: Vec<(String, &Error)> =
+            own.iter().map(|(file, error)| (file.clone(), error)).collect();
+        if errors.is_empty() {
+            errors.push((args.paths.join(" "), error));
+        }
+        report_error(args, &errors, terminal);
+    })?;
+    let (plans, details): (Vec<Plan>, Vec<Details>) = planned.into_iter().unzip();
     let interrupted = super::threads::interruption();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
     let mut single = None;
-    for plan in &plans {
-        let profile = plan.scenarios[0].profile.clone();
-        let recipe = PlanFile::of(plan, Overrides { profile, ..overrides.clone() }, None);
+    for (plan, details) in plans.iter().zip(details) {
+        let recipe = PlanFile::of(plan, details.overrides, None);
+        let sources = details.sources.as_ref().unwrap_or(&sources);
         let folder = args.out.as_ref();
         let folder = folder
             .map(|out| Folder::create(out, &results::folder_name(plan), &recipe.id))
@@ -69,12 +68,15 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
         let job = (plan, arguments_for(plan, args));
-        let (suite, wording, screen) =
-            one(job, &recipe, &sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
+        let (mut suite, wording, screen) =
+            one(job, &recipe, sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
         drop(held);
+        single = (plans.len() == 1 && details.no_curve.is_none()).then_some(screen);
+        if let Some(reason) = details.no_curve {
+            suite.add_undecided("the curve has a peak", reason);
+        }
         suites.push(suite);
         wordings.push(wording);
-        single = (plans.len() == 1).then_some(screen);
         // The result begins with the answer, which is known when all have ended.
         if let Some(suite) = suites
             .last()
@@ -100,9 +102,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let failed = count(|answer| matches!(answer, Answer::Broken(_)));
     let inconclusive = count(|answer| answer == Answer::Open);
     if format == Format::Json {
-        let scenario = |(suite, Wording { summary, .. }): (&Suite, &Wording)| {
+        let scenario = |(suite, wording): (&Suite, &Wording)| {
             let mut scenario = suite.json();
-            summary.add_to(&mut scenario);
+            wording.add_to(suite, &mut scenario);
             scenario
         };
         terminal.document(&json!({
@@ -144,6 +146,82 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         tell_github(&suites, &wordings, &plans, terminal)?;
     }
     Ok(code)
+}
+
+/// What a scenario has beside its plan.
+struct Details {
+    /// Those of the command line, with its profile and the peaks of its curves.
+    overrides: Overrides,
+    /// Where its settings were written, if it was read again for its curves.
+    sources: Option<Sources>,
+    /// Why the search of a curve failed. Its first load is then run, which may show the cause.
+    no_curve: Option<String>,
+}
+
+/// Reads all scenarios, and finds the loads of their curves.
+fn plan_all(
+    args: &TestArgs,
+    jobs: usize,
+    terminal: &Terminal,
+) -> Result<(Vec<(Plan, Details)>, Sources), Error> {
+    let (references, overrides) = (references(&args.paths, &args.filter)?, args.laid.overrides());
+    let (scenarios, sources) =
+        scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
+    let mut plans = Vec::new();
+    for scenario in scenarios {
+        scenario.notes.iter().for_each(|note| terminal.note(note));
+        honoured::TEST.note_others(&scenario, terminal);
+        super::warn_of_memory(&scenario, terminal);
+        let seeds = args.seeds.clone().or_else(|| args.quick.then(|| scenario.seeds.tenth()));
+        plans.push(Plan::new(vec![scenario], seeds)?);
+    }
+
+    let mut planned = Vec::new();
+    for mut plan in plans {
+        let overrides =
+            Overrides { profile: plan.scenarios[0].profile.clone(), ..overrides.clone() };
+        let mut details = Details { overrides, sources: None, no_curve: None };
+        if curve::is_wanted(&plan.points, terminal) {
+            curve::announce(plan.points.len(), terminal);
+            match pool(jobs)?.install(|| curve::with_loads(&plan, &mut details.overrides, terminal))
+            {
+                Ok((loads, sources)) => (plan, details.sources) = (loads, Some(sources)),
+                Err(Error::Usage { message, .. }) => {
+                    terminal.warn(&message);
+                    details.no_curve = Some(message);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        planned.push((plan, details));
+    }
+    Ok((planned, sources))
+}
+
+/// The files that cannot be loaded, each with its own error.
+fn errors_by_file(args: &TestArgs, error: &Error) -> Vec<(String, Error)> {
+    let references = references(&args.paths, &args.filter).unwrap_or_default();
+    // A profile or a selected configuration may be in only one of the files.
+    let mut overrides = Overrides { profile: None, ..args.laid.overrides() };
+    overrides.set.retain(|set| selection::names_in(set).is_none());
+    let error_of = |reference: &String| {
+        let loaded = scenario::load(std::slice::from_ref(reference), &overrides, false);
+        Some((reference.clone(), loaded.err().filter(|own| own.code() == error.code())?))
+    };
+    // Standard input cannot be read twice.
+    references.iter().filter(|reference| *reference != "-").filter_map(error_of).collect()
+}
+
+/// Writes the JUnit report of a test that ran nothing, with an error for each of these names.
+pub(crate) fn report_error(args: &TestArgs, errors: &[(String, &Error)], terminal: &Terminal) {
+    let Some(path) = &args.junit else { return };
+    let suites: Vec<Suite> =
+        errors.iter().map(|(name, error)| Suite::of_error(name, error)).collect();
+    let written = junit::report(&suites, &[], !args.xunit)
+        .and_then(|xml| crate::base::text_file::write(path, xml));
+    if let Err(error) = written {
+        terminal.warn(&format!("error: {error}"));
+    }
 }
 
 /// The arguments of this command with one scenario in place of its paths, for the cheaper command of an estimate.
@@ -317,21 +395,28 @@ fn next(
 ) -> Result<(), Error> {
     let unmet = (0..suites.len()).filter(|at| suites[*at].answer() != Answer::Holds);
     let worst = unmet.min_by_key(|at| suites[*at].answer() == Answer::Open);
-    let name = super::quoted(&plans[worst.unwrap_or(0)].scenarios[0].reference);
+    let plan = &plans[worst.unwrap_or(0)];
+    let name = super::quoted(&plan.scenarios[0].reference);
+    // Other scenarios may have the profile, or some of the selected configurations.
+    let mut overrides =
+        Overrides { profile: plan.scenarios[0].profile.clone(), ..overrides.clone() };
+    for set in overrides.set.iter_mut().filter(|set| selection::names_in(set).is_some()) {
+        *set = selection::setting(&selection::identities(plan.points.iter()));
+    }
+    let words = screen::typed(std::iter::empty(), &overrides);
     if plans.len() > 1 || terminal.is_verbose() {
         terminal.line("")?;
     }
-    let Some(worst) = worst else { return screen::next(&format!("fuzz {name}"), terminal) };
+    let next = |command: String, terminal: &mut Terminal| {
+        screen::next(format!("{command} {words}").trim_end(), terminal)
+    };
+    let Some(worst) = worst else { return next(format!("fuzz {name}"), terminal) };
     if let Some(seeds) = wordings[worst].seeds {
-        let words = screen::typed(std::iter::empty(), overrides);
-        return screen::next(
-            format!("test {name} --seeds 0..{seeds} {words}").trim_end(),
-            terminal,
-        );
+        return next(format!("test {name} --seeds 0..{seeds}"), terminal);
     }
     match suites[worst].failing().find_map(|case| case.repro.as_ref()) {
         Some(repro) => terminal.exact(&format!("next     {repro}")),
-        None => screen::next(&format!("sweep {name}"), terminal),
+        None => next(format!("sweep {name} --seeds {}", plans[worst].seeds), terminal),
     }
 }
 

@@ -9,11 +9,12 @@ use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::debug::export::record::{self as page, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
 use crate::load::point::Point;
-use crate::load::scenario::Scenario;
+use crate::load::scenario::{Scenario, selection};
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::run_file::{RunFile, text_of};
 
+use super::honoured;
 use super::shown::{Shown, with_nodes, write};
 
 /// Makes one run, and writes a line per step or keeps it in a file.
@@ -34,7 +35,7 @@ pub(crate) fn trace_with(
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     check(&args.view, format)?;
-    let (scenario, point, seed, again) = chosen(args, terminal)?;
+    let Chosen { scenario, point, place, seed, again } = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
         let message =
             "--record writes Markdown, so it cannot be used with --format json".to_owned();
@@ -61,8 +62,10 @@ pub(crate) fn trace_with(
     }
     if format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose()) {
         let (trace, count) = run.excerpt(&point)?;
-        let (screen, window) =
+        let (mut screen, window) =
             super::screen::story::screen(&point, &run.outcome, &trace.steps, count);
+        // A run can keep the guarantees of its protocol, and still fail its test.
+        screen.fail_for(&super::run::unmet_limits((&scenario, place), &point, &run.outcome));
         screen.print(terminal)?;
         // Other options have their names in the story.
         if point.answers.is_some()
@@ -75,8 +78,19 @@ pub(crate) fn trace_with(
     shown.show(&view, format, terminal)
 }
 
-/// The run that is meant, of a scenario or of a stored sweep, and the command that names it.
-fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64, String), Error> {
+/// The run that is meant.
+struct Chosen {
+    scenario: Scenario,
+    point: Point,
+    /// The place of the point in its scenario.
+    place: usize,
+    seed: u64,
+    /// The command that names the run.
+    again: String,
+}
+
+/// Finds the run in a scenario or in a stored sweep.
+fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let RunArgs { scenario: ScenarioArgs { scenario: name, over }, seed } = &args.run;
     let folder = results::meant(Path::new(name));
     if !folder.join(results::MANIFEST).is_file() {
@@ -84,21 +98,24 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
             let message = format!("there is no sweep in {}", super::quoted(name));
             return Err(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() });
         }
-        let (scenario, point) = super::one(name, over, terminal)?;
+        let (scenario, point) = super::one(name, over, Some(honoured::TRACE), terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
         let again =
             crate::debug::reproduce::trace_command(&scenario, &point, &over.overrides(), seed);
-        return Ok((scenario, point, seed, again));
+        return Ok(Chosen { scenario, point, place: 0, seed, again });
     }
-    if !over.set.is_empty() || over.profile.is_some() {
+    let only: Vec<Option<Vec<String>>> =
+        over.set.iter().map(|it| selection::names_in(it)).collect();
+    if only.contains(&None) || over.profile.is_some() {
         let message = "a stored run cannot be given other settings".to_owned();
         return Err(Error::Usage {
             message,
             next: "synod trace SCENARIO --seed N, with them".into(),
         });
     }
-    let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed), Ok)?;
-    let Recorded { scenario, point, seed, .. } = rerun::find(&folder, run)?;
+    let only: Vec<String> = only.into_iter().flatten().flatten().collect();
+    let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed, &only), Ok)?;
+    let Recorded { scenario, point, place, seed, .. } = rerun::find(&folder, run)?;
     let label = crate::load::label::label(&point);
     terminal.note(
         format!(
@@ -110,7 +127,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<(Scenario, Point, u64
     super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
     let again =
         format!("{} trace {} --run {run}", crate::base::registry::program(), super::quoted(name));
-    Ok((scenario, point, seed, again))
+    Ok(Chosen { scenario, point, place, seed, again })
 }
 
 /// Draws a run within the window of `view`, or else around its faults and its outcome.
@@ -155,7 +172,7 @@ fn record(
     let page = Page {
         scenario: &scenario.name,
         title: scenario.title.as_deref(),
-        protocol: point.entry.name,
+        protocol: &crate::load::identity::identity(point),
         stamps: &crate::output::caveat::stamps(point),
         outcome: &outcome,
     };

@@ -7,12 +7,16 @@ use sim_core::outcome::Outcome;
 use sim_core::trace::{Link, Step, StepSink, Struck, Trace};
 
 use super::excerpt::Excerpt;
+use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::base::terminal::quoted;
 use crate::base::values::{argument, inline, plain};
+use crate::load::curve::{CURVE, RATE, Search};
 use crate::load::derived::Timing;
+use crate::load::identity::identity;
+use crate::load::layers::key_of;
 use crate::load::point::Point;
+use crate::load::scenario::selection::ONLY;
 use crate::load::scenario::{Overrides, Scenario};
 
 /// The command that shows one run of a sweep step by step.
@@ -24,14 +28,29 @@ pub(crate) fn trace_command(
 ) -> String {
     let mut words = vec![format!("{} trace", registry::program()), quoted(&scenario.reference)];
     words.push(format!("--seed {seed}"));
+    let document = point.document();
+    let has_protocols = scenario.axes.iter().any(|axis| axis.path == "protocol");
+    if has_protocols || point.is_listed() || document.at(ONLY).is_some() {
+        words.push(format!("--only {}", quoted(&identity(point))));
+    }
     words.extend(overrides.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
-    words.extend(overrides.set.iter().map(|set| format!("--set {}", quoted(set))));
+
+    let is_of_curve = point.derived.curve.is_some() && point.param(RATE).is_some();
+    let is_replaced = |set: &&String| key_of(set) == ONLY || is_of_curve && key_of(set) == CURVE;
+    let kept = overrides.set.iter().filter(|set| !is_replaced(set));
+    words.extend(kept.map(|set| format!("--set {}", quoted(set))));
+    // Without a peak, a curve is the one load that follows, with the settings of all its loads.
+    if is_of_curve && !point.is_listed() {
+        let stretch = Search::of(document.get(CURVE)).stretch;
+        words.push(format!("--set '{CURVE}={{ stretch = {stretch} }}'"));
+    }
     // Alone, the point would have times of its own.
-    if let Some(timing) = point.document().get(Timing::KEY) {
+    if let Some(timing) = document.get(Timing::KEY) {
         let timing = inline(&plain(timing));
         words.push(format!("--set {}", quoted(&format!("{}={timing}", Timing::KEY))));
     }
-    if scenario.axes.iter().any(|axis| axis.path == "protocol") {
+    // The other protocols may refuse the settings that follow.
+    if has_protocols && !point.params.is_empty() {
         words.push(format!("--set protocol.kind={}", point.entry.name));
     }
     for (path, written) in &point.params {

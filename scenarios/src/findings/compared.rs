@@ -13,8 +13,10 @@ use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::sweep::Findings;
 use crate::base::registry::kind_of_answer;
 use crate::findings::comparison::{About, Row, Side, Wanted};
+use crate::load::identity::RESOLVED_FROM;
 use crate::load::point::{Point, build, entry, settings};
 use crate::load::question::is_latency;
+use crate::load::variant::LABEL;
 use crate::runs::capacity::is_carried;
 
 /// The column of the metric that was fixed before the runs.
@@ -38,6 +40,8 @@ pub(crate) struct Compared<'a> {
     /// What must be said of each side wherever it is ranked.
     pub(crate) standings: Vec<Standing>,
     pub(crate) caveats: Vec<Caveat>,
+    /// The curves of the sides, if they are curves. The answer is then about their peaks.
+    pub(crate) curves: Vec<super::saturation::Curve>,
 }
 
 /// What the findings of a side that was run add to its table of runs.
@@ -131,7 +135,8 @@ fn names(sides: &[Side]) -> Vec<String> {
     };
     let first = sides[0].about.as_ref().and_then(|about| about.settings["protocol"].as_object());
     let mut keys = first.into_iter().flat_map(|keys| keys.keys());
-    let key = keys.find(|key| *key != "kind" && sides.iter().all(|side| has_label(side, key)));
+    let is_name = |key: &str| ["kind", LABEL, RESOLVED_FROM].contains(&key);
+    let key = keys.find(|key| !is_name(key) && sides.iter().all(|side| has_label(side, key)));
     let name = |side: &Side| key.map_or(side.label.clone(), |key| format!("{key}={}", side.label));
     sides.iter().map(name).collect()
 }
@@ -221,6 +226,7 @@ impl<'a> Compared<'a> {
             wins,
             standings,
             caveats: Vec::new(),
+            curves: Vec::new(),
         };
         compared.caveats = compared.find_caveats();
         compared

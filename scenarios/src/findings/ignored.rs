@@ -27,8 +27,8 @@ const SIMULATED: [&str; 9] = [
     "gst",
 ];
 /// What is simulated, or only names it, and is no setting to be left out.
-const SUBJECTS: [&str; 4] =
-    ["workload.options", "protocol.kind", "protocol.nodes", "protocol.mutant"];
+const SUBJECTS: [&str; 5] =
+    ["workload.options", "protocol.label", "protocol.kind", "protocol.nodes", "protocol.mutant"];
 
 /// The fewest seeds that are repeated. Short runs get more, up to this cost: a setting may matter in few of them.
 const SEEDS: u64 = 3;
@@ -118,7 +118,9 @@ fn pairs<'a>(plan: &Plan, scenarios: &'a [Scenario]) -> Option<Vec<(usize, &'a P
                 let is_shared = |(path, value): &(String, _)| {
                     point.params.iter().any(|own| own.0 == *path && plain(&own.1) == plain(value))
                 };
-                twin.entry.name == point.entry.name && twin.params.iter().all(is_shared)
+                twin.entry.name == point.entry.name
+                    && is_same_side(twin, point)
+                    && twin.params.iter().all(is_shared)
             };
             let twin = scenario.points.iter().find(is_twin)?;
             if twin.resolved() != point.resolved() {
@@ -127,6 +129,13 @@ fn pairs<'a>(plan: &Plan, scenarios: &'a [Scenario]) -> Option<Vec<(usize, &'a P
         }
     }
     Some(pairs)
+}
+
+/// Whether two points have one identity. A twin may lack the preset, if that is the setting in question.
+fn is_same_side(twin: &Point, point: &Point) -> bool {
+    let (own, other) = (&point.derived, &twin.derived);
+    let systems = [own, other].map(|derived| derived.system.map(|system| system.name));
+    own.label == other.label && (systems[0] == systems[1] || systems[1].is_none())
 }
 
 /// In how many runs the pairs are the same; 0 if any differs, or if the budget does not reach for all pairs.

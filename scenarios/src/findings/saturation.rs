@@ -11,7 +11,7 @@ use crate::load::curve::RATE;
 use crate::load::label::Labels;
 use crate::load::pace::usual_round_trip;
 use crate::load::point::Point;
-use crate::runs::capacity::highest_rate;
+use crate::runs::peak::highest_rate;
 use crate::runs::plan::Plan;
 
 /// The latency of a curve. With clients in several regions, a median jumps from one of them to another.

@@ -3,7 +3,7 @@
 
 mod json;
 mod options;
-mod equality;
+pub(crate) mod equality;
 mod source;
 mod harness;
 mod voices;

@@ -216,21 +216,50 @@ pub(crate) fn anomaly(history: &[Recorded], model: Model) -> Option<Anomaly> {
     })
 }
 
+/// The states of each key's first search, and the factor by which each further round raises them. The earlier rounds
+/// together cost a seventh of the last.
+const FIRST_STATES: usize = 20_000;
+const GROWTH: usize = 8;
+
 /// Judges a history.
 pub fn judge(history: &[Recorded], model: Model, states: usize) -> Found {
+    judge_in_rounds(history, model, states, &|_, _| {})
+}
+
+/// The same. All keys are tried on a small budget before it is raised, so that a hard one hides no easy violation.
+/// `on_round` is told the number of undecided keys and their budget, from the second round on.
+pub(crate) fn judge_in_rounds(
+    history: &[Recorded],
+    model: Model,
+    states: usize,
+    on_round: &dyn Fn(usize, usize),
+) -> Found {
     if let Some(anomaly) = anomaly(history, model) {
         return Found::Violation(anomaly.places);
     }
-    let mut found = Found::Linearizable;
-    for places in by_key(history) {
-        let operations = places.iter().map(|place| &history[*place].operation).collect();
-        match witness::Object::new(model, operations).judge(states) {
-            Found::Violation(part) => {
-                return Found::Violation(part.iter().map(|at| places[*at]).collect());
+    let (mut open, mut budget) = (by_key(history), states.min(FIRST_STATES));
+    loop {
+        let mut undecided = Vec::new();
+        for places in open {
+            let operations = places.iter().map(|place| &history[*place].operation).collect();
+            match witness::Object::new(model, operations).judge_within(budget, states) {
+                Found::Violation(part) => {
+                    return Found::Violation(part.iter().map(|at| places[*at]).collect());
+                }
+                Found::Inconclusive => undecided.push(places),
+                Found::Linearizable => {}
             }
-            Found::Inconclusive => found = Found::Inconclusive,
-            Found::Linearizable => {}
         }
+        if undecided.is_empty() {
+            return Found::Linearizable;
+        }
+        if budget == states {
+            return Found::Inconclusive;
+        }
+        // A single key hides nothing.
+        budget =
+            if undecided.len() == 1 { states } else { states.min(budget.saturating_mul(GROWTH)) };
+        on_round(undecided.len(), budget);
+        open = undecided;
     }
-    found
 }

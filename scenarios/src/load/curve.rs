@@ -17,8 +17,16 @@ pub(crate) const REASON: &str = "for a curve";
 /// The requests that the measured time should have at the peak: random arrivals then vary by under 2 %.
 pub(crate) const REQUESTS: u64 = 5_000;
 
+/// The lowest rate that a scenario can have.
+#[cfg(feature = "command-line")]
+pub(crate) const LOWEST_RATE: f64 = 0.001;
+
+/// From this rate on, whole numbers are within 5 % of each other, and a search tries no others.
+#[cfg(feature = "command-line")]
+pub(crate) const WHOLE_RATES: f64 = 20.0;
+
 /// The loads of a curve, as shares of its peak. They are denser where latency rises.
-const SHARES: [f64; 6] = [0.02, 0.25, 0.5, 0.75, 0.9, 1.0];
+pub(crate) const SHARES: [f64; 6] = [0.02, 0.25, 0.5, 0.75, 0.9, 1.0];
 
 /// Whether a document asks for curves.
 pub(crate) fn is_asked(root: &Settings) -> bool {
@@ -32,6 +40,9 @@ pub(crate) struct Search {
     /// The highest rate, once it is found.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) peak: Option<u32>,
+    /// The same in thousandths, in place of a `peak` below [`WHOLE_RATES`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) milli_peak: Option<u32>,
     /// By what factor its load lasts longer than its settings suggest.
     pub(crate) stretch: u16,
 }
@@ -39,13 +50,31 @@ pub(crate) struct Search {
 impl Search {
     /// That of an entry of the table. In the document of a point, the entry has replaced the table.
     pub(crate) fn of(entry: Option<&Settings>) -> Self {
-        entry.and_then(|it| it.read().ok()).unwrap_or(Self { peak: None, stretch: 1 })
+        entry.and_then(|it| it.read().ok()).unwrap_or(Self {
+            peak: None,
+            milli_peak: None,
+            stretch: 1,
+        })
+    }
+
+    /// The same with this peak.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn with_peak(self, rate: f64) -> Self {
+        if rate < WHOLE_RATES {
+            return Self { milli_peak: Some((rate / LOWEST_RATE).round() as u32), ..self };
+        }
+        Self { peak: Some(rate as u32), ..self }
     }
 
     /// The rates of the curve in ascending order; none before its peak is found.
     pub(crate) fn rates(self) -> Vec<f64> {
-        let Some(peak) = self.peak else { return Vec::new() };
-        let mut rates = SHARES.map(|share| rounded(share * f64::from(peak), 3).max(1.0)).to_vec();
+        let (peak, per_unit) = match (self.peak, self.milli_peak) {
+            (Some(peak), _) => (peak, 1.0),
+            (None, Some(peak)) => (peak, 1e3),
+            (None, None) => return Vec::new(),
+        };
+        let rate = |share: f64| rounded(share * f64::from(peak), 3).max(1.0) / per_unit;
+        let mut rates = SHARES.map(rate).to_vec();
         rates.dedup();
         rates
     }

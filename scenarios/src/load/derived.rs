@@ -63,9 +63,13 @@ pub(crate) struct Derived {
     pub(crate) names: crate::load::names::Names,
     /// What the user gave instead. All points of a scenario share it.
     pub(crate) given: std::sync::Arc<Vec<crate::load::given::Given>>,
+    /// The sections that the user wrote, and the keys of `[workload]` and `[sweep]`.
+    pub(crate) written: std::sync::Arc<Vec<String>>,
     pub(crate) seats: Seats,
     /// The name of its variant of the protocol.
     pub(crate) label: Option<String>,
+    /// Whether another protocol beside it has its preset, so that its identity names both.
+    pub(crate) shares_preset: bool,
     /// The name of the curve that it is a point of.
     pub(crate) curve: Option<String>,
     /// What it lacks of its built-in scenario. The first point also has what all of them lack.

@@ -49,6 +49,7 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     point::choose_rules,
     point::apply_first_defaults,
     point::find_protocol,
+    point::apply_variant,
     point::apply_flags,
     point::assign_regions,
     point::expand_faults,

@@ -11,9 +11,10 @@ use sim_core::simulation::Entry;
 use self::flag::{Flag, Given};
 use self::tables::TABLES;
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{entry_mut, splice, take, text_of};
+use crate::base::document::{entry_mut, items, splice, take, text_of};
 use crate::base::values::{plain, settings_at};
 use crate::load::defaults::schemas;
+use crate::load::draft::compared::COMPARED;
 
 /// A flag as it was written: its name, where that stands, and its value.
 type Written = (String, Origin, Settings);
@@ -23,8 +24,9 @@ pub(crate) fn of(system: &str) -> &'static [Flag] {
     TABLES.iter().find(|(name, _)| *name == system).map_or(&[], |(_, flags)| flags)
 }
 
+/// The flag with this name, in any letter case.
 pub(crate) fn find(system: &str, name: &str) -> Option<&'static Flag> {
-    of(system).iter().find(|flag| flag.names().any(|known| known == name))
+    of(system).iter().find(|flag| flag.spelling(name).is_some())
 }
 
 /// The name and the schema of each system's table.
@@ -89,11 +91,17 @@ fn take_from_protocol(root: &mut Settings, entry: &Entry, system: &str) -> Vec<W
     all
 }
 
-/// Replaces the flags of systems by the settings that they stand for, and by their preset.
-pub(crate) fn apply(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diagnostic>) {
+/// Replaces the flags of systems by the settings that they stand for, and by their preset. Returns each path that was
+/// set, with the name of its flag.
+pub(crate) fn apply(
+    root: &mut Settings,
+    entry: &Entry,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<[String; 2]> {
+    let mut paths = Vec::new();
     for (system, _) in TABLES {
         let mut written = take_from_protocol(root, entry, system);
-        if let Some(field) = take(root, system) {
+        if let Some(field) = take(root, system).filter(|_| !is_of_other_side(root, system)) {
             flatten("", &field.settings, &mut written);
             let origin = written.first().map_or(field.settings.origin, |(.., value)| value.origin);
             if let Err(error) = imply_preset(root, entry, (system, &field.settings), origin) {
@@ -102,9 +110,17 @@ pub(crate) fn apply(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diagnos
             }
         }
         if !written.is_empty() {
-            errors.extend(write_out(root, system, &written).err());
+            errors.extend(write_out(root, system, &written, &mut paths).err());
         }
     }
+    paths
+}
+
+/// Whether a system runs beside this configuration, so that its flags are meant for that side alone.
+fn is_of_other_side(root: &Settings, system: &str) -> bool {
+    let sides = root.get(COMPARED).map(items).unwrap_or_default();
+    sides.iter().any(|side| text_of(side) == Some(system))
+        && root.at("protocol.like").and_then(text_of) != Some(system)
 }
 
 fn imply_preset(
@@ -132,7 +148,12 @@ fn imply_preset(
     Ok(())
 }
 
-fn write_out(root: &mut Settings, system: &str, written: &[Written]) -> Result<(), Diagnostic> {
+fn write_out(
+    root: &mut Settings,
+    system: &str,
+    written: &[Written],
+    paths: &mut Vec<[String; 2]>,
+) -> Result<(), Diagnostic> {
     let wrong = |(name, _, value): &Written, reason: String| {
         Diagnostic::new("E0110", format!("wrong value for `{system}.{name}`"), value.origin)
             .label(reason)
@@ -177,6 +198,7 @@ fn write_out(root: &mut Settings, system: &str, written: &[Written]) -> Result<(
             }
             let _ = splice(root, &path, *origin, settings_at(&value, *origin));
             set.push((key, value));
+            paths.push([path, format!("{system}.{name}")]);
         }
     }
     Ok(())

@@ -10,7 +10,7 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_mut, splice, table, take, text_of, word};
-use crate::base::setting_names::{SHORT, stored};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file};
 use crate::base::sources::Sources;
 
 /// The target that stands for one point for each region.
@@ -82,7 +82,7 @@ pub(crate) fn expand(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec
             _ => named(protocol),
         }
     }
-    for (name, path) in SHORT {
+    for (name, path) in SHORT.into_iter().chain(SHORT_IN_FILES) {
         let is_inherited = path.starts_with("protocol.") && root.get("protocol").is_none();
         if !is_inherited && let Some(field) = take(root, name) {
             move_to(root, (name, path), field, wrong);
@@ -168,7 +168,8 @@ fn gather(path: String, field: Field, axes: &mut Vec<(String, Field)>) {
 }
 
 fn path_of(name: &str, value: &Settings) -> String {
-    if name == "protocol" && is_names(value) { "protocol.kind" } else { stored(name) }.to_owned()
+    if name == "protocol" && is_names(value) { "protocol.kind" } else { path_in_file(name) }
+        .to_owned()
 }
 
 /// Gives the settings of a condition their paths.

@@ -7,13 +7,15 @@ use crate::base::sources::Sources;
 use crate::base::values::{plain, text};
 use crate::load::catalog;
 use crate::load::grid::Axis;
+use crate::load::identity::RESOLVED_FROM_PATH;
 use crate::load::{curve, flags};
 
 /// The sections that describe the simulated system.
 const SECTIONS: [&str; 6] = ["protocol", "workload", "network", "disk", "cost", "clock"];
 
 /// Settings that an answer has in other words, or that only say where something is.
-const SAID: [&str; 10] = [
+const SAID: [&str; 11] = [
+    RESOLVED_FROM_PATH,
     "protocol.kind",
     "protocol.label",
     "protocol.nodes",
@@ -86,4 +88,38 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
     }
     given.sort_by_key(|it| !it.is_typed);
     given
+}
+
+/// The sections that the user wrote something in, and the keys of `[workload]` and `[sweep]`.
+pub(crate) fn keys(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<String> {
+    let mut keys = Vec::new();
+    let Value::Table(sections) = &root.value else { return keys };
+    for (name, section) in sections {
+        match &section.settings.value {
+            Value::Table(fields) if ["workload", "sweep"].contains(&name.as_str()) => {
+                let own = fields.iter().filter(|(_, it)| is_by_user(&it.settings, sources));
+                keys.extend(own.map(|(key, _)| format!("{name}.{key}")));
+            }
+            // A table of peaks comes from a search or from a repeat command.
+            Value::Table(_) | Value::Bool(false) if name == curve::CURVE => {}
+            _ => keys.extend(is_by_user(&section.settings, sources).then(|| name.clone())),
+        }
+    }
+
+    let varied = axes.iter().filter(|axis| axis.values.iter().any(|it| is_by_user(it, sources)));
+    for axis in varied {
+        if !keys.contains(&axis.path) {
+            keys.push(axis.path.clone());
+        }
+    }
+    keys
+}
+
+/// Whether the user wrote any value within a setting.
+fn is_by_user(setting: &Settings, sources: &Sources) -> bool {
+    match &setting.value {
+        Value::Table(fields) => fields.values().any(|it| is_by_user(&it.settings, sources)),
+        Value::List(items) => items.iter().any(|item| is_by_user(item, sources)),
+        _ => sources.find(setting.origin).is_some_and(|(it, _)| !catalog::is_built_in(&it.name)),
+    }
 }

@@ -28,6 +28,9 @@ pub const TOLERATES: &str = "tolerates";
 /// The axes that turn to another protocol.
 pub const PROTOCOL_AXES: [&str; 2] = ["protocol", "protocol.kind"];
 
+/// The key that names the axis whose values `compare` takes as its sides.
+pub(crate) const SIDES: &str = "sweep.sides";
+
 /// The most points of a sweep: each is an experiment held in memory.
 pub const MOST_POINTS: usize = 100_000;
 

@@ -17,12 +17,13 @@ use crate::base::values::{plain, text};
 use crate::load::defaults::schemas;
 use crate::load::draft::panel;
 use crate::load::form;
+use crate::load::identity::{identity, names_preset};
 use crate::load::point::Point;
 
 /// The most characters of one value.
 const LONGEST_VALUE: usize = 32;
 
-/// The label of a point's protocol, or else its name with its planted bug if it has one.
+/// The label of a point's protocol, or else its name with its planted bug if it has one: the column `protocol`.
 pub fn protocol_name(point: &Point) -> String {
     if let Some(label) = &point.derived.label {
         return label.clone();
@@ -38,14 +39,19 @@ pub fn label(point: &Point) -> String {
     settings(point, |_| true).join(" ")
 }
 
-/// The protocol of a point, and its swept settings whose paths do not begin with `except`.
+/// The identity of a point, and its other swept settings whose paths do not begin with `except`.
 pub(crate) fn with_protocol(point: &Point, except: Option<&str>) -> String {
     let is_named = |path: &str| {
-        path != "protocol.kind" && except.is_none_or(|except| !path.starts_with(except))
+        !is_in_identity(point, path) && except.is_none_or(|except| !path.starts_with(except))
     };
     let mut words = settings(point, is_named);
-    words.insert(0, protocol_name(point));
+    words.insert(0, identity(point));
     words.join(" ")
+}
+
+/// Whether the identity of a point already says what this setting is.
+fn is_in_identity(point: &Point, path: &str) -> bool {
+    path == "protocol.kind" || path == "protocol.like" && names_preset(point)
 }
 
 fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
@@ -147,8 +153,8 @@ impl<'a> Labels<'a> {
         for point in points {
             let new = Varied { first: point, protocol: false, paths: BTreeSet::new() };
             let own = varied.entry(&point.scenario).or_insert(new);
-            own.protocol |= protocol_name(point) != protocol_name(own.first);
-            has_several_protocols |= protocol_name(point) != protocol_name(&points[0]);
+            own.protocol |= identity(point) != identity(own.first);
+            has_several_protocols |= identity(point) != identity(&points[0]);
             for (path, _) in point.params.iter().chain(&own.first.params) {
                 if !own.paths.contains(path.as_str()) && point.param(path) != own.first.param(path)
                 {
@@ -177,13 +183,13 @@ impl<'a> Labels<'a> {
         let point = &self.points[index];
         let varied = &self.varied[point.scenario.as_str()];
         let mut words = settings(point, |path| {
-            !["protocol.kind", "protocol.mutant"].contains(&path) && varied.paths.contains(path)
+            !is_in_identity(point, path) && path != "protocol.mutant" && varied.paths.contains(path)
         });
         let names_scenario = self.varied.len() > 1
             && point.scenario != point.entry.name
-            && point.derived.label.as_ref() != Some(&point.scenario);
+            && point.scenario != identity(point);
         if varied.protocol || !names_scenario && (self.has_several_protocols || words.is_empty()) {
-            words.insert(0, protocol_name(point));
+            words.insert(0, identity(point));
         }
         if names_scenario {
             words.insert(0, clean(&point.scenario));

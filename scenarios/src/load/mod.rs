@@ -28,6 +28,7 @@ pub mod layers;
 pub(crate) mod template;
 pub(crate) mod need;
 pub mod point;
+pub(crate) mod identity;
 pub(crate) mod label;
 #[cfg(feature = "command-line")]
 pub(crate) mod opinions;
@@ -44,5 +45,6 @@ pub(crate) mod word;
 pub mod draw;
 pub(crate) mod haste;
 pub(crate) mod unmet;
+mod units;
 pub mod scenario;
 pub mod quorums;

@@ -11,7 +11,7 @@ use sim_core::target::Target;
 const LONGEST: usize = 64;
 
 /// Words for targets that `Target` does not know.
-const RESERVED: [&str; 6] = ["last", "none", "each", "f", "copies", "zone"];
+const RESERVED: [&str; 7] = ["last", "none", "each", "each region", "f", "copies", "zone"];
 
 pub(crate) const CONTROLLER: &str = "controller";
 
@@ -30,8 +30,11 @@ fn is_of_name(c: char) -> bool {
 
 /// Why a text cannot be the name of an agent.
 pub(crate) fn flaw(name: &str) -> Option<String> {
-    if !name.chars().all(is_of_name) || name.chars().count() > LONGEST {
-        return Some(format!("a name has up to {LONGEST} letters, digits and any of _ - . : / @"));
+    let is_word = |word: &str| !word.is_empty() && word.chars().all(is_of_name);
+    if !name.is_empty() && !name.split(' ').all(is_word) || name.chars().count() > LONGEST {
+        return Some(format!(
+            "a name has up to {LONGEST} letters, digits and any of _ - . : / @, with single spaces between its words"
+        ));
     }
     if !name.chars().any(char::is_alphabetic) {
         return Some("a name needs a letter".to_owned());
@@ -53,6 +56,20 @@ fn with_words(
         replaced += &piece[word.len()..];
     }
     replaced
+}
+
+/// Replaces a phrase wherever it is not part of longer words.
+fn with_phrase(text: &str, phrase: &str, replacement: &str) -> String {
+    let (mut replaced, mut copied) = (String::new(), 0);
+    for (at, _) in text.match_indices(phrase) {
+        let end = at + phrase.len();
+        if !text[..at].ends_with(is_of_name) && !text[end..].starts_with(is_of_name) {
+            replaced += &text[copied..at];
+            replaced += replacement;
+            copied = end;
+        }
+    }
+    replaced + &text[copied..]
 }
 
 /// The name of each node; none if the scenario names no agents.
@@ -108,7 +125,15 @@ impl Names {
 
     /// A setting such as `choose(2, planner, coder)` with nodes for its names.
     pub(crate) fn to_nodes(&self, text: &str) -> String {
-        with_words(text, is_of_name, |word| Some(self.node(word)?.to_string()))
+        // Names of several words go first, the longest before those within it.
+        let mut phrases: Vec<(u32, &String)> =
+            (0..).zip(self.0.iter()).filter(|(_, name)| name.contains(' ')).collect();
+        phrases.sort_by_key(|(_, name)| std::cmp::Reverse(name.len()));
+        let mut text = text.to_owned();
+        for (node, name) in phrases {
+            text = with_phrase(&text, name, &NodeId(node).to_string());
+        }
+        with_words(&text, is_of_name, |word| Some(self.node(word)?.to_string()))
     }
 
     /// The kernel's words for a fault, a step or a violation, with names for their nodes. Never pass text of the user:
@@ -140,6 +165,20 @@ mod tests {
             names.shown("crash {n0, n2}: n1. Not n10, n01, ann1 or gpt-n1."),
             "crash {gpt-4.1, gpt-n1}: gpt-4. Not n10, n01, ann1 or gpt-n1."
         );
+    }
+
+    #[test]
+    fn a_name_may_have_several_words() {
+        let names =
+            Names(["code", "code reviewer", "lead code reviewer"].map(str::to_owned).into());
+        assert_eq!(
+            names.to_nodes("choose(2, lead code reviewer, code reviewer, code)"),
+            "choose(2, n2, n1, n0)"
+        );
+        assert_eq!(names.to_nodes("code reviewers"), "n0 reviewers");
+        for name in ["2 random", "each region", "zone eu", "a  b", " a"] {
+            assert!(flaw(name).is_some(), "{name}");
+        }
     }
 
     proptest! {

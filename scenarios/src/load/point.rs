@@ -22,7 +22,7 @@ use sim_core::setup::{MAX_NODES, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
-use crate::base::diagnostic::Diagnostic;
+use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, take_at};
 use crate::base::registry;
 use crate::base::values::section;
@@ -34,6 +34,7 @@ use crate::load::derived::Derived;
 use crate::load::draft::point::{Context, prepare};
 use crate::load::draft::{Draft, panel};
 use crate::load::grid::{Axis, combination};
+use crate::load::identity::RESOLVED_FROM;
 use crate::load::need;
 use crate::load::program::PROGRAM;
 pub use crate::load::program::protocol_of;
@@ -256,6 +257,9 @@ impl Point {
         if let Some(label) = &self.derived.label {
             resolved["protocol"][variant::LABEL] = json!(label);
         }
+        if let Some(system) = self.derived.system {
+            resolved["protocol"][RESOLVED_FROM] = json!(system.name);
+        }
         if let agents @ [_, ..] = self.derived.names.agents(self.entry) {
             resolved["team"] = json!(agents);
         }
@@ -285,7 +289,7 @@ pub fn build(
     params: Vec<(String, Settings)>,
 ) -> Result<Point, Vec<Diagnostic>> {
     let Draft { root: document, mut errors, context } = prepare(document)?;
-    let Context { defaults, edition, entry, mut derived, answers } = context;
+    let Context { defaults, edition, entry, mut derived, answers, flags } = context;
     let root = &document;
     let (setup, places) = setup(root, defaults, &mut errors).unzip();
     let places = places.unwrap_or_default();
@@ -330,9 +334,17 @@ pub fn build(
         error.path = at_home(&error.path, &places);
         if error.runnable && allow_unsafe {
             allowed.push(format!("{}: {}", error.path, error.reason));
-        } else {
-            errors.push(Diagnostic::of_config_error(&error, root));
+            continue;
         }
+        errors.push(match flags.iter().find(|[path, _]| *path == error.path) {
+            Some([path, flag]) if !error.runnable => {
+                let origin = root.at(path).map_or(Origin(0), |value| value.origin);
+                let key = path.trim_start_matches("protocol.");
+                Diagnostic::new("E0110", format!("wrong value for `{flag}`"), origin)
+                    .label(clean(&format!("it sets {key}, and {}", error.reason)))
+            }
+            _ => Diagnostic::of_config_error(&error, root),
+        });
     }
     // The first release took `network.latency` for what the regions do not say.
     if errors.is_empty() && defaults.has(Change::ClientsApart) {

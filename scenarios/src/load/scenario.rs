@@ -6,6 +6,7 @@ mod points;
 mod sections;
 mod text;
 pub(crate) mod listed;
+pub(crate) mod selection;
 
 use std::path::Path;
 
@@ -37,7 +38,7 @@ use crate::load::grid::{self, Axis};
 use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
 use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
-use crate::load::{form, phrase};
+use crate::load::{form, identity, phrase};
 use sim_core::edition::Edition;
 
 use listed::Listing;
@@ -187,9 +188,18 @@ pub fn restore(
     overrides: &Overrides,
     coloured: bool,
 ) -> Result<Vec<Scenario>, Error> {
+    restore_with_sources(recorded, overrides, coloured).map(|(scenarios, _)| scenarios)
+}
+
+/// The same, with where their settings were written.
+pub(crate) fn restore_with_sources(
+    recorded: &[Recorded],
+    overrides: &Overrides,
+    coloured: bool,
+) -> Result<(Vec<Scenario>, Sources), Error> {
     let references =
         recorded.iter().map(|recorded| (&*recorded.reference, Files::Kept(&recorded.files)));
-    load_with(references, overrides, Profiles::Everywhere, coloured).map(|(scenarios, _)| scenarios)
+    load_with(references, overrides, Profiles::Everywhere, coloured)
 }
 
 fn load_with<'a>(
@@ -217,6 +227,7 @@ fn load_with<'a>(
     if !errors.is_empty() {
         return Err(Error::Invalid(draw(errors, &sources, coloured)));
     }
+    selection::keep_scenarios(&mut scenarios)?;
     // The scenarios of a suite have nothing to do with each other.
     let together = if profiles == Profiles::WhereTheyAre { 1 } else { scenarios.len().max(1) };
     for group in scenarios.chunks_mut(together) {
@@ -236,6 +247,7 @@ fn load_with<'a>(
             LayerError::Wrong(errors) => Error::Invalid(draw(errors, &sources, coloured)),
         })?;
     }
+    scenarios.iter_mut().for_each(selection::keep_points);
     Ok((scenarios, sources))
 }
 
@@ -336,6 +348,7 @@ fn read(
     let name = read_text("name").unwrap_or(stem);
     let (title, failure) = (read_text("title"), read_text("known"));
     errors.extend(unknown_keys(&root));
+    errors.extend(selection::check(&root));
     let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
     let draws = draws(&root, &mut errors);
     if edition(&root).is_none_or(|edition| edition >= Edition::V4) {
@@ -403,9 +416,12 @@ fn read(
         None => grid.points(sources, &mut errors),
     };
     let given = std::sync::Arc::new(crate::load::given::settings(&root, &axes, sources));
+    let written = std::sync::Arc::new(crate::load::given::keys(&root, &axes, sources));
     for point in &mut points {
         point.derived.given = given.clone();
+        point.derived.written = written.clone();
     }
+    identity::tell_apart(&mut points);
     let is_command = shown.starts_with(catalog::PROTOCOL);
     let seeds = if is_command && asks_for_shares(&root, &points) { SEEDS_OF_SHARES } else { seeds };
     // A run of a curve has many thousands of requests.
@@ -431,6 +447,7 @@ fn read(
     notes.extend(crate::load::haste::notes(&points));
     notes.extend(crate::load::haste::beyond_systems(&points));
     notes.extend(crate::load::unmet::notes(&root, &axes, &points));
+    notes.extend(crate::load::units::notes(&root, &axes, sources));
     let (mut expectations, has_template) = (Vec::new(), root.get(TEMPLATE).is_some());
     // A profile may sweep over fewer values than are spoken of.
     let written: &[Axis] = if profile.is_some() { &[] } else { &axes };

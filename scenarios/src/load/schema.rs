@@ -16,7 +16,7 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
-use crate::base::setting_names::{NAMES, SHORT};
+use crate::base::setting_names::{NAMES, SHORT, SHORT_IN_FILES};
 use crate::load::defaults::NEWEST;
 use crate::load::expect;
 use crate::load::flags;
@@ -65,7 +65,7 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
         let description = schema["description"].as_str().unwrap_or_default().to_owned();
         *schema = json!({ "description": description, "anyOf": [schema.take(), other] });
     }
-    for (name, path) in SHORT {
+    for (name, path) in SHORT.into_iter().chain(SHORT_IN_FILES) {
         top[name] = json!({ "description": format!("Short for `{path}`.") });
     }
     top["nodes"] = nodes();
@@ -232,6 +232,9 @@ fn with_common_keys(config: Schema, entry: &Entry) -> Json {
     properties.insert("nodes".into(), nodes());
     let what = "Name in tables and charts; two [[protocol]] tables of one kind need it.";
     properties.entry("label").or_insert(json!({ "type": "string", "description": what }));
+    let what =
+        "Settings of other sections that hold for this protocol alone, by short name or path.";
+    properties.entry("set").or_insert(json!({ "type": "object", "description": what }));
     if !mutants.is_empty() {
         let what = "Planted bug (mutant); needs a build with the feature `mutants`.";
         properties.insert("mutant".into(), json!({ "enum": mutants, "description": what }));
@@ -240,6 +243,8 @@ fn with_common_keys(config: Schema, entry: &Entry) -> Json {
         let presets: Vec<&str> = entry.presets.iter().map(|preset| preset.name).collect();
         let what = "System whose settings hold where the scenario has none.";
         properties.insert("like".into(), json!({ "enum": presets, "description": what }));
+        let what = "Preset that the settings were written out from. It names the configuration, and sets nothing.";
+        properties.insert("resolved_from".into(), json!({ "enum": presets, "description": what }));
     }
     schema["type"] = "object".into();
     schema["description"] = entry.summary.into();
@@ -434,7 +439,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
     keys["compared"] = json!({
         "type": "array",
         "items": { "type": "string" },
-        "description": "Protocols that run side by side. A key that only some have applies to those, and logs and stores get one load.",
+        "description": "Protocols and systems that run side by side. A key or flag that only some have applies to those, and logs and stores get one load.",
     });
     keys["curve"] = json!({
         "type": ["boolean", "object"],
@@ -482,6 +487,15 @@ fn sweep() -> Json {
                 "description": "Seeds that are run at each point.",
                 "examples": ["0..1000", "17,42"],
             },
+            "only": {
+                "type": ["string", "array"],
+                "items": { "type": "string" },
+                "description": "Configurations that are run, by label, preset or protocol, as with --only.",
+            },
+            "sides": {
+                "type": "string",
+                "description": "Axis whose values `compare` takes as its sides, as with --by.",
+            },
             "draw": {
                 "type": "integer",
                 "minimum": 0,
@@ -525,8 +539,10 @@ mod tests {
         let schema = of_scenarios(protocols::REGISTRY);
         let mut keys: Vec<_> = schema["properties"].as_object().unwrap().keys().collect();
         keys.sort();
-        let mut read: Vec<&str> =
-            setting_names::KEYS.into_iter().chain(SHORT.map(|it| it.0)).collect();
+        let mut read: Vec<&str> = setting_names::KEYS
+            .into_iter()
+            .chain(SHORT.into_iter().chain(SHORT_IN_FILES).map(|it| it.0))
+            .collect();
         read.sort_unstable();
         assert_eq!(keys, read);
     }

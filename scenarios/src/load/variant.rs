@@ -2,21 +2,31 @@
 
 use std::path::Path;
 
+use records::guard::shielded;
 use serde_json::json;
-use sim_core::settings::Settings;
+use sim_core::settings::{Settings, Value};
+use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
-use sim_core::workload::Pace;
+use sim_core::time::Duration;
 
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::text_of;
+use crate::base::document::{entry_mut, merge, splice, take, text_of};
 use crate::base::registry;
-use crate::base::setting_names::stored;
-use crate::base::values::inline;
+use crate::base::setting_names::{first_step, path_in_file, stored};
+use crate::base::values::{inline, settings};
 use crate::load::defaults::schemas;
-use crate::load::schema::own_keys;
-use crate::load::systems;
+use crate::load::identity::RESOLVED_FROM;
+use crate::load::vocabulary::Vocabulary;
+use crate::load::{flags, systems};
 
 pub(crate) const LABEL: &str = "label";
+
+/// The key of a `[[protocol]]` table for its settings in other sections.
+pub(crate) const SET: &str = "set";
+
+/// The sections that it can change.
+const SECTIONS: [&str; 8] =
+    ["workload", "network", "disk", "cost", "clock", "adversary", "limits", "horizon"];
 
 /// A protocol or a system, with settings that apply to it alone.
 pub(crate) struct Variant<'a> {
@@ -49,28 +59,79 @@ impl<'a> Variant<'a> {
         label
     }
 
-    /// Its settings as arguments of `--set`. A plain key is a short name, or else the protocol's or the workload's.
+    /// Its settings as arguments of `--set`.
     pub(crate) fn arguments(&self) -> Vec<String> {
         let mut arguments = vec![format!("protocol.{LABEL}={}", inline(&json!(self.label())))];
         for (key, value) in self.settings.iter().filter(|(key, _)| *key != LABEL) {
-            let is_own = schemas(self.entry).contains_key(*key);
-            // A store's way to read is a word, and the workload's share of reads a number.
-            let is_shared = stored(key) != *key
-                && !(is_own && *key == "reads" && value.starts_with(char::is_alphabetic));
-            let is_of_load =
-                || Pace::KEYS.contains(key) || own_keys(self.entry).0[1].contains_key(*key);
-            let path = if !is_own && super::flags::find(self.base, key).is_some() {
-                format!("{}.{key}", self.base)
-            } else if is_shared || key.contains('.') {
-                stored(key).to_owned()
-            } else if !is_own && is_of_load() {
-                format!("workload.{key}")
-            } else {
-                format!("protocol.{key}")
-            };
-            arguments.push(format!("{path}={value}"));
+            arguments.push(format!("{}={value}", self.path(key, value)));
         }
         arguments
+    }
+
+    /// The system whose preset it has.
+    pub(crate) fn system(&self) -> Option<&'static str> {
+        let like = self.settings.iter().rfind(|(key, _)| stored(key) == "protocol.like");
+        systems::find(like.map_or(self.base, |(_, name)| name)).map(|system| system.name)
+    }
+
+    /// The setting that a key stands for: the protocol's own if that takes the value, or else what it is as a plain word.
+    fn path(&self, key: &str, value: &str) -> String {
+        let is_own = schemas(self.entry).contains_key(key);
+        if is_own && accepts(self.entry, key, value) {
+            return format!("protocol.{key}");
+        }
+        if let Some(system) = self.system()
+            && flags::find(system, key).is_some_and(|flag| !is_own || flag.reads(value))
+        {
+            return format!("{system}.{key}");
+        }
+
+        let vocabulary = Vocabulary::of(self.entry);
+        let meant = vocabulary.by_value(key, value).or_else(|| vocabulary.translate(key));
+        let key = meant.as_deref().unwrap_or(key);
+        if stored(key) != key || key.contains('.') {
+            return key.to_owned();
+        }
+        format!("{}.{key}", vocabulary.section(key).unwrap_or("protocol"))
+    }
+}
+
+/// Whether a key of a protocol takes a value of this form, as the command line writes it.
+pub(crate) fn accepts(entry: &Entry, key: &str, value: &str) -> bool {
+    let read = toml::from_str::<serde_json::Value>(&format!("it = {value}"));
+    let value = read.map_or_else(|_| json!(value), |mut table| table["it"].take());
+    let (protocol, setup) = (settings(&json!({ key: value })), Setup::new(1, Duration::LONGEST));
+    // A panic comes from a value that was read.
+    let built = shielded(|| (entry.build)(&protocol, &Settings::empty(), setup));
+    !matches!(built, Ok(Err(_)))
+}
+
+/// Moves the settings in the table `set` of `[protocol]` to their paths.
+pub(crate) fn apply(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diagnostic>) {
+    let protocol = entry_mut(root, "protocol").filter(|_| !schemas(entry).contains_key(SET));
+    let Some(table) = protocol.and_then(|protocol| take(protocol, SET)) else { return };
+    let invalid =
+        |origin, label: String| Diagnostic::new("E0110", "invalid `set`", origin).label(label);
+    let Value::Table(fields) = table.settings.value else {
+        return errors.push(invalid(table.key, "write set = { sync = \"0ms\" }".to_owned()));
+    };
+
+    for (name, field) in fields {
+        let path = path_in_file(&name);
+        let section = first_step(path);
+        if !SECTIONS.contains(&section) && systems::find(section).is_none() {
+            let label = format!("a protocol can have its own {} and flags", SECTIONS.join(", "));
+            errors.push(invalid(field.key, label));
+            continue;
+        }
+        // Unquoted dots make tables, which keep the other keys of their sections.
+        let value = match root.at(path) {
+            Some(common) if !path.contains('.') => merge(common.clone(), field.settings),
+            _ => field.settings,
+        };
+        if let Err(reason) = splice(root, path, field.key, value) {
+            errors.push(invalid(field.key, clean(&reason)));
+        }
     }
 }
 
@@ -82,7 +143,9 @@ fn takes_label(entry: &Entry) -> bool {
 /// The keys of `[protocol]` that the protocol reads itself.
 pub(crate) fn config(protocol: &Settings, entry: &Entry) -> Settings {
     let mut general = vec!["kind", "nodes", "mutant"];
-    general.extend(takes_label(entry).then_some(LABEL));
+    let keys = schemas(entry);
+    general.extend([LABEL, SET].into_iter().filter(|key| !keys.contains_key(*key)));
+    general.extend((!entry.presets.is_empty()).then_some(RESOLVED_FROM));
     protocol.split(&general).1
 }
 
@@ -117,7 +180,7 @@ mod tests {
             let arguments = Variant::of(&word).unwrap().arguments();
             let read: serde_json::Value = toml::from_str(&arguments[0]).unwrap();
             prop_assert_eq!(&read["protocol"][LABEL], &json!(label));
-            prop_assert_eq!(&arguments[1..], [format!("protocol.batch={batch}"), "disk.sync=0ms".to_owned()]);
+            prop_assert_eq!(&arguments[1..], [format!("protocol.batch={batch}"), "sync=0ms".to_owned()]);
         }
 
         #[test]

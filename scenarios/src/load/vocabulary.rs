@@ -6,7 +6,8 @@ use sim_core::simulation::Entry;
 use sim_core::workload::Pace;
 
 use crate::base::setting_names::{SHORT, first_step, is_reserved};
-use crate::load::schema;
+use crate::load::variant::accepts;
+use crate::load::{flags, schema, systems};
 
 /// The word for a link that is cut in both directions: `cut=frankfurt:london`.
 pub(crate) const CUT: &str = "cut";
@@ -121,12 +122,34 @@ impl Vocabulary {
     }
 
     /// The path of a system's own flag that is spelt like a key, but means something else: etcd's `election-timeout` is
-    /// the shortest of a range.
+    /// the shortest of a range. A flag also gets the values that the key cannot take, such as Kafka's `acks=-1`.
     pub(crate) fn flag(&self, key: &str, values: &str) -> Option<String> {
-        let system =
-            self.system.filter(|_| !self.knows(key) && self.knows(&key.replace('-', "_")))?;
-        let flag = super::flags::find(system, key)?;
-        values.split(',').all(|value| flag.converts(value)).then(|| format!("{system}.{key}"))
+        let system = self.system?;
+        let (flag, entry) = (flags::find(system, key)?, systems::protocol(system)?);
+        let is_respelt = !self.knows(key) && self.knows(&key.replace('-', "_"));
+        let is_converted = is_respelt && values.split(',').all(|value| flag.converts(value));
+
+        let meant = self.translate(key).unwrap_or_else(|| key.to_owned());
+        let own = meant.strip_prefix("protocol.").unwrap_or(&meant);
+        // A store derives a number from `all`.
+        let is_refused = |value: &str| value != "all" && !accepts(entry, own, value);
+        let needs_flag = self.section(own) == Some("protocol")
+            && values.split(',').all(|value| flag.reads(value))
+            && values.split(',').any(is_refused);
+        (is_converted || needs_flag).then(|| format!("{system}.{key}"))
+    }
+
+    /// The key that a word with two meanings stands for. `skew` is the offset of the clocks if it is a time, and else
+    /// the exponent of the keys of a store.
+    pub(crate) fn by_value(&self, key: &str, value: &str) -> Option<String> {
+        if key != "skew" || self.section(key) == Some("protocol") {
+            return None;
+        }
+        if value.contains(char::is_alphabetic) && value.parse::<f64>().is_err() {
+            return Some("clock.offset".to_owned());
+        }
+        // Elsewhere a whole number is rather a time that lacks its unit.
+        (self.section(key).is_some() || value.contains('.')).then(|| key.to_owned())
     }
 
     /// Whether a setting takes any text, so that a value which looks like a time is none.

@@ -102,6 +102,7 @@ pub(crate) fn read(
     let is_of_fault = before.last().is_some_and(|it| it.takes(key));
     let translated = vocabulary
         .flag(key, value)
+        .or_else(|| vocabulary.by_value(key, value))
         .or_else(|| vocabulary.translate(key))
         .filter(|_| !is_limit && !is_of_fault);
     let key = translated.as_deref().unwrap_or(key);
@@ -129,6 +130,28 @@ pub(crate) fn read(
         before.push(Word::Key { key: key.to_owned(), value: value.to_owned() });
     }
     true
+}
+
+/// Gives the only fault of a command line the times that stand elsewhere in it. Returns the places of those words, which
+/// are now unused, and that of the fault.
+pub(crate) fn join_times(words: &mut [Word]) -> Option<(Vec<usize>, usize)> {
+    let mut faults = (0..words.len()).filter(|at| matches!(words[*at], Word::Fault { .. }));
+    let fault = faults.next().filter(|_| faults.next().is_none())?;
+
+    let mut joined = Vec::new();
+    for at in 0..words.len() {
+        let (Word::Key { key, value }, Word::Fault { keys, .. }) =
+            (words[at].clone(), &words[fault])
+        else {
+            continue;
+        };
+        if ["at", "for"].contains(&key.as_str()) && !keys.contains_key(&key) {
+            words[fault].set(&key, &value);
+            words[at] = Word::Unused;
+            joined.push(at);
+        }
+    }
+    Some((joined, fault))
 }
 
 /// What the paths of the options of recorded answers begin with.
@@ -273,13 +296,6 @@ impl Word {
             };
             return Ok(());
         }
-        if let Some(system) = first.and_then(|point| point.derived.system)
-            && vocabulary.section(key).is_none()
-            && flags::find(system.name, key).is_some()
-        {
-            *self = Self::Setting { path: format!("{}.{key}", system.name), value: value.clone() };
-            return Ok(());
-        }
         let path = match vocabulary.section(first_step(key)) {
             Some(section) => format!("{section}.{key}"),
             // The error about a path has its place and suggestions.
@@ -292,6 +308,29 @@ impl Word {
         };
         *self = Self::Setting { path, value: value.clone() };
         Ok(())
+    }
+
+    /// The settings that a key stands for, if it is a flag of any of these systems and no key of the protocols.
+    pub(crate) fn as_flags(&self, systems: &[&str], vocabulary: &Vocabulary) -> Vec<Self> {
+        let Self::Key { key, value } = self else { return Vec::new() };
+        let setting = |system: &&str| {
+            let name = flags::find(system, key)?.spelling(key)?;
+            Some(Self::Setting { path: format!("{system}.{name}"), value: value.clone() })
+        };
+        systems.iter().filter(|_| vocabulary.section(key).is_none()).filter_map(setting).collect()
+    }
+
+    /// The note for a key of the protocol whose value means something else to the system's flag of the same name.
+    pub(crate) fn clash_with_flag(&self, system: &str) -> Option<String> {
+        let Self::Setting { path, value } = self else { return None };
+        let key = path.strip_prefix("protocol.")?;
+        let flag = flags::find(system, key)?;
+        (flag.converts(value) && value.parse::<u32>().is_err()).then(|| {
+            format!(
+                "{key} sets {path}; for the flag of {system}, write {system}.{key}={}",
+                clean(value)
+            )
+        })
     }
 
     /// Which setting a short name stands for, if the protocol has a key of the same name.

@@ -129,7 +129,9 @@ pub(crate) fn read_tables<'a>(
     with_usual: bool,
 ) -> Result<reports::Charts<'a>, Error> {
     let label = |id: &str, column: &str| crate::runs::plan::setting_of_column(plan, id, column);
-    Ok(reports::Charts::read(dir, asked, with_usual)?.with_labels(&label))
+    let name =
+        |id: &str| crate::runs::plan::point_of_id(plan, id).map(crate::load::identity::identity);
+    Ok(reports::Charts::read(dir, asked, with_usual)?.with_labels(&label).with_identities(&name))
 }
 
 /// The name of a chart that has none.

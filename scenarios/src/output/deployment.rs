@@ -9,7 +9,8 @@ use sim_core::time::Duration;
 use super::answer::listed;
 use super::screen::{fault, stays};
 use crate::base::numbers::{spoken, spoken_range};
-use crate::load::label::{Labels, protocol_name};
+use crate::load::identity::identity;
+use crate::load::label::Labels;
 use crate::load::point::Point;
 
 /// The most faults on the time line.
@@ -64,14 +65,14 @@ pub(crate) fn question(points: &[Point]) -> String {
     if points.iter().all(|point| point.answers.is_some()) {
         return "What do the recorded agents decide, alone and together?".to_owned();
     }
-    let protocols = distinct(points.iter().map(protocol_name));
+    let protocols = distinct(points.iter().map(identity));
     let verb = if protocols.len() == 1 { "does" } else { "do" };
     format!("How {verb} {} behave{}?", joined(&protocols), conditions(points))
 }
 
 /// The question of a comparison.
 pub(crate) fn comparing(sides: &[String], points: &[Point]) -> String {
-    let protocols = distinct(points.iter().map(protocol_name));
+    let protocols = distinct(points.iter().map(identity));
     let within = match &protocols[..] {
         [protocol] if !sides.iter().any(|side| side.contains(protocol)) => {
             format!(" for {protocol}")

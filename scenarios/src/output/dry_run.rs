@@ -3,11 +3,14 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
+use serde::Serialize;
+use serde_json::json;
 use sim_core::progress::Probe;
 
 use super::estimate::{Estimator, Moment, arguments};
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::Terminal;
 use crate::runs::plan::Plan;
 use crate::runs::shard::Shard;
 use crate::runs::watch::watched;
@@ -15,11 +18,41 @@ use crate::runs::watch::watched;
 /// The most runs that are tried, spread evenly over the plan.
 const PILOTS: u64 = 16;
 
-/// The lines of the estimate.
-pub(crate) fn lines(plan: &Plan, shard: Shard, jobs: usize) -> Result<Vec<String>, Error> {
+/// What the runs of a plan would cost.
+#[derive(Default, Serialize)]
+pub(crate) struct Estimate {
+    runs: u64,
+    threads: usize,
+    seconds: f64,
+    /// `None` if no pilot run ended.
+    csv_bytes: Option<u64>,
+    /// The same for people, and a warning if the runs are expensive.
+    lines: Vec<String>,
+}
+
+impl Estimate {
+    pub(crate) fn nothing(line: &str) -> Self {
+        Self { lines: vec![line.to_owned()], ..Self::default() }
+    }
+
+    pub(crate) fn of(plan: &Plan, shard: Shard, jobs: usize) -> Result<Self, Error> {
+        estimate(plan, shard, jobs)
+    }
+
+    pub(crate) fn print(&self, as_json: bool, terminal: &mut Terminal) -> Result<(), Error> {
+        if !as_json {
+            return self.lines.iter().try_for_each(|line| terminal.line(line));
+        }
+        let mut document = json!(self);
+        document["schema"] = json!("synod.estimate/1");
+        terminal.document(&document)
+    }
+}
+
+fn estimate(plan: &Plan, shard: Shard, jobs: usize) -> Result<Estimate, Error> {
     let runs = shard.runs(plan.runs());
     if runs == 0 {
-        return Ok(vec!["0 runs".to_owned()]);
+        return Ok(Estimate::nothing("0 runs"));
     }
     let pilots = PILOTS.max(jobs as u64).min(runs);
     let threads = jobs.min(pilots as usize).max(1);
@@ -66,12 +99,8 @@ pub(crate) fn lines(plan: &Plan, shard: Shard, jobs: usize) -> Result<Vec<String
         counted(begun.load(Relaxed).min(pilots), "run"),
         counted(threads as u64, "thread")
     );
-    if made > 0 {
-        line += &format!(
-            " · {:.1} MB CSV",
-            csv_bytes.load(Relaxed) as f64 / made as f64 * runs as f64 / 1e6
-        );
-    }
-    let warning = estimator().warning(now);
-    Ok([line].into_iter().chain(warning).collect())
+    let bytes = (made > 0).then(|| csv_bytes.load(Relaxed) as f64 / made as f64 * runs as f64);
+    line.extend(bytes.map(|bytes| format!(" · {:.1} MB CSV", bytes / 1e6)));
+    let lines = [line].into_iter().chain(estimator().warning(now)).collect();
+    Ok(Estimate { runs, threads, seconds, csv_bytes: bytes.map(|it| it as u64), lines })
 }

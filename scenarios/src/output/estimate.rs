@@ -3,8 +3,8 @@
 use sim_core::fault::When;
 use sim_core::time::Duration;
 
+use crate::base::diagnostic::quoted;
 use crate::base::stopwatch::Stopwatch;
-use crate::base::terminal::quoted;
 use crate::load::point::Point;
 use crate::runs::memory::{Memory, resident_bytes};
 use crate::runs::plan::Plan;
@@ -48,7 +48,7 @@ impl Moment {
 
 /// The warning before a cluster runs that is larger than its protocol is known to fit; none if it needs little.
 pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String> {
-    let (name, nodes) = (point.entry.name, point.simulation.setup().nodes);
+    let (name, nodes) = (crate::load::identity::identity(point), point.simulation.setup().nodes);
     let need = match memory {
         Some(Memory { bytes, .. }) if bytes < LARGE_BYTES => return None,
         Some(Memory { bytes, measured_nodes }) => format!(

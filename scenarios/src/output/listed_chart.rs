@@ -40,7 +40,7 @@ pub(crate) fn write(
             ),
             next: format!(
                 "synod report {}, which lists the charts that have data",
-                crate::base::terminal::quoted(&dir.to_string_lossy())
+                crate::base::diagnostic::quoted(&dir.to_string_lossy())
             ),
         });
     };

@@ -285,6 +285,7 @@ fn about(index: usize, point: &Point, aggregate: &Aggregate) -> Json {
         "point_id": format!("p{index}"),
         "scenario": point.scenario,
         "protocol": point.entry.name,
+        "identity": crate::load::identity::identity(point),
         "params": params,
         "runs": aggregate.runs,
         "verdicts": verdicts,

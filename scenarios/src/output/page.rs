@@ -338,7 +338,8 @@ impl Report<'_> {
     /// How the figures came about, for a paper's methods section.
     fn method(&self, manifest: &Manifest, made: usize, seeds: &Seeds) -> String {
         let plan = self.plan;
-        let mut protocols: Vec<&str> = plan.points.iter().map(|point| point.entry.name).collect();
+        let mut protocols: Vec<String> =
+            plan.points.iter().map(crate::load::identity::identity).collect();
         protocols.dedup();
         protocols.sort_unstable();
         protocols.dedup();

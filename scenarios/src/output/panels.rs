@@ -137,7 +137,7 @@ pub(crate) fn hints(findings: &Findings<'_>) -> Vec<String> {
         let has_separator = agents.iter().any(|it| it.contains([',', ';']));
         let list =
             if has_separator { serde_json::json!(agents).to_string() } else { agents.join(",") };
-        let word = crate::base::terminal::quoted(&clean(&format!("cascade={list}")));
+        let word = crate::base::diagnostic::quoted(&clean(&format!("cascade={list}")));
         hints.push(format!("To ask the last agent only if the cheaper ones disagree, add {word}."));
     }
     hints

@@ -6,7 +6,7 @@ mod lead;
 mod setup;
 pub(crate) mod run;
 mod stall;
-mod saturation;
+pub(crate) mod saturation;
 pub(crate) mod story;
 pub(crate) mod strip;
 pub(crate) mod table;
@@ -26,7 +26,7 @@ use crate::load::catalog::shortest;
 use crate::load::draft::compared::COMPARED;
 use crate::load::layers::key_of;
 use crate::load::point::Point;
-use crate::load::scenario::Overrides;
+use crate::load::scenario::{Overrides, selection};
 use crate::runs::plan_file::PlanFile;
 
 pub(crate) use setup::setup;
@@ -124,6 +124,22 @@ impl Screen {
     /// Adds a sentence behind a mark, or behind a blank.
     pub(crate) fn say(&mut self, mark: &str, sentence: &str) {
         self.add(Block::Sentence(mark.to_owned(), sentence.to_owned()));
+    }
+
+    /// Puts these reasons for a failure in front of a verdict that is none, or else behind it.
+    pub(crate) fn fail_for(&mut self, reasons: &[String]) {
+        let Some(Block::Sentence(mark, verdict)) =
+            self.0.first_mut().filter(|_| !reasons.is_empty())
+        else {
+            return;
+        };
+        let has_failed = verdict.starts_with("FAIL");
+        if !has_failed {
+            " ".clone_into(mark);
+            *verdict = verdict.trim_start_matches("PASS: ").to_owned();
+        }
+        let failure = Block::Sentence("✗".to_owned(), format!("FAIL: {}.", reasons.join("; ")));
+        self.0.insert(usize::from(has_failed), failure);
     }
 
     /// Adds the first caveats, and how many more there are.
@@ -270,27 +286,38 @@ pub(crate) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
 /// Scenarios and what was laid over them, as the plain words of a command.
 pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
     let word = |flag: &str, argument: &String| match argument.split_once('=') {
+        _ if let Some(names) = selection::names_in(argument) => {
+            let flag = |name: &String| format!("--only {}", crate::base::diagnostic::quoted(name));
+            names.iter().map(flag).collect::<Vec<_>>().join(" ")
+        }
         Some((path, value))
             if !value.contains(['[', '{', '"', '<', '>'])
                 && value.contains(',') == (flag == "--over") =>
         {
-            crate::base::terminal::quoted(&format!("{}={value}", short_setting(path)))
+            crate::base::diagnostic::quoted(&format!("{}={value}", short_setting(path)))
         }
-        _ => format!("{flag} {}", crate::base::terminal::quoted(argument)),
+        _ => format!("{flag} {}", crate::base::diagnostic::quoted(argument)),
     };
     let names: Vec<String> =
-        references.map(|name| crate::base::terminal::quoted(shortest(name))).collect();
+        references.map(|name| crate::base::diagnostic::quoted(shortest(name))).collect();
     // Several names say themselves what is compared.
     let are_sides = names.len() > 1;
     let is_implied = |set: &str| are_sides && key_of(set) == COMPARED && !set.ends_with("[]");
+    // A curve searches for its peaks again.
+    let is_found = |set: &str| set.starts_with("curve={");
     let words = names
         .into_iter()
-        .chain(laid.set.iter().filter(|it| !is_implied(it)).map(|it| word("--set", it)))
+        .chain(
+            laid.set
+                .iter()
+                .filter(|it| !is_implied(it) && !is_found(it))
+                .map(|it| word("--set", it)),
+        )
         .chain(laid.over.iter().map(|it| word("--over", it)))
         .chain(
             laid.profile
                 .iter()
-                .map(|it| format!("--profile {}", crate::base::terminal::quoted(it))),
+                .map(|it| format!("--profile {}", crate::base::diagnostic::quoted(it))),
         );
     words.collect::<Vec<_>>().join(" ")
 }

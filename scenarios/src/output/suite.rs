@@ -13,11 +13,15 @@ use super::check;
 use super::outcome::Mark;
 use super::verdict::bound;
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::plural;
-use crate::findings::evaluate::{Answer, Evaluation};
+use crate::findings::evaluate::{Answer, Evaluation, worst};
 use crate::findings::evidence::FailingSeeds;
+use crate::findings::saturation::{self, Curve};
 use crate::findings::sweep::Findings;
+use crate::load::identity::identity;
+use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// A scenario that was tried.
@@ -85,6 +89,9 @@ pub(crate) struct Wording {
     pub(crate) seeds: Option<u64>,
     /// What was expected and found in each case, in the order of [`Suite::cases`].
     messages: Vec<String>,
+    /// The identity of each point, and its name in a report.
+    points: Vec<[String; 2]>,
+    curves: Vec<Curve>,
 }
 
 impl Wording {
@@ -102,7 +109,24 @@ impl Wording {
             Some(crate::findings::evaluate::Remedy::Seeds(seeds)) => Some(seeds),
             _ => None,
         };
-        Self { summary: Summary::of(findings), seeds, messages }
+        let name = |(at, point): (usize, &Point)| {
+            [identity(point), point_name(at, &identity(point), point)]
+        };
+        let points = findings.plan.points.iter().enumerate().map(name).collect();
+        let curves = saturation::curves(findings.plan, findings.aggregates);
+        Self { summary: Summary::of(findings), seeds, messages, points, curves }
+    }
+
+    /// Adds the summary and the identity of each case to the JSON of its suite.
+    pub(crate) fn add_to(&self, suite: &Suite, document: &mut Json) {
+        self.summary.add_to(document);
+        if !self.curves.is_empty() {
+            document["curves"] = json!(self.curves);
+        }
+        for (at, case) in suite.cases.iter().enumerate() {
+            let [identity, _] = &self.points[case.point.0];
+            document["cases"][at]["identity"] = json!(identity);
+        }
     }
 }
 
@@ -121,6 +145,12 @@ impl<'a> Worded<'a> {
 
     pub(crate) fn summary(self) -> Option<&'a Summary> {
         self.wording.map(|wording| &wording.summary)
+    }
+
+    /// What a report calls the point of a case. The case itself has the released name, with the protocol.
+    pub(crate) fn point(self, case: &'a Case) -> &'a str {
+        let point = self.wording.and_then(|wording| wording.points.get(case.point.0));
+        point.map_or(&case.point.1, |[_, name]| name)
     }
 
     /// The mark of its conclusion.
@@ -249,7 +279,7 @@ impl Suite {
                 Case {
                     witness,
                     claim: evaluation.expectation.to_string(),
-                    point: (at, point_name(tried.plan, at)),
+                    point: (at, released_name(tried.plan, at)),
                     answer,
                     found: found.to_owned(),
                     place: place(tried.sources, evaluation),
@@ -276,6 +306,40 @@ impl Suite {
             code: tried.code,
             cases,
         }
+    }
+
+    /// A scenario that could not be loaded.
+    pub(crate) fn of_error(name: &str, error: &Error) -> Self {
+        let mut suite = Self {
+            name: name.to_owned(),
+            shown: name.to_owned(),
+            text: String::new(),
+            points: 0,
+            seeds: String::new(),
+            runs: 0,
+            least_runs: 0,
+            failures: 0,
+            seconds: 0.0,
+            code: 0,
+            cases: Vec::new(),
+        };
+        suite.add_undecided("the scenario loads", error.to_string());
+        suite
+    }
+
+    /// Adds a case of the whole scenario that keeps it from passing.
+    pub(crate) fn add_undecided(&mut self, claim: &str, found: String) {
+        self.code = worst([self.code, 20]);
+        self.cases.push(Case {
+            claim: claim.to_owned(),
+            point: (0, self.name.clone()),
+            answer: Answer::Open,
+            found,
+            place: None,
+            seeds: Vec::new(),
+            witness: None,
+            repro: None,
+        });
     }
 
     /// Whether the scenario passed, failed, or does not tell.
@@ -344,7 +408,7 @@ fn unforeseen(
     Some(Case {
         witness: seeds.first().and_then(|seed| witness(&tried.evidence[at], *seed)),
         claim: format!("no run {verdict}"),
-        point: (at, point_name(tried.plan, at)),
+        point: (at, released_name(tried.plan, at)),
         answer: Answer::Broken(tried.code),
         found: format!("{} of {} runs", aggregate.count(verdict), aggregate.runs),
         place: None,
@@ -365,9 +429,12 @@ const fn failures(aggregate: &Aggregate) -> u64 {
     aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled)
 }
 
-fn point_name(plan: &Plan, at: usize) -> String {
-    let point = &plan.points[at];
-    format!("p{at} {} {}", point.entry.name, point.label()).trim_end().to_owned()
+fn released_name(plan: &Plan, at: usize) -> String {
+    point_name(at, plan.points[at].entry.name, &plan.points[at])
+}
+
+fn point_name(at: usize, name: &str, point: &Point) -> String {
+    format!("p{at} {name} {}", point.label()).trim_end().to_owned()
 }
 
 fn place(sources: &Sources, evaluation: &Evaluation) -> Option<Place> {

@@ -19,7 +19,8 @@ use crate::findings::estimate::approximate;
 use crate::findings::evaluate::{Answer, Evaluation};
 use crate::findings::sweep::Findings;
 use crate::load::expect::Expectation;
-use crate::load::label::{label, protocol_name};
+use crate::load::identity::identity;
+use crate::load::label::label;
 use crate::load::question::{asked, is_latency};
 use crate::load::scenario::Scenario;
 pub use crate::renamed::summary::*;
@@ -53,8 +54,7 @@ pub fn points(plan: &Plan, aggregates: &[Aggregate], width: usize) -> Vec<String
 
 pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
     let Findings { plan, aggregates, .. } = *findings;
-    let owner =
-        |point: &usize| (&plan.points[*point].scenario, protocol_name(&plan.points[*point]));
+    let owner = |point: &usize| (&plan.points[*point].scenario, identity(&plan.points[*point]));
     let mut lines = Vec::new();
     for block in shown(findings, SHOWN).chunk_by(|one, next| owner(one) == owner(next)) {
         if !lines.is_empty() {
@@ -191,7 +191,7 @@ fn table(findings: &Findings<'_>, block: &[usize], all: usize, width: usize) -> 
         row.extend(metrics.iter().map(|it| cell(findings, point, it, *it == metrics[0])));
         rows.push(row);
     }
-    let mut title = protocol_name(first);
+    let mut title = identity(first);
     if plan.scenarios.len() > 1 {
         title = format!("{} {title}", clean(&first.scenario));
     }

@@ -292,7 +292,8 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     let rows =
         points().map(|at| row(at, aggregates[at].runs, |verdict| aggregates[at].count(verdict)));
     let words: Vec<Vec<String>> = points().map(|at| findings.labels.words(at)).collect();
-    let are_protocols = points().all(|at| findings.labels.get(at) == plan.points[at].entry.name);
+    let are_protocols = points()
+        .all(|at| findings.labels.get(at) == crate::load::identity::identity(&plan.points[at]));
     let mut summary =
         with_rows(rows.collect(), &words, if are_protocols { "protocol" } else { "configuration" });
     let count = |row: usize, verdict: Verdict| aggregates[table.rows[row].0].count(verdict);

@@ -169,7 +169,8 @@ fn smaller(folder: &Path, most: usize) -> Option<View> {
     if head.engine != ENGINE && today().word() != head.verdict {
         return None;
     }
-    let name = format!("failure, shrunk, seed {seed} ({})", point.entry.name);
+    let name =
+        format!("failure, shrunk, seed {seed} ({})", crate::load::identity::identity(&point));
     let note = "This scenario is shrunk.toml in the folder of the failure.".to_owned();
     view((&point, seed), most, (name, note)).ok().flatten()
 }

@@ -10,14 +10,14 @@ use rayon::prelude::*;
 use records::aggregate::{Aggregate, Capacity};
 use records::guard::guarded;
 use reports::stats::{CensoredSample, Observation};
-use serde_json::json;
-use sim_core::meaning::steady;
-use sim_core::outcome::{Measure, Metrics};
+use serde_json::{Value as Json, json};
+use sim_core::outcome::{Measure, Metrics, Outcome};
 
 use crate::base::error::Error;
 use crate::base::pool::pool;
-use crate::load::curve::{CURVE, RATE, REQUESTS, Search, rounded};
-use crate::load::label::{protocol_name, with_protocol};
+use crate::base::seeds::Seeds;
+use crate::load::curve::{RATE, rounded};
+use crate::load::identity::identity;
 use crate::load::pace::usual_round_trip;
 use crate::load::point::{Point, build, settings};
 use crate::runs::plan::Plan;
@@ -25,7 +25,7 @@ use crate::runs::results::{Folder, bytes};
 
 /// The least share of the requests that is answered in the second half of the load while it is carried. What
 /// is under way at both ends moves it by a few per cent.
-const LEAST: f64 = 0.95;
+pub(super) const LEAST: f64 = 0.95;
 
 /// From so many requests in the second half of the load on, that share tells.
 const MANY: f64 = 100.0;
@@ -35,9 +35,6 @@ const ROUND_TRIPS: u64 = 10;
 
 /// The search ends when the lowest rate that is too high is so many times the highest that is carried.
 const CLOSE: f64 = 1.1;
-
-/// The same for a curve. It is within the slack of [`LEAST`], so that the last load saturates the service.
-const CLOSE_TO_PEAK: f64 = 1.05;
 
 /// Seeds of the search, at each rate.
 const SEEDS: u64 = 5;
@@ -87,7 +84,7 @@ fn groups(plan: &Plan) -> Vec<Vec<(usize, f64)>> {
         let params = point.params.iter().filter(|(path, _)| path != RATE);
         let label: Vec<String> =
             params.map(|(path, _)| format!("{path}={:?}", point.param(path))).collect();
-        (point.scenario.clone(), protocol_name(point), label)
+        (point.scenario.clone(), identity(point), label)
     };
     let mut groups: BTreeMap<_, Vec<(usize, f64)>> = BTreeMap::new();
     for (index, point) in plan
@@ -171,37 +168,33 @@ fn of_group(
     let seeds = plan.seeds.first(SEEDS).to_string();
     let mut row = vec![format!("p{}", group[0].0), from.to_string(), to.to_string(), seeds];
     let before = known.iter().find(|known| known.starts_with(&row)).and_then(|it| found_in(it));
-    let again = || search(plan, &plan.points[group[0].0], (from, to), 0.0, stopped);
+    let again = || search(plan, &plan.points[group[0].0], (from, to), stopped);
     let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else { return Ok(Found::Stopped) };
     row.extend([is.carried, is.beyond].map(|it| it.unwrap_or_default().to_string()));
     Ok(Found::Capacity(is, Some(row)))
 }
 
-/// Looks between two rates of which the service carries the lower one; `None` if it was stopped. Rates well
-/// below what an overloaded run has `answered` need no run.
+/// Looks between two rates of which the service carries the lower one; `None` if it was stopped.
 fn search(
     plan: &Plan,
     point: &Point,
     (mut from, mut to): (f64, f64),
-    answered: f64,
     stopped: &AtomicBool,
 ) -> Result<Option<Capacity>, Error> {
-    let (close, digits) =
-        if point.derived.curve.is_some() { (CLOSE_TO_PEAK, 3) } else { (CLOSE, 2) };
-    while to / from > close {
-        let rate = rounded((from * to).sqrt(), digits);
+    while to / from > CLOSE {
+        let rate = rounded((from * to).sqrt(), 2);
         if rate <= from || rate >= to {
             break;
         }
-        if rate < answered * LEAST {
-            from = rate;
-            continue;
-        }
-        let (carried, _) = try_rate(plan, point, rate, stopped)?;
-        if stopped.load(Ordering::Relaxed) {
-            return Ok(None);
-        }
-        match carried {
+        let between = at_rate(point, rate, &[])?;
+        let run = |seed: u64| {
+            let is_on = !stopped.load(Ordering::Relaxed);
+            is_on.then(|| guarded(between.simulation.as_ref(), seed))
+        };
+        let made: Option<Vec<Outcome>> =
+            seeds(&plan.seeds).into_par_iter().with_max_len(1).map(run).collect();
+        let Some(made) = made else { return Ok(None) };
+        match is_carried_in(&between, &made) {
             Some(true) => from = rate,
             Some(false) => to = rate,
             None => break,
@@ -210,108 +203,33 @@ fn search(
     Ok(Some(Capacity { carried: Some(from), beyond: Some(to) }))
 }
 
-/// Whether a point carries another rate, `None` if its runs cannot tell; and the rate that its worst run answered.
-fn try_rate(
-    plan: &Plan,
-    point: &Point,
-    rate: f64,
-    stopped: &AtomicBool,
-) -> Result<(Option<bool>, f64), Error> {
+/// The seeds that a search runs at each rate.
+pub(super) fn seeds(all: &Seeds) -> Vec<u64> {
+    (0..all.len().min(SEEDS)).map(|at| all.get(at)).collect()
+}
+
+/// A point with another rate, and with further changes.
+pub(super) fn at_rate(point: &Point, rate: f64, changes: &[(&str, Json)]) -> Result<Point, Error> {
     let mut document = point.resolved();
     document["workload"]["rate"] = json!(format!("{rate}/s"));
-    if let (Some(_), Some(until)) = (&point.derived.curve, point.simulation.workload().until) {
-        // What becomes of a backlog does not matter here.
-        for (key, value) in
-            [("horizon", json!(until)), ("gst", json!("never")), ("linger", json!("0s"))]
-        {
-            document[key] = value;
-        }
+    for (path, value) in changes {
+        *path.split('.').fold(&mut document, |table, key| &mut table[key]) = value.clone();
     }
-    let between = build(&point.scenario, settings(&document), Vec::new())
-        .map_err(|_| Error::Internal(format!("no point with a rate of {rate}/s")))?;
-    let run = |at: u64| {
-        let is_on = !stopped.load(Ordering::Relaxed);
-        is_on.then(|| guarded(between.simulation.as_ref(), plan.seeds.get(at)))
-    };
-    let seeds: Vec<u64> = (0..plan.seeds.len().min(SEEDS)).collect();
-    let made: Vec<_> = seeds.into_par_iter().with_max_len(1).map(run).collect();
-
-    let requests = made.iter().flatten().filter_map(|it| match it.metrics.ops_count {
-        Measure::Value(count) => Some(count),
-        _ => None,
-    });
-    let requests = requests.sum::<f64>() / made.len() as f64;
-    let measured = made.into_iter().flatten().filter_map(|it| match it.metrics.carried_ratio {
-        Measure::Value(value) => Some(Observation { value, censored: false }),
-        _ => None,
-    });
-    let measured: Vec<Observation> = measured.collect();
-    let share = measured.iter().map(|it| it.value).reduce(f64::min).unwrap_or(0.0);
-    Ok((is_carried(&between, measured.into_iter(), requests), rate * share))
+    build(&point.scenario, settings(&document), Vec::new())
+        .map_err(|_| Error::Internal(format!("no point with a rate of {rate}/s")))
 }
 
-/// The rate at which the search for a peak gives up, since a run would take too much memory.
-pub(crate) fn highest_rate(point: &Point) -> f64 {
-    const MOST_REQUESTS: f64 = 4e6;
-    let workload = point.simulation.workload();
-    let lasts =
-        workload.until.unwrap_or(point.simulation.setup().horizon).saturating_sub(workload.start);
-    rounded((MOST_REQUESTS * 1e3 / lasts.as_millis_f64()).clamp(1.0, 1e9), 2)
+/// The value of a measure, unless it is missing or only a bound.
+pub(super) const fn value(measure: Measure) -> Option<f64> {
+    if let Measure::Value(value) = measure { Some(value) } else { None }
 }
 
-/// The highest rate that a point carries, where no rates are given; or else how much longer its load must be to tell.
-pub(crate) fn peak(plan: &Plan, point: &Point) -> Result<Search, Error> {
-    const LONGEST_STRETCH: u16 = 256;
-    /// The first run has some thousand requests, so that chance does not look like a backlog.
-    const FIRST_SHARE: f64 = 1e-3;
-    let refuse = |reason: &str, next: &str| Error::Usage {
-        message: format!("{} has no curve: {reason}", with_protocol(point, None)),
-        next: next.to_owned(),
-    };
-    let workload = point.simulation.workload();
-    if !point.entry.metrics.contains(&steady::THROUGHPUT.metric) {
-        return Err(refuse("it is neither a log nor a store", "synod curve raft pbft"));
-    }
-    if workload.requests.is_some() || !workload.operations.is_empty() {
-        return Err(refuse("its requests are fixed", "remove `requests` and `operations`"));
-    }
-    let Search { stretch, .. } = Search::of(point.document().get(CURVE));
-    let can_stretch = stretch < LONGEST_STRETCH
-        && point.derived.assumed.iter().any(|it| it.path == "workload.until");
-    let longer = |factor: f64| Search {
-        peak: None,
-        stretch: ((f64::from(stretch.max(1)) * factor).ceil() as u16).min(LONGEST_STRETCH),
-    };
-    let found = |peak: f64| Search { peak: Some(peak as u32), stretch };
-    let seconds =
-        workload.until.unwrap_or_default().saturating_sub(workload.start).as_millis_f64() / 1e3;
-    let (highest, never) = (highest_rate(point), AtomicBool::new(false));
-    let (mut carried, mut beyond) = (None, None);
-    let mut rate = rounded(highest * FIRST_SHARE, 2).max(1.0);
-    loop {
-        let (is_carried, answered) = try_rate(plan, point, rate, &never)?;
-        match is_carried {
-            Some(true) if rate >= highest => return Ok(found(highest)),
-            Some(true) => (carried, rate) = (Some(rate), rounded(rate * 2.0, 2).min(highest)),
-            Some(false) if rate > 1.0 => (beyond, rate) = (Some(rate), rounded(rate / 2.0, 2)),
-            _ if can_stretch => return Ok(longer(8.0)),
-            _ => {
-                return Err(refuse(
-                    "it reaches no steady state",
-                    "the same words without `curve`, to see whether it answers; or a longer warm_up and workload.until",
-                ));
-            }
-        }
-        if let Some((from, to)) = carried.zip(beyond) {
-            // About half of the load is warm-up.
-            let wanted = REQUESTS as f64 / (to * seconds / 2.0);
-            if can_stretch && wanted > 1.5 {
-                return Ok(longer(wanted.min(16.0)));
-            }
-            let capacity = search(plan, point, (from, to), answered, &never)?;
-            return Ok(found(capacity.and_then(|it| it.carried).unwrap_or(from)));
-        }
-    }
+/// Whether the median of these runs of a point keeps up with its load; `None` if they cannot tell.
+pub(super) fn is_carried_in(point: &Point, runs: &[Outcome]) -> Option<bool> {
+    let requests: f64 = runs.iter().filter_map(|run| value(run.metrics.ops_count)).sum();
+    let shares = runs.iter().filter_map(|run| value(run.metrics.carried_ratio));
+    let sample = shares.map(|value| Observation { value, censored: false });
+    is_carried(point, sample, requests / runs.len() as f64)
 }
 
 /// The file in the folder of a sweep, so that a search is not made twice.

@@ -15,6 +15,8 @@ pub mod results;
 #[cfg(feature = "command-line")]
 pub(crate) mod capacity;
 #[cfg(feature = "command-line")]
+pub(crate) mod peak;
+#[cfg(feature = "command-line")]
 pub(crate) mod resolved;
 #[cfg(feature = "command-line")]
 pub mod plan_file;

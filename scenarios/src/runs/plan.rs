@@ -99,6 +99,7 @@ impl Plan {
             );
             return Err(usage(message, &format!("use --seeds 0..{count}")));
         }
+        crate::load::identity::tell_apart(&mut points);
         let parameters = Parameter::of(&points);
         let cells = all(0..points.len(), |at| point_cells(&points[at], &parameters));
         let faults = points.iter().flat_map(|point| &point.simulation.setup().faults);
@@ -174,10 +175,16 @@ fn gauges(points: &[Point]) -> Vec<&'static Metric> {
     gauges
 }
 
+/// The point with this id in `runs.csv`.
+#[cfg(feature = "command-line")]
+pub(crate) fn point_of_id<'a>(plan: &'a Plan, id: &str) -> Option<&'a Point> {
+    plan.points.get(id.strip_prefix('p')?.parse::<usize>().ok()?)
+}
+
 /// The label of a swept setting, given the id of a point and a column of `runs.csv`.
 #[cfg(feature = "command-line")]
 pub(crate) fn setting_of_column(plan: &Plan, id: &str, column: &str) -> Option<String> {
-    let point = plan.points.get(id.strip_prefix('p')?.parse::<usize>().ok()?)?;
+    let point = point_of_id(plan, id)?;
     let parameter = plan.parameters.iter().find(|parameter| parameter.column == column)?;
     crate::load::label::setting(point, &parameter.path)
 }

@@ -10,8 +10,9 @@ use std::sync::atomic::AtomicBool;
 use sim_core::outcome::Outcome;
 
 use crate::base::error::Error;
+use crate::load::identity::is_called;
 use crate::load::point::Point;
-use crate::load::scenario::Scenario;
+use crate::load::scenario::{Scenario, selection};
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::{self, PlanFile};
 use crate::runs::results::ENGINE;
@@ -107,8 +108,24 @@ impl StoredRow {
     }
 }
 
-/// The first run of a sweep that failed, or else its first one; of those with this seed, if one is given.
-pub(crate) fn most_telling(folder: &Path, seed: Option<u64>) -> Result<u64, Error> {
+/// The first run of a sweep that failed, or else its first one; of those with this seed, and of the configurations
+/// with these identities, if any are given.
+pub(crate) fn most_telling(
+    folder: &Path,
+    seed: Option<u64>,
+    only: &[String],
+) -> Result<u64, Error> {
+    let plan =
+        if only.is_empty() { None } else { Some(PlanFile::read(folder)?.plan_in(folder, None)?) };
+    let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
+    if let Some(name) = only.iter().find(|name| !points.iter().any(|it| is_called(it, name))) {
+        return Err(selection::unknown(name, &selection::identities(points.iter())));
+    }
+    let is_selected = |run: &u64| {
+        let point = plan.as_ref().filter(|plan| *run < plan.runs()).map(|plan| plan.locate(*run).0);
+        only.is_empty() || point.is_some_and(|at| only.iter().any(|it| is_called(&points[at], it)))
+    };
+
     let path = folder.join("runs.csv");
     let refused = |error| Error::from(reports::Error::of_csv(&path, error));
     let mut reader = reports::row::open_table(&path).map_err(|error| refused(error.into()))?;
@@ -119,7 +136,11 @@ pub(crate) fn most_telling(folder: &Path, seed: Option<u64>) -> Result<u64, Erro
         let record = record.map_err(refused)?;
         let [run, own, verdict] =
             columns.map(|at| at.and_then(|at| record.get(at)).unwrap_or_default());
-        let run = run.parse().ok().filter(|_| seed.is_none() || own.parse().ok() == seed);
+        let run = run
+            .parse()
+            .ok()
+            .filter(is_selected)
+            .filter(|_| seed.is_none() || own.parse().ok() == seed);
         if let Some(run) = run.filter(|_| !["pass", "inconclusive"].contains(&verdict)) {
             return Ok(run);
         }

@@ -14,8 +14,10 @@ use crate::base::seeds::Seeds;
 use crate::base::setting_names::short_setting;
 use crate::base::values::{at, inline, plain, settings, text};
 use crate::load::catalog::{Found, RESOLVED};
+use crate::load::curve::{CURVE, RATE};
 use crate::load::defaults::DEFAULTS;
 use crate::load::derived::Derived;
+use crate::load::identity::RESOLVED_FROM_PATH;
 use crate::load::point::{self, Edit, Point};
 use crate::load::scenario::listed::{KIND, LIST};
 use crate::load::scenario::{self, Overrides, Recorded, Scenario, alone, written};
@@ -26,6 +28,9 @@ pub(crate) fn file(scenario: &Scenario, points: &[Point], seeds: &Seeds) -> Stri
     let first = &points[0];
     let mut root = alone(scenario, first, &seeds.to_string());
     let document = first.document();
+    if first.derived.curve.is_some() && first.param(RATE).is_some() {
+        root[CURVE] = json!(true);
+    }
     if let Some(known) = &scenario.known {
         root["known"] = json!(known);
     }
@@ -145,8 +150,12 @@ pub(crate) fn restore(plan: &mut Plan, dir: &Path, stems: &[String]) {
         if stored.len() != points.len() {
             continue;
         }
-        let differences =
-            |today: &Point, stored: &Point| changes(&today.resolved(), &stored.resolved());
+        let differences = |today: &Point, stored: &Point| {
+            let mut all = changes(&today.resolved(), &stored.resolved());
+            // Files up to 0.1.6 do not name their preset.
+            all.retain(|(path, _)| path != RESOLVED_FROM_PATH);
+            all
+        };
         if stored[0].is_listed() {
             for (point, stored) in points.iter_mut().zip(&stored) {
                 adopt(point, &differences(point, stored));

@@ -48,6 +48,10 @@ pub fn id(plan: &Plan) -> String {
         {
             resolved["protocol"]["folder"].take();
         }
+        // It only names settings that are there anyway.
+        if let Some(protocol) = resolved["protocol"].as_object_mut() {
+            protocol.remove(crate::load::identity::RESOLVED_FROM);
+        }
         (point, canonical(&resolved))
     };
     let Ok(()) = in_order(plan.points.len(), text, |(point, text)| {

@@ -14,6 +14,7 @@ use sim_core::gauge::Curve;
 use sim_core::outcome::{Metrics, Outcome};
 use sim_core::simulation::Simulation;
 
+use crate::load::identity::identity;
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
@@ -31,6 +32,7 @@ pub fn runs_header(plan: &Plan) -> Vec<String> {
     header.extend(plan.kinds.iter().map(|kind| witness_column(*kind)));
     header.extend(plan.marks.iter().map(|mark| format!("mark_{mark}_count")));
     header.extend(FINGERPRINT.map(String::from));
+    header.push("identity".to_owned());
     header
 }
 
@@ -64,6 +66,7 @@ pub fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Vec<Strin
     }));
     let hash = format!("{:016x}", outcome.fingerprint);
     row.extend([outcome.events.to_string(), hash.clone(), format!("h{hash}")]);
+    row.push(text_cell(&identity(point)).into_owned());
     row
 }
 

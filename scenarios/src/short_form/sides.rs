@@ -6,7 +6,7 @@ use sim_core::simulation::Entry;
 
 use crate::load::catalog::PROTOCOL;
 use crate::load::draft::compared::COMPARED;
-use crate::load::point::{entry, inline};
+use crate::load::point::{Point, entry, inline};
 use crate::load::systems;
 use crate::load::variant::Variant;
 
@@ -33,7 +33,30 @@ pub(super) fn protocols(names: &[&str], words: &[&str]) -> Vec<&'static Entry> {
     if sides.len() > 1 { sides } else { Vec::new() }
 }
 
-/// The `--set` that names them.
-pub(super) fn setting(sides: &[&Entry]) -> String {
-    format!("{COMPARED}={}", inline(&sides.iter().map(|side| side.name).collect()))
+/// The systems among these names, and those of some points, each once.
+pub(super) fn systems<'a>(
+    names: &[&str],
+    points: impl Iterator<Item = &'a Point>,
+) -> Vec<&'static str> {
+    let of_name = |name: &&str| match Variant::of(name) {
+        Some(variant) => variant.system(),
+        None => systems::find(name).map(|system| system.name),
+    };
+    let of_points = points.filter_map(|point| Some(point.derived.system?.name));
+    let mut all = Vec::new();
+    for system in names.iter().filter_map(of_name).chain(of_points) {
+        if !all.contains(&system) {
+            all.push(system);
+        }
+    }
+    all
+}
+
+/// The `--set` that names the protocols of the sides, and their systems.
+pub(super) fn setting(sides: &[&Entry], systems: &[&str]) -> String {
+    let is_implied = |side: &&&Entry| {
+        systems.iter().filter_map(|it| systems::protocol(it)).any(|entry| entry.name == side.name)
+    };
+    let protocols = sides.iter().filter(|side| !is_implied(side)).map(|side| side.name);
+    format!("{COMPARED}={}", inline(&protocols.chain(systems.iter().copied()).collect()))
 }

@@ -11,10 +11,9 @@ use clap::Command;
 use sim_core::time::Duration;
 
 use super::{chosen_command, positionals, repaired, vocabulary_of, write_out};
-use crate::base::diagnostic::nearest;
+use crate::base::diagnostic::{nearest, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::base::terminal::quoted;
 use crate::load::scenario::{self, Overrides};
 use crate::load::systems;
 use crate::load::vocabulary::Vocabulary;

@@ -21,7 +21,11 @@ fn a_planted_bug_gives_an_order_that_other_commands_take() {
         let plant = format!("protocol.mutant={mutant}");
         let said =
             desk.synod(&[&RAFT[..], &["--set", &plant, "-o", "found.toml"]].concat()).exits(10);
-        assert!(said.out.starts_with(&format!("raft breaks {property} after ")), "{}", said.out);
+        assert!(
+            said.out.starts_with(&format!("raft+{mutant} breaks {property} after ")),
+            "{}",
+            said.out
+        );
         // The scenario expects what it shows.
         desk.synod(&["test", "found.toml"]).exits(0);
         let traced = desk.synod(&["trace", "found.toml"]).exits(0).out;

@@ -34,12 +34,12 @@ const GALLERY: [[&str; 3]; 3] = [
     ["slide.svg", "dark-region-quorum", "fig-availability-slide-p1.svg"],
 ];
 
-fn root() -> PathBuf {
+pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
 /// The front page and all pages in `docs/` and its folders, in order, but for the generated ones.
-fn guides() -> Vec<String> {
+pub(crate) fn guides() -> Vec<String> {
     let mut guides = vec!["README.md".to_owned()];
     let mut folders = vec!["docs".to_owned()];
     while let Some(folder) = folders.pop() {
@@ -107,6 +107,7 @@ fn update_gallery(page: &str, desk: &Desk) {
 }
 
 #[test]
+#[ignore = "long: the commands of the manual"]
 fn the_guides_say_what_is_said() {
     let mut pages = guides();
     pages.retain(|page| !FOLLOWED_ELSEWHERE.contains(&page.as_str()));
@@ -157,6 +158,7 @@ fn follow_all(pages: Vec<String>) -> usize {
 }
 
 #[test]
+#[ignore = "long: the commands of the manual"]
 fn a_researcher_comes_from_nothing_to_a_figure() {
     let (desk, count) = follow("docs/experiments.md", "researchers_page");
     assert!(count >= 4, "only {count} commands");

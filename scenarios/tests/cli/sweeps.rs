@@ -123,7 +123,7 @@ fn the_columns_are_in_the_order_of_the_contract() {
     let runs = desk.text("results/latest/runs.csv");
     let header: Vec<&str> = runs.lines().next().expect("a header").split(',').collect();
     expect!["run_id,point_id,seed,protocol,fault_script,network_loss_pct,protocol_timeout_ms,n,f,verdict,reason,assumptions,first_violation,first_violation_ms,violations"].assert_eq(&header[..15].join(","));
-    assert_eq!(header[header.len() - 3..], ["events_count", "trace_hash", "run_hash"]);
+    assert_eq!(header[header.len() - 4..], ["events_count", "trace_hash", "run_hash", "identity"]);
     assert!(header.windows(2).any(|pair| pair == ["first_decide_ms", "first_decide_ms_censored"]));
     let ids: Vec<String> = runs
         .lines()

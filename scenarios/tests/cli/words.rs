@@ -191,7 +191,8 @@ fn a_suggested_command_loads() {
     for (typed, repaired) in [
         ("raft crsh=leadr", "raft crash=leader"),
         ("rafft loss=5 latency=50", "raft loss=5% latency=50ms"),
-        ("raft for=2 crash=leader", "raft crash=leader for=2s"),
+        ("raft for=2 crash=leader", "raft for=2s crash=leader"),
+        ("raft for=2 crash=leader pause=n1", "raft crash=leader for=2s pause=n1"),
         ("raft crash=leader restart=2s", "raft crash=leader for=2s"),
         ("raft election=1s", "raft election_timeout=1s"),
         ("raft outage=2s", "raft 'outage<2s'"),

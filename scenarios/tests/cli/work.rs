@@ -127,7 +127,7 @@ fn first_screen_has_the_executions_and_their_assumptions() {
         assert!(screen.contains(part), "{part}: {screen}");
     }
     let renewed = words(&format!("{line} renew=60s seeds=0..5"));
-    assert!(renewed.contains("lease 1 0 ms") && !renewed.contains("no renewal"), "{renewed}");
+    assert!(renewed.contains("sqs 1 0 ms") && !renewed.contains("no renewal"), "{renewed}");
     assert!(words(&format!("{line} agents=2 seeds=0..5")).contains("3 nodes"));
 }
 

@@ -306,6 +306,17 @@ impl Ledger {
         self.operations.started == 0
     }
 
+    /// The requests so far, and how many of them wait.
+    pub(crate) fn backlog(&self, at: Time) -> crate::results::progress::Backlog {
+        let requests = self.operations.started;
+        let settled = self.operations.latencies.len() as u64 + self.operations.refused;
+        crate::results::progress::Backlog {
+            at,
+            requests,
+            waiting: requests.saturating_sub(settled),
+        }
+    }
+
     /// What was carried so far.
     pub(crate) const fn traffic(&self) -> Traffic {
         Traffic { bytes: self.counts.bytes, redundant: self.agreement.redundant }

@@ -1,6 +1,8 @@
 //! Progress of a run under way, and its cancellation, for another thread.
 
 use std::cell::RefCell;
+use std::fmt;
+use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -16,6 +18,29 @@ pub struct Probe {
     is_cancelled: Arc<AtomicBool>,
     /// The bits of an `f64`.
     share: Arc<AtomicU64>,
+    condition: Option<Condition>,
+}
+
+/// The requests of a run under way.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Backlog {
+    /// The simulated time.
+    pub at: Time,
+    /// How many requests were made so far.
+    pub requests: u64,
+    /// How many of them were neither answered nor refused.
+    pub waiting: u64,
+}
+
+/// Says whether a run ends before its time.
+#[derive(Clone)]
+struct Condition(Arc<dyn Fn(Backlog) -> bool + Send + Sync + RefUnwindSafe>);
+
+impl fmt::Debug for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Condition")
+    }
 }
 
 /// Restores the probe that was attached before, also after a panic.
@@ -31,7 +56,21 @@ impl Probe {
     /// Returns a probe for another thread, which is cancelled together with this one.
     #[must_use]
     pub fn sibling(&self) -> Self {
-        Self { is_cancelled: Arc::clone(&self.is_cancelled), share: Arc::default() }
+        Self {
+            is_cancelled: Arc::clone(&self.is_cancelled),
+            share: Arc::default(),
+            condition: None,
+        }
+    }
+
+    /// Returns the same probe, under which a run also ends once `condition` holds. It is asked every few hundred events,
+    /// at the same ones on any machine. The outcome of such a run covers only its beginning.
+    #[must_use]
+    pub fn ending_if(
+        &self,
+        condition: impl Fn(Backlog) -> bool + Send + Sync + RefUnwindSafe + 'static,
+    ) -> Self {
+        Self { condition: Some(Condition(Arc::new(condition))), ..self.clone() }
     }
 
     /// Watches the runs that `work` makes on this thread. Returns `None` if they were cancelled.
@@ -58,9 +97,10 @@ impl Probe {
     }
 
     /// Notes how far a run has come. Returns whether it goes on.
-    pub(crate) fn report(&self, now: Time, end: Time) -> bool {
-        let share = now.as_nanos() as f64 / end.as_nanos().max(1) as f64;
+    pub(crate) fn report(&self, backlog: Backlog, end: Time) -> bool {
+        let share = backlog.at.as_nanos() as f64 / end.as_nanos().max(1) as f64;
         self.share.store(share.min(1.0).to_bits(), Ordering::Relaxed);
-        !self.is_cancelled.load(Ordering::Relaxed)
+        let is_over = self.condition.as_ref().is_some_and(|condition| condition.0(backlog));
+        !is_over && !self.is_cancelled.load(Ordering::Relaxed)
     }
 }

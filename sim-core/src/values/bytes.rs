@@ -20,8 +20,11 @@ const PREFIXES: [(&str, u64); 9] = [
 
 /// Units with their bits. A bare `b` could be either a bit or a byte.
 type Units = [(&'static str, u64)];
-const SIZES: &Units = &[("B", 8)];
-const BANDWIDTHS: &Units = &[("bit", 1), ("bit/s", 1), ("bps", 1), ("B/s", 8)];
+const SIZES: &Units = &[("B", 8), ("", 8)];
+const BANDWIDTHS: &Units = &[("bit", 1), ("bit/s", 1), ("bps", 1), ("b/s", 1), ("B/s", 8)];
+
+/// How `tc` writes its prefixes. They are taken only before `bit`, since its `mbps` are megabytes.
+const OF_TC: [(&str, &str); 3] = [("mbit", "Mbit"), ("gbit", "Gbit"), ("tbit", "Tbit")];
 
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "a whole number of bytes, or a number with a unit")]
@@ -33,6 +36,9 @@ enum Written {
 /// `None` unless the text is a whole number of bytes.
 fn parse(text: &str, units: &Units) -> Option<u64> {
     let (number, unit) = text.split_at(text.find(char::is_alphabetic)?);
+    let respelt =
+        OF_TC.iter().find_map(|(own, usual)| Some(format!("{usual}{}", unit.strip_prefix(own)?)));
+    let unit = respelt.as_deref().unwrap_or(unit);
     let (prefix, bits) =
         units.iter().find_map(|(name, bits)| Some((unit.strip_suffix(name)?, bits)))?;
     let (_, scale) = PREFIXES.iter().find(|(known, _)| *known == prefix)?;
@@ -65,7 +71,7 @@ pub(crate) fn bandwidth<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u64
 pub(crate) fn schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [
         { "type": "integer", "minimum": 0 },
-        { "type": "string", "pattern": r"^[0-9]+(\.[0-9]+)? *([kKMGT]|[KMG]i)?(B|B/s|bit|bit/s|bps)$" },
+        { "type": "string", "pattern": r"^[0-9]+(\.[0-9]+)? *(([kKMGT]|[KMG]i)?(B|B/s|b/s|bit|bit/s|bps)|[mgt]bit(/s)?|[kKMGT]|[KMG]i)$" },
     ] })
 }
 
@@ -86,7 +92,10 @@ mod tests {
             ["1Gbit", "1000Mbps", "125MB/s"].map(|it| parse(it, BANDWIDTHS)),
             [Some(125_000_000); 3]
         );
-        for text in ["1Gb", "1G", "1mB", "0.5B", "7bit", "-1B", "B", "99999999999TB"] {
+        assert_eq!(["100mbit", "100Mb/s"].map(|it| parse(it, BANDWIDTHS)), [Some(12_500_000); 2]);
+        assert_eq!(["4K", "4Ki"].map(|it| parse(it, SIZES)), [4_000, 4_096].map(Some));
+        assert_eq!(parse("1G", BANDWIDTHS), None);
+        for text in ["1Gb", "100mbps", "1mB", "0.5B", "7bit", "-1B", "B", "99999999999TB"] {
             assert_eq!([SIZES, BANDWIDTHS].map(|units| parse(text, units)), [None; 2], "{text}");
         }
     }

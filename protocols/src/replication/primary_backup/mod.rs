@@ -159,7 +159,9 @@ impl Protocol for PrimaryBackup {
     }
 
     fn implied_timeout(config: &Config) -> Option<Duration> {
-        Some(config.max_lag.max(config.session.saturating_add(config.promotion)))
+        // The longest lag stands for no limit, which no run waits for.
+        let lag = if config.max_lag < Duration::LONGEST { config.max_lag } else { Duration::ZERO };
+        Some(lag.max(config.session.saturating_add(config.promotion)))
     }
 
     fn clients_reach_both_sides(config: &Config) -> bool {

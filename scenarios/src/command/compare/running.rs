@@ -6,17 +6,19 @@ use records::aggregate::Aggregate;
 use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
-use super::sides::{EXAMPLE, Prepared, folder, meant, metrics};
+use super::sides::{EXAMPLE, Prepared, folder, keys, meant, metrics};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::CompareArgs;
+use crate::cli::{CompareArgs, Format};
 use crate::command::gather;
 use crate::findings::compared::Observed;
 use crate::findings::comparison::{About, Run, Runs, Side};
+use crate::findings::saturation::{self, Curve};
 use crate::findings::sweep::Findings;
 use crate::load::scenario::Scenario;
 use crate::output::answer::Summary;
 use crate::output::compare::sides::Concluded;
+use crate::output::dry_run::Estimate;
 use crate::output::progress;
 use crate::runs::plan::Plan;
 use crate::runs::shard::Shard;
@@ -32,6 +34,8 @@ pub(super) struct Ran {
     pub(super) conclusions: Vec<Concluded>,
     /// What the findings of each side add, if it was run.
     pub(super) observed: Vec<Option<Observed>>,
+    /// The curves of the sides, if they are curves.
+    pub(super) curves: Vec<Curve>,
 }
 
 /// Makes the runs of the sides that were not read.
@@ -50,7 +54,7 @@ pub(super) fn run(
         sides.push(match side {
             Prepared::Read(side, ..) => side,
             Prepared::Planned(label, mut plan) => {
-                let points = plan.points.iter().map(|point| (point.label(), Runs::new())).collect();
+                let points = keys(&plan).into_iter().map(|key| (key, Runs::new())).collect();
                 let about = About::of(&plan);
                 places.extend((0..plan.points.len()).map(|point| (place, point)));
                 aggregates.extend(gather::folds(&plan, None));
@@ -58,6 +62,7 @@ pub(super) fn run(
                 for point in &mut plan.points {
                     point.scenario =
                         if label == point.entry.name { String::new() } else { label.clone() };
+                    point.derived.curve.iter_mut().for_each(|name| name.insert_str(0, &label));
                 }
                 let mut scenario = plan.scenarios.remove(0);
                 (scenario.name, scenario.points, seeds) =
@@ -68,7 +73,7 @@ pub(super) fn run(
         });
     }
     let (mut conclusions, mut observed) = (Vec::new(), vec![None; sides.len()]);
-    let mut plan = None;
+    let (mut plan, mut curves) = (None, Vec::new());
     if seeds.is_some() {
         let all = Plan::new(scenarios, seeds.clone())?;
         for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
@@ -79,6 +84,7 @@ pub(super) fn run(
             sides[side].points[point].1.insert(made.outcome.seed, run_of(&all, made));
             events += made.outcome.events;
         })?;
+        curves = saturation::curves(&all, &aggregates);
         // Findings are those of a plan, so each side has its own for a moment.
         let (mut points, mut scenarios) = (all.points.into_iter(), Vec::new());
         for (mut scenario, range) in all.scenarios.into_iter().zip(all.ranges) {
@@ -105,13 +111,14 @@ pub(super) fn run(
             }
         }
     }
-    Ok(Ran { sides, plan, events, conclusions, observed })
+    Ok(Ran { sides, plan, events, conclusions, observed, curves })
 }
 
 /// Says what the runs of the sides that were not read would cost.
 pub(super) fn estimate(
     prepared: Vec<Prepared>,
     args: &CompareArgs,
+    format: Format,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
     let (mut scenarios, mut seeds) = (Vec::new(), None);
@@ -121,11 +128,12 @@ pub(super) fn estimate(
         seeds = Some(plan.seeds);
     }
     if scenarios.is_empty() {
-        return terminal.line("0 runs: all sides are stored");
+        return Estimate::nothing("0 runs: all sides are stored")
+            .print(format == Format::Json, terminal);
     }
     let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
-    let lines = crate::output::dry_run::lines(&Plan::new(scenarios, seeds)?, Shard::WHOLE, jobs)?;
-    lines.iter().try_for_each(|line| terminal.line(line))
+    Estimate::of(&Plan::new(scenarios, seeds)?, Shard::WHOLE, jobs)?
+        .print(format == Format::Json, terminal)
 }
 
 /// Makes the runs and adds each to the aggregate of its point; for a chart, their tables are kept.

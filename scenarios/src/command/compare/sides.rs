@@ -1,7 +1,9 @@
 //! The sides of a comparison: folders with tables are read, scenarios and protocols are run.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use sim_core::meaning::steady;
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
@@ -11,18 +13,21 @@ use crate::base::registry;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::cli::CompareArgs;
+use crate::command::{curve, honoured};
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
 use crate::findings::comparison::{About, Run, Runs, Side};
 use crate::load::catalog::{self, Prefer};
+use crate::load::curve::SHARES;
 use crate::load::expect::Stat;
-use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
+use crate::load::grid::{PROTOCOL_AXES, SIDES, TOLERATES};
+use crate::load::identity::{identity, is_called};
 use crate::load::layers::key_of;
-use crate::load::point::{Point, argument, plain};
+use crate::load::point::{Point, argument, plain, text};
 use crate::load::question::{Asked, expected, usual};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Overrides, Scenario, selection};
 use crate::runs::plan::Plan;
-use crate::runs::plan::setting_of_column;
+use crate::runs::plan::{point_of_id, setting_of_column};
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results;
 
@@ -63,7 +68,7 @@ impl Prepared {
     pub(super) fn labels(&self) -> Vec<String> {
         match self {
             Self::Read(.., labels) => labels.clone(),
-            Self::Planned(_, plan) => plan.points.iter().map(crate::load::label::label).collect(),
+            Self::Planned(_, plan) => with_shares(plan, crate::load::label::label),
         }
     }
 
@@ -71,9 +76,27 @@ impl Prepared {
     fn keys(&self) -> Vec<String> {
         match self {
             Self::Read(side, ..) => side.points.iter().map(|(key, _)| key.clone()).collect(),
-            Self::Planned(_, plan) => plan.points.iter().map(|point| point.label()).collect(),
+            Self::Planned(_, plan) => keys(plan),
         }
     }
+}
+
+/// What is swept at each point of a side, by which the sides are paired.
+pub(super) fn keys(plan: &Plan) -> Vec<String> {
+    with_shares(plan, Point::label)
+}
+
+/// The label of each point. Each side's curve has its own rates, so these are named by their share of its peak.
+fn with_shares(plan: &Plan, label: fn(&Point) -> String) -> Vec<String> {
+    let mut labels: Vec<String> = plan.points.iter().map(label).collect();
+    for range in plan.curves() {
+        for (at, share) in range.rev().zip(SHARES.iter().rev()) {
+            // The rate is the last of its settings.
+            let others = labels[at].rsplit_once(' ').map_or("", |(others, _)| others);
+            labels[at] = format!("{others} load={:.0}%", share * 100.0).trim_start().to_owned();
+        }
+    }
+    labels
 }
 
 /// What the answer is about: the metrics that the scenarios of any side name, or those that the
@@ -113,7 +136,8 @@ pub(super) fn asked(sides: &[Prepared]) -> Vec<Asked> {
 /// The metric of the answer, where neither the command line nor a limit names one.
 fn fixed(plans: &[&Plan]) -> Option<Asked> {
     let sides: Vec<&[Point]> = plans.iter().map(|plan| &plan.points[..]).collect();
-    let name = columns::compared(&sides)?;
+    let is_curve = !plans.first()?.curves().is_empty();
+    let name = if is_curve { steady::THROUGHPUT.metric.name } else { columns::compared(&sides)? };
     let mut known = Metrics::COLUMNS.iter().chain(plans[0].gauges.iter().copied());
     let metric = known.find(|metric| metric.name == name)?;
     Some(Asked { metric, stat: Stat::Mean, limits: [None; 2], margin: None })
@@ -137,31 +161,55 @@ pub(super) fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
     Metrics::COLUMNS.iter().chain(plan.gauges.iter().copied()).map(|metric| metric.name)
 }
 
-/// The sides, in the order in which they were named; a scenario with several protocols is a side
-/// for each. Also returns the overrides of each side that is to be run.
+/// The sides of a comparison before anything is run.
+pub(super) struct Sides {
+    pub(super) prepared: Vec<Prepared>,
+    /// Those of each side that is to be run.
+    pub(super) overrides: Vec<Overrides>,
+    /// The names that released columns and JSON keys have for sides, where these are not their identities.
+    pub(super) released_names: BTreeMap<String, String>,
+}
+
+/// The sides, in the order in which they were named; a scenario with several configurations is a side for each.
 ///
 /// # Errors
 /// When one is wrong, or they are not the same points.
 pub(super) fn prepare(
     args: &CompareArgs,
+    is_dry_run: bool,
     terminal: &Terminal,
-) -> Result<(Vec<Prepared>, Vec<Overrides>), Error> {
+) -> Result<Sides, Error> {
     let mut sides: Vec<Prepared> = Vec::new();
     let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
+    let (mut released_names, mut selector) = (BTreeMap::new(), Selector::of(args));
     for reference in &meant(args) {
         if let Some(folder) = folder(args, reference) {
             // A folder alone has its sides within.
             let is_alone = args.sides.len() == 1;
-            sides.extend(read(&folder, args.by.as_deref(), is_alone)?);
+            let stored = read(&folder, args.by.as_deref(), is_alone, &mut released_names)?;
+            sides.extend(stored.into_iter().filter(|side| selector.takes(side.label(), &[])));
             continue;
         }
-        for (label, (scenario, laid)) in load(args, reference, terminal)? {
+        for (label, (scenario, laid)) in load(args, reference, &mut released_names, terminal)? {
+            if !selector.takes(&label, &scenario.points) {
+                continue;
+            }
             let seeds = &scenarios.first().unwrap_or(&scenario).seeds;
             agree(args.seeds.as_ref(), seeds, &scenario, reference)?;
             planned.push((sides.len() + planned.len(), label, laid));
             super::super::warn_of_memory(&scenario, terminal);
             scenarios.push(scenario);
         }
+    }
+    selector.check()?;
+
+    let seeds_of = |scenario: &Scenario| {
+        let seeds = args.seeds.as_ref().unwrap_or(&scenario.seeds);
+        if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds.clone() }
+    };
+    if sides.len() + scenarios.len() > 1 {
+        let overrides = planned.iter_mut().map(|(.., overrides)| overrides).collect();
+        scenarios = curve::of_sides(scenarios, overrides, &seeds_of, (args, is_dry_run), terminal)?;
     }
     scenario::share_timing(&mut scenarios, |place, scenario, timing| {
         let mut laid = planned[place].2.clone();
@@ -171,8 +219,7 @@ pub(super) fn prepare(
     })?;
     let overrides = planned.iter().map(|(.., overrides)| overrides.clone()).collect();
     for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
-        let seeds = args.seeds.as_ref().unwrap_or(&scenario.seeds);
-        let seeds = if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds.clone() };
+        let seeds = seeds_of(&scenario);
         sides.insert(place, Prepared::Planned(label, Plan::new(vec![scenario], Some(seeds))?));
     }
     for place in 1..sides.len() {
@@ -199,7 +246,75 @@ pub(super) fn prepare(
         });
     }
     matched(&sides)?;
-    Ok((sides, overrides))
+    Ok(Sides { prepared: sides, overrides, released_names })
+}
+
+/// `--only`, which selects among the sides of all scenarios.
+struct Selector {
+    /// Each name, and whether a side has it.
+    wanted: Vec<(String, bool)>,
+    labels: Vec<String>,
+}
+
+impl Selector {
+    fn of(args: &CompareArgs) -> Self {
+        let names = args.laid.set.iter().rev().find_map(|set| selection::names_in(set));
+        Self {
+            wanted: names.into_iter().flatten().map(|it| (it, false)).collect(),
+            labels: Vec::new(),
+        }
+    }
+
+    fn takes(&mut self, label: &str, points: &[Point]) -> bool {
+        self.labels.push(label.to_owned());
+        let mut is_taken = self.wanted.is_empty();
+        for (name, is_found) in &mut self.wanted {
+            if name == label || points.iter().any(|point| is_called(point, name)) {
+                (*is_found, is_taken) = (true, true);
+            }
+        }
+        is_taken
+    }
+
+    fn check(&self) -> Result<(), Error> {
+        match self.wanted.iter().find(|(_, is_found)| !is_found) {
+            Some((name, _)) => Err(selection::unknown(name, &self.labels)),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The axis whose values are the sides, if the command line names one.
+pub(super) fn axis_of_sides(args: &CompareArgs) -> Option<&str> {
+    let last = args.over.last().filter(|_| args.sides.len() == 1);
+    args.by.as_deref().or(last.map(|axis| key_of(axis))).filter(|by| !PROTOCOL_AXES.contains(by))
+}
+
+/// The configurations of a scenario, each with the `--set` that chooses it; none if it has only one.
+fn configurations(
+    scenario: &Scenario,
+    released_names: &mut BTreeMap<String, String>,
+) -> Vec<(String, String)> {
+    let sweeps =
+        |paths: &[&str]| scenario.axes.iter().any(|axis| paths.contains(&axis.path.as_str()));
+    let mut protocols: Vec<&str> = scenario.points.iter().map(|it| it.entry.name).collect();
+    protocols.sort_by_key(|name| scenario.points.iter().position(|it| it.entry.name == *name));
+    protocols.dedup();
+
+    // An axis over a part of the identity stays an axis of each protocol.
+    let all: Vec<(String, String)> =
+        if sweeps(&["protocol.like", "protocol.mutant", "protocol.label"]) {
+            let protocols = protocols.iter().filter(|_| sweeps(&PROTOCOL_AXES));
+            protocols.map(|name| ((*name).to_owned(), format!("protocol.kind={name}"))).collect()
+        } else {
+            let names = selection::identities(scenario.points.iter());
+            if names.len() == protocols.len() && names.len() > 1 {
+                released_names
+                    .extend(names.iter().cloned().zip(protocols.iter().map(|it| (*it).to_owned())));
+            }
+            names.into_iter().map(|name| (name.clone(), selection::setting(&[name]))).collect()
+        };
+    if all.len() > 1 { all } else { Vec::new() }
 }
 
 /// Which versions and rules made the sides that are folders, unless all runs are of this version.
@@ -267,12 +382,9 @@ type Loaded = (Scenario, Overrides);
 fn load(
     args: &CompareArgs,
     reference: &str,
+    released_names: &mut BTreeMap<String, String>,
     terminal: &Terminal,
 ) -> Result<Vec<(String, Loaded)>, Error> {
-    let by = args.by.as_deref().or_else(|| {
-        let axis = args.over.last().filter(|_| args.sides.len() == 1);
-        axis.map(|axis| key_of(axis))
-    });
     let one = |reference: &str, first: Vec<String>| {
         let profile = args.laid.profile.clone();
         // What is set for a side is swept no more.
@@ -281,7 +393,8 @@ fn load(
         // A key of a fault can be set only after the settings that add the fault.
         let (late, early): (Vec<&String>, Vec<&String>) =
             first.iter().partition(|set| set.starts_with("fault["));
-        let set = early.into_iter().chain(&args.laid.set).chain(late).cloned().collect();
+        let common = args.laid.set.iter().filter(|set| selection::names_in(set).is_none());
+        let set = early.into_iter().chain(common).chain(late).cloned().collect();
         let overrides = Overrides { set, over, profile };
         let references = [reference.to_owned()];
         let (mut scenarios, _) =
@@ -294,27 +407,31 @@ fn load(
     let Some(faults) = &args.faults else {
         let (scenario, laid) = one(reference, Vec::new())?;
         scenario.notes.iter().for_each(|note| terminal.note(note));
-        if let Some(by) = by.filter(|by| !PROTOCOL_AXES.contains(by)) {
+        honoured::COMPARE.note_others(&scenario, terminal);
+        let chosen = configurations(&scenario, released_names);
+
+        let written = scenario.points[0].document().at(SIDES).map(|it| text(&plain(it)));
+        if let Some(by) = axis_of_sides(args).or(written.as_deref().filter(|_| args.by.is_none())) {
             let is_axis = |path: &String| scenario.axes.iter().any(|axis| axis.path == *path);
             let by = &paths(by).into_iter().find(is_axis).unwrap_or_else(|| by.to_owned());
-            let values = values(&scenario, by, reference)?;
-            let side = |value: &String| {
-                let scenario = one(reference, vec![format!("{by}={value}")]);
-                scenario.map(|scenario| (side_name(by, value), scenario))
-            };
-            return values.iter().map(side).collect();
+            let (values, mut sides) = (values(&scenario, by, reference)?, Vec::new());
+            for choice in chosen.iter().map(Some).chain(chosen.is_empty().then_some(None)) {
+                for value in &values {
+                    let (mut name, mut set) = (side_name(by, value), vec![format!("{by}={value}")]);
+                    if let Some((identity, setting)) = choice {
+                        name = format!("{identity} {name}");
+                        set.push(setting.clone());
+                    }
+                    sides.push((name, one(reference, set)?));
+                }
+            }
+            return Ok(sides);
         }
-        let mut protocols: Vec<&str> = scenario.points.iter().map(|it| it.entry.name).collect();
-        protocols.dedup();
-        let is_swept = |axis: &Axis| PROTOCOL_AXES.contains(&axis.path.as_str());
-        if !scenario.axes.iter().any(is_swept) || protocols.len() < 2 {
+        if chosen.is_empty() {
             return Ok(vec![(scenario.name.clone(), (scenario, laid))]);
         }
-        let side = |name: &&str| {
-            let scenario = one(reference, vec![format!("protocol.kind={name}")]);
-            scenario.map(|scenario| ((*name).to_owned(), scenario))
-        };
-        return protocols.iter().map(side).collect();
+        let side = |(name, setting)| Ok((name, one(reference, vec![setting])?));
+        return chosen.into_iter().map(side).collect();
     };
     let system =
         crate::load::systems::protocol(reference).filter(|_| known_protocol(reference).is_err());
@@ -398,11 +515,10 @@ enum Split {
 }
 
 impl Split {
-    /// What `--by` names. A folder that is compared with nothing else may have several protocols.
-    fn of(runs: &reports::row::Runs, by: Option<&str>, is_alone: bool) -> Result<Self, Error> {
-        let several = runs.points.iter().any(|it| it.protocol != runs.points[0].protocol);
+    /// What `--by` names. A folder that is compared with nothing else may have several configurations.
+    fn of(runs: &reports::row::Runs, by: Option<&str>, has_sides: bool) -> Result<Self, Error> {
         let Some(by) = by else {
-            return Ok(if is_alone && several { Self::Protocol } else { Self::Whole });
+            return Ok(if has_sides { Self::Protocol } else { Self::Whole });
         };
         if PROTOCOL_AXES.contains(&by) || by == "protocol" {
             return Ok(Self::Protocol);
@@ -428,9 +544,28 @@ impl Split {
 }
 
 /// Reads the sides of a folder, and what its scenario asks where that is still known.
-fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<Prepared>, Error> {
+fn read(
+    folder: &Path,
+    by: Option<&str>,
+    is_alone: bool,
+    released_names: &mut BTreeMap<String, String>,
+) -> Result<Vec<Prepared>, Error> {
     let runs = reports::row::Runs::read(&folder.join("runs.csv"))?;
-    let split = Split::of(&runs, by, is_alone)?;
+    let plan = PlanFile::read(folder).and_then(|kept| kept.plan_in(folder, None)).ok();
+    // A swept preset stays an axis of each protocol.
+    let name_of = |point: &reports::row::Point| {
+        let planned = plan.as_ref().and_then(|plan| point_of_id(plan, &point.id));
+        planned
+            .filter(|it| it.param("protocol.like").is_none())
+            .map_or_else(|| clean(&point.protocol), identity)
+    };
+    let names: BTreeMap<String, String> =
+        runs.points.iter().map(|it| (name_of(it), clean(&it.protocol))).collect();
+    let split = Split::of(&runs, by, is_alone && names.len() > 1)?;
+    if matches!(split, Split::Protocol) && BTreeSet::from_iter(names.values()).len() == names.len()
+    {
+        released_names.extend(names);
+    }
     let columns = runs.columns();
     let read = |run: &reports::row::Run| {
         let values = columns.iter().map(|(_, column)| run.observation(*column)).collect();
@@ -446,7 +581,6 @@ fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<Prepared>
         let words: Vec<String> = words.collect();
         (words.join(" "), point.runs.iter().map(read).collect::<Runs>())
     };
-    let plan = PlanFile::read(folder).and_then(|kept| kept.plan_in(folder, None)).ok();
     let asked_of = |plan: &Plan| match expected(&plan.scenarios[0].expectations) {
         asked if asked.is_empty() => fixed(&[plan]).into_iter().chain(usual_of(plan)).collect(),
         asked => asked,
@@ -460,7 +594,7 @@ fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<Prepared>
     };
     let side_of = |point: &reports::row::Point| match split {
         Split::Whole => clean(&folder.to_string_lossy()),
-        Split::Protocol => clean(&point.protocol),
+        Split::Protocol => name_of(point),
         Split::Column(place) => {
             let setting = setting(point, place);
             let (key, value) = setting.split_once('=').unwrap_or_default();

@@ -10,6 +10,7 @@ use super::changes;
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::debug::shrink::Failure;
+use crate::load::identity::identity;
 use crate::load::label::protocol_name;
 use crate::load::point::{self, Edit, Point};
 use crate::load::scenario::{self, Overrides, Scenario};
@@ -111,9 +112,14 @@ impl<'a> Shelf<'a> {
         let mut scenario = loaded.map_err(|error| error.to_string())?.0.remove(0);
         let kept = scenario.points.drain(..).next().ok_or("it has no point")?;
         // Of several configurations, it stands for the nearest.
-        let own = self.points.iter().filter(|it| protocol_name(it) == protocol_name(&kept));
+        // A case that 0.1.6 kept does not name its preset.
+        let is_own = |point: &&Point| {
+            protocol_name(point) == protocol_name(&kept)
+                && (kept.derived.system.is_none() || identity(point) == identity(&kept))
+        };
+        let own = self.points.iter().filter(is_own);
         let edits = own.map(|current| changes::since(&text, &kept, current)).min_by_key(Vec::len);
-        let edits = edits.ok_or_else(|| format!("it is a case of {}", protocol_name(&kept)))?;
+        let edits = edits.ok_or_else(|| format!("it is a case of {}", identity(&kept)))?;
         let word = |(path, value): &Edit| {
             format!(
                 "{path}={}",

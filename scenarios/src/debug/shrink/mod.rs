@@ -193,6 +193,7 @@ pub(crate) fn for_a_test(
 pub(crate) fn of_system(point: &Point, with_nodes: bool) -> Vec<String> {
     let (written, resolved) = (point.document(), point.resolved());
     let keys = resolved["protocol"].as_object().into_iter().flat_map(|it| it.keys());
+    let keys = keys.filter(|key| *key != crate::load::identity::RESOLVED_FROM);
     let mut paths: Vec<String> = keys.map(|key| format!("protocol.{key}")).collect();
     // Some protocols are safe only with one writer.
     paths.push("workload.writers".to_owned());

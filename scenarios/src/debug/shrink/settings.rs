@@ -6,13 +6,17 @@ use super::ddmin::minimise;
 use super::document::{self, Path, Step, get, is_strike, leaves, places, with, without};
 use super::simpler::simpler;
 use super::{Allow, Shrinker};
+use crate::load::identity::RESOLVED_FROM;
+use crate::load::variant::LABEL;
 
 /// What says what a scenario is about: these go only by passes of their own.
 fn is_fixed(path: &[Step]) -> bool {
     let [Step::Key(section), rest @ ..] = path else { return true };
     match (section.as_str(), rest) {
         ("horizon", _) => true,
-        ("protocol", [Step::Key(key)]) => ["kind", "nodes", "mutant"].contains(&key.as_str()),
+        ("protocol", [Step::Key(key)]) => {
+            ["kind", "nodes", "mutant", LABEL, RESOLVED_FROM].contains(&key.as_str())
+        }
         // Whom a strike strikes, and when, is the strike.
         ("fault", [_, Step::Key(key), ..]) => {
             ["kind", "at", "on", "target", "groups", "shape"].contains(&key.as_str())

@@ -4,7 +4,7 @@ use protocols::problem::decision::folded;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// Text in NFC, with the ordinary forms of full-width and half-width characters. NFKC would also make `2²` of `22`.
-pub(super) fn normalized(text: &str) -> String {
+pub(crate) fn normalized(text: &str) -> String {
     if text.is_ascii() {
         return text.to_owned();
     }

@@ -144,10 +144,15 @@ impl Object {
     }
 
     /// Checks a history that has no misfit.
-    pub(crate) fn judge(self, history: &[Recorded], states: usize) -> Found {
+    pub(crate) fn judge(
+        self,
+        history: &[Recorded],
+        states: usize,
+        on_round: &dyn Fn(usize, usize),
+    ) -> Found {
         self.model().map_or_else(
             || judge_counter(history, states),
-            |model| super::judge(history, model, states),
+            |model| super::judge_in_rounds(history, model, states, on_round),
         )
     }
 }
@@ -222,7 +227,11 @@ fn judge_counter(history: &[Recorded], states: usize) -> Found {
     let verdict = |places: &[usize]| {
         let part: Vec<Operation<Call, Value>> =
             places.iter().map(|at| history[*at].operation.clone()).collect();
-        check(&Counter, &part, states)
+        // As for other objects, a hard key must not hide an easy violation.
+        match check(&Counter, &part, states.min(super::FIRST_STATES)) {
+            decided @ (Verdict::Linearizable | Verdict::Violation(_)) => decided,
+            _ => check(&Counter, &part, states),
+        }
     };
     let (reads, adds): (Vec<usize>, Vec<usize>) =
         (0..history.len()).partition(|at| history[*at].operation.call.verb == Verb::Read);

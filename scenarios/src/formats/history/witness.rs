@@ -64,9 +64,10 @@ impl<'a> Object<'a> {
         Self { model, effects: all.iter().map(effect).collect(), all }
     }
 
-    pub(super) fn judge(&self, states: usize) -> Found {
+    /// Searches within a `budget` of states. The searches that shorten a counterexample may take up to `states`.
+    pub(super) fn judge_within(&self, budget: usize, states: usize) -> Found {
         let all: Vec<usize> = (0..self.all.len()).collect();
-        let until = match self.check(&all, &all, states) {
+        let until = match self.check(&all, &all, budget) {
             Ok(true) => return Found::Linearizable,
             Ok(false) => return Found::Inconclusive,
             Err(misfit) => end(self.all[misfit]),
@@ -245,7 +246,7 @@ mod tests {
                     let part: Vec<Asked> = (0..all.len()).filter(|it| is_kept(*it)).map(|it| all[it].clone()).collect();
                     check(&model, &part, usize::MAX) == Verdict::Linearizable
                 };
-                let found = Object::new(model, all.iter().collect()).judge(usize::MAX);
+                let found = Object::new(model, all.iter().collect()).judge_within(usize::MAX, usize::MAX);
                 prop_assert_eq!(matches!(found, Found::Linearizable), holds(&|_| true));
                 let anomaly = super::super::anomaly::find(model, &all.iter().collect::<Vec<_>>());
                 let searched = if let Found::Violation(part) = found { Some(part) } else { None };

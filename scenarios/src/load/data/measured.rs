@@ -156,6 +156,20 @@ fn is_gap(cell: &str) -> bool {
     ["", "-", "–", "—", "n/a"].contains(&cell.to_lowercase().as_str())
 }
 
+/// The columns of a matrix that are no place: no row has their name, and they have text but no number.
+fn remarks(sheet: &Sheet) -> Vec<&str> {
+    let column = |at: usize| sheet.rows.iter().filter_map(move |(_, row)| row.get(at));
+    let is_remark = |(at, name): &(usize, &str)| {
+        column(0).all(|place| !is_same(place, name))
+            && column(*at).all(|cell| sheet.number(cell).is_none())
+            && column(*at).any(|cell| !is_gap(cell))
+    };
+    let remarks: Vec<&str> =
+        sheet.names.iter().enumerate().skip(1).filter(is_remark).map(|(_, name)| name).collect();
+    // Without two other columns it is rather a place with a wrong cell.
+    if sheet.names.len() > remarks.len() + 2 { remarks } else { Vec::new() }
+}
+
 /// The round trips of one table, and their heading: that of a matrix is its corner.
 fn table(input: &Input<'_>, sheet: &Sheet, column: Option<&str>) -> Result<(Pairs, String), Wrong> {
     let mut pairs = Pairs::new();
@@ -164,11 +178,15 @@ fn table(input: &Input<'_>, sheet: &Sheet, column: Option<&str>) -> Result<(Pair
         .transpose()?;
     let mut spellings: BTreeMap<String, &str> =
         sheet.names.iter().map(|it| (it.to_lowercase(), it)).collect();
+    let remarks = if listed.is_none() { remarks(sheet) } else { Vec::new() };
+    input.unused("columns", &remarks);
     for (line, row) in &sheet.rows {
         let cells: Vec<[&str; 3]> = match listed {
             Some(columns) => vec![columns.map(|at| row.get(at).unwrap_or_default())],
             None => {
-                sheet.names.iter().zip(row).skip(1).map(|(to, cell)| [&row[0], to, cell]).collect()
+                let places =
+                    sheet.names.iter().zip(row).skip(1).filter(|(to, _)| !remarks.contains(to));
+                places.map(|(to, cell)| [&row[0], to, cell]).collect()
             }
         };
         for [from, to, cell] in cells {
@@ -297,6 +315,10 @@ mod tests {
         assert_eq!((of("eu", "us"), of("asia", "us")), (Some(vec![70.0, 71.0]), Some(vec![200.0])));
         assert_eq!((of("asia", "eu"), of("us", "us"), pairs.len()), (None, Some(vec![5.0]), 5));
         assert_eq!(matrix("from,eu,us\neu,2,far\n"), Err((2, "`far` is no round trip".into())));
+        assert_eq!(
+            matrix("from,eu,us,note\neu,2,70,checked\nus,71,5,\n"),
+            matrix("from,eu,us\neu,2,70\nus,71,5\n")
+        );
         assert!(matrix("a,b\n1,2\n").is_err());
     }
 

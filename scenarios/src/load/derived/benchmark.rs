@@ -2,11 +2,12 @@
 
 use serde_json::json;
 use sim_core::meaning::steady;
+use sim_core::settings::Settings;
 use sim_core::setup::{CostSpec, MAX_NODES};
 use sim_core::time::Duration;
 
 use super::{Derivation, times};
-use crate::base::document::items;
+use crate::base::document::{items, text_of};
 use crate::load::curve::{self, CURVE, REASON, REQUESTS, Search};
 use crate::load::defaults::schemas;
 use crate::load::pace;
@@ -50,14 +51,7 @@ impl Derivation<'_> {
 
         let faults = self.root.get("fault").map_or(0, |it| items(it).len());
         for place in 0..faults {
-            if ["on", "profile"].iter().all(|key| !self.has(&format!("fault[{place}].{key}"))) {
-                self.assume(
-                    &format!("fault[{place}].at"),
-                    json!("0s"),
-                    "faults from the start",
-                    REASON,
-                );
-            }
+            self.begin_at_once(&format!("fault[{place}]"));
         }
         // Timeouts, which last several exchanges, set the pace under faults.
         let step =
@@ -106,6 +100,33 @@ impl Derivation<'_> {
                         .saturating_sub(trial.workload().start),
                 ),
             );
+        }
+    }
+
+    /// Lets a fault without a time begin with the run, or with the first leader if it needs one.
+    fn begin_at_once(&mut self, fault: &str) {
+        if ["at", "on", "profile"].iter().any(|key| self.has(&format!("{fault}.{key}"))) {
+            return;
+        }
+        let is_role = |target: &Settings| {
+            text_of(target)
+                .is_some_and(|it| ["leader", "followers", "region of leader"].contains(&it))
+        };
+        let names_role =
+            |targets: &Settings| is_role(targets) || items(targets).iter().any(is_role);
+        let needs_leader = ["target", "from", "to", "groups"].iter().any(|key| {
+            let targets = self.root.at(&format!("{fault}.{key}"));
+            targets.is_some_and(|it| names_role(it) || items(it).iter().any(names_role))
+        });
+        if needs_leader {
+            self.assume(
+                &format!("{fault}.on"),
+                json!("leader"),
+                "faults from the first leader on",
+                REASON,
+            );
+        } else {
+            self.assume(&format!("{fault}.at"), json!("0s"), "faults from the start", REASON);
         }
     }
 

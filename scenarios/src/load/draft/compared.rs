@@ -12,6 +12,7 @@ use crate::base::document::{items, take_at};
 use crate::base::registry;
 use crate::base::values::section;
 use crate::load::schema::own_keys;
+use crate::load::systems;
 
 pub(crate) const COMPARED: &str = "compared";
 
@@ -33,7 +34,7 @@ fn own_paths(entry: &Entry) -> Vec<String> {
     paths
 }
 
-/// The protocols that the key names.
+/// The protocols that the key names, itself or by a system.
 fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
     let names: Vec<String> = section(&draft.root, COMPARED, &mut draft.errors).unwrap_or_default();
     let written = draft.root.get(COMPARED).map(items).unwrap_or_default();
@@ -42,6 +43,8 @@ fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
     for (name, item) in names.iter().zip(written) {
         if let Some(place) = known.iter().position(|known| known == name) {
             sides.push(&registry::entries()[place]);
+        } else if let Some(entry) = systems::protocol(name) {
+            sides.push(entry);
         } else {
             let title = "unknown protocol in `compared`".to_owned();
             draft.errors.push(Diagnostic::unknown("E0302", title, item.origin, name, &known));

@@ -16,7 +16,7 @@ use crate::load::curve;
 use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::load::{form, presets, program, regions};
+use crate::load::{form, identity, presets, program, regions, variant};
 
 /// What the passes over a point find out.
 pub(crate) struct Context {
@@ -29,6 +29,8 @@ pub(crate) struct Context {
     pub(crate) derived: Derived,
     /// The recorded answers that its agents give.
     pub(crate) answers: Option<Answers>,
+    /// The paths that flags of a system have set, each with the name of its flag.
+    pub(crate) flags: Vec<[String; 2]>,
 }
 
 impl Draft<Context> {
@@ -49,8 +51,14 @@ pub(super) const RATE_OF_LONG_RUNS: &str = "10/s";
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
     let (defaults, edition) = (Defaults(DEFAULTS), Edition::LATEST);
-    let context =
-        Context { defaults, edition, entry: None, derived: Derived::default(), answers: None };
+    let context = Context {
+        defaults,
+        edition,
+        entry: None,
+        derived: Derived::default(),
+        answers: None,
+        flags: Vec::new(),
+    };
     Draft::run(root, context, POINT).map_err(|error| match error {
         LayerError::Wrong(errors) => errors,
         LayerError::Error(error) => vec![Diagnostic::new("E0900", error.to_string(), Origin(0))],
@@ -119,9 +127,16 @@ pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
     Ok(())
 }
 
+pub(super) fn apply_variant(draft: &mut Draft<Context>) -> Step {
+    if let Some(entry) = draft.context.entry {
+        variant::apply(&mut draft.root, entry, &mut draft.errors);
+    }
+    Ok(())
+}
+
 pub(super) fn apply_flags(draft: &mut Draft<Context>) -> Step {
     if let Some(entry) = draft.context.entry {
-        flags::apply(&mut draft.root, entry, &mut draft.errors);
+        draft.context.flags = flags::apply(&mut draft.root, entry, &mut draft.errors);
     }
     Ok(())
 }
@@ -143,6 +158,11 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     }
     if draft.context.derived.system.is_some_and(|system| system.forwards) {
         draft.assume("workload.followers", &json!("forward"), "");
+    }
+    // Last, since it only names a preset.
+    match identity::resolved_from(&draft.root, entry) {
+        Ok(system) => draft.context.derived.system = draft.context.derived.system.or(system),
+        Err(error) => draft.errors.push(error),
     }
     Ok(())
 }

@@ -17,6 +17,7 @@ use super::{Draft, Step, point, scenario};
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of};
 use crate::base::values::{read, settings_at};
+use crate::formats::answers::equality::normalized;
 use crate::load::derived::{Assumed, OPINIONS};
 use crate::load::form;
 use crate::load::names::{self, Names};
@@ -91,7 +92,7 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     draft.stop_at_errors()
 }
 
-/// Opinions that differ only in case are one, as recorded answers are, unless `options` tells them apart.
+/// Opinions that differ only in case or width are one, as recorded answers are, unless `options` tells them apart.
 fn fold_case(root: &mut Settings) {
     let mut known: Vec<String> =
         root.at("workload.options").and_then(|it| it.read().ok()).unwrap_or_default();
@@ -100,7 +101,10 @@ fn fold_case(root: &mut Settings) {
         if known.contains(text) || known.len() > OPTIONS_MAX {
             continue;
         }
-        match known.iter().find(|it| it.to_lowercase() == text.to_lowercase()) {
+        match known
+            .iter()
+            .find(|it| normalized(it).to_lowercase() == normalized(text).to_lowercase())
+        {
             Some(spelling) => text.clone_from(spelling),
             None => known.push(text.clone()),
         }

@@ -10,6 +10,8 @@ pub(super) enum Form {
     Time,
     /// A number of milliseconds, or a time.
     Millis,
+    /// The same, or [`JAVA_NEVER`], which is read as the longest time.
+    MillisOrNever,
     /// A number of seconds, or a time.
     Seconds,
     Count,
@@ -43,6 +45,9 @@ pub(super) struct Given {
     pub(super) protocol: Json,
 }
 
+/// `Long.MAX_VALUE`, by which Kafka turns a limit off.
+pub(super) const JAVA_NEVER: &str = "9223372036854775807";
+
 const LEVELS: &[&str] = &["one", "two", "three", "quorum", "all"];
 
 pub(super) fn time(value: &Json) -> Duration {
@@ -73,6 +78,7 @@ impl Form {
         match self {
             Self::Time => "a time with its unit".to_owned(),
             Self::Millis => "milliseconds".to_owned(),
+            Self::MillisOrNever => format!("milliseconds, or {JAVA_NEVER} for never"),
             Self::Seconds => "seconds".to_owned(),
             Self::Count => "a whole number".to_owned(),
             Self::Switch => "true or false".to_owned(),
@@ -100,9 +106,21 @@ impl Flag {
         if let Form::NotModelled(advice) = self.form { Some(advice) } else { None }
     }
 
+    /// The name that differs from this one at most in its letter case.
+    pub(crate) fn spelling(&self, name: &str) -> Option<&'static str> {
+        self.names()
+            .find(|known| *known == name)
+            .or_else(|| self.names().find(|it| it.eq_ignore_ascii_case(name)))
+    }
+
+    /// Whether it takes this value.
+    pub(crate) fn reads(&self, value: &str) -> bool {
+        self.read(&json!(value)).is_ok()
+    }
+
     /// Whether it takes this value, and does not just pass it on.
     pub(crate) fn converts(&self, value: &str) -> bool {
-        self.rule.is_some() && self.read(&json!(value)).is_ok()
+        self.rule.is_some() && self.reads(value)
     }
 
     /// `None` if it is not modelled.
@@ -131,7 +149,8 @@ impl Flag {
         let word = |words: &[&str]| words.contains(&text.as_str()).then(|| json!(text));
         let read = match self.form {
             Form::Time => time(""),
-            Form::Millis => time("ms"),
+            Form::MillisOrNever if text == JAVA_NEVER => Some(json!(Duration::LONGEST)),
+            Form::Millis | Form::MillisOrNever => time("ms"),
             Form::Seconds => time("s"),
             Form::Count => number,
             Form::Switch => word(&["true", "on", "yes"])

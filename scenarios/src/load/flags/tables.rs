@@ -1,9 +1,12 @@
 //! The flags of each system.
 
 use serde_json::json;
+use sim_core::time::Duration;
 
-use super::flag::Form::{self, Count, Level, Millis, NotModelled, Seconds, Switch, Time, Word};
-use super::flag::{Flag, Rule, count, time};
+use super::flag::Form::{
+    self, Count, Level, Millis, MillisOrNever, NotModelled, Seconds, Switch, Time, Word,
+};
+use super::flag::{Flag, JAVA_NEVER, Rule, count, time};
 use super::rules::{self, election, level};
 
 const fn flag(names: &'static str, form: Form, default: &'static str, sets: &'static str) -> Flag {
@@ -201,14 +204,22 @@ const KAFKA: &[Flag] = &[
     flag("min.insync.replicas", Count, "1", "min_in_sync").by(|it, all| {
         Ok(json!({ "min_in_sync": if all.get("acks") == "1" { 1 } else { count(it) } }))
     }),
-    flag("replica.lag.time.max.ms", Millis, "30000", "max_lag"),
+    flag("replica.lag.time.max.ms", MillisOrNever, "30000", "max_lag"),
     flag("broker.heartbeat.interval.ms", Millis, "2000", "heartbeat"),
     flag("broker.session.timeout.ms", Millis, "9000", "session"),
     flag("unclean.leader.election.enable", Switch, "false", "promote")
         .by(|it, _| Ok(json!({ "promote": if it == true { "any" } else { "in-sync" } }))),
-    flag("flush.messages log.flush.interval.messages", Word(&["1"]), "", "flush")
-        .by(|_, _| Ok(json!({ "flush": "before-ack" }))),
-    flag("flush.ms log.flush.interval.ms", Millis, "", "flush_every"),
+    // Where Kafka never syncs, the operating system still writes its pages back.
+    flag(
+        "flush.messages log.flush.interval.messages",
+        Word(&["1", JAVA_NEVER]),
+        JAVA_NEVER,
+        "flush",
+    )
+    .by(|it, _| Ok(if it == "1" { json!({ "flush": "before-ack" }) } else { json!({}) })),
+    flag("flush.ms log.flush.interval.ms", MillisOrNever, JAVA_NEVER, "flush_every").by(|it, _| {
+        Ok(if time(it) < Duration::LONGEST { json!({ "flush_every": it }) } else { json!({}) })
+    }),
     flag("controlled.shutdown.enable", Switch, "true", "transfer"),
     flag("metadata.max.age.ms", Millis, "300000", "lookup"),
     flag("request.timeout.ms", Millis, "", "workload.timeout"),
@@ -239,7 +250,10 @@ const PATRONI: &[Flag] = &[
         "acks, flush, flush_every",
     )
     .by(STANDBYS),
-    flag("wal_sender_timeout", Millis, "60000", "max_lag"),
+    // 0 turns it off.
+    flag("wal_sender_timeout", Millis, "60000", "max_lag").by(|it, _| {
+        Ok(json!({ "max_lag": if time(it).is_zero() { Duration::LONGEST } else { time(it) } }))
+    }),
     missing("maximum_lag_on_failover failsafe_mode primary_start_timeout", REMOVE),
 ];
 

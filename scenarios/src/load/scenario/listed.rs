@@ -12,8 +12,10 @@ use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, take_at, text_of};
 use crate::base::pool::all;
 use crate::base::sources::Sources;
+use crate::load::curve::{self, CURVE, RATE};
 use crate::load::form;
 use crate::load::grid::{self, Axis};
+use crate::load::identity::identity;
 use crate::load::point::{self, Document, Edit, Point, plain, text};
 
 use super::points::push_new;
@@ -67,6 +69,11 @@ impl Listing<'_> {
         }
         let mut base = self.root.clone();
         take_at(&mut base, LIST);
+        // The loads of a curve are listed, so nothing is searched or derived for it.
+        let is_curve = curve::is_asked(&base) && entries.iter().all(|it| it.param(RATE).is_some());
+        if is_curve {
+            take_at(&mut base, CURVE);
+        }
         let base = Arc::new(base);
         let build = |index: usize| {
             let values = grid::combination(&further, index % combinations);
@@ -79,7 +86,18 @@ impl Listing<'_> {
                 Err(more) => more.into_iter().for_each(|error| push_new(errors, error)),
             }
         }
+        // A single load that the command line has chosen is no curve.
+        if is_curve && self.overriding(RATE).is_none() && further.is_empty() {
+            points.iter_mut().for_each(|point| point.derived.curve = Some(self.curve_of(point)));
+        }
         points
+    }
+
+    /// The name of the curve of a point: all that tells it from other points but its rate.
+    fn curve_of(&self, point: &Point) -> String {
+        let others = point.params.iter().filter(|(path, _)| path != RATE);
+        let others: Vec<_> = others.map(|(_, value)| plain(value)).collect();
+        json!([self.name, point.entry.name, identity(point), others]).to_string()
     }
 
     fn read(&self, written: &Settings) -> Result<Entry, Diagnostic> {

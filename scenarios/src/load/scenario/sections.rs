@@ -7,12 +7,14 @@ use sim_core::settings::{Settings, Value};
 
 use super::DEFAULT_SEEDS;
 use crate::base::diagnostic::{Diagnostic, nearest};
+use crate::base::document::{items, text_of};
 use crate::base::seeds::Seeds;
-use crate::base::setting_names::{KEYS, SHORT};
+use crate::base::setting_names::{KEYS, SHORT, SHORT_IN_FILES};
 use crate::load::draw::MOST_DRAWS;
 use crate::load::exclude::{self, Exclusion};
 use crate::load::grid::{self, Axis};
 use crate::load::point::{self, Point};
+use crate::load::vocabulary::Vocabulary;
 
 /// How often each kind of fault happens in a year. Each is to be alone at some point, where its cost can be seen.
 pub(super) fn per_year(
@@ -44,12 +46,24 @@ pub(super) fn per_year(
 
 pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
     let Value::Table(fields) = &root.value else { return Vec::new() };
-    let names: Vec<&str> = KEYS.into_iter().chain(SHORT.map(|(name, _)| name)).collect();
+    let short = SHORT.into_iter().chain(SHORT_IN_FILES).map(|(name, _)| name);
+    let names: Vec<&str> = KEYS.into_iter().chain(short).collect();
+    let first = root.get("protocol").map(|it| items(it).first().unwrap_or(it));
+    let entry = first.and_then(|it| text_of(it.get("kind")?)).and_then(point::entry);
     let strange = fields.iter().filter(|(key, _)| !KEYS.contains(&key.as_str()));
     strange
         .map(|(key, field)| {
             let title = format!("unknown key `{}` at the top", crate::base::diagnostic::clean(key));
             let error = Diagnostic::unknown("E0107", title, field.key, key, &names);
+            // On the command line it would be a plain word.
+            if let Some(section) = entry.and_then(|entry| Vocabulary::of(entry).section(key)) {
+                return Diagnostic::new(
+                    "E0107",
+                    format!("unknown key `{key}` at the top"),
+                    field.key,
+                )
+                .label(format!("in a file, it belongs in [{section}]"));
+            }
             match nearest(key, &names) {
                 Some(_) => error,
                 None => error.help(format!(
@@ -66,7 +80,7 @@ pub(super) fn sweep(
     root: &Settings,
     errors: &mut Vec<Diagnostic>,
 ) -> (Vec<Axis>, Vec<Exclusion>, Seeds) {
-    const SWEEP_KEYS: [&str; 5] = ["draw", "exclude", "over", "point", "seeds"];
+    const SWEEP_KEYS: [&str; 7] = ["draw", "exclude", "only", "over", "point", "seeds", "sides"];
     let Some(sweep) = root.get("sweep") else {
         return (Vec::new(), Vec::new(), DEFAULT_SEEDS);
     };
@@ -126,15 +140,17 @@ pub(super) fn draws(root: &Settings, errors: &mut Vec<Diagnostic>) -> usize {
 pub(super) fn protocol_axis(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<Axis> {
     let field = root.field("protocol")?;
     let Value::List(tables) = &field.settings.value else { return None };
-    let mut kinds = Vec::new();
+    let mut names = Vec::new();
     for table in tables {
-        let kind = table.get("label").or(table.get("kind")).map(|kind| kind.value.clone());
-        if kinds.contains(&kind) {
+        let keys: &[&str] =
+            if table.get("label").is_some() { &["label"] } else { &["kind", "like"] };
+        let name = Vec::from_iter(keys.iter().map(|key| table.get(key).map(|it| &it.value)));
+        if names.contains(&name) {
             let title = "two [[protocol]] tables have the same name";
             let error = Diagnostic::new("E0303", title, table.origin);
             errors.push(error.label("give each its own, such as label = \"unbatched\""));
         }
-        kinds.push(kind);
+        names.push(name);
     }
     Some(Axis { path: "protocol".into(), origin: field.key, values: tables.clone() })
 }

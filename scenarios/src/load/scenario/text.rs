@@ -2,7 +2,7 @@
 
 use sim_core::settings::{Origin, Settings, Value};
 
-use super::{Files, Overrides, Profiles, Scenario, read, written};
+use super::{Files, Overrides, Profiles, Scenario, read, selection, written};
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::error::Error;
 use crate::base::sources::Sources;
@@ -16,10 +16,20 @@ use crate::load::point::plain;
 /// With everything that is wrong with it; that it extends another is wrong, too.
 pub fn of_text(shown: &str, text: &str) -> Result<Scenario, Error> {
     let mut sources = Sources::default();
-    of_source(shown, text, &mut sources).map_err(|trouble| match trouble {
+    let scenario = of_source(shown, text, &mut sources).map_err(|trouble| match trouble {
         LayerError::Error(error) => error,
         LayerError::Wrong(errors) => Error::Invalid(draw(errors, &sources, false)),
-    })
+    })?;
+    selected(scenario)
+}
+
+/// The scenario with the configurations that it selects.
+fn selected(scenario: Scenario) -> Result<Scenario, Error> {
+    let mut scenarios = vec![scenario];
+    selection::keep_scenarios(&mut scenarios)?;
+    let mut scenario = scenarios.remove(0);
+    selection::keep_points(&mut scenario);
+    Ok(scenario)
 }
 
 /// The scenario that a file would be if it had this text; `None` if it would be invalid.
@@ -36,7 +46,8 @@ pub(crate) fn as_if_in(file: &std::path::Path, text: &str) -> Option<Scenario> {
         read("", files, &overrides, Profiles::Everywhere, &mut sources)
     };
     super::share_timing(&mut scenario, again).ok()?;
-    scenario.into_iter().next()
+    let [scenario] = scenario;
+    selected(scenario).ok()
 }
 
 fn of_source(shown: &str, text: &str, sources: &mut Sources) -> Result<Scenario, LayerError> {

@@ -10,6 +10,7 @@ use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
 use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
 use crate::output::outcome::{Mark, noun};
+use crate::output::screen::saturation;
 use crate::output::{caveat, effect};
 
 /// A mark and its sentence.
@@ -19,7 +20,7 @@ pub(super) type Marked = (Mark, String);
 pub(super) fn sentences(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<Marked> {
     let (mut all, others): (Vec<Marked>, Vec<Marked>) =
         verdicts(compared, conclusions).into_iter().partition(|(mark, _)| *mark == Mark::Fail);
-    all.extend(ranking(compared));
+    all.extend(if compared.curves.is_empty() { ranking(compared) } else { vec![peaks(compared)] });
     all.extend(others);
     let guarantees = unequal::guarantees(compared, conclusions);
     if !guarantees.is_empty() {
@@ -143,6 +144,13 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
     })
 }
 
+/// The peak of each curve.
+fn peaks(compared: &Compared<'_>) -> Marked {
+    let clause = |curve| format!("{} with {}", saturation::peak(curve), curve.label);
+    let clauses: Vec<String> = compared.curves.iter().map(clause).collect();
+    (Mark::Figures, format!("Peak throughput: {}.", clauses.join(", ")))
+}
+
 /// Each side's value of the metric that was fixed before the runs, and whether they differ significantly.
 fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     let is_safe = |side: &usize| !compared.standings[*side].is_unsafe;
@@ -217,6 +225,9 @@ pub(crate) fn add_to(compared: &Compared<'_>, conclusions: &[Concluded], documen
         "metric": metric,
         "wins": compared.wins.iter().map(win).collect::<Vec<_>>(),
     });
+    if !compared.curves.is_empty() {
+        document["curves"] = json!(compared.curves);
+    }
     document["answer"] = json!(text);
     document["caveats"] = caveat::json(&compared.caveats);
 }

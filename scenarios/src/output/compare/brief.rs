@@ -5,7 +5,7 @@ use super::{answer, table, unequal};
 use crate::findings::caveat::Caveat;
 use crate::findings::compared::Compared;
 use crate::output::extra_runs::Checked;
-use crate::output::screen::{Block, Screen, setup};
+use crate::output::screen::{Block, Screen, saturation, setup};
 use crate::runs::plan::Plan;
 
 /// The most warnings of a screen that is not whole.
@@ -26,7 +26,13 @@ pub(crate) fn screen(
     for (mark, sentence) in answer::sentences(compared, conclusions) {
         screen.say(mark.symbol(), &sentence);
     }
-    table::add(compared, is_whole, &mut screen);
+    match plan.filter(|_| !compared.curves.is_empty()) {
+        Some(plan) => {
+            screen.gap();
+            saturation::add(&compared.curves, &plan.points, &mut screen);
+        }
+        None => table::add(compared, is_whole, &mut screen),
+    }
     if !compared.ranking.columns.is_empty() {
         for line in unequal::remarks(compared.sides) {
             screen.add(Block::Note(line));

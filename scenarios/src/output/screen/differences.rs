@@ -9,10 +9,14 @@ use crate::base::setting_names::short_setting;
 use crate::base::values::text;
 use crate::findings::compared::Compared;
 use crate::load::curve;
+use crate::load::identity::{RESOLVED_FROM_PATH, identity};
 use crate::load::point::Point;
 
 /// The most sides that get a column.
 const MOST_SIDES: usize = 8;
+
+/// The most rows for the keys of faults: two schedules may differ in all of them.
+const FAULT_ROWS: usize = 4;
 
 /// The longest value.
 const VALUE: usize = 28;
@@ -63,11 +67,8 @@ impl SideSettings {
     pub(super) fn of_sweep(points: &[Point]) -> Vec<Self> {
         let has_scenarios = points.iter().any(|point| point.scenario != points[0].scenario);
         let (mut seen, mut sides) = (BTreeSet::new(), Vec::new());
-        for point in
-            points.iter().filter(|it| seen.insert((&it.scenario, it.entry.name, &it.derived.label)))
-        {
-            let own = point.derived.label.as_deref().unwrap_or(point.entry.name);
-            let name = if has_scenarios { &point.scenario } else { own };
+        for point in points.iter().filter(|it| seen.insert((&it.scenario, identity(it)))) {
+            let name = &if has_scenarios { point.scenario.clone() } else { identity(point) };
             sides.push(Self::new(name, &point.resolved(), Some(point)));
         }
         sides
@@ -114,7 +115,12 @@ pub(super) fn table(sides: &[SideSettings]) -> (Vec<Vec<String>>, Vec<&str>) {
             || sides.iter().any(|side| side.notable.contains(path));
         let differs = distinct.len() > 1 || is_notable && values.contains(&None);
         let mut pairs = sides.iter().zip(&values);
-        if differs && !pairs.all(|(side, value)| value.is_some_and(|it| side.implies(path, it))) {
+        let is_one_more = path.starts_with("fault[")
+            && paths.iter().filter(|it: &&&str| it.starts_with("fault[")).count() >= FAULT_ROWS;
+        if differs
+            && !is_one_more
+            && !pairs.all(|(side, value)| value.is_some_and(|it| side.implies(path, it)))
+        {
             let key = clean(short_setting(path).trim_start_matches("protocol."));
             let cells = values.iter().map(|it| clipped(it.map_or("–", String::as_str), VALUE));
             rows.push([key].into_iter().chain(cells).collect());
@@ -125,12 +131,24 @@ pub(super) fn table(sides: &[SideSettings]) -> (Vec<Vec<String>>, Vec<&str>) {
 }
 
 /// The settings that name a side, or that an answer has in other words.
-const ELSEWHERE: [&str; 5] =
-    ["protocol.label", "protocol.kind", "protocol.nodes", "check", "limits.events"];
+const ELSEWHERE: [&str; 6] = [
+    "protocol.label",
+    RESOLVED_FROM_PATH,
+    "protocol.kind",
+    "protocol.nodes",
+    "check",
+    "limits.events",
+];
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.
 pub(crate) fn leaves(settings: &Json) -> BTreeMap<String, String> {
     fn gather(value: &Json, path: &str, found: &mut BTreeMap<String, String>) {
+        if let Some(faults) = value.as_array().filter(|_| path == "fault") {
+            for (place, fault) in faults.iter().enumerate() {
+                gather(fault, &format!("fault[{place}]"), found);
+            }
+            return;
+        }
         let Json::Object(fields) = value else {
             found.insert(path.to_owned(), clipped(&text(value), 40));
             return;

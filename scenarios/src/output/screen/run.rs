@@ -15,7 +15,8 @@ use crate::findings::experience::{Experience, Fact, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
 use crate::findings::sweep::{Conclusion, Findings, undecided_liveness};
-use crate::load::label::{Labels, protocol_name};
+use crate::load::identity::identity;
+use crate::load::label::Labels;
 use crate::load::point::Point;
 use crate::load::question::{about, plain_words};
 use crate::output::answer::{Summary, capitalised};
@@ -61,7 +62,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
 }
 
 fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen) {
-    let (name, reason) = (protocol_name(point), clean(&outcome.reason));
+    let (name, reason) = (identity(point), clean(&outcome.reason));
     let breach = outcome
         .first_violation()
         .filter(|_| matches!(outcome.verdict, Verdict::Unsafe | Verdict::Stalled));
@@ -97,7 +98,7 @@ pub(super) fn beyond(blame: Option<String>, point: &Point) -> Option<String> {
     if let Some(blame) = blame {
         return Some(format!("Outside the fault model: {blame}."));
     }
-    let (premises, name) = (point.simulation.premises(), protocol_name(point));
+    let (premises, name) = (point.simulation.premises(), identity(point));
     let setup = point.simulation.setup();
     let restarts = setup
         .faults

@@ -7,7 +7,7 @@ use crate::base::numbers::{short, spoken};
 use crate::findings::saturation::{Curve, Limit, Resource, limit};
 use crate::findings::sweep::Findings;
 use crate::load::defaults::schemas;
-use crate::load::label::protocol_name;
+use crate::load::identity::identity;
 use crate::load::point::Point;
 
 fn words(limit: Limit) -> String {
@@ -30,7 +30,7 @@ pub(super) fn sentence(findings: &Findings<'_>) -> Option<String> {
     for (index, (point, aggregate)) in points.iter().zip(findings.aggregates).enumerate() {
         let Some(limit) = limit(point, aggregate) else { continue };
         let same = groups.iter_mut().find(|(first, it, _)| {
-            it.resource == limit.resource && protocol_name(&points[*first]) == protocol_name(point)
+            it.resource == limit.resource && identity(&points[*first]) == identity(point)
         });
         match same {
             Some((.., more)) => *more += 1,
@@ -47,17 +47,19 @@ pub(super) fn sentence(findings: &Findings<'_>) -> Option<String> {
     (!clauses.is_empty()).then(|| format!("Throughput is limited by {}.", clauses.join("; by ")))
 }
 
+/// The peak of a curve in words.
+pub(crate) fn peak(curve: &Curve) -> String {
+    let bound = if curve.is_lower_bound { "over " } else { "" };
+    curve.peak_per_s.map_or("unknown".to_owned(), |peak| format!("{bound}{}/s", short(peak)))
+}
+
 /// Adds a row for each curve, and how they were measured.
-pub(super) fn add(curves: &[Curve], points: &[Point], screen: &mut Screen) {
+pub(crate) fn add(curves: &[Curve], points: &[Point], screen: &mut Screen) {
     let mut rows =
         vec![["", "peak", "latency at low load", "limited by"].map(str::to_owned).to_vec()];
     for curve in curves {
-        let bound = if curve.is_lower_bound { "over " } else { "" };
-        let cells = [
-            curve.peak_per_s.map(|peak| format!("{bound}{}/s", short(peak))),
-            curve.low_load_latency_ms.map(spoken),
-            curve.limit.map(words),
-        ];
+        let cells =
+            [Some(peak(curve)), curve.low_load_latency_ms.map(spoken), curve.limit.map(words)];
         let cells = cells.map(|cell| cell.unwrap_or_else(|| "unknown".to_owned()));
         rows.push([curve.label.clone()].into_iter().chain(cells).collect());
     }
@@ -102,7 +104,7 @@ fn model(point: &Point) -> Vec<String> {
         });
     }
     if !own.is_empty() {
-        sentences.push(format!("{}: {}.", protocol_name(point), own.join("; ")));
+        sentences.push(format!("{}: {}.", identity(point), own.join("; ")));
     }
     sentences
 }

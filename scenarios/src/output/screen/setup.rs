@@ -8,8 +8,10 @@ use sim_core::setup::{Gst, Setup};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken_range;
 use crate::base::terminal::plural;
-use crate::load::label::{key, protocol_name};
+use crate::load::identity::{identity, names_preset};
+use crate::load::label::key;
 use crate::load::point::Point;
+use crate::load::systems;
 
 /// The most items of one kind that are named.
 const NAMED: usize = 3;
@@ -105,7 +107,14 @@ fn given(points: &[Point]) -> Option<String> {
     // The name of a system stands for its preset.
     let system = |point: &Point| point.derived.system.map(|system| system.name);
     let is_shared = points.iter().all(|point| system(point) == system(first));
-    words.extend(system(first).filter(|_| is_shared).map(|name| format!("like={name}")));
+    if let Some(name) = system(first).filter(|_| is_shared) {
+        let is_usual = systems::protocol(name).is_some_and(|it| it.name == first.entry.name);
+        if !points.iter().all(names_preset) {
+            words.push(format!("like={name}"));
+        } else if !is_usual && !first.derived.shares_preset {
+            words.push(format!("protocol={}", first.entry.name));
+        }
+    }
     for setting in first.derived.given.iter() {
         if setting.path == "protocol.like" && system(first).is_some() {
             continue;
@@ -146,18 +155,7 @@ fn team(points: &[Point]) -> Option<String> {
 }
 
 fn system(points: &[Point], link: &str) -> String {
-    let mut protocols = distinct(points, protocol_name);
-    // Several systems are told apart by their names.
-    let systems = distinct(points, |point| {
-        point
-            .derived
-            .system
-            .filter(|_| point.derived.label.is_none())
-            .map_or(protocol_name(point), |it| it.name.to_owned())
-    });
-    if systems.len() > 1 {
-        protocols = systems;
-    }
+    let protocols = distinct(points, identity);
     let mut parts = vec![if protocols.len() > 2 * NAMED {
         "several protocols".to_owned()
     } else {
@@ -184,7 +182,7 @@ fn system(points: &[Point], link: &str) -> String {
     parts.extend(shared(distinct(points, regions)));
     parts.extend(given(points));
     // A sweep over faults may have points without any, but a side without any must not seem to have them.
-    let side = |point: &Point| (point.scenario.clone(), point.entry.name);
+    let side = |point: &Point| (point.scenario.clone(), identity(point));
     let has_faults = |point: &&Point| !point.simulation.setup().faults.is_empty();
     let faulty: BTreeSet<_> = points.iter().filter(has_faults).map(side).collect();
     if faulty.is_empty() || points.iter().all(|point| faulty.contains(&side(point))) {

@@ -29,7 +29,7 @@ pub(crate) fn worded_annotations(suites: &[Suite], wordings: &[Wording]) -> Vec<
         for (case, mut message) in worded.failing() {
             // A worded message names its point.
             if wordings.is_empty() {
-                let _ = write!(message, " ({})", case.point.1);
+                let _ = write!(message, " ({})", worded.point(case));
             }
             lines.push(annotation(worded.suite, case, message));
         }

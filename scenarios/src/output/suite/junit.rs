@@ -73,7 +73,7 @@ fn write_suites(
         }
         writeln!(xml, "        </properties>")?;
         for case in cases {
-            write_case(xml, (suite, &name, seconds / cases.len() as f64), case, names_files)?;
+            write_case(xml, (*worded, &name, seconds / cases.len() as f64), case, names_files)?;
         }
         writeln!(xml, "    </testsuite>")?;
     }
@@ -103,11 +103,12 @@ fn counts(cases: &[(&Case, String)]) -> String {
 /// on the same runs.
 fn write_case(
     xml: &mut String,
-    (suite, class, seconds): (&Suite, &str, f64),
+    (worded, class, seconds): (Worded<'_>, &str, f64),
     (case, message): &(&Case, String),
     names_files: bool,
 ) -> fmt::Result {
-    let name = attribute(&format!("{} · {}", case.claim, case.point.1));
+    let suite = worded.suite;
+    let name = attribute(&format!("{} · {}", case.claim, worded.point(case)));
     let file = case.place.as_ref().map_or(&suite.shown, |place| &place.file);
     let file = if names_files { format!(" file=\"{}\"", attribute(file)) } else { String::new() };
     write!(

@@ -32,7 +32,8 @@ impl World<'_> {
     #[inline(never)]
     fn check_now_and_then(&mut self) -> Option<&'static str> {
         if let Some(probe) = &self.probe {
-            self.is_cancelled |= !probe.report(self.now, self.measured_until.min(self.horizon));
+            self.is_cancelled |=
+                !probe.report(self.ledger.backlog(self.now), self.measured_until.min(self.horizon));
         }
         if self.is_cancelled || self.event >= self.events_allowed {
             return Some(if self.event >= self.setup.limits.events {

@@ -1,0 +1,144 @@
+//! Turns the scenarios that say `curve = true` into their loads, for `sweep`, `test` and `compare`.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::{Mutex, PoisonError};
+
+use rayon::prelude::*;
+use serde_json::{Map, json};
+
+use crate::base::error::Error;
+use crate::base::pool::pool;
+use crate::base::seeds::Seeds;
+use crate::base::sources::Sources;
+use crate::base::stopwatch::Stopwatch;
+use crate::base::terminal::{Terminal, Volume, plural};
+use crate::cli::CompareArgs;
+use crate::load::curve::{CURVE, RATE, Search};
+use crate::load::label::with_protocol;
+use crate::load::point::{Point, inline};
+use crate::load::scenario::{self, Overrides, Scenario};
+use crate::runs::peak;
+use crate::runs::plan::Plan;
+use crate::runs::watch::watched;
+
+/// Seconds between two lines of progress.
+const INTERVAL_S: f64 = 5.0;
+
+/// The points whose loads are still to be found.
+pub(super) fn open(points: &[Point]) -> Vec<&Point> {
+    points.iter().filter(|it| it.derived.curve.is_some() && it.param(RATE).is_none()).collect()
+}
+
+/// Whether these points ask for curves that a search can find. If they ask for others, a note says that the key is
+/// ignored: releases ran such files with `test` and `compare`.
+pub(super) fn is_wanted(points: &[Point], terminal: &Terminal) -> bool {
+    let open = open(points);
+    let obstacle = open.iter().find_map(|point| peak::obstacle(point));
+    if let Some(error) = &obstacle {
+        terminal.note(&format!("`curve` is ignored: {error}"));
+    }
+    !open.is_empty() && obstacle.is_none()
+}
+
+/// Searches for the peaks of a plan, and adds them to its `overrides`. Returns the plan with the loads of each curve, and
+/// where its settings were written.
+pub(super) fn with_loads(
+    plan: &Plan,
+    overrides: &mut Overrides,
+    terminal: &Terminal,
+) -> Result<(Plan, Sources), Error> {
+    let recorded: Vec<_> = plan.scenarios.iter().map(Scenario::recorded).collect();
+    let (mut peaks, mut found) = (Map::new(), overrides.clone());
+    let mut longer: Option<Plan> = None;
+    // A search may ask for a longer load instead, a few times at most.
+    loop {
+        let points = open(&longer.as_ref().unwrap_or(plan).points);
+        for (point, search) in points.iter().zip(search(&points, &plan.seeds, terminal)) {
+            peaks.insert(point.derived.curve.clone().unwrap_or_default(), json!(search?));
+        }
+
+        found.set.truncate(overrides.set.len());
+        found.set.push(format!("{CURVE}={}", inline(&json!(peaks))));
+        let (scenarios, sources) =
+            scenario::restore_with_sources(&recorded, &found, Terminal::colours_errors())?;
+        let next = Plan::new(scenarios, Some(plan.seeds.clone()))?;
+        if open(&next.points).is_empty() {
+            *overrides = found;
+            return Ok((next, sources));
+        }
+        longer = Some(next);
+    }
+}
+
+/// Says that a search begins.
+pub(super) fn announce(curves: usize, terminal: &Terminal) {
+    terminal.note(&format!("searching for {curves} peak load{}", plural(curves as u64)));
+}
+
+/// The sides of a comparison, with the loads of those that are curves.
+pub(super) fn of_sides(
+    scenarios: Vec<Scenario>,
+    overrides: Vec<&mut Overrides>,
+    seeds_of: &(dyn Fn(&Scenario) -> Seeds + Sync),
+    (args, is_dry_run): (&CompareArgs, bool),
+    terminal: &Terminal,
+) -> Result<Vec<Scenario>, Error> {
+    let curves = scenarios.iter().filter(|side| is_wanted(&side.points, terminal)).count();
+    if curves == 0 {
+        return Ok(scenarios);
+    }
+    if curves < scenarios.len() || is_dry_run {
+        terminal.note(if is_dry_run {
+            "the estimate is that of one load of each curve, without the search for its peak"
+        } else {
+            "`curve` is ignored, since not all sides are curves; curve=true makes them so"
+        });
+        return Ok(scenarios);
+    }
+
+    announce(scenarios.iter().map(|side| open(&side.points).len()).sum(), terminal);
+    let side = |(scenario, overrides): (Scenario, &mut Overrides)| {
+        let seeds = seeds_of(&scenario);
+        let (mut plan, _) =
+            with_loads(&Plan::new(vec![scenario], Some(seeds))?, overrides, terminal)?;
+        Ok(Scenario { points: plan.points, ..plan.scenarios.remove(0) })
+    };
+    let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
+    let sides = scenarios.into_par_iter().zip(overrides).with_max_len(1).map(side);
+    // All errors are gathered, so that the first does not depend on the threads.
+    pool(jobs)?.install(|| sides.collect::<Vec<_>>()).into_iter().collect()
+}
+
+/// Searches for the peak of each point. A long search says now and then which rates it is trying.
+fn search(points: &[&Point], seeds: &Seeds, terminal: &Terminal) -> Vec<Result<Search, Error>> {
+    let trying: Vec<Mutex<Option<f64>>> = points.iter().map(|_| Mutex::default()).collect();
+    let set = |at: usize, rate| *trying[at].lock().unwrap_or_else(PoisonError::into_inner) = rate;
+
+    let (watch, due) = (Stopwatch::start(), Mutex::new(INTERVAL_S));
+    let status = |shares: &[f64]| {
+        let mut due = due.lock().unwrap_or_else(PoisonError::into_inner);
+        if watch.seconds() < *due {
+            return;
+        }
+        *due = watch.seconds() + INTERVAL_S;
+        for ((point, rate), share) in points.iter().zip(&trying).zip(shares) {
+            if let Some(rate) = *rate.lock().unwrap_or_else(PoisonError::into_inner) {
+                let name = with_protocol(point, None);
+                terminal.note(&format!("  {name}: trying {rate}/s ({:.0} %)", share * 100.0));
+            }
+        }
+    };
+
+    watched((points.len(), &AtomicBool::new(false)), &status, |probes| {
+        let one = |at: usize| {
+            let on_trial = |rate: f64| {
+                set(at, Some(rate));
+                terminal.detail(&format!("  {}: trying {rate}/s", with_protocol(points[at], None)));
+            };
+            let found = peak::search(points[at], seeds, &probes[at], &on_trial);
+            set(at, None);
+            found
+        };
+        (0..points.len()).into_par_iter().with_max_len(1).map(one).collect()
+    })
+}

@@ -1,0 +1,148 @@
+//! `--only`, which stands for the key `sweep.only`: the configurations that are run, by their identities.
+//!
+//! All configurations of a scenario are built first, so that the selected ones have the times, and so the runs, that
+//! they have beside the others.
+
+use serde_json::json;
+use sim_core::settings::{Settings, Value};
+
+use super::Scenario;
+use crate::base::diagnostic::{Diagnostic, clean, did_you_mean, nearest, quoted};
+use crate::base::document::{items, text_of};
+use crate::base::error::Error;
+use crate::base::values::inline;
+use crate::load::expect::Claim;
+use crate::load::identity::{identity, is_called};
+use crate::load::layers::key_of;
+use crate::load::point::Point;
+use crate::load::scenario::listed::KIND;
+
+pub(crate) const ONLY: &str = "sweep.only";
+
+/// The most identities that an error lists.
+const LISTED: usize = 20;
+
+/// The `--set` that selects these configurations.
+pub(crate) fn setting(names: &[String]) -> String {
+    format!("{ONLY}={}", inline(&json!(names)))
+}
+
+/// The names in a `--set`, if it is such a selection.
+pub(crate) fn names_in(argument: &str) -> Option<Vec<String>> {
+    let (_, value) = argument.split_once('=').filter(|_| key_of(argument) == ONLY)?;
+    let table: toml::Table = format!("names = {value}").parse().ok()?;
+    table.get("names")?.clone().try_into().ok()
+}
+
+/// The error for a value that is neither a name nor a list of names.
+pub(super) fn check(root: &Settings) -> Option<Diagnostic> {
+    let written = root.at(ONLY)?;
+    let is_list =
+        !items(written).is_empty() && items(written).iter().all(|it| text_of(it).is_some());
+    if is_list || text_of(written).is_some() {
+        return None;
+    }
+    let error = Diagnostic::new("E0302", format!("invalid value for `{ONLY}`"), written.origin);
+    Some(error.label("a label, a preset or a protocol, or a list of them"))
+}
+
+/// The names that a scenario selects; none if it runs all its configurations.
+fn wanted(scenario: &Scenario) -> Vec<String> {
+    let Some(first) = scenario.points.first() else { return Vec::new() };
+    let document = first.document();
+    let Some(written) = document.at(ONLY) else { return Vec::new() };
+    let names = match &written.value {
+        Value::List(names) => &names[..],
+        _ => std::slice::from_ref(written),
+    };
+    names.iter().filter_map(text_of).map(str::to_owned).collect()
+}
+
+fn is_wanted(point: &Point, names: &[String]) -> bool {
+    names.is_empty() || names.iter().any(|name| is_called(point, name))
+}
+
+/// The identities of some points, each once.
+pub(crate) fn identities<'a>(points: impl Iterator<Item = &'a Point>) -> Vec<String> {
+    let mut all = Vec::new();
+    for name in points.map(identity) {
+        if !all.contains(&name) {
+            all.push(name);
+        }
+    }
+    all
+}
+
+/// The error for a name that none of these configurations has.
+pub(crate) fn unknown(name: &str, known: &[String]) -> Error {
+    let known: Vec<&str> = known.iter().take(LISTED).map(String::as_str).collect();
+    let (near, all) = (did_you_mean(name, &known), known.join(", "));
+    let example = nearest(name, &known).or(known.first().copied()).unwrap_or("NAME");
+    Error::Usage {
+        message: format!("no configuration is called `{}`: there are {all}{near}", clean(name)),
+        next: format!("the same command with --only {}", quoted(example)),
+    }
+}
+
+/// Removes the scenarios that have no selected configuration.
+pub(super) fn keep_scenarios(scenarios: &mut Vec<Scenario>) -> Result<(), Error> {
+    let points = || scenarios.iter().flat_map(|scenario| &scenario.points);
+    for name in scenarios.iter().flat_map(wanted) {
+        if !points().any(|point| is_called(point, &name)) {
+            return Err(unknown(&name, &identities(points())));
+        }
+    }
+    scenarios.retain(|scenario| {
+        let names = wanted(scenario);
+        names.is_empty() || scenario.points.iter().any(|point| is_wanted(point, &names))
+    });
+    Ok(())
+}
+
+/// Removes the other points, with the expectations and charts that are only about them.
+pub(super) fn keep_points(scenario: &mut Scenario) {
+    let names = wanted(scenario);
+    if names.is_empty() {
+        return;
+    }
+
+    // The new place of each point.
+    let mut places: Vec<Option<usize>> = Vec::new();
+    let dropped = std::mem::take(&mut scenario.points[0].derived.dropped);
+    for point in std::mem::take(&mut scenario.points) {
+        let is_kept = is_wanted(&point, &names);
+        places.push(is_kept.then_some(scenario.points.len()));
+        scenario.points.extend(is_kept.then_some(point));
+    }
+    scenario.points[0].derived.dropped.splice(0..0, dropped);
+
+    let moved = |points: &[usize]| points.iter().filter_map(|at| places[*at]).collect();
+    for expectation in &mut scenario.expectations {
+        if let Claim::Promises { protocols } = &mut expectation.claim {
+            let mut is_kept = expectation.points.iter().map(|at| places[*at].is_some());
+            protocols.retain(|_| is_kept.next() == Some(true));
+        }
+        expectation.points = moved(&expectation.points);
+    }
+    scenario.expectations.retain(|expectation| !expectation.points.is_empty());
+    #[cfg(feature = "charts")]
+    scenario.charts.retain_mut(|chart| {
+        chart.points = moved(&chart.points);
+        !chart.points.is_empty()
+    });
+
+    if identities(scenario.points.iter()).len() == 1 {
+        forget_protocol_axis(scenario);
+    }
+}
+
+/// One configuration does not vary its protocol, and so has the same swept settings as the others.
+fn forget_protocol_axis(scenario: &mut Scenario) {
+    scenario.axes.retain(|axis| axis.path != "protocol" && axis.path != KIND);
+    for point in &mut scenario.points {
+        if let Some(place) = point.params.iter().position(|(path, _)| path == KIND) {
+            point.params.remove(place);
+            point.understood.remove(place);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Checks that each plain word of a release still stands for the same key, so that no new key takes it over.
+//!
+//! `tests/released/vocabulary.tsv` has a word with a value, its key, and the protocols and systems that read it so.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::fs;
+
+use rayon::prelude::*;
+
+use super::{vocabulary_of, write_out};
+use crate::base::typed::Generated;
+use crate::load::{flags, systems};
+
+const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/vocabulary.tsv");
+
+/// The meaning of a word may depend on the kind of its value.
+const VALUES: [&str; 2] = ["2", "100ms"];
+
+/// The path that a word sets, or the kind of the fault that it adds.
+fn key(subject: &str, word: &str, command: &clap::Command) -> Option<String> {
+    let words = ["synod", "sweep", subject, word].map(OsString::from);
+    let written = write_out(&words, command).ok()??;
+    match &written.typed.groups.first()?.generated {
+        Generated::Path(path) => Some(path.clone()),
+        Generated::Table(table) => {
+            let kind = table.split("kind = \"").nth(1)?.split('"').next()?;
+            Some(format!("fault {kind}"))
+        }
+        Generated::Ending(_) => None,
+    }
+}
+
+/// The subjects of each word and key.
+fn recorded() -> BTreeMap<(String, String), BTreeSet<String>> {
+    let mut rows = BTreeMap::new();
+    for line in fs::read_to_string(FILE).expect(FILE).lines().skip(1) {
+        let [word, key, subjects] = Vec::from_iter(line.split('\t'))[..] else { panic!("{line}") };
+        let subjects = subjects.split(' ').map(str::to_owned).collect();
+        rows.insert((word.to_owned(), key.to_owned()), subjects);
+    }
+    rows
+}
+
+#[test]
+#[ignore = "long: a sweep of many scenarios"]
+fn released_words_keep_their_keys() {
+    let (rows, command) = (recorded(), crate::cli::command());
+    assert!(rows.len() > 300, "only {} rows", rows.len());
+
+    let changed = rows.par_iter().flat_map_iter(|((word, released), subjects)| {
+        let command = &command;
+        subjects.iter().filter_map(move |subject| {
+            let today = key(subject, word, command);
+            let is_same = today.as_ref() == Some(released);
+            (!is_same).then(|| format!("{subject} {word}: {released}, but today {today:?}"))
+        })
+    });
+    assert_eq!(changed.collect::<Vec<_>>(), [""; 0]);
+}
+
+/// Adds the words of this version to the file. A recorded word keeps its row.
+#[test]
+#[ignore = "needs $RECORD_VOCABULARY"]
+fn record_vocabulary() {
+    assert!(std::env::var_os("RECORD_VOCABULARY").is_some(), "this test rewrites {FILE}");
+    let (mut rows, command) = (recorded(), crate::cli::command());
+    let protocols = protocols::REGISTRY.iter().map(|entry| format!("protocol:{}", entry.name));
+
+    for subject in protocols.chain(systems::names().into_iter().map(str::to_owned)) {
+        let vocabulary = vocabulary_of(&subject);
+        let mut names = BTreeSet::from_iter(vocabulary.names());
+        names.extend(flags::of(&subject).iter().map(|flag| flag.name()));
+        let subject = crate::load::catalog::shortest(&subject);
+
+        for name in names {
+            let mut keys = Vec::new();
+            for word in VALUES.map(|value| format!("{name}={value}")) {
+                let Some(key) = key(subject, &word, &command) else { continue };
+                let is_recorded =
+                    rows.iter().any(|((known, _), all)| *known == word && all.contains(subject));
+                // A further value gets a row only where it has another meaning.
+                if !is_recorded && !keys.contains(&key) {
+                    rows.entry((word, key.clone())).or_default().insert(subject.to_owned());
+                }
+                keys.push(key);
+            }
+        }
+    }
+
+    let mut text = "word\tkey\tprotocols and systems\n".to_owned();
+    for ((word, key), subjects) in rows {
+        text += &format!("{word}\t{key}\t{}\n", Vec::from_iter(subjects).join(" "));
+    }
+    fs::write(FILE, text).expect(FILE);
+}
