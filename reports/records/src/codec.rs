@@ -13,6 +13,7 @@ use std::sync::Mutex;
 use sim_core::checker::Class;
 use sim_core::gauge::CurvePoint;
 use sim_core::id::NodeId;
+use sim_core::meaning::Described;
 use sim_core::meaning::steady;
 use sim_core::outcome::{
     Bucket, FaultEvent, Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome,
@@ -583,6 +584,10 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
     /// What stores got with `primary-backup`. Registers counted lost writes before.
     const OF_FAILOVERS: [&str; 3] = ["lost_writes_count", "lost_span_ms", "two_primaries_ms"];
     let mut own: Vec<&Metric> = metrics.iter().collect();
+    if count < own.len() {
+        // What version 0.1.7 added.
+        own.retain(|metric| **metric != Described::CLIENT_OUTAGE.metric);
+    }
     if count < own.len() {
         // What version 0.1.6 added.
         if metrics.iter().any(|metric| metric.name == OF_FAILOVERS[1]) {

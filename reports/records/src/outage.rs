@@ -1,7 +1,7 @@
 //! The outage of a run: the largest of the values that the limit `outage` judges.
 //!
-//! These are `unavailable_ms` and the outage of each region. The terminal takes it from outcomes and the charts
-//! from `runs.csv`, both through this module, so it needs no column.
+//! These are `unavailable_ms`, the outage of each region, and that of single clients beside nodes. The terminal takes
+//! it from outcomes and the charts from `runs.csv`, both through this module, so it needs no column.
 
 use sim_core::meaning::Described;
 use sim_core::places::{Place, of_place};
@@ -13,6 +13,9 @@ pub const OUTAGE: &str = "outage";
 
 /// The longest time in which clients wait and the service makes no progress.
 pub const UNAVAILABLE: &str = "unavailable_ms";
+
+/// The longest time in which one client, which a partition can separate from the others, got no answer.
+pub const CLIENT_OUTAGE: &str = Described::CLIENT_OUTAGE.metric.name;
 
 /// The latency that no fault has raised.
 pub const USUAL_LATENCY: &str = Described::USUAL_LATENCY.metric.name;
@@ -34,7 +37,7 @@ pub fn is_of_region(metric: &str) -> bool {
 
 /// Whether a metric is one of those of which the outage is the largest.
 pub fn is_part(metric: &str) -> bool {
-    metric == UNAVAILABLE || is_of_region(metric)
+    metric == UNAVAILABLE || metric == CLIENT_OUTAGE || is_of_region(metric)
 }
 
 /// The larger of two parts. It is only a lower bound if either is.

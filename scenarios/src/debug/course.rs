@@ -63,6 +63,7 @@ impl Recorder {
             violation,
             has_failed,
             is_service,
+            can_split_clients: point.has_client_outage(),
             deadline,
             names: point.names(),
         }
@@ -111,6 +112,7 @@ pub(crate) struct Course {
     violation: Option<(u64, &'static str)>,
     pub(crate) has_failed: bool,
     is_service: bool,
+    can_split_clients: bool,
     deadline: String,
     names: crate::load::names::Names,
 }
@@ -128,7 +130,9 @@ impl Course {
     /// How many outages of a service the picture has, in the whole run.
     pub(crate) fn outages(&self) -> usize {
         let periods = self.progress.periods.iter();
-        periods.filter(|it| self.is_service && it.state == State::Stalled).count()
+        let gaps = periods.filter(|it| self.is_service && it.state == State::Stalled).count();
+        // While one client is cut off, each pause of the others is a gap, but all belong to its one outage.
+        if self.can_split_clients { gaps.min(1) } else { gaps }
     }
 
     /// The time until which there is something to see.

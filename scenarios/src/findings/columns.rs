@@ -3,7 +3,7 @@
 use protocols::problem::decision::DECIDED_OPTION;
 use protocols::problem::register::{LINEARIZABILITY, REGULARITY};
 use records::aggregate::Aggregate;
-use records::outage::{OUTAGE, UNAVAILABLE};
+use records::outage::{CLIENT_OUTAGE, OUTAGE, UNAVAILABLE};
 use reports::stats::{CensoredSample, Observation, is_share};
 use sim_core::fault::FaultKind;
 use sim_core::meaning::{Better, Column, Described, steady};
@@ -153,7 +153,10 @@ pub(crate) fn compared(sides: &[&[Point]]) -> Option<&'static str> {
         is_ranked && each.iter().all(|own| own.iter().any(|it| it.metric == column.metric))
     });
     let fitting = shared.iter().find(|column| column.is_for_downtime == is_down);
-    fitting.or(shared.first()).map(|column| column.metric)
+    let metric = fitting.or(shared.first())?.metric;
+    // A side that starves the clients beyond a partition has no outage of the cluster.
+    let can_split_clients = sides.iter().copied().flatten().all(Point::has_client_outage);
+    Some(if metric == UNAVAILABLE && can_split_clients { CLIENT_OUTAGE } else { metric })
 }
 
 /// The share of the runs of a vote without a decision.
@@ -177,6 +180,7 @@ pub(crate) fn of_metric(metric: &'static str) -> Column {
         "decide_max_ms" => "latency max",
         "failover_ms" => "first failover",
         UNAVAILABLE => OUTAGE,
+        CLIENT_OUTAGE => "outage of one client",
         _ if is_clear => words,
         _ => short_name(metric),
     };

@@ -74,6 +74,8 @@ pub(crate) enum Fact {
     Outage {
         outage: Outage,
         is_late: bool,
+        /// Whether single clients were out while others were served.
+        is_partial: bool,
         /// Whether reads may have been answered meanwhile.
         is_of_writes: bool,
         regions: Option<Vec<&'static str>>,
@@ -278,6 +280,7 @@ impl Experience {
                         outage,
                         regions: None,
                         is_late: false,
+                        is_partial: false,
                         is_of_writes: false,
                     });
                 }
@@ -287,6 +290,7 @@ impl Experience {
                         outage,
                         regions: runs.regions(outage),
                         is_late: runs.has_late_answers(),
+                        is_partial: runs.is_partial(all),
                         is_of_writes: runs
                             .points
                             .iter()
@@ -427,6 +431,11 @@ impl Runs<'_> {
             };
             longest(OUTAGE) > 2.0 * longest(UNAVAILABLE)
         })
+    }
+
+    /// Whether the outage of one of these configurations is that of single clients.
+    pub(crate) fn is_partial(self, points: &[usize]) -> bool {
+        points.iter().any(|at| Waits::of(&self.points[*at], &self.aggregates[*at]).is_partial)
     }
 
     fn regions(self, outage: Outage) -> Option<Vec<&'static str>> {

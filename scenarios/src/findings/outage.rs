@@ -1,7 +1,7 @@
 //! Which waits are an outage, and in which regions.
 
 use records::aggregate::Aggregate;
-use records::outage::{self, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
+use records::outage::{self, CLIENT_OUTAGE, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use reports::stats::{CensoredSample, Observation};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
@@ -9,6 +9,9 @@ use sim_core::places::{Place, of_place};
 use super::columns::{Cell, FIRST_FAILOVER, NO_OUTAGE, is_all_zero};
 use crate::load::pace::{slowest, usual_round_trip};
 use crate::load::point::Point;
+
+/// An outage is that of some clients alone if it is so many times as long as that of all.
+const LONGER: f64 = 1.5;
 
 /// What the longest waits of the runs of one configuration mean.
 #[derive(Clone, Debug)]
@@ -19,6 +22,8 @@ pub(crate) struct Waits {
     pub(crate) regions: Vec<&'static str>,
     /// Whether these stayed out. After the load of the others has ended, the whole cluster then seems to be out.
     pub(crate) is_lasting: bool,
+    /// Whether single clients were out while others were served.
+    pub(crate) is_partial: bool,
 }
 
 impl Waits {
@@ -63,13 +68,14 @@ impl Waits {
         };
         let (count, whole) = (outages.len(), value(UNAVAILABLE));
         let is_lasting = outages.iter().any(|(_, it)| it.censored);
-        outages.retain(|(_, it)| if is_lasting { it.censored } else { it.value > 1.5 * whole });
+        outages.retain(|(_, it)| if is_lasting { it.censored } else { it.value > LONGER * whole });
         if outages.len() == count {
             outages.clear();
         }
         Self {
             ordinary: (outage::ORDINARY * usual).max(usual + pause.unwrap_or(0.0)),
             is_lasting: is_lasting && !outages.is_empty(),
+            is_partial: value(CLIENT_OUTAGE) > LONGER * whole,
             regions: outages.into_iter().map(|(region, _)| region).collect(),
         }
     }

@@ -1,6 +1,6 @@
 //! Two sides of a comparison in every column: where each is better, and by how much.
 
-use records::outage::UNAVAILABLE;
+use records::outage::{CLIENT_OUTAGE, UNAVAILABLE};
 use reports::stats::{CensoredSample, Observation};
 use sim_core::meaning::{Better, Column};
 use sim_core::outcome::Verdict;
@@ -128,7 +128,9 @@ impl Ranking {
         if declared.is_empty() {
             declared.extend(Column::OF_SERVICES);
         }
-        if firsts.iter().flatten().any(|it| it.simulation.setup().network.regions.len() > 1) {
+        let can_split_clients = firsts.iter().flatten().any(Point::has_client_outage);
+        let has_regions = |point: &Point| point.simulation.setup().network.regions.len() > 1;
+        if can_split_clients || firsts.iter().flatten().any(has_regions) {
             for column in declared.iter_mut().filter(|column| column.metric == UNAVAILABLE) {
                 column.label = "cluster-wide outage";
             }
@@ -138,6 +140,10 @@ impl Ranking {
             declared.retain(|column| {
                 column.metric == "tokens_count" || own.iter().any(|it| it.metric == column.metric)
             });
+        }
+        let of_cluster = declared.iter().position(|column| column.metric == UNAVAILABLE);
+        if let Some(place) = of_cluster.filter(|_| can_split_clients) {
+            declared.insert(place + 1, columns::of_metric(CLIENT_OUTAGE));
         }
         declared.retain(|column| {
             sides.iter().all(|side| is_comparable(column.metric, &sides[0], side))
@@ -162,8 +168,9 @@ impl Ranking {
                 if is_latency(column.metric) && is_overloaded {
                     return OVERLOADED;
                 }
-                let is_outage = column.metric == UNAVAILABLE && asked.is_none();
-                if is_outage && waits.is_lasting {
+                let is_outage =
+                    [UNAVAILABLE, CLIENT_OUTAGE].contains(&column.metric) && asked.is_none();
+                if is_outage && column.metric == UNAVAILABLE && waits.is_lasting {
                     return REGIONAL;
                 }
                 if values.is_empty()

@@ -3,7 +3,7 @@
 use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
 use records::aggregate::Aggregate;
-use records::outage::{OUTAGE, UNAVAILABLE, USUAL_LATENCY};
+use records::outage::{CLIENT_OUTAGE, OUTAGE, UNAVAILABLE, USUAL_LATENCY};
 use serde_json::json;
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::steady;
@@ -59,7 +59,8 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         of_service.extend([Metrics::OUTAGE, OUTAGE, UNAVAILABLE, Metrics::LATENCY]);
         let own = point.entry.metrics.iter().map(|metric| metric.name);
         of_service.extend(own.filter(|name| {
-            *name == USUAL_LATENCY || steady::ALL.iter().any(|it| it.metric.name == *name)
+            [USUAL_LATENCY, CLIENT_OUTAGE].contains(name)
+                || steady::ALL.iter().any(|it| it.metric.name == *name)
         }));
         let regional = place_metrics(point.simulation.setup()).into_iter().map(|it| it.name);
         of_service.extend(
@@ -244,6 +245,8 @@ impl Table {
         let limited: Vec<&'static str> = expectations
             .filter(|_| !has_sentences || findings.unmet().is_some())
             .filter_map(|expectation| match expectation.claim {
+                // The column of the outage has the largest of its parts.
+                Claim::Metric { metric, .. } if metric.name == CLIENT_OUTAGE => Some(UNAVAILABLE),
                 Claim::Metric { metric, .. } if of_place(metric.name).is_none() => {
                     Some(metric.name)
                 }

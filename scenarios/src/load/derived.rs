@@ -194,7 +194,10 @@ impl Derivation<'_> {
         let section = |key| self.root.get(key).unwrap_or(&empty);
         let protocol = variant::config(section("protocol"), self.entry);
         let setup = Setup::new(nodes, Duration::LONGEST);
-        shielded(|| (self.entry.build)(&protocol, section("workload"), setup)).ok()?.ok()
+        // The trial has none of the regions that a placement can name.
+        let mut workload = section("workload").clone();
+        crate::base::document::take(&mut workload, "client_placement");
+        shielded(|| (self.entry.build)(&protocol, &workload, setup)).ok()?.ok()
     }
 
     fn size(&self, least: u32) -> u32 {

@@ -23,6 +23,7 @@ use crate::base::error::Error;
 const FILE: &[fn(&mut Draft<file::Context<'_>>) -> Step] = &[
     file::pin_rules_of_shrunk_files,
     file::expand_short_form,
+    file::pin_clients_of_shrunk_files,
     repair::restore_size_of_kept_case,
     file::read_data_files,
     repair::reopen_stored_example,
@@ -60,6 +61,7 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     voters::read_voters,
     point::apply_preset,
     point::apply_protocol_defaults,
+    point::place_clients,
     point::derive_settings,
     point::schedule_faults,
 ];

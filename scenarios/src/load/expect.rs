@@ -9,7 +9,6 @@ use std::fmt;
 use serde_json::Value as Json;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::{Metric, Metrics, Verdict};
-use sim_core::places::place_metrics;
 use sim_core::settings::Origin;
 
 use crate::load::point::{Point, text};
@@ -150,14 +149,15 @@ impl Claim {
 }
 
 impl Expectation {
-    /// The limits that one on `outage` stands for: on the time in which nobody is answered, and on the time in
-    /// which the answers in any region are late.
+    /// The limits that one on `outage` stands for: on the time in which nobody is answered, on the time in
+    /// which the answers in any region are late, and on the wait of a client that is cut off alone.
     pub(crate) fn of_all_outages(self, points: &[Point]) -> Vec<Self> {
         let Claim::Metric { stat, min, max, .. } = self.claim else { return vec![self] };
         let mut all: Vec<Self> = Vec::new();
         for at in &self.points {
-            let metrics =
-                Metrics::COLUMNS.iter().chain(place_metrics(points[*at].simulation.setup()));
+            let point = &points[*at];
+            let of_clients = super::placement::metrics(point.entry, point.simulation.as_ref());
+            let metrics = Metrics::COLUMNS.iter().chain(of_clients);
             for metric in metrics.filter(|it| outage::is_part(it.name)) {
                 let claim = Claim::Metric { metric, stat, min, max };
                 match all.iter_mut().find(|known| known.claim == claim) {

@@ -23,6 +23,7 @@ pub(crate) mod curve;
 pub(crate) mod variant;
 pub(crate) mod dropped;
 pub(crate) mod derived;
+pub(crate) mod placement;
 pub(crate) mod draft;
 pub mod layers;
 pub(crate) mod template;

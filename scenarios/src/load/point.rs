@@ -162,6 +162,12 @@ fn resolved_of(document: &Document) -> Json {
 }
 
 impl Point {
+    /// Whether its runs measure the outage of single clients, since a partition can separate them.
+    pub(crate) fn has_client_outage(&self) -> bool {
+        let metrics = super::placement::metrics(self.entry, self.simulation.as_ref());
+        metrics.iter().any(|metric| metric.name == records::outage::CLIENT_OUTAGE)
+    }
+
     /// The name that the scenario gives the option with this letter.
     pub(crate) fn option_name(&self, letter: &str) -> Option<String> {
         let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
@@ -357,6 +363,7 @@ pub fn build(
     if defaults.has(Change::Derives) {
         derived.assumed.extend(need::assumed(entry, root, simulation.setup(), &resolved));
     }
+    derived.assumed.extend(super::placement::assumed(root, simulation.as_ref(), &resolved));
     // The resolved faults have other places if one of no node was left out.
     let has_gap = list(root, "fault", &mut errors).iter().any(form::has_no_target);
     let document = Document::Whole(Arc::new(document));

@@ -1,6 +1,6 @@
 //! Expectations in the words in which people write them.
 
-use records::outage::{OUTAGE, UNAVAILABLE};
+use records::outage::{CLIENT_OUTAGE, OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
@@ -16,6 +16,7 @@ use crate::load::point::Point;
 pub(super) fn name(metric: &str) -> String {
     match (metric, of_place(metric)) {
         (UNAVAILABLE, _) => "cluster-wide outage".to_owned(),
+        (CLIENT_OUTAGE, _) => "outage of one client".to_owned(),
         (Metrics::OUTAGE, _) => "period of missed deadlines".to_owned(),
         (Metrics::LATENCY, _) => LATENCY.to_owned(),
         (_, Some(it)) if it.what == Place::Outage => format!("outage in {}", it.region),
@@ -31,9 +32,10 @@ pub(crate) fn claim(claim: &Claim, point: &Point) -> String {
         [[*min, None], [None, *max]].map(|end| limits(end, |limit| amount(metric.name, limit)));
     let and = if min.is_some() && max.is_some() { " and" } else { "" };
     let (stat, ends) = (stat.word(), format!("{lower}{and}{upper}"));
-    // Without regions, the outage has no other part.
-    let is_whole =
-        metric.name == UNAVAILABLE && point.simulation.setup().network.regions.is_empty();
+    // Without regions or clients beside nodes, the outage has no other part.
+    let is_whole = metric.name == UNAVAILABLE
+        && point.simulation.setup().network.regions.is_empty()
+        && !point.has_client_outage();
     match metric.name.strip_prefix("decide_").and_then(|rest| rest.strip_suffix("_ms")) {
         Some(of) if ["max", "min"].contains(&stat) => format!("{of} latency{ends} in each run"),
         Some(of) => format!("{stat} over runs of the {of} latency{ends}"),

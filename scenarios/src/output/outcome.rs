@@ -125,7 +125,12 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             format!("The property {property} is not guaranteed{}", labels.at(point))
         }
         Fact::Outage { outage: Outage::None, .. } => "No outage".to_owned(),
-        Fact::Outage { outage, ref regions, is_late, is_of_writes } => {
+        Fact::Outage { outage, regions: Some(ref regions), is_partial: true, .. }
+            if regions.is_empty() =>
+        {
+            format!("Requests of some clients went unanswered for {}", length(outage, labels))
+        }
+        Fact::Outage { outage, ref regions, is_late, is_of_writes, .. } => {
             let place = match regions.as_deref() {
                 Some([]) if is_late => " within the deadline".to_owned(),
                 Some([]) => String::new(),

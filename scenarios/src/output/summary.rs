@@ -4,10 +4,8 @@ use std::ops::Range;
 
 use records::aggregate::{Aggregate, headlines};
 use reports::stats::is_share;
-use sim_core::fault::{FaultKind, FaultSpec};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place};
-use sim_core::workload::ClientsAt;
 
 use super::screen::table::shown;
 use super::{caveat, check};
@@ -81,7 +79,7 @@ pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
     lines
 }
 
-/// What figures about clients rest on: the deadline, how often they ask, and their side of a partition.
+/// What figures about clients rest on: the deadline, and how often they ask.
 fn about_clients(plan: &Plan) -> Vec<String> {
     let is_about_them = |(scenario, range): (&Scenario, &Range<usize>)| {
         let asked = asked(&scenario.expectations, &plan.points[range.clone()]);
@@ -95,7 +93,7 @@ fn about_clients(plan: &Plan) -> Vec<String> {
     }
     let mut lines: Vec<String> = Vec::new();
     for point in &plan.points {
-        let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
+        let workload = point.simulation.workload();
         let deadline = workload.deadline.unwrap_or(workload.timeout);
         let seen = workload.rate.map_or_else(String::new, |rate| {
             format!(
@@ -103,14 +101,7 @@ fn about_clients(plan: &Plan) -> Vec<String> {
                 rate.interval(1)
             )
         });
-        let cuts = |spec: &FaultSpec| {
-            matches!(spec.fault.kind(), FaultKind::Partition | FaultKind::OneWay)
-        };
-        let side = setup.network.regions.is_empty()
-            && workload.clients_at == ClientsAt::Network
-            && setup.faults.iter().any(cuts);
-        let side = if side { " Clients stay on the larger side of a partition." } else { "" };
-        let line = format!("  The deadline is {deadline} after the request{seen}.{side}");
+        let line = format!("  The deadline is {deadline} after the request{seen}.");
         if !lines.contains(&line) {
             lines.push(line);
         }

@@ -48,6 +48,7 @@ mod outcomes;
 mod outputs;
 mod page;
 mod pages;
+mod placement;
 mod picture;
 mod presets;
 #[cfg(target_os = "linux")]

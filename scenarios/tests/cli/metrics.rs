@@ -235,7 +235,14 @@ fn added_metrics_shift_no_stored_ones() {
             } else {
                 0
             };
+        let added = added + usize::from(metrics.iter().any(|it| it.name == "client_outage_ms"));
         outcome.gauges.drain(metrics.len() - added..metrics.len());
+        let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
+        assert_eq!(back.gauges, outcome.gauges, "{kind}");
+
+        // The sixth release lacks only the newest.
+        let mut outcome = point.simulation.run(0);
+        outcome.gauges.retain(|(metric, _)| metric.name != "client_outage_ms");
         let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
         assert_eq!(back.gauges, outcome.gauges, "{kind}");
     }

@@ -148,6 +148,18 @@ impl Described {
         Better::Less,
         "time with two primaries",
     );
+    /// The longest outage of one client, where [a partition can separate clients](crate::placement::Placement).
+    pub const CLIENT_OUTAGE: Self = Self::new(
+        Metric {
+            name: "client_outage_ms",
+            summary: "longest time in which one client kept reading or writing and got no answer to that; \
+                      only in a partition, with clients beside nodes",
+            may_be_censored: true,
+        },
+        Better::Less,
+        "longest outage of one client",
+    )
+    .over_requests();
     /// The price of [model calls](crate::model_calls::ModelCalls).
     pub const PRICE: Self = Self::new(
         Metric {
@@ -169,6 +181,7 @@ impl Described {
             Self::LOST_WRITES,
             Self::LOST_SPAN,
             Self::TWO_PRIMARIES,
+            Self::CLIENT_OUTAGE,
             Self::PRICE,
         ]
         .iter()

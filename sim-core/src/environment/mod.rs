@@ -7,5 +7,6 @@ pub mod target;
 pub mod adversary;
 pub mod fault;
 pub mod setup;
+mod placed_clients;
 pub mod experiment;
 pub(crate) mod known;

@@ -5,6 +5,7 @@ pub mod coverage;
 pub mod rising;
 pub mod message;
 pub mod workload;
+pub mod placement;
 pub mod model_calls;
 pub mod benchmark;
 pub mod problem;

@@ -99,7 +99,7 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
 
     /// Returns whether clients reach both sides of a partition that does not cut their region off. Otherwise they stay
-    /// with the larger side.
+    /// with the larger side. A scenario's [`client_placement`](crate::placement::Placement) overrides it.
     fn clients_reach_both_sides(_config: &Self::Config) -> bool {
         false
     }

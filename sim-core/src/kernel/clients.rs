@@ -1,13 +1,15 @@
 //! Clients of a run: next requests, pending operations and timeouts.
 
 mod calls;
+mod longest_wait;
 mod measuring;
 
 pub(crate) use measuring::{Measured, Served};
 
 use self::calls::Calls;
 use crate::interface::model_calls::ModelCalls;
-use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload, nearest};
+use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload};
+use crate::kernel::client_places::ClientPlaces;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::{Pack, PackedVec, Packer, Unpacker};
 use crate::values::rng::{ChaCha, Random as _, Stream, Streams};
@@ -99,8 +101,12 @@ pub(crate) struct Clients {
     cluster: Cluster,
     /// Whether each client asks at a node of its own.
     on_network: bool,
-    /// The nodes of each region, over which the clients are spread.
+    /// The nodes of each region.
     regions: Vec<Vec<NodeId>>,
+    /// Where clients on the network stand when the run begins.
+    pub(crate) places: ClientPlaces,
+    /// Whether a partition can separate the clients of one region.
+    pub(crate) can_be_split: bool,
     callers: Vec<Caller>,
     made: u32,
     waiting: u32,
@@ -183,6 +189,8 @@ impl Clients {
             cluster,
             on_network,
             regions,
+            places: ClientPlaces::default(),
+            can_be_split: false,
             made: 0,
             waiting: 0,
             never_follow: false,
@@ -341,9 +349,7 @@ impl Clients {
         if !self.are_remote() {
             return NodeId(client.0 % self.cluster.n);
         }
-        let count = self.regions.len();
-        let region = self.regions.get(client.0 as usize % count.max(1));
-        let nearest = nearest(region, count, self.cluster, client);
+        let nearest = self.places.nearest(client, self.cluster);
         match self.workload.asks {
             Asks::Leader => self.callers[client.0 as usize].leader.unwrap_or(nearest),
             Asks::Nearest => nearest,

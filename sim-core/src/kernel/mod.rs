@@ -1,6 +1,7 @@
 //! Simulation kernel: event queue, network, disks, nodes and main loop.
 
 pub mod queue;
+pub(crate) mod client_places;
 pub(crate) mod network;
 pub(crate) mod disk;
 pub(crate) mod node;

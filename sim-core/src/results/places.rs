@@ -37,6 +37,11 @@ pub fn place_metrics(setup: &Setup) -> Vec<&'static Metric> {
     early.chain(regions().map(|[.., latency]| latency)).map(|it| &it.described.metric).collect()
 }
 
+/// The metrics of the clients in one region.
+pub fn of_region(region: &str) -> [&'static Metric; 3] {
+    metrics_of(region).map(|it| &it.described.metric)
+}
+
 /// What a metric of a region measures, and of which; `None` for other metrics.
 pub fn of_place(metric: &str) -> Option<&'static OfPlace> {
     let known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);

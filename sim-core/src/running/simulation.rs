@@ -16,6 +16,7 @@ use crate::environment::setup::{MAX_CLIENTS, Setup};
 use crate::interface::benchmark::Benchmark;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::message::{Message as _, Record as _};
+use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
@@ -347,7 +348,8 @@ impl<P: Protocol> Experiment<P> {
             self.workload.until.unwrap_or(self.setup.horizon).saturating_sub(self.workload.start);
         let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
             .or_else(|| P::load_error(&self.config, &self.load))
-            .or_else(|| extras.settings::<Benchmark>().error(lasts, P::PAYLOADS.is_some()));
+            .or_else(|| extras.settings::<Benchmark>().error(lasts, P::PAYLOADS.is_some()))
+            .or_else(|| extras.get::<Placement>()?.error(&self.setup, self.workload.clients));
         let known = Known {
             protocol: P::NAME,
             messages: P::Message::KINDS,
@@ -713,7 +715,7 @@ fn build<P: Protocol>(
 }
 
 fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {
-    Pr::EXTRA_KEYS.into_iter().chain(Pr::MORE_KEYS.iter().copied())
+    Pr::EXTRA_KEYS.into_iter().chain(Pr::MORE_KEYS.iter().copied()).chain([Placement::KEYS])
 }
 
 /// Settings together with additional ones; `None` if there are none.

@@ -62,7 +62,12 @@ impl Extras {
 
     /// Returns the additional settings of type `T`; their defaults if the experiment was built without them.
     pub fn settings<T: Any + Clone + Default>(&self) -> T {
-        self.settings.iter().find_map(|it| it.downcast_ref()).cloned().unwrap_or_default()
+        self.get().cloned().unwrap_or_default()
+    }
+
+    /// The same without a copy; `None` if the experiment was built without them.
+    pub(crate) fn get<T: Any>(&self) -> Option<&T> {
+        self.settings.iter().find_map(|it| it.downcast_ref())
     }
 
     /// Reads the additional keys of a section. Returns the other keys, and the additional ones with their defaults.

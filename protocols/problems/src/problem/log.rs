@@ -105,6 +105,7 @@ const MEASURED: &[Described] = &[
     steady::DISK,
     steady::CLIENT,
     steady::FULL_BATCHES,
+    Described::CLIENT_OUTAGE,
 ];
 
 /// The problem of the replicated log.

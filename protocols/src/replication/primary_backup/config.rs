@@ -69,8 +69,7 @@ pub struct Config {
     #[schemars(extend("x-drawn" = false))]
     pub lookup: Interval,
     /// Which nodes a client reaches in a partition, unless its whole region is on one side.
-    #[schemars(extend("x-needs" = "fault=partition"))]
-    #[schemars(extend("x-assumed" = "clients reach both sides unless their region is cut off"))]
+    #[schemars(extend("x-needs" = "fault=partition and no client_placement"))]
     pub clients_reach: ClientsReach,
     /// Time after which an unanswered heartbeat, append or lookup is repeated.
     #[schemars(extend("x-above-zero" = "100ms", "x-paced" = true))]

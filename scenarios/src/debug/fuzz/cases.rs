@@ -13,6 +13,7 @@ use super::dice::{Dice, part, time};
 use super::faults::Stage;
 use crate::base::registry::is_hosted;
 use crate::load::draw::Draw;
+use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
 use crate::load::scenario::Scenario;
 use crate::load::variant;
@@ -201,10 +202,16 @@ impl<'a> Base<'a> {
     fn new(point: &'a Point) -> Self {
         let setup = point.simulation.setup();
         let written = point.document();
+        let mut document = point.resolved();
+        // Partitions are drawn, so the clients stand where they would if the scenario had one.
+        if written.at(PLACEMENT).is_none()
+            && let Some((rule, _)) = placement::default(&written, point.entry, &[])
+        {
+            set(&mut document, PLACEMENT, json!(rule));
+        }
         let is_set = move |path: &str| {
             written.at(path).is_some() && point.derived.assumed.iter().all(|it| it.path != path)
         };
-        let mut document = point.resolved();
         let mut check = setup.check.clone();
         check.extend(
             AUDITS.map(str::to_owned).into_iter().filter(|audit| !setup.check.contains(audit)),

@@ -14,6 +14,7 @@ use super::{Case, Failure, Shrunk};
 use crate::base::diagnostic::clean;
 use crate::base::seeds::Seeds;
 use crate::load::defaults::DEFAULTS;
+use crate::load::placement;
 use crate::load::point::{self, Point};
 use crate::runs::results::ENGINE;
 use crate::runs::table::assumptions;
@@ -221,6 +222,10 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
 fn without_rules(mut root: Json) -> Json {
     if let Some(keys) = root.as_object_mut() {
         keys.retain(|key, _| key != "edition" && key != "corrections");
+    }
+    // Without these keys it is no stored run, so it has to say where the clients of that run stood.
+    if let Some(rule) = placement::earlier(&point::settings(&root)) {
+        root["workload"]["client_placement"] = json!(rule);
     }
     root
 }

@@ -35,7 +35,7 @@ fn own_paths(entry: &Entry) -> Vec<String> {
 }
 
 /// The protocols that the key names, itself or by a system.
-fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
+pub(super) fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
     let names: Vec<String> = section(&draft.root, COMPARED, &mut draft.errors).unwrap_or_default();
     let written = draft.root.get(COMPARED).map(items).unwrap_or_default();
     let known: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();

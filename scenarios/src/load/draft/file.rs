@@ -17,6 +17,7 @@ use crate::base::sources::Sources;
 use crate::load::catalog::{self, Find, Found};
 use crate::load::defaults::NEWEST;
 use crate::load::form;
+use crate::load::placement;
 use crate::load::variant::Variant;
 
 /// How many files may extend each other.
@@ -89,6 +90,21 @@ fn release_of_header(text: &str) -> Option<u8> {
         }
     }
     None
+}
+
+/// What was shrunk before clients had a place needs them where they were, or it may no longer fail.
+pub(super) fn pin_clients_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
+    let is_earlier = |line: &str| {
+        let versions = ["0.1.0", "0.1.5", "0.1.6"];
+        line.starts_with("# Shrunk from ")
+            && versions.iter().any(|version| line.contains(&format!(" (synod {version})")))
+    };
+    if draft.context.found.text.lines().any(is_earlier)
+        && let Some(rule) = placement::earlier(&draft.root)
+    {
+        draft.set_default(placement::PLACEMENT, &json!(rule));
+    }
+    Ok(())
 }
 
 /// Replaces short and old names by their paths.

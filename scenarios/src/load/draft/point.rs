@@ -7,7 +7,7 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::{Draft, LayerError, POINT, Step};
+use super::{Draft, LayerError, POINT, Step, compared};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::text_of;
 use crate::base::registry::has_controller;
@@ -16,7 +16,7 @@ use crate::load::curve;
 use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::load::{form, identity, presets, program, regions, variant};
+use crate::load::{form, identity, placement, presets, program, regions, variant};
 
 /// What the passes over a point find out.
 pub(crate) struct Context {
@@ -175,6 +175,21 @@ pub(super) fn apply_protocol_defaults(draft: &mut Draft<Context>) -> Step {
         if let Some(value) = draft.context.defaults.value(schema).filter(|_| !is_derived) {
             draft.set_default(&format!("protocol.{key}"), value);
         }
+    }
+    Ok(())
+}
+
+/// Puts the clients beside nodes, where any other place would hide what a partition does.
+pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
+    // Unknown sides have been reported once.
+    let Some(entry) = draft.context.entry.filter(|_| draft.errors.is_empty()) else {
+        return Ok(());
+    };
+    let sides = compared::sides(draft);
+    if placement::can_cut(&draft.root)
+        && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
+    {
+        draft.assume(placement::PLACEMENT, &json!(rule), words);
     }
     Ok(())
 }

@@ -81,6 +81,7 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     set_size(draft, &names, written.origin);
     admit_weights(draft, entry, &agents);
     describe(draft, entry, &agents, written.origin);
+    give_all_a_turn(&mut draft.root, agents.len());
     fold_case(&mut draft.root);
     admit_opinions(draft, entry);
     replace_names(&mut draft.root, &names);
@@ -139,6 +140,19 @@ fn as_lists(root: &mut Settings, entry: &Entry) {
         {
             one.value = Value::List(vec![one.clone()]);
         }
+    }
+}
+
+/// With fewer clients than agents, those that `thinking` lists take turns. One time for all must not leave out the others.
+fn give_all_a_turn(root: &mut Settings, agents: usize) {
+    let clients = root.at("workload.clients").and_then(|it| it.read::<usize>().ok());
+    if clients.is_none_or(|clients| clients >= agents) {
+        return;
+    }
+    if let Some(Value::List(times)) = at_mut(root, "workload.thinking").map(|it| &mut it.value)
+        && times.len() < agents
+    {
+        *times = times.iter().cycle().take(agents).cloned().collect();
     }
 }
 
@@ -321,13 +335,14 @@ fn seat_controller(draft: &mut Draft<point::Context>, entry: &Entry) {
 const TARGETS: [&str; 5] = ["target", "from", "to", "groups", "against"];
 
 /// The other settings that name nodes in their text.
-const WITH_NODES: [&str; 7] = [
+const WITH_NODES: [&str; 8] = [
     "adversary.against",
     "protocol.quorum",
     "protocol.read",
     "protocol.write",
     "protocol.roster",
     "protocol.voters.veto",
+    "workload.client_placement",
     "workload.conduct",
 ];
 

@@ -292,7 +292,8 @@ fn outage(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     if let Outage::Usual(range) = &mut outage {
         range.worst = None;
     }
-    Some(super::length(outage, &findings.labels))
+    let is_partial = !matches!(outage, Outage::None) && runs.is_partial(points);
+    Some(super::length(outage, &findings.labels) + if is_partial { " at some agents" } else { "" })
 }
 
 fn violations(findings: &Findings<'_>, points: &[usize], property: &str) -> Option<(u64, u64)> {

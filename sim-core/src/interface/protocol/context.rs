@@ -4,6 +4,7 @@
 use super::{Indication, Protocol};
 use crate::interface::erased::{Action, Call, Common};
 use crate::interface::message::{DiskMark, Message as _};
+use crate::interface::placement::Placement;
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::stores::{MessageStore, RecordStore, Store, TimerNames};
 use crate::interface::workload;
@@ -88,7 +89,12 @@ impl<P: Protocol> Context<'_, P> {
 
     /// Returns the node of the cluster that is nearest to a client on the network.
     pub fn nearest(&self, client: ClientId) -> NodeId {
-        let Common { cluster, regions, .. } = *self.call.common;
+        let Common { cluster, regions, extras, .. } = *self.call.common;
+        let listed = extras.get::<Placement>().and_then(|it| it.nearest(client, regions, cluster));
+        if let Some(node) = listed {
+            return node;
+        }
+
         let count = regions.len();
         let turn = client.0 as usize % count.max(1);
         let first = |nodes: &Vec<NodeId>| nodes.iter().min().copied();

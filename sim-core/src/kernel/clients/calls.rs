@@ -37,7 +37,7 @@ impl Calls {
         })
     }
 
-    pub(super) fn agent(&self, client: ClientId) -> usize {
+    pub(crate) fn agent(&self, client: ClientId) -> usize {
         self.turns[client.0 as usize]
     }
 

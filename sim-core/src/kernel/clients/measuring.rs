@@ -88,7 +88,10 @@ impl Clients {
     }
 
     /// The operations of a client that metrics count, with their numbers.
-    fn counted<'a>(&'a self, caller: &'a Caller) -> impl Iterator<Item = (usize, Operation)> {
+    pub(super) fn counted<'a>(
+        &'a self,
+        caller: &'a Caller,
+    ) -> impl Iterator<Item = (usize, Operation)> {
         let is_left_out =
             |it: &Operation| it.stage == Stage::Waiting && self.left_out.contains(it.node);
         caller.operations.iter().enumerate().filter(move |(_, operation)| !is_left_out(operation))
@@ -277,7 +280,7 @@ impl Clients {
     fn region_of(&self, client: ClientId) -> Option<usize> {
         match self.workload.clients_at {
             _ if self.regions.is_empty() => None,
-            ClientsAt::Network => Some(client.0 as usize % self.regions.len()),
+            ClientsAt::Network => self.places.region(client),
             ClientsAt::Node => {
                 let node = NodeId(client.0 % self.cluster.n);
                 self.regions.iter().position(|nodes| nodes.contains(&node))

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::Network;
 use crate::environment::setup::InFlight;
+use crate::kernel::client_places::Anchor;
 use crate::values::id::{ClientId, NodeId, NodeSet};
 use crate::values::map::SortedMap;
 use crate::values::order::Order as _;
@@ -100,26 +101,31 @@ impl Network {
         self.cuts.iter().find(stops).map(|cut| cut.strike)
     }
 
-    /// Whether a cut stops what a client says to a node, or a node to a client. A client shares the
-    /// fate of its region if all nodes there do; any other stays with the larger side.
+    /// Whether a cut stops what a client says to a node, or a node to a client.
     fn cuts_off(&self, parts: &Parts, client: ClientId, node: NodeId, is_request: bool) -> bool {
         if !self.cuts_clients {
             return false;
         }
-        let region = self.regions.get(client.0 as usize % self.regions.len().max(1));
-        let region = region.filter(|nodes| !nodes.is_empty());
+        let region = match self.clients.anchor(client) {
+            Anchor::Node(near) if near == node => return false,
+            Anchor::Node(near) if is_request => return parts.stop(near, node),
+            Anchor::Node(near) => return parts.stop(node, near),
+            Anchor::Region(nodes) => Some(nodes),
+            Anchor::None => None,
+        };
+
+        // A client shares the fate of its region if all nodes there do.
         match parts {
             Parts::Groups(group, largest) => {
-                let mut sides =
-                    region.into_iter().flat_map(NodeSet::iter).map(|it| group[it.index()]);
+                let mut sides = region.into_iter().flatten().map(|it| group[it.index()]);
                 let first = sides.next();
                 let side = first.filter(|first| sides.all(|other| other == *first));
-                let side = side.or((!self.clients_reach_both_sides).then_some(*largest));
+                let side = side.or((!self.clients.reach_both_sides).then_some(*largest));
                 side.is_some_and(|side| side != group[node.index()])
             }
             Parts::OneWay(senders, receivers) => {
                 let all = |side: &NodeSet| {
-                    region.is_some_and(|nodes| nodes.iter().all(|node| side.contains(node)))
+                    region.is_some_and(|nodes| nodes.iter().all(|node| side.contains(*node)))
                 };
                 match is_request {
                     true => all(senders) && receivers.contains(node),
@@ -127,7 +133,7 @@ impl Network {
                 }
             }
             Parts::Reach(reach) => region.is_some_and(|nodes| {
-                nodes.iter().all(|near| near != node && !reach[near.index()].contains(node))
+                nodes.iter().all(|near| *near != node && !reach[near.index()].contains(node))
             }),
         }
     }

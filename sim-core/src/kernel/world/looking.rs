@@ -171,9 +171,16 @@ impl World<'_> {
         let mut measures = reading.measures.into_iter();
         let batches = self.protocol.messages().batches();
         let usage = self.usage.measures(self.now, end.cluster, batches);
+        // Only a write carries a value to its node.
+        let application = &*self.protocol.application();
+        let is_write = |op: OpId| application.request_payloads(op) > 0;
+        let longest_wait =
+            self.clients.longest_wait([self.ledger.start_up_ended(), end.at], &is_write);
+        let of_clients =
+            [(Described::PRICE.metric, price), (Described::CLIENT_OUTAGE.metric, longest_wait)];
         let own = self.facts.metrics.iter().map_while(move |metric| {
-            let used = usage.iter().find(|it| it.0 == *metric).map_or(Measure::None, |it| it.1);
-            let value = if *metric == Described::PRICE.metric { price } else { used };
+            let found = usage.iter().chain(&of_clients).find(|it| it.0 == *metric);
+            let value = found.map_or(Measure::None, |it| it.1);
             let open = Described::is_of_kernel(metric).then_some(value);
             Some((metric, measures.next().or(open)?))
         });
@@ -258,6 +265,8 @@ impl World<'_> {
         }
         let count = self.protocol.application().prepare_last();
         let until = self.now.checked_add(patience).unwrap_or(self.now);
+        // Waiting for convergence may have used up the time that was reserved after the horizon.
+        self.last = self.last.max(until);
         let mut open = self.ask_last(count);
         while let Some(last) = open.last() {
             if self.clients.attempts(*last).is_none() {

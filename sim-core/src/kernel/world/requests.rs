@@ -24,7 +24,11 @@ impl World<'_> {
             }
             return;
         }
+        let agent = self.clients.calls.as_ref().map(|calls| calls.agent(client));
         let Some((op, next)) = self.clients.ask(client, self.now) else { return };
+        if let Some(agent) = agent {
+            self.network.clients.hand_to(client, agent);
+        }
         self.protocol.application().ask(client);
         if let Some(next) = next {
             self.later(next, Occurrence::Due { client });

@@ -28,6 +28,7 @@ pub(super) const ALL: &[Described] = &[
     Described::LOST_WRITES,
     Described::LOST_SPAN,
     Described::TWO_PRIMARIES,
+    Described::CLIENT_OUTAGE,
 ];
 
 /// Counts the reads whose value was overwritten: by a write that began after that value was acknowledged, and was

@@ -41,7 +41,7 @@ macro_rules! metrics {
         )* Described::USUAL_LATENCY, Described::LOST_WRITES,
             Described::PRICE, steady::THROUGHPUT, steady::LEADER_CPU, steady::LEADER_NETWORK,
             steady::REPLICA_CPU, steady::REPLICA_NETWORK, steady::DISK, steady::CLIENT,
-            steady::FULL_BATCHES]
+            steady::FULL_BATCHES, Described::CLIENT_OUTAGE]
     };
 }
 

@@ -1,0 +1,128 @@
+//! Where the clients of a point stand in a partition: the default, and the words that name it.
+
+use serde_json::{Value as Json, json};
+use sim_core::fault::Fault;
+use sim_core::meaning::Described;
+use sim_core::outcome::Metric;
+use sim_core::placement::Placement;
+use sim_core::places::{of_region, place_metrics};
+use sim_core::settings::Settings;
+use sim_core::simulation::{Entry, Simulation};
+use sim_core::workload::{ClientsAt, Retry};
+
+use crate::base::document::{items, text_of};
+use crate::base::registry;
+use crate::load::derived::{Assumed, DEFAULT};
+
+pub(crate) const PLACEMENT: &str = "workload.client_placement";
+
+/// The key that placed the clients of `primary-backup` before every protocol had one.
+const CLIENTS_REACH: &str = "protocol.clients_reach";
+
+/// The name of an assumption that is no setting.
+const NODES_WITHOUT_CLIENT: &str = "nodes without a client";
+
+/// Protocols in which both sides of a partition can answer. With all clients on one side, the split would not show.
+const ANSWER_ON_BOTH_SIDES: [&str; 1] = ["quorum-store"];
+
+/// The value of the key and its words, if the clients of this document stand beside nodes once it has a partition.
+/// `sides` are the protocols that it is compared with, which get the same placement.
+pub(crate) fn default(
+    root: &Settings,
+    entry: &Entry,
+    sides: &[&Entry],
+) -> Option<(&'static str, &'static str)> {
+    // A stored run has all its settings, so one without the key was made with clients on the larger side.
+    let is_stored = root.get("corrections").is_some();
+    let are_on_network = match root.at("workload.clients_at").and_then(text_of) {
+        Some(place) => place == "network",
+        None => entry.about.is_service,
+    };
+    if is_stored || !are_on_network || root.at(CLIENTS_REACH).is_some() {
+        return None;
+    }
+
+    // The agents of a work queue are its workers, and not those who submit the jobs.
+    let are_agents = root.get("team").is_some() || root.at("workload.thinking").is_some();
+    if are_agents && entry.problem != "work" {
+        return Some(("with-agents", "each agent sends from its own node"));
+    }
+    let splits = |side: &&Entry| ANSWER_ON_BOTH_SIDES.contains(&side.name);
+    (splits(&entry) || sides.iter().any(splits))
+        .then_some(("beside-nodes", "clients beside the nodes"))
+}
+
+/// The value that gives a document the placement of 0.1.6 and earlier, if its default is now another.
+pub(crate) fn earlier(root: &Settings) -> Option<&'static str> {
+    let kind = root.at("protocol.kind").and_then(text_of)?;
+    let entry = registry::entries().iter().find(|entry| entry.name == kind)?;
+    let is_changed =
+        root.at(PLACEMENT).is_none() && can_cut(root) && default(root, entry, &[]).is_some();
+    is_changed.then_some(if kind == "primary-backup" { "both-sides" } else { "larger-side" })
+}
+
+/// Whether a document has a partition, or a profile that may bring one.
+pub(crate) fn can_cut(root: &Settings) -> bool {
+    root.get("fault").map(items).unwrap_or_default().iter().any(|fault| {
+        let kind = fault.get("kind").and_then(text_of);
+        matches!(kind, Some("partition" | "one-way")) || fault.get("profile").is_some()
+    })
+}
+
+/// Where the clients stand, as far as the point has a partition and no key says so.
+pub(crate) fn assumed(
+    root: &Settings,
+    simulation: &dyn Simulation,
+    resolved: &Json,
+) -> Option<Assumed> {
+    let (setup, workload) = (simulation.setup(), simulation.workload());
+    let nodes = resolved["protocol"]["nodes"].as_u64().unwrap_or_default();
+    let without_client = nodes.saturating_sub(workload.clients.into());
+    if root.at(PLACEMENT).and_then(text_of) == Some("beside-nodes")
+        && Placement::matters_in(setup)
+        && without_client > 0
+    {
+        let words = format!("no client beside {without_client} of {nodes} nodes");
+        return Some(Assumed { path: NODES_WITHOUT_CLIENT.to_owned(), words, reason: DEFAULT });
+    }
+
+    let is_said = [PLACEMENT, CLIENTS_REACH].iter().any(|path| root.at(path).is_some());
+    // Where each node gets one input, as in a vote, there are no clients to speak of.
+    let are_inputs = workload.requests.is_some_and(|count| count <= workload.clients);
+    if is_said || !Placement::matters_in(setup) || are_inputs {
+        return None;
+    }
+
+    let has_sides = setup.faults.iter().any(|it| matches!(it.fault, Fault::Partition { .. }));
+    let side = match (has_sides, resolved["protocol"]["clients_reach"] == "both-sides") {
+        (true, true) => "clients reach both sides",
+        (true, false) => "clients on the larger side",
+        (false, _) => "clients reach all nodes",
+    };
+    let words = match workload.clients_at {
+        ClientsAt::Node if workload.retry == Retry::Next => "clients reach all nodes".to_owned(),
+        ClientsAt::Node => "clients stay at their nodes".to_owned(),
+        ClientsAt::Network if setup.network.regions.is_empty() => side.to_owned(),
+        ClientsAt::Network => format!("{side} unless their region is cut off"),
+    };
+    Some(Assumed { path: PLACEMENT.to_owned(), words, reason: DEFAULT })
+}
+
+/// The metrics of a point's clients beyond those of the whole cluster: of each region that has some, and of single
+/// clients where a partition can separate them.
+pub(crate) fn metrics(entry: &Entry, simulation: &dyn Simulation) -> Vec<&'static Metric> {
+    let written = json!({ "client_placement": json!(simulation.load())["client_placement"] });
+    let placement: Placement = serde_json::from_value(written).unwrap_or_default();
+    let (setup, workload) = (simulation.setup(), simulation.workload());
+
+    let mut metrics = place_metrics(setup);
+    for region in setup.network.regions.keys() {
+        if workload.clients_at == ClientsAt::Network && placement.leaves_empty(region, setup) {
+            metrics.retain(|metric| !of_region(region).contains(metric));
+        }
+    }
+    if placement.can_split_clients(setup, workload) {
+        metrics.extend(entry.metrics.iter().filter(|it| **it == Described::CLIENT_OUTAGE.metric));
+    }
+    metrics
+}
