@@ -81,7 +81,7 @@ pub(super) fn seat_team(draft: &mut Draft<point::Context>) -> Step {
     set_size(draft, &names, written.origin);
     admit_weights(draft, entry, &agents);
     describe(draft, entry, &agents, written.origin);
-    give_all_a_turn(&mut draft.root, agents.len());
+    give_all_a_turn(&mut draft.root, entry, agents.len());
     fold_case(&mut draft.root);
     admit_opinions(draft, entry);
     replace_names(&mut draft.root, &names);
@@ -143,10 +143,10 @@ fn as_lists(root: &mut Settings, entry: &Entry) {
     }
 }
 
-/// With fewer clients than agents, those that `thinking` lists take turns. One time for all must not leave out the others.
-fn give_all_a_turn(root: &mut Settings, agents: usize) {
-    let clients = root.at("workload.clients").and_then(|it| it.read::<usize>().ok());
-    if clients.is_none_or(|clients| clients >= agents) {
+/// Where a service has fewer clients than agents, those that `thinking` lists take turns. One time for all must not
+/// leave out the others. A stored run keeps the turns that it had.
+fn give_all_a_turn(root: &mut Settings, entry: &Entry, agents: usize) {
+    if !entry.about.is_service || root.get("corrections").is_some() {
         return;
     }
     if let Some(Value::List(times)) = at_mut(root, "workload.thinking").map(|it| &mut it.value)
