@@ -37,10 +37,10 @@ class Readers(unittest.TestCase):
         cls.synod(*sweep, "--no-figures", "--no-fail")
         header, *rows = (cls.folder / "results/latest/runs.csv").read_text().splitlines()
         rows = [row.split(",") for row in rows]
-        assert header.endswith(",trace_hash,run_hash") and all(row[-1] == f"h{row[-2]}" for row in rows)
+        assert header.endswith(",trace_hash,run_hash,identity") and all(row[-2] == f"h{row[-3]}" for row in rows)
         # One fingerprint in some eight hundred looks like a number, as 12e45 does. Here all do.
         cls.hashes = [f"h{run:016}" for run in range(len(rows))]
-        lines = [[*row[:-2], run_hash[1:], run_hash] for row, run_hash in zip(rows, cls.hashes)]
+        lines = [[*row[:-3], run_hash[1:], run_hash, row[-1]] for row, run_hash in zip(rows, cls.hashes)]
         cls.runs = cls.folder / "runs.csv"
         cls.runs.write_text("\n".join([header, *map(",".join, lines)]) + "\n")
 
