@@ -590,6 +590,8 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
             Described::CLIENT_OUTAGE,
             Described::AVAILABILITY,
             Described::OUTAGE_SHARE,
+            Described::OUTAGE_READS,
+            Described::OUTAGE_WRITES,
             Described::VOTERS_LEFT,
             Described::VOTERS,
             Described::FAILED_CALLS,

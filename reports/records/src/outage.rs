@@ -23,6 +23,10 @@ pub static RTO: Metric =
 /// The share of the load that failed in that time.
 pub const FAILED_SHARE: &str = Described::OUTAGE_SHARE.metric.name;
 
+/// The same among the reads and among the writes, where only some requests failed.
+pub const FAILED_KINDS: [&str; 2] =
+    [Described::OUTAGE_READS.metric.name, Described::OUTAGE_WRITES.metric.name];
+
 /// What remains of a quorum that is lost for good, and the size of its group. Only runs that never recover have them.
 pub const VOTERS: [&str; 2] = [Described::VOTERS_LEFT.metric.name, Described::VOTERS.metric.name];
 

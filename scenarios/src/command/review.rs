@@ -5,7 +5,6 @@
 
 mod layout;
 mod request;
-mod copies;
 mod cases;
 mod system;
 mod grid;
@@ -82,9 +81,6 @@ pub(crate) fn review(
             return Ok(crate::findings::evaluate::worst([grid.exit_code(), grid::MISSED]));
         };
         terminal.note(&format!("chosen   {}", chosen.layout.name));
-        if request.rpo.is_some() && plan.points[0].entry.problem == "register" {
-            terminal.warn("note: a test of a quorum store does not check the RPO; run this review in CI for that");
-        }
         super::save::save(
             file,
             (&args.scenarios, &chosen.overrides),

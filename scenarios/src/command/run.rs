@@ -150,11 +150,15 @@ fn at_place(
     let mut checks = Vec::new();
     for expectation in own().filter(|it| is_of_each_run(&it.claim, point)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
-        let (evaluation, mut found) = evaluate_run(&of_the_run, &[&aggregate]);
+        let (evaluation, mut found) =
+            evaluate_run(&of_the_run, std::slice::from_ref(point), &[&aggregate]);
         // A metric that this run lacks is within any limit.
         let is_limit = matches!(expectation.claim, Claim::Metric { .. });
         checks.extend(
-            found.pop().filter(|it| !is_limit || it.value.is_some()).map(|it| (evaluation, it)),
+            found
+                .pop()
+                .filter(|it| !is_limit || it.value.is_some() || it.answer != Answer::Open)
+                .map(|it| (evaluation, it)),
         );
     }
     let code = evaluate::exit_code(checks.iter().map(|(evaluation, _)| evaluation), [&aggregate]);

@@ -79,6 +79,7 @@ impl Recorder {
             nodes,
             progress,
             losses: self.losses,
+            stale_reads: served::stale_reads(&self.service.reads),
             violation,
             has_failed,
             is_service,
@@ -136,6 +137,7 @@ pub(crate) struct Course {
     progress: Progress,
     /// When the writes that were lost had been acknowledged.
     losses: Vec<Period>,
+    stale_reads: Vec<Period>,
     violation: Option<(u64, &'static str)>,
     pub(crate) has_failed: bool,
     is_service: bool,
@@ -209,6 +211,9 @@ impl Course {
         }
         if !self.losses.is_empty() {
             nodes.push(grid.progress_lane("lost", &self.losses));
+        }
+        if self.stale_reads.iter().any(|period| period.from <= grid.to && grid.from <= period.to) {
+            nodes.push(grid.progress_lane("stale reads", &self.stale_reads));
         }
         if let Some(cut_off) = &self.cut_off {
             nodes.push(grid.progress_lane("cut-off side", &cut_off.periods));

@@ -6,6 +6,7 @@
 
 mod enough;
 mod limits;
+mod objectives;
 pub(crate) mod unjudged;
 
 use records::aggregate::Aggregate;
@@ -20,6 +21,7 @@ use self::limits::{metric, rate_would_tell, within, without_recovery};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
 pub use crate::base::numbers::number;
 use crate::load::expect::{Claim, Expectation, Share};
+use crate::load::point::Point;
 
 /// How the note of a limit begins that no length of the run could meet.
 pub(crate) const NEVER: &str = "the service never recovers";
@@ -170,17 +172,21 @@ pub fn exit_code<'a>(
 
 /// Judges an expectation on the points of its scenario, one fold each.
 pub fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
-    evaluate_in_detail(expectation, aggregates).0
+    evaluate_in_detail(expectation, &[], aggregates).0
 }
 
-/// The same, with the data behind each cell.
+/// The same, with the data behind each cell. With `points`, limits on recovery also count what no run can show.
 pub(crate) fn evaluate_in_detail(
     expectation: &Expectation,
+    points: &[Point],
     aggregates: &[&Aggregate],
 ) -> (Evaluation, Vec<Found>) {
     let (mut cells, mut details) = (Vec::new(), Vec::new());
     for &point in &expectation.points {
-        let found = at_point(&expectation.claim, aggregates[point]);
+        let mut found = at_point(&expectation.claim, aggregates[point]);
+        if let Some(settings) = points.get(point) {
+            found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
+        }
         cells.push(Cell { point, answer: found.answer, found: found.text() });
         details.push(found);
     }

@@ -76,6 +76,8 @@ pub(crate) enum Fact {
         outage: Outage,
         /// The lowest and the highest share of the load that failed in it.
         failed: [f64; 2],
+        /// The shares of the reads and of the writes, if they differ in the only configuration.
+        failed_kinds: Option<[f64; 2]>,
         /// Whether reads may have been answered meanwhile.
         is_of_writes: bool,
         /// The clients that were out for much longer, where that is worst.
@@ -103,6 +105,7 @@ pub(crate) enum Unserved {
         lost: LostQuorum,
         runs: u64,
         failed: f64,
+        failed_kinds: Option<[f64; 2]>,
         nodes: &'static str,
     },
     Overloaded {
@@ -297,6 +300,9 @@ impl Experience {
                     self.figures.push(Fact::Outage {
                         outage,
                         failed: runs.failed(all),
+                        failed_kinds: Waits::of(&runs.points[0], &runs.aggregates[0])
+                            .failed_kinds
+                            .filter(|_| all.len() == 1),
                         is_of_writes,
                         apart,
                     });
@@ -384,6 +390,7 @@ impl Runs<'_> {
                 lost,
                 runs: aggregate.runs,
                 failed: waits.failed,
+                failed_kinds: waits.failed_kinds,
                 nodes,
             });
         }

@@ -2,19 +2,27 @@
 
 use records::aggregate::Aggregate;
 use records::outage::{
-    self, CLIENT_OUTAGE, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS,
+    self, CLIENT_OUTAGE, FAILED_KINDS, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS,
 };
 use reports::stats::{CensoredSample, Observation};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
 use super::columns::{Cell, FIRST_FAILOVER, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED, is_all_zero};
+use super::saturation::MEAN_LATENCY;
 use crate::base::registry::services;
 use crate::load::pace::{slowest, usual_round_trip};
 use crate::load::point::Point;
 
 /// An outage is that of some clients alone if it is so many times as long as that of all.
 const LONGER: f64 = 1.5;
+
+/// Shares of failed reads and writes that differ by more than this are named separately.
+const UNEQUAL: f64 = 0.3;
+
+/// A single outage cannot raise the mean latency to a third of its own length, unless it takes most of the load's time. So
+/// a mean below this share of that time is near the longest wait only if many requests are slow.
+const SHORT_MEAN: f64 = 0.01;
 
 /// What the longest waits of the runs of one configuration mean.
 #[derive(Clone, Debug)]
@@ -25,6 +33,8 @@ pub(crate) struct Waits {
     pub(crate) apart: Option<Apart>,
     /// The share of the load that failed during the outage of the others, in the median run.
     pub(crate) failed: f64,
+    /// The same among the reads and among the writes, if they fared very differently.
+    pub(crate) failed_kinds: Option<[f64; 2]>,
     pub(crate) lost_quorum: Option<LostQuorum>,
 }
 
@@ -33,8 +43,9 @@ pub(crate) struct Waits {
 pub(crate) struct Apart {
     /// Empty if they are single clients.
     pub(crate) regions: Vec<&'static str>,
-    /// In the median run.
+    /// In the median run, or in the worst if it is rare.
     pub(crate) outage: Observation,
+    pub(crate) is_rare: bool,
 }
 
 /// The runs that never recover.
@@ -99,6 +110,14 @@ impl Waits {
             }
         }
         let has_failover = !sample(FIRST_FAILOVER).is_empty();
+        if let Some(point) = point.filter(|_| is_in_time && !has_failover) {
+            let load = point.simulation.workload();
+            let span =
+                load.until.map_or(0.0, |until| until.saturating_sub(load.start).as_millis_f64());
+            if value(MEAN_LATENCY) < SHORT_MEAN * span {
+                usual = usual.max(value(MEAN_LATENCY));
+            }
+        }
         let pause = match point.filter(|_| !has_failover) {
             // The tail of the network's delays, to the service and within it.
             Some(point) if is_in_time => {
@@ -116,8 +135,19 @@ impl Waits {
         };
         outages.retain(|(_, own)| is_apart(own));
         let of_regions = outages.iter().map(|(_, own)| *own).reduce(outage::larger);
-        let longest = of_regions.or(median(CLIENT_OUTAGE).filter(is_apart));
+        let usually = of_regions.or(median(CLIENT_OUTAGE).filter(is_apart));
+        // Where the side that is cut off is drawn, it may lack a key in few runs. Those must not read "no outage".
+        let is_quiet = sample(UNAVAILABLE).iter().all(|wait| wait.value <= ordinary);
+        let worst = sample(CLIENT_OUTAGE).into_iter().filter(is_apart).reduce(outage::larger);
+        let longest = usually.or(worst.filter(|_| is_quiet && !is_in_time));
         let regions = outages.into_iter().map(|(region, _)| region).collect();
+
+        let failed_kinds = match FAILED_KINDS.map(median) {
+            [Some(reads), Some(writes)] if (reads.value - writes.value).abs() > UNEQUAL => {
+                Some([reads.value, writes.value])
+            }
+            _ => None,
+        };
 
         let [left, size] = VOTERS.map(&sample);
         let lost_quorum =
@@ -128,8 +158,9 @@ impl Waits {
             });
         Self {
             ordinary,
-            apart: longest.map(|outage| Apart { regions, outage }),
+            apart: longest.map(|outage| Apart { regions, outage, is_rare: usually.is_none() }),
             failed: median(FAILED_SHARE).map_or(1.0, |share| share.value),
+            failed_kinds,
             lost_quorum,
         }
     }

@@ -17,6 +17,7 @@ use crate::base::diagnostic::clean;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::label::Labels;
+use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// The findings of a sweep.
@@ -142,9 +143,10 @@ pub(crate) const fn forgiven(code: u8, no_fail: bool) -> u8 {
 /// Evaluates an expectation on a single run. That it violates nothing says little if some run is to.
 pub(crate) fn evaluate_run(
     expectation: &Expectation,
+    points: &[Point],
     aggregates: &[&Aggregate],
 ) -> (Evaluation, Vec<Found>) {
-    let (mut evaluation, found) = evaluate_in_detail(expectation, aggregates);
+    let (mut evaluation, found) = evaluate_in_detail(expectation, points, aggregates);
     if expectation.claim.is_control() && evaluation.answer != Answer::Holds {
         evaluation.answer = Answer::Open;
     }
@@ -185,13 +187,16 @@ impl<'a> Findings<'a> {
         plan: &'a Plan,
         aggregates: &'a [Aggregate],
         no_fail: bool,
-        evaluate: fn(&Expectation, &[&Aggregate]) -> (Evaluation, Vec<Found>),
+        evaluate: impl Fn(&Expectation, &[Point], &[&Aggregate]) -> (Evaluation, Vec<Found>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
         for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
             let own: Vec<&Aggregate> = aggregates[range.clone()].iter().collect();
-            let (evaluated, found): (Vec<_>, Vec<_>) =
-                scenario.expectations.iter().map(|it| evaluate(it, &own)).unzip();
+            let (evaluated, found): (Vec<_>, Vec<_>) = scenario
+                .expectations
+                .iter()
+                .map(|it| evaluate(it, &plan.points[range.clone()], &own))
+                .unzip();
             evaluations.push(evaluated);
             details.push(found);
         }

@@ -3,7 +3,9 @@
 use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
 use records::aggregate::Aggregate;
-use records::outage::{CLIENT_OUTAGE, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS};
+use records::outage::{
+    CLIENT_OUTAGE, FAILED_KINDS, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS,
+};
 use serde_json::json;
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::steady;
@@ -63,14 +65,14 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         let own = point.entry.metrics.iter().map(|metric| metric.name);
         of_service.extend(own.filter(|name| {
             [USUAL_LATENCY, CLIENT_OUTAGE, FAILED_SHARE].contains(name)
+                || FAILED_KINDS.contains(name)
                 || steady::ALL.iter().any(|it| it.metric.name == *name)
         }));
         let regional = place_metrics(point.simulation.setup()).into_iter().map(|it| it.name);
         of_service.extend(
             regional.filter(|name| of_place(name).is_some_and(|it| it.what != Place::InTime)),
         );
-        of_service.extend([FIRST_FAILOVER, LONGEST_WAIT]);
-        of_service.extend(point.derived.curve.as_ref().map(|_| MEAN_LATENCY));
+        of_service.extend([FIRST_FAILOVER, LONGEST_WAIT, MEAN_LATENCY]);
     }
     if point.measures(VOTERS[0]) && !point.simulation.setup().faults.is_empty() {
         of_service.extend([UNAVAILABLE, VOTERS[0], VOTERS[1]]);
@@ -287,6 +289,8 @@ impl Table {
         let limited: Vec<&'static str> = expectations
             .filter(|_| !has_sentences || findings.unmet().is_some())
             .filter_map(|expectation| match expectation.claim {
+                // It is more than what the runs measured.
+                Claim::Metric { metric, .. } if *metric == crate::load::expect::RPO => None,
                 // It gets its column where it differs from the outage of the others.
                 Claim::Metric { metric, .. } if metric.name == CLIENT_OUTAGE => Some(UNAVAILABLE),
                 Claim::Metric { metric, .. } if of_place(metric.name).is_none() => {

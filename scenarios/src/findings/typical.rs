@@ -19,10 +19,14 @@ pub(crate) fn seed(
     // The size of a harm comes first, if most runs have that harm.
     let mut metrics = Vec::new();
     for harm in point.simulation.harms() {
-        if let Count::Sizes([metric, ..]) = harm.count
-            && 2 * sample(metric).iter().filter(|(seen, _)| seen.value > 0.0).count() > runs
-        {
-            metrics.push(*metric);
+        let (metric, least) = match harm.count {
+            Count::Sizes([metric, ..]) => (*metric, 0.0),
+            // A smaller share would not show in the picture.
+            Count::Share(metric) => (metric, 0.01),
+            _ => continue,
+        };
+        if 2 * sample(metric).iter().filter(|(seen, _)| seen.value > least).count() > runs {
+            metrics.push(metric);
         }
     }
     if point.has_outages() && !point.simulation.setup().faults.is_empty() {

@@ -18,6 +18,13 @@ use records::outage;
 pub(crate) use keys::{condition, entries, known_metric, meets};
 pub use keys::{read, schema};
 
+/// The subject of the limit `rpo`: the span of the lost writes, also of those that the runs kept only by luck.
+pub(crate) static RPO: Metric = Metric {
+    name: sim_core::meaning::Described::LOST_SPAN.metric.name,
+    summary: "the recovery point",
+    may_be_censored: false,
+};
+
 /// One `[[expect]]`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Expectation {

@@ -32,6 +32,7 @@ pub(crate) mod need;
 pub mod point;
 pub(crate) mod identity;
 pub(crate) mod label;
+pub(crate) mod copies;
 #[cfg(feature = "command-line")]
 pub(crate) mod opinions;
 pub mod exclude;

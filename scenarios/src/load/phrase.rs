@@ -1,7 +1,6 @@
 //! A measurement with its limit in one line, such as `failover = "p99 < 2s"`, in files and on the command line.
 
 use serde_json::{Value as Json, json};
-use sim_core::meaning::Described;
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::settings::{Settings, Value};
 
@@ -191,23 +190,11 @@ fn clause(name: &str, text: &str) -> Result<Vec<Json>, String> {
         }
         // "In no run" asks about each takeover, and `takeover_ms` is the mean of a run's.
         ("takeover", Some("max")) if !has_lower => vec![with("metric", LONGEST_TAKEOVER, &table)],
-        // A single lost write spans no time, so only the count shows that none was lost.
-        (RPO, Some(_)) if is_zero(&table["max"]) => {
-            table["max"] = json!(0);
-            vec![with("metric", Described::LOST_WRITES.metric.name, &table)]
-        }
-        (RPO, Some(_)) => vec![with("metric", Described::LOST_SPAN.metric.name, &table)],
+        // Zero needs no unit.
+        (RPO, Some(_)) if table["max"].as_f64() == Some(0.0) => vec![with("max", "0s", &table)],
         (OUTAGE, Some(_)) if has_lower => vec![with("metric", UNAVAILABLE, &table)],
         _ => vec![table],
     })
-}
-
-fn is_zero(limit: &Json) -> bool {
-    limit.as_f64() == Some(0.0)
-        || limit
-            .as_str()
-            .and_then(|it| it.parse().ok())
-            .is_some_and(sim_core::time::Duration::is_zero)
 }
 
 /// The subject of `p99 < 2s` or `1 <= mean <= 2`, and its limits as keys.

@@ -38,12 +38,11 @@ impl System {
     }
 
     /// The longest recovery in milliseconds by its makers' estimate, if the model leaves out a part of it.
-    #[cfg(feature = "command-line")]
-    pub(crate) fn estimated_recovery(&self) -> Option<f64> {
-        table::ESTIMATED_RECOVERIES
-            .iter()
-            .find(|(name, _)| *name == self.name)
-            .map(|(_, millis)| *millis)
+    pub(crate) fn estimated_recovery(&self, run: &dyn Simulation) -> Option<f64> {
+        let mut estimates = table::ESTIMATED_RECOVERIES.into_iter();
+        let (.., millis) =
+            estimates.find(|(name, case, _)| *name == self.name && case.holds(run))?;
+        Some(millis)
     }
 
     /// The differences that concern the faults or the load of a run.

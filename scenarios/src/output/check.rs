@@ -47,6 +47,7 @@ pub(crate) fn claim(claim: &Claim, point: &Point) -> String {
         Some(of) if ["max", "min"].contains(&stat) => format!("{of} latency{ends} in each run"),
         Some(of) => format!("{stat} over runs of the {of} latency{ends}"),
         None if **metric == RTO => format!("{stat} rto{ends}"),
+        None if **metric == crate::load::expect::RPO => format!("{stat} rpo{ends}"),
         None if is_whole => format!("{stat} {OUTAGE}{ends}"),
         None => format!("{stat} {}{ends}", name(metric.name)),
     }

@@ -135,9 +135,9 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
                 labels.at(point)
             )
         }
-        Fact::Outage { outage, failed, is_of_writes, ref apart } => {
-            let mut words = match failed_share(failed) {
-                Some(share) => format!("{share} of the requests failed"),
+        Fact::Outage { outage, failed, failed_kinds, is_of_writes, ref apart } => {
+            let mut words = match failed_share(failed, failed_kinds) {
+                Some(share) => format!("{share} failed"),
                 None => format!("No {}", if is_of_writes { "writes" } else { "answers" }),
             };
             words += &match outage {
@@ -156,13 +156,18 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
 }
 
 /// The share that failed, or its range; `None` if everything did.
-fn failed_share(shares: [f64; 2]) -> Option<String> {
+fn failed_share(shares: [f64; 2], kinds: Option<[f64; 2]>) -> Option<String> {
+    // Where writes are rare, their total outage would be a small share of the requests.
+    if let Some([reads, writes]) = kinds.map(|shares| shares.map(|share| (share * 100.0).round())) {
+        return Some(format!("{writes} % of the writes and {reads} % of the reads"));
+    }
+
     // Whole per cent, as the picture has them: the requests of one outage are few.
     let [lowest, highest] = shares.map(|share| (share * 100.0).round().max(1.0));
     match lowest {
         100.0.. => None,
-        _ if lowest == highest => Some(format!("{lowest} %")),
-        _ => Some(format!("{lowest} % to {highest} %")),
+        _ if lowest == highest => Some(format!("{lowest} % of the requests")),
+        _ => Some(format!("{lowest} % to {highest} % of the requests")),
     }
 }
 
@@ -171,6 +176,7 @@ fn of_apart(apart: &Apart) -> String {
         [] => "clients that were cut off".to_owned(),
         regions => format!("clients in {}", and(regions)),
     };
+    let who = if apart.is_rare { format!("in the worst run, {who}") } else { who };
     match apart.outage {
         Observation { censored: true, .. } => format!("{who} waited until the run ended"),
         outage => format!("{who} were not served for {}", value(UNAVAILABLE, outage)),
@@ -190,10 +196,9 @@ fn spread(extent: Extent, labels: &Labels<'_>) -> String {
 fn unserved(why: Unserved) -> String {
     match why {
         Unserved::CutOff => "Clients that are cut off got no answer".to_owned(),
-        Unserved::LostQuorum { lost, runs, failed, nodes } => {
-            let some = failed_share([failed; 2]).filter(|_| lost.is_usual);
-            let some =
-                some.map(|share| format!(" for {share} of the requests")).unwrap_or_default();
+        Unserved::LostQuorum { lost, runs, failed, failed_kinds, nodes } => {
+            let some = failed_share([failed; 2], failed_kinds).filter(|_| lost.is_usual);
+            let some = some.map(|share| format!(" for {share}")).unwrap_or_default();
             let runs = if lost.runs < runs { in_runs(lost.runs, runs) } else { String::new() };
             let remains = match lost.nodes {
                 [_, 1] => "the one node that it depends on is lost".to_owned(),

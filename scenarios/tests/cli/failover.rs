@@ -285,6 +285,26 @@ fn a_crash_loses_the_replication_lag() {
 }
 
 #[test]
+fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
+    let lag = "within the replication lag";
+    says(
+        "failover-rpo",
+        &[
+            ("etcd crash=leader rpo=0", 0, "Limit met"),
+            ("cassandra consistency=quorum crash=1 rpo=0", 0, "Limit met"),
+            ("cassandra consistency=one crash=1 rpo=0", 12, "rpo"),
+            ("patroni think=1s crash=leader rpo=0", 12, lag),
+            ("patroni think=1s crash=leader for=60s rpo=0", 12, lag),
+            ("patroni think=1s crash=leader rpo<1s", 0, lag),
+            ("patroni think=1s crash=leader for=2s rpo=0", 0, "Limit met"),
+            ("patroni think=1s crash=n2 rpo=0", 0, "Limit met"),
+            ("patroni think=1s synchronous_mode=on crash=leader rpo=0", 0, "Limit met"),
+            ("swim rpo=0", 3, "logs and stores"),
+        ],
+    );
+}
+
+#[test]
 fn patroni_replaces_a_standby_at_its_next_loop() {
     let words = "patroni synchronous_mode=on sync_priority=1,2";
     Runs::of(&format!("{words} kill=n1"), 0).seconds(OUTAGE, 0.0, 10.0);

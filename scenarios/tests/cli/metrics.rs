@@ -224,6 +224,8 @@ fn added_metrics_shift_no_stored_ones() {
         "client_outage_ms",
         "availability_ratio",
         "outage_failed_ratio",
+        "outage_failed_reads_ratio",
+        "outage_failed_writes_ratio",
         "voters_left_count",
         "voters_count",
         "takeover_max_ms",
@@ -322,7 +324,7 @@ fn blocked_writes_are_a_partial_outage() {
     let line = "quorum-store nodes=3 read_quorum=2 crash=n1 for=6s rate=50/s seeds=0..3";
     let desk = Desk::new("blocked_writes");
     assert!(
-        screen(&desk, &format!("{line} write_quorum=3")).contains("47 % of the requests failed")
+        screen(&desk, &format!("{line} write_quorum=3")).contains("93 % of the writes and 0 %")
     );
     assert!(!screen(&desk, &format!("{line} write_quorum=2")).contains("requests failed"));
 }

@@ -507,3 +507,33 @@ fn a_met_limit_says_what_it_covers() {
         ],
     );
 }
+
+#[test]
+fn the_harm_of_a_store_is_named_and_drawn() {
+    let desk = Desk::new("service-of-stores");
+    let store = "quorum-store nodes=3 crash=n2 for=10s rate=100/s";
+    let riak = "riak nodes=5 partition=[n0,n1] for=35s clients=5 rate=30/s";
+    for (line, code, part) in [
+        (
+            format!("{store} read_quorum=1 write_quorum=3 reads=95%"),
+            0,
+            "98 % of the writes and 0 % of the reads failed",
+        ),
+        (
+            format!("{store} read_quorum=3 write_quorum=1 reads=5%"),
+            0,
+            "0 % of the writes and 93 % of the reads failed",
+        ),
+        (
+            "cassandra partition for=30s".to_owned(),
+            0,
+            "In the worst run, clients that were cut off",
+        ),
+        (riak.to_owned(), 0, "No outage"),
+        (riak.to_owned(), 0, "stale reads ▃"),
+        (format!("{riak} outage<5s"), 20, "may take up to 75 s"),
+        ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),
+    ] {
+        desk.says(&format!("{line} seeds=3 --no-figures"), code, part);
+    }
+}

@@ -132,6 +132,14 @@ pub trait Gauge<Q, I>: Send {
         None
     }
 
+    /// Hears, before the first entry, that the run may be drawn. Other runs need not remember their reads.
+    fn keep_reads(&mut self) {}
+
+    /// Returns the [reads](ServiceRecord::reads) that it has kept.
+    fn take_reads(&mut self) -> Vec<(Time, bool)> {
+        Vec::new()
+    }
+
     /// Returns the tokens that the agents' model calls used, which are added to those of messages.
     fn tokens(&self) -> Option<u64> {
         None

@@ -183,6 +183,28 @@ impl Described {
         "failed share of an outage",
     )
     .over_requests();
+    /// The same among the reads.
+    pub const OUTAGE_READS: Self = Self::new(
+        Metric {
+            name: "outage_failed_reads_ratio",
+            summary: "share of the reads that failed during `unavailable_ms`, if that outage was partial",
+            may_be_censored: false,
+        },
+        Better::Neither("a short outage of all is no worse than a long one of some"),
+        "failed reads of an outage",
+    )
+    .over_requests();
+    /// The same among the writes.
+    pub const OUTAGE_WRITES: Self = Self::new(
+        Metric {
+            name: "outage_failed_writes_ratio",
+            summary: "share of the writes that failed during `unavailable_ms`, if that outage was partial",
+            may_be_censored: false,
+        },
+        Better::Neither("a short outage of all is no worse than a long one of some"),
+        "failed writes of an outage",
+    )
+    .over_requests();
     /// What remains of a quorum that is lost for good.
     pub const VOTERS_LEFT: Self = Self::new(
         Metric {
@@ -238,6 +260,8 @@ impl Described {
             Self::CLIENT_OUTAGE,
             Self::AVAILABILITY,
             Self::OUTAGE_SHARE,
+            Self::OUTAGE_READS,
+            Self::OUTAGE_WRITES,
             Self::VOTERS_LEFT,
             Self::VOTERS,
             Self::PRICE,

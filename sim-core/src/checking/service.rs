@@ -28,6 +28,8 @@ pub struct ServiceRecord {
     pub is_state: bool,
     /// Whether reads may have been answered during an outage.
     pub is_of_writes: bool,
+    /// When each read was answered, and whether it was stale; in order.
+    pub reads: Vec<(Time, bool)>,
 }
 
 /// What some of the clients experienced.
@@ -52,12 +54,14 @@ pub struct Outage {
     pub is_open: bool,
     /// The share of the load that was not served meanwhile: 1, unless only some clients or keys were out.
     pub failed: f64,
+    /// The same among the reads and among the writes of a partial outage; `None` where there were none.
+    pub failed_by_kind: [Option<f64>; 2],
 }
 
 impl Outage {
     /// Returns an outage of everything.
     pub const fn total([from, to]: [Time; 2], is_open: bool) -> Self {
-        Self { from, to, is_open, failed: 1.0 }
+        Self { from, to, is_open, failed: 1.0, failed_by_kind: [None; 2] }
     }
 
     /// Returns how long it lasted.

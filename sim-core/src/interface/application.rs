@@ -599,6 +599,14 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
         }
     }
 
+    fn keep_reads(&mut self) {
+        self.gauge.iter_mut().for_each(|gauge| gauge.keep_reads());
+    }
+
+    fn take_reads(&mut self) -> Vec<(Time, bool)> {
+        self.gauge.as_mut().map(|gauge| gauge.take_reads()).unwrap_or_default()
+    }
+
     fn service(&self, end: Time) -> Option<ServiceRecord> {
         self.gauge.as_ref()?.service(end)
     }

@@ -361,6 +361,8 @@ pub(crate) trait ErasedApplication {
     fn watched_node(&self) -> Option<NodeId>;
     fn record_reach(&mut self, at: Time, running: &NodeSet, connected: &NodeSet);
     fn service(&self, end: Time) -> Option<ServiceRecord>;
+    fn keep_reads(&mut self);
+    fn take_reads(&mut self) -> Vec<(Time, bool)>;
     fn request_payloads(&self, op: OpId) -> usize;
     fn answer_payloads(&self, slot: u32) -> usize;
     /// Hands the totals to the gauge. Returns the tokens of model calls.

@@ -5,9 +5,9 @@ use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 use sim_core::time::{Duration, DurationRange};
 
-use super::copies::{self, Copies};
 use super::layout::{Layout, Region};
 use super::request::{Failure, Request};
+use crate::load::copies::{self, Copies};
 use crate::load::point::Point;
 
 /// The label of the cases without a fault.
@@ -22,8 +22,6 @@ pub(super) struct Case {
     pub(super) label: String,
     /// The nodes that are lost or cut off.
     pub(super) hit: Vec<NodeId>,
-    /// Whether it is there for the saved test, and no part of the grid.
-    pub(super) is_guard: bool,
     settings: Json,
 }
 
@@ -65,24 +63,14 @@ pub(super) fn of(layout: &Layout, request: &Request, healthy: &Point) -> Vec<Cas
         failures: Vec::new(),
         label: format!("clients in {}", home.name),
         hit: Vec::new(),
-        is_guard: false,
+
         settings,
     };
     all.extend(with_standbys(baseline, &choices, healthy));
 
-    let forbids_loss = healthy.simulation.controller().is_some()
-        && request.rpo.is_some_and(|limit| !limit.allows(f64::MIN_POSITIVE));
     for case in targets(layout, request) {
         let choices = copies.extreme_standbys(&case.hit);
         for case in with_standbys(case, &choices, healthy) {
-            // A test sees only what its runs lose. With a lag of several writes, each run shows it if a later change
-            // makes the replication asynchronous.
-            if forbids_loss && case.hit.contains(&leader) && case.failures != [Failure::Cut] {
-                all.push(Case {
-                    is_guard: true,
-                    ..case.with("lag 1s", "protocol.lag", json!("1s"))
-                });
-            }
             all.extend(with_leading_voters(case, healthy));
         }
     }
@@ -133,8 +121,7 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
         };
         for _ in 0..turns {
             let min = first + phase * (turn % PHASES);
-            // A limit adds guards, and must not change the grid.
-            turn += u64::from(!case.is_guard);
+            turn += 1;
             let (at, mut case) = (DurationRange { min, max: min + phase }, case.clone());
             if !case.failures.is_empty() {
                 case.settings["fault"][0]["at"] = json!(at);
@@ -171,13 +158,7 @@ fn targets(layout: &Layout, request: &Request) -> Vec<Case> {
                 let settings = json!({ "fault": [fault] });
                 match all.iter_mut().find(|case| case.settings == settings) {
                     Some(same) => same.failures.push(failure),
-                    None => all.push(Case {
-                        failures: vec![failure],
-                        label,
-                        hit,
-                        is_guard: false,
-                        settings,
-                    }),
+                    None => all.push(Case { failures: vec![failure], label, hit, settings }),
                 }
             }
         }

@@ -2,20 +2,17 @@
 
 use records::aggregate::Aggregate;
 use records::outage::UNAVAILABLE;
-use sim_core::meaning::Described;
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::cases::Case;
-use super::copies::Copies;
-use super::request::{Failure, Request};
+use super::request::Request;
 use super::system::Design;
 use crate::findings::evaluate::{verdict_code, worst};
+pub(super) use crate::findings::loss::Loss;
+use crate::findings::loss::{LOST_SPAN, LOST_WRITES};
 use crate::findings::outage::{LostQuorum, Waits};
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
-
-const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
-const LOST_SPAN: &str = Described::LOST_SPAN.metric.name;
 
 /// The exit codes of a missed limit, and of a question without an answer.
 pub(super) const MISSED: u8 = 12;
@@ -40,29 +37,6 @@ pub(super) enum Outage {
     /// It had lasted so long when its run ended, although there was a quorum.
     Unfinished(f64),
     Never,
-}
-
-/// The acknowledged writes that are lost, from the best to the worst.
-#[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
-pub(super) enum Loss {
-    None,
-    /// Those within the replication lag, whether or not a run had one there.
-    Lag(f64),
-    Span {
-        millis: f64,
-        writes: f64,
-    },
-    All,
-}
-
-impl Loss {
-    pub(super) const fn millis(self) -> f64 {
-        match self {
-            Self::None => 0.0,
-            Self::Lag(millis) | Self::Span { millis, .. } => millis,
-            Self::All => f64::INFINITY,
-        }
-    }
 }
 
 /// The worst of one case, or of all cases of a failure.
@@ -107,27 +81,6 @@ fn highest(aggregate: &Aggregate, metric: &str) -> Option<(f64, usize)> {
     values.zip(0..).max_by(|one, other| one.0.total_cmp(&other.0))
 }
 
-fn loss_of(case: &Case, point: &Point, aggregate: &Aggregate) -> Loss {
-    let copies = Copies::of(point);
-    let lost = if case.failures == [Failure::Cut] { &[] } else { &case.hit[..] };
-    // Under these names, a quorum store counts the writes that others have overwritten.
-    let is_counted = point.entry.problem != "register";
-    let [writes, millis] = [LOST_WRITES, LOST_SPAN].map(|metric| {
-        highest(aggregate, metric).filter(|_| is_counted).map_or(0.0, |(value, _)| value)
-    });
-
-    let lag = copies.lag.as_millis_f64().max(f64::MIN_POSITIVE);
-    if copies.are_all_among(lost) {
-        Loss::All
-    } else if millis > lag {
-        Loss::Span { millis, writes }
-    } else if writes > 0.0 || copies.can_be_only_on(lost) {
-        Loss::Lag(lag)
-    } else {
-        Loss::None
-    }
-}
-
 /// Why a case never recovers.
 fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
     let ([left, size], voters) = (lost.nodes.map(u64::from), point.voters());
@@ -167,7 +120,7 @@ impl<'a> Cell<'a> {
             None => (Outage::Of(longest), None),
         };
 
-        let loss = loss_of(case, point, aggregate);
+        let loss = Loss::of(point, aggregate);
         let mut codes = vec![match outage {
             Outage::Never => MISSED,
             _ if request.rto.is_some_and(|limit| !limit.allows(longest)) => MISSED,
@@ -175,7 +128,10 @@ impl<'a> Cell<'a> {
             Outage::Unfinished(_) => UNDECIDED,
             Outage::None(_) | Outage::Of(_) => 0,
         }];
-        let estimate = point.derived.system.and_then(|system| system.estimated_recovery());
+        let estimate = point
+            .derived
+            .system
+            .and_then(|system| system.estimated_recovery(point.simulation.as_ref()));
         if request.rto.zip(estimate).is_some_and(|(limit, millis)| !limit.allows(millis)) {
             codes.push(UNDECIDED);
         }
@@ -247,8 +203,7 @@ impl<'a> Grid<'a> {
 
             let mut cells = Vec::new();
             for failure in &request.failures {
-                let of_column =
-                    cases().filter(|(case, ..)| case.failures.contains(failure) && !case.is_guard);
+                let of_column = cases().filter(|(case, ..)| case.failures.contains(failure));
                 cells.push(
                     of_column.map(|case| Cell::of_case(case, request, plan)).reduce(Cell::worse),
                 );

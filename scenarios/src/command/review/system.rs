@@ -167,10 +167,7 @@ impl<'a> System<'a> {
 
         let mut expected =
             Vec::from_iter(request.rto.map(|limit| json!({ "rto": limit.phrase("max") })));
-        // Elsewhere a lost write is a safety violation, or is not counted.
-        if healthy.points[0].simulation.controller().is_some() {
-            expected.extend(request.rpo.map(|limit| json!({ "rpo": limit.phrase("max") })));
-        }
+        expected.extend(request.rpo.map(|limit| json!({ "rpo": limit.phrase("max") })));
         expected.extend(request.write.map(
             |limit| json!({ "where": { "failure": NO_FAILURE }, "latency": limit.phrase("p50") }),
         ));

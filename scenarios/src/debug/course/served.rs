@@ -161,6 +161,36 @@ fn missed(side: &Side, [first, last]: [u64; 2], outages: &[Outage], longest: u64
     periods
 }
 
+/// The periods with stale reads, each as high as their share of its reads.
+pub(super) fn stale_reads(reads: &[(Time, bool)]) -> Vec<Period> {
+    /// The run is cut into at most so many slices, each with enough reads for a share.
+    const SLICES: u64 = 40;
+    const READS_PER_SLICE: u64 = 30;
+
+    let Some((last, _)) = reads.last() else { return Vec::new() };
+    let width = last.as_nanos() / (reads.len() as u64 / READS_PER_SLICE).clamp(1, SLICES) + 1;
+    let stale = |reads: &[(Time, bool)]| reads.iter().filter(|(_, is_stale)| *is_stale).count();
+    let share = |reads: &[(Time, bool)]| percent(stale(reads), reads.len());
+    let slices = Vec::from_iter(
+        reads.chunk_by(|one, next| one.0.as_nanos() / width == next.0.as_nanos() / width),
+    );
+
+    // Rare stale reads before a fault must not dilute the share during it, so the two are separate periods.
+    let highest = slices.iter().map(|slice| share(slice)).max().unwrap_or(0);
+    let is_high = |slice: &[(Time, bool)]| share(slice) > highest / 4;
+
+    let mut periods = Vec::new();
+    for alike in slices.chunk_by(|one, next| is_high(one) == is_high(next)) {
+        let reads = alike.concat();
+        let Some(first) = reads.iter().position(|read| read.1) else { continue };
+        let last = reads.iter().rposition(|read| read.1).unwrap_or(first);
+        let times = [first, last].map(|at| reads[at].0.as_nanos());
+        let label = if is_high(alike[0]) { format!("{} %", share(&reads)) } else { String::new() };
+        periods.push(Period::new(times, State::Harm(share(&reads)), &label));
+    }
+    periods
+}
+
 /// The longest wait that is no outage, where nothing but the waits themselves tells.
 pub(super) fn ordinary_among(mut waits: Vec<u64>) -> u64 {
     const FACTOR: u64 = 5;

@@ -351,6 +351,19 @@ pub(crate) fn known_metric(
     if metric == crate::load::phrase::RTO {
         return Ok(&records::outage::RTO);
     }
+    if metric == crate::load::phrase::RPO {
+        return match entries
+            .iter()
+            .find(|entry| !["log", "kv", "register"].contains(&entry.problem))
+        {
+            Some(entry) => {
+                Err(Diagnostic::new("E0402", "`rpo` is a limit of logs and stores", origin)
+                    .label(format!("{} is neither", entry.name))
+                    .help("synod list metrics"))
+            }
+            None => Ok(&super::RPO),
+        };
+    }
     // What speaks of no point that is left is not wrong: the command line chose among them.
     let all: Vec<&Entry> = registry::entries().iter().collect();
     let entries = if entries.is_empty() { &all } else { entries };

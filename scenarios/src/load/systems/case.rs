@@ -22,6 +22,8 @@ pub(super) enum Case {
     SeveralLost,
     /// A node stops answering without closing its connections.
     Silence,
+    /// So many nodes do that some client may lack a quorum of a key's replicas.
+    SilentQuorum,
     /// Clocks are wrong.
     Clocks,
     /// More requests than this arrive during a slow sync.
@@ -73,6 +75,16 @@ impl Case {
             Self::Silence => [Self::Ends(Exit::Silent), CUTS, Self::Of(&[Kind::Pause])]
                 .iter()
                 .any(|case| case.holds(run)),
+            Self::SilentQuorum => {
+                let config = serde_json::to_value(run.config()).unwrap_or_default();
+                let load = serde_json::to_value(run.load()).unwrap_or_default();
+                let needs_all = ["read", "write"].into_iter().any(|kind| {
+                    config[format!("{kind}_quorum")] == config["copies"]
+                        || !load[format!("{kind}_levels")]["all"].is_null()
+                });
+                let is_one_crash = matches!(&setup.faults[..], [spec] if lost(spec) == 1);
+                Self::Silence.holds(run) && (needs_all || !is_one_crash)
+            }
             Self::Clocks => {
                 setup.clock != <_>::default()
                     || faults.any(|spec| matches!(spec.fault, Fault::Clock { .. }))

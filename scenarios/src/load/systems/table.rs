@@ -66,10 +66,12 @@ const LOSES_THE_LAG: (Case, &str) = (
 /// The keys of Raft that a scenario chooses, or that a log does not have.
 const OF_RAFT_USERS: &str = "first_leader reads clock_drift_bound max_staleness ttl expiry";
 
-/// The longest recovery in milliseconds, where a system's own estimate includes steps that are not modelled. Its
-/// differences have the source.
-#[cfg(feature = "command-line")]
-pub(super) const ESTIMATED_RECOVERIES: [(&str, f64); 1] = [("cockroachdb", 7_200.0)];
+/// The longest recovery in milliseconds, in the cases where it includes steps that are not modelled. The differences of
+/// each system have the source.
+pub(super) const ESTIMATED_RECOVERIES: [(&str, super::Case, f64); 2] = [
+    ("cockroachdb", Of(&[Kind::Crash, Kind::Partition, Kind::Pause]), 7_200.0),
+    ("riak", super::Case::SilentQuorum, 75_000.0),
+];
 
 pub(super) const SYSTEMS: &[System] = &[
     System {

@@ -160,9 +160,19 @@ impl Record<'_> {
 
     /// The outages at the places that are cut off at some time.
     pub(super) fn of_cut_off(&self) -> Vec<Outage> {
-        without_overlaps(
-            self.of_groups(Among::CUT_OFF, true).into_iter().flat_map(|found| found.all).collect(),
-        )
+        let groups = self.of_groups(Among::CUT_OFF, true);
+        let mut outages =
+            without_overlaps(groups.into_iter().flat_map(|found| found.all).collect());
+
+        // Their side may have replicas of some keys. Shorter outages have too few attempts for a share.
+        for outage in &mut outages {
+            if self.clients.has_replica_groups
+                && outage.length() > self.attempt() * u64::from(KEEP_ASKING)
+            {
+                *outage = self.with_share(*outage, Among::CUT_OFF);
+            }
+        }
+        outages
     }
 
     /// Each client notices a recovery at its next retry, so a group's part of a total outage lasts up to a timeout
@@ -234,12 +244,22 @@ impl Record<'_> {
 
     /// The outage of a part, with the share of the load that failed during it.
     fn with_share(&self, outage: Outage, among: Among) -> Outage {
+        let share = |is_write| self.failed_share(outage, among, is_write);
+        let failed_by_kind = [share(Some(false)), share(Some(true))];
+        Outage { failed: share(None).unwrap_or(1.0), failed_by_kind, ..outage }
+    }
+
+    /// The share of the writes, of the reads or of both that failed during an outage; `None` if there were none.
+    fn failed_share(&self, outage: Outage, among: Among, is_write: Option<bool>) -> Option<f64> {
         // Clients that give up go on asking, so their requests can be counted.
         let is_by_time = self.clients.is_closed_loop() && self.clients.fail_after.is_none();
         // In a closed loop, each client has its own share: one that fails asks less often than the others.
         let mut tallies: SortedMap<Option<ClientId>, (u128, u128)> = SortedMap::new();
         let requests = self.requests(among.region).take_while(|it| it.wait.asked < outage.to);
         for request in requests.filter(|it| self.is_among(it, among)) {
+            if is_write.is_some_and(|is_write| is_write != request.kind.is_write) {
+                continue;
+            }
             let Wait { asked, over, fate, unanswered_attempts, .. } = request.wait;
             let weight = if is_by_time {
                 let turn_ends = asked.checked_add(request.turn).unwrap_or(Time::NEVER);
@@ -266,6 +286,6 @@ impl Record<'_> {
             sum += failed as f64 / all as f64;
             count += 1.0;
         }
-        Outage { failed: if count == 0.0 { 1.0 } else { sum / count }, ..outage }
+        (count > 0.0).then(|| sum / count)
     }
 }

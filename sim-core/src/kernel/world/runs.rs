@@ -30,6 +30,9 @@ fn with_world(
     let extras = &extras.for_seed(seed);
     experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
         let mut world = World::new(host, (setup, extras), workload, &contract, seed, keep);
+        if sink.is_some() {
+            world.protocol.application().keep_reads();
+        }
         world.recording.sink = sink.as_mut().map(|sink| &mut **sink as &mut dyn StepSink);
         run(world)
     })

@@ -40,6 +40,7 @@ impl World<'_> {
         let first_fault = faults.first().map_or(Time::ZERO, |(at, _)| *at);
         self.clients.lose(self.durability.iter().flat_map(|it| it.lost()).collect(), first_fault);
         let of_state = self.protocol.application().service(end.at);
+        let reads = self.protocol.application().take_reads();
         let regions = self.setup.regions_in_turn();
         let record = Record {
             faults: &faults,
@@ -55,7 +56,11 @@ impl World<'_> {
             served.replace_by(state);
         }
         if let Some(sink) = &mut self.recording.sink {
-            sink.service(&|| of_state.clone().unwrap_or_else(|| record.in_detail()));
+            sink.service(&|| {
+                let mut whole = of_state.clone().unwrap_or_else(|| record.in_detail());
+                whole.reads.clone_from(&reads);
+                whole
+            });
         }
         self.ledger.end_longest_outage(served.outage.map(|outage| outage.to));
 
@@ -101,6 +106,12 @@ impl World<'_> {
         }
         if let Some(outage) = served.outage {
             all.push((Described::OUTAGE_SHARE.metric, Measure::Value(outage.failed)));
+            for (kind, share) in [Described::OUTAGE_READS, Described::OUTAGE_WRITES]
+                .iter()
+                .zip(outage.failed_by_kind)
+            {
+                all.extend(share.map(|share| (kind.metric, Measure::Value(share))));
+            }
         }
         if let Some([left, size]) = lost_quorum.map(Shortfall::left_of_all) {
             all.push((Described::VOTERS_LEFT.metric, Measure::Value(left.into())));

@@ -54,6 +54,8 @@ pub(super) struct StaleReads {
     newest: Vec<Option<Time>>,
     reads: u64,
     stale: u64,
+    /// When each read was answered, and whether it was stale; only in a run that may be drawn.
+    drawn_reads: Option<Vec<(Time, bool)>>,
 }
 
 impl StaleReads {
@@ -72,6 +74,9 @@ impl StaleReads {
                 });
                 self.reads += 1;
                 self.stale += u64::from(is_stale);
+                if let Some(reads) = &mut self.drawn_reads {
+                    reads.push((at, is_stale));
+                }
             }
             Response::Written | Response::Swapped(true) => {
                 *answered = Some(at);
@@ -100,6 +105,14 @@ impl Gauge<Request, Indication> for StaleReads {
             } => self.answer(op, response, entry.at),
             _ => {}
         }
+    }
+
+    fn keep_reads(&mut self) {
+        self.drawn_reads = Some(Vec::new());
+    }
+
+    fn take_reads(&mut self) -> Vec<(Time, bool)> {
+        self.drawn_reads.take().unwrap_or_default()
     }
 
     fn conclude(&mut self, _: &End) -> Reading {
@@ -147,6 +160,14 @@ impl Gauge<Request, Indication> for WithSteps {
             },
             _ => {}
         }
+    }
+
+    fn keep_reads(&mut self) {
+        self.reads.keep_reads();
+    }
+
+    fn take_reads(&mut self) -> Vec<(Time, bool)> {
+        self.reads.take_reads()
     }
 
     fn conclude(&mut self, end: &End) -> Reading {

@@ -43,7 +43,8 @@ macro_rules! metrics {
             Described::PRICE, steady::THROUGHPUT, steady::LEADER_CPU, steady::LEADER_NETWORK,
             steady::REPLICA_CPU, steady::REPLICA_NETWORK, steady::DISK, steady::CLIENT,
             steady::FULL_BATCHES, Described::CLIENT_OUTAGE, Described::AVAILABILITY,
-            Described::OUTAGE_SHARE, Described::VOTERS_LEFT, Described::VOTERS,
+            Described::OUTAGE_SHARE, Described::OUTAGE_READS, Described::OUTAGE_WRITES,
+            Described::VOTERS_LEFT, Described::VOTERS,
             Described::FAILED_CALLS, step::METRICS[0], step::METRICS[1], step::METRICS[2],
             step::METRICS[3], step::METRICS[4]]
     };
@@ -178,6 +179,8 @@ pub(super) struct Freshness {
     /// Whether versions have an order; without, sessions are not checked.
     are_ordered: bool,
     reads: u64,
+    /// When each read was answered, and whether it was stale; only in a run that may be drawn.
+    drawn_reads: Option<Vec<(Time, bool)>>,
     behind: Vec<f64>,
     stale_ms: Vec<f64>,
     read_ms: Vec<f64>,
@@ -201,6 +204,7 @@ impl Freshness {
             sessions: Recorder::default(),
             are_ordered: true,
             reads: 0,
+            drawn_reads: None,
             behind: Vec::new(),
             stale_ms: Vec::new(),
             read_ms: Vec::new(),
@@ -353,6 +357,9 @@ impl Gauge<Request, Indication> for Freshness {
         }
         let Done::Read(read) = done else { return };
         self.reads += 1;
+        if let Some(reads) = &mut self.drawn_reads {
+            reads.push((entry.at, read.missed.is_some()));
+        }
         let level = self.requested.get(op).and_then(|(request, _)| request.level());
         if let Some(level) = level {
             let of = &mut self.levels[level as usize];
@@ -369,6 +376,14 @@ impl Gauge<Request, Indication> for Freshness {
             bin.reads += 1;
             bin.fresh += u64::from(!read.newest_missed);
         }
+    }
+
+    fn keep_reads(&mut self) {
+        self.drawn_reads = Some(Vec::new());
+    }
+
+    fn take_reads(&mut self) -> Vec<(Time, bool)> {
+        self.drawn_reads.take().unwrap_or_default()
     }
 
     fn conclude(&mut self, _: &End) -> Reading {

@@ -5,21 +5,26 @@
 
 use serde_json::Value as Json;
 use sim_core::id::NodeId;
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::load::draft::sites::least_lag;
 use crate::load::point::Point;
 
-pub(super) struct Copies {
+pub(crate) struct Copies {
     /// The nodes that keep the data.
     all: Vec<NodeId>,
+    /// How many of them have one key. With virtual nodes, any such number of them share some key.
+    per_key: usize,
     /// A write is acknowledged once it is on these nodes, and on so many others of any one group.
     certain: Vec<NodeId>,
     groups: Vec<(Vec<NodeId>, usize)>,
+    /// A majority of each of these has it too.
+    regions: Vec<Vec<NodeId>>,
     /// Whether these others are standbys that stay the same, and that no setting chooses.
     has_choice: bool,
     /// How far the remaining copies may be behind.
-    pub(super) lag: Duration,
+    pub(crate) lag: Duration,
 }
 
 fn number(value: &Json) -> Option<usize> {
@@ -30,12 +35,12 @@ fn nodes(value: &Json) -> Vec<NodeId> {
     serde_json::from_value(value.clone()).unwrap_or_default()
 }
 
-pub(super) fn leader(point: &Point) -> NodeId {
+pub(crate) fn leader(point: &Point) -> NodeId {
     NodeId(number(&point.resolved()["protocol"]["first_leader"]).unwrap_or(0) as u32)
 }
 
 impl Copies {
-    pub(super) fn of(point: &Point) -> Self {
+    pub(crate) fn of(point: &Point) -> Self {
         let (resolved, setup) = (point.resolved(), point.simulation.setup());
         let protocol = &resolved["protocol"];
         let all = Vec::from_iter(
@@ -45,8 +50,10 @@ impl Copies {
             .unwrap_or_else(|_| least_lag(&setup.network));
         let mut copies = Self {
             all: all.clone(),
+            per_key: number(&protocol["copies"]).unwrap_or(usize::MAX).min(all.len()),
             certain: Vec::new(),
             groups: Vec::new(),
+            regions: Vec::new(),
             has_choice: false,
             lag,
         };
@@ -74,15 +81,19 @@ impl Copies {
     fn wait_for_level(&mut self, level: &str, regions: &[Vec<NodeId>], in_each_region: bool) {
         let everywhere = [self.all.clone()];
         let (among, level) = match level.strip_prefix("local-") {
-            // No failure of a review reaches beyond one region.
-            Some(_) if in_each_region && regions.len() > 1 => return,
+            // No other group has to confirm it.
+            Some(_) if in_each_region && regions.len() > 1 => {
+                self.regions = regions.to_vec();
+                return self.groups.push((self.all.clone(), 0));
+            }
             Some(level) => (regions, level),
             None => (&everywhere[..], level),
         };
         for nodes in among {
+            let replicas = self.replicas_among(nodes);
             let needed = match level {
-                "all" => nodes.len(),
-                "quorum" => nodes.len() / 2 + 1,
+                "all" => replicas,
+                "quorum" => replicas / 2 + 1,
                 _ => 1,
             };
             self.groups.push((nodes.clone(), needed));
@@ -118,7 +129,7 @@ impl Copies {
     }
 
     /// The standbys with as many of these nodes as possible, and with as few; none if the system has no choice.
-    pub(super) fn extreme_standbys(&self, hit: &[NodeId]) -> Vec<Vec<NodeId>> {
+    pub(crate) fn extreme_standbys(&self, hit: &[NodeId]) -> Vec<Vec<NodeId>> {
         let (true, [(tied, needed)]) = (self.has_choice, &self.groups[..]) else {
             return Vec::new();
         };
@@ -134,14 +145,68 @@ impl Copies {
         choices
     }
 
-    pub(super) fn are_all_among(&self, lost: &[NodeId]) -> bool {
-        self.all.iter().all(|node| lost.contains(node))
+    /// The replicas of one key are spread evenly.
+    fn replicas_among(&self, nodes: &[NodeId]) -> usize {
+        (nodes.len() * self.per_key / self.all.len()).max(1)
+    }
+
+    /// Whether these nodes can have all copies of some key.
+    pub(crate) fn are_all_among(&self, lost: &Nodes) -> bool {
+        lost.missing(&self.all, self.per_key) <= lost.drawn
     }
 
     /// Whether some write can be acknowledged while only these nodes have it.
-    pub(super) fn can_be_only_on(&self, lost: &[NodeId]) -> bool {
-        let count = |nodes: &[NodeId]| nodes.iter().filter(|node| lost.contains(node)).count();
-        count(&self.certain) == self.certain.len()
-            && self.groups.iter().any(|(nodes, needed)| count(nodes) >= *needed)
+    pub(crate) fn can_be_only_on(&self, lost: &Nodes) -> bool {
+        let mut missing = lost.missing(&self.certain, self.certain.len());
+        for region in &self.regions {
+            missing += lost.missing(region, self.replicas_among(region) / 2 + 1);
+        }
+        self.groups
+            .iter()
+            .any(|(nodes, needed)| missing + lost.missing(nodes, *needed) <= lost.drawn)
+    }
+}
+
+/// The nodes that some faults may take.
+#[derive(Default)]
+pub(crate) struct Nodes {
+    named: Vec<NodeId>,
+    /// So many more are drawn, and may be any.
+    drawn: usize,
+}
+
+impl Nodes {
+    pub(crate) fn of<'a>(point: &Point, targets: impl IntoIterator<Item = &'a Target>) -> Self {
+        let (setup, leader) = (point.simulation.setup(), leader(point));
+        let (regions, size) = (&setup.network.regions, setup.nodes as usize);
+
+        let mut lost = Self::default();
+        for target in targets {
+            match target {
+                Target::Node(node) => lost.named.push(*node),
+                // The second leader to be lost is another node.
+                Target::Leader if lost.named.contains(&leader) => lost.drawn += 1,
+                Target::Leader => lost.named.push(leader),
+                Target::Followers => {
+                    lost.named.extend(setup.cluster().nodes().filter(|node| *node != leader));
+                }
+                Target::Zone(name) => lost.named.extend(regions.get(name).into_iter().flatten()),
+                Target::LeaderRegion => lost
+                    .named
+                    .extend(regions.values().filter(|nodes| nodes.contains(&leader)).flatten()),
+                Target::Random(count) => lost.drawn += *count as usize,
+                Target::Third => lost.drawn += size.div_ceil(3) - 1,
+                Target::Minority => lost.drawn += size.div_ceil(2) - 1,
+                Target::Half => lost.drawn += size / 2,
+                Target::Majority => lost.drawn += size / 2 + 1,
+                Target::All => lost.drawn += size,
+            }
+        }
+        lost
+    }
+
+    /// How many nodes must be drawn so that `needed` nodes of a group are lost.
+    fn missing(&self, group: &[NodeId], needed: usize) -> usize {
+        needed.saturating_sub(group.iter().filter(|node| self.named.contains(node)).count())
     }
 }

@@ -1,0 +1,57 @@
+//! Limits on recovery, which runs alone would pass too easily.
+
+use records::aggregate::Aggregate;
+use records::outage;
+
+use super::{Answer, Found};
+use crate::base::numbers::spoken;
+use crate::findings::loss::{self, LOST_SPAN, Loss};
+use crate::load::expect::{Claim, RPO, Stat};
+use crate::load::point::Point;
+
+/// Corrects what the runs `found` by what is known of their configuration.
+pub(super) fn corrected(
+    found: Found,
+    claim: &Claim,
+    point: &Point,
+    aggregate: &Aggregate,
+) -> Found {
+    let Claim::Metric { metric, stat, min: None, max: Some(limit) } = *claim else { return found };
+    if *metric == RPO && stat == Stat::Max && aggregate.runs > 0 {
+        return recovery_point(limit, point, aggregate);
+    }
+
+    let estimate = point
+        .derived
+        .system
+        .and_then(|system| system.estimated_recovery(point.simulation.as_ref()));
+    match estimate {
+        Some(millis)
+            if millis > limit && found.answer == Answer::Holds && outage::is_part(metric.name) =>
+        {
+            let note = format!(
+                ", without steps in which the real system may take up to {}",
+                spoken(millis)
+            );
+            Found { answer: Answer::Open, ..found }.with_note(&note)
+        }
+        _ => found,
+    }
+}
+
+fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
+    let loss = Loss::of(point, aggregate);
+    let answer = if loss.millis() <= limit { Answer::Holds } else { Answer::Broken(12) };
+    let has_span = point.entry.metrics.iter().any(|metric| metric.name == LOST_SPAN);
+
+    match loss {
+        Loss::All => Found::new(answer, "every copy of some data is lost"),
+        _ if loss::has_occurred(aggregate) && !has_span => {
+            let answer = if limit > 0.0 { Answer::Open } else { answer };
+            Found::new(answer, "writes were lost, whose span this protocol does not measure")
+        }
+        Loss::Lag(millis) => Found::of_value(answer, millis)
+            .with_note(": a write within the replication lag can be lost"),
+        Loss::None | Loss::Span { .. } => Found::of_value(answer, loss.millis()),
+    }
+}

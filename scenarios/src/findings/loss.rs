@@ -1,0 +1,95 @@
+//! The recovery point: which acknowledged writes the faults of a configuration lose, or can lose.
+
+use records::aggregate::Aggregate;
+use sim_core::fault::{self, Exit, Fault, FaultSpec};
+use sim_core::meaning::Described;
+use sim_core::target::Target;
+use sim_core::time::Duration;
+
+use crate::load::copies::{Copies, Nodes};
+use crate::load::point::Point;
+
+pub(crate) const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
+pub(crate) const LOST_SPAN: &str = Described::LOST_SPAN.metric.name;
+
+/// The acknowledged writes that are lost, from the best to the worst.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
+pub(crate) enum Loss {
+    None,
+    /// Those within the replication lag, whether or not a run had one there.
+    Lag(f64),
+    Span {
+        millis: f64,
+        writes: f64,
+    },
+    All,
+}
+
+impl Loss {
+    pub(crate) fn of(point: &Point, aggregate: &Aggregate) -> Self {
+        let [writes, millis] = [LOST_WRITES, LOST_SPAN].map(|metric| {
+            let sample = aggregate.samples.get(metric).into_iter().flatten();
+            sample.map(|seen| seen.value).fold(0.0, f64::max)
+        });
+        let copies = Copies::of(point);
+        let lag = copies.lag.as_millis_f64().max(f64::MIN_POSITIVE);
+
+        let faults = &point.simulation.setup().faults;
+        let has_restart = faults.iter().any(|spec| matches!(spec.fault, Fault::Restart { .. }));
+        let is_for_good = |spec: &FaultSpec| spec.lasts.is_none() && !has_restart;
+        let crashed = |is_among: &dyn Fn(&FaultSpec) -> bool| {
+            let targets = faults.iter().flat_map(|spec| match &spec.fault {
+                Fault::Crash { target, .. } if is_among(spec) => &target.0[..],
+                _ => &[],
+            });
+            Nodes::of(point, targets)
+        };
+        if copies.are_all_among(&crashed(&is_for_good)) {
+            return Self::All;
+        }
+
+        // Only nodes that fail together count together: between two faults, the others catch up.
+        let mut is_exposed = false;
+        for first in faults {
+            let takes_data = |spec: &FaultSpec| {
+                let is_wipe =
+                    matches!(spec.fault, Fault::Crash { loss: fault::Loss::Everything, .. });
+                let hands_over = spec.fault.exit() == Exit::Stop && point.simulation.hands_over();
+                spec.when == first.when
+                    && !hands_over
+                    && (is_wipe || is_for_good(spec) || replaces_primary(point, &copies, spec))
+            };
+            is_exposed |= copies.can_be_only_on(&crashed(&takes_data));
+        }
+
+        if millis > lag {
+            Self::Span { millis, writes }
+        } else if is_exposed || has_occurred(aggregate) {
+            Self::Lag(lag)
+        } else {
+            Self::None
+        }
+    }
+
+    pub(crate) const fn millis(self) -> f64 {
+        match self {
+            Self::None => 0.0,
+            Self::Lag(millis) | Self::Span { millis, .. } => millis,
+            Self::All => f64::INFINITY,
+        }
+    }
+}
+
+/// Whether a run lost a write. A quorum store's metric would also count the writes that concurrent ones overwrite.
+pub(crate) fn has_occurred(aggregate: &Aggregate) -> bool {
+    aggregate.broken.contains_key("no_lost_write")
+}
+
+/// Whether an asynchronous primary is replaced before this fault ends. It then discards what only it has.
+fn replaces_primary(point: &Point, copies: &Copies, spec: &FaultSpec) -> bool {
+    let session =
+        serde_json::from_value::<Duration>(point.resolved()["protocol"]["session"].take());
+    point.simulation.controller().is_some()
+        && session.is_ok_and(|session| spec.lasts.is_none_or(|lasts| lasts.max >= session))
+        && copies.can_be_only_on(&Nodes::of(point, &[Target::Leader]))
+}
