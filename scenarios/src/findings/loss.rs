@@ -50,6 +50,7 @@ impl Loss {
 
         // Only nodes that fail together count together: between two faults, the others catch up.
         let mut is_exposed = false;
+        let mut unsynced = 0.0;
         for first in faults {
             let takes_data = |spec: &FaultSpec| {
                 let is_wipe =
@@ -60,9 +61,24 @@ impl Loss {
                     && (is_wipe || is_for_good(spec) || replaces_primary(point, &copies, spec))
             };
             is_exposed |= copies.can_be_only_on(&crashed(&takes_data));
+
+            // Nodes that return have lost what they had not synced, however little that was in these runs.
+            if matches!(first.fault, Fault::Crash { .. })
+                && let Some(window) = unsynced_millis(point, first.fault.exit())
+            {
+                let together = crashed(&|spec| spec.when == first.when);
+                is_exposed |= copies.can_be_only_on(&together);
+                if copies.are_all_among(&together) {
+                    unsynced = window;
+                }
+            }
         }
 
-        if millis > lag {
+        if unsynced == f64::INFINITY {
+            Self::All
+        } else if unsynced > millis.max(lag) {
+            Self::Span { millis: unsynced, writes }
+        } else if millis > lag {
             Self::Span { millis, writes }
         } else if is_exposed || has_occurred(aggregate) {
             Self::Lag(lag)
@@ -92,4 +108,27 @@ fn replaces_primary(point: &Point, copies: &Copies, spec: &FaultSpec) -> bool {
     point.simulation.controller().is_some()
         && session.is_ok_and(|session| spec.lasts.is_none_or(|lasts| lasts.max >= session))
         && copies.can_be_only_on(&Nodes::of(point, &[Target::Leader]))
+}
+
+/// For how long an acknowledged write is in memory that such an end of its node loses; `None` if it never is.
+pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
+    /// Cassandra's `commitlog_sync_period`. Riak never syncs, and leaves its writes to Linux's `dirty_expire_centisecs`.
+    const OF_CASSANDRA: f64 = 10_000.0;
+    const OF_RIAK: f64 = 30_000.0;
+
+    let protocol = point.resolved()["protocol"].take();
+    let system = point.derived.system.map(|system| system.name);
+    // The page cache outlives a process, but PostgreSQL's asynchronous commits are still in its own buffers.
+    let loses_cache = exit == Exit::Silent || exit != Exit::Stop && system == Some("patroni");
+
+    match (protocol["flush"].as_str(), system) {
+        (Some("never"), _) if exit != Exit::Stop => Some(f64::INFINITY),
+        _ if !loses_cache => None,
+        (Some("background"), _) => {
+            protocol["flush_every"].as_str()?.parse().ok().map(Duration::as_millis_f64)
+        }
+        (_, Some("cassandra")) => Some(OF_CASSANDRA),
+        (_, Some("riak")) => Some(OF_RIAK),
+        _ => None,
+    }
 }

@@ -202,6 +202,15 @@ impl Nodes {
                 Target::All => lost.drawn += size,
             }
         }
+
+        // A ring spreads the copies of each key over the regions, so further nodes of one region have none of them.
+        let copies = Copies::of(point);
+        lost.named.sort();
+        lost.named.dedup();
+        for region in regions.values() {
+            let mut shares = 0..(region.len() * copies.per_key).div_ceil(copies.all.len());
+            lost.named.retain(|node| !region.contains(node) || shares.next().is_some());
+        }
         lost
     }
 

@@ -299,6 +299,16 @@ fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
             ("patroni think=1s crash=leader for=2s rpo=0", 0, "Limit met"),
             ("patroni think=1s crash=n2 rpo=0", 0, "Limit met"),
             ("patroni think=1s synchronous_mode=on crash=leader rpo=0", 0, "Limit met"),
+            ("cassandra nodes=3 consistency=quorum crash=all for=5s rpo<9s", 12, "it is 10 s"),
+            ("riak crash=all for=5s rpo<1s", 12, "not yet synced"),
+            ("kafka think=1s crash=all for=5s rpo<25s", 12, "it is 30 s"),
+            ("kafka think=1s kill=all for=5s rpo=0", 0, "Limit met"),
+            ("patroni nodes=1 synchronous_commit=off kill=leader for=5s rpo<500ms", 12, "600 ms"),
+            (
+                "cassandra nodes=6 regions=a,b,c round_trip=9ms consistency=quorum crash=a rpo=0",
+                0,
+                "Limit met",
+            ),
             ("swim rpo=0", 3, "logs and stores"),
         ],
     );

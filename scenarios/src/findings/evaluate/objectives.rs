@@ -2,6 +2,7 @@
 
 use records::aggregate::Aggregate;
 use records::outage;
+use sim_core::fault::Exit;
 
 use super::{Answer, Found};
 use crate::base::numbers::spoken;
@@ -46,6 +47,10 @@ fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
 
     match loss {
         Loss::All => Found::new(answer, "every copy of some data is lost"),
+        Loss::Span { millis, .. } if Some(millis) == loss::unsynced_millis(point, Exit::Silent) => {
+            Found::of_value(answer, millis)
+                .with_note(": writes that are not yet synced can be lost")
+        }
         _ if loss::has_occurred(aggregate) && !has_span => {
             let answer = if limit > 0.0 { Answer::Open } else { answer };
             Found::new(answer, "writes were lost, whose span this protocol does not measure")
