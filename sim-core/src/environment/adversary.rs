@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::environment::target::Targets;
 use crate::interface::erased::{ErasedMessages, MessageId};
-use crate::interface::message::{Forger, Lie, Message};
+use crate::interface::message::{Forger, Lie, Message, PROOFS};
 use crate::interface::protocol::Protocol;
 use crate::interface::stores::MessageStore;
 use crate::values::digest::Digest;
@@ -268,6 +268,7 @@ struct Attack {
     strategy: Strategy,
     /// Whether it applies to each kind of message.
     kinds: Vec<bool>,
+    aims_at_proofs: bool,
     probability: Ratio,
     against: NodeSet,
     by: Option<Duration>,
@@ -284,14 +285,16 @@ const FLOOD: u32 = 10;
 /// Equal messages get equal lies, whichever corrupt node tells them: they collude.
 fn lie(
     key: Key,
-    about: Lie,
+    (about, aims_at_proofs): (Lie, bool),
     from: NodeId,
     corrupt: &NodeSet,
     message: MessageId,
     messages: &mut dyn ErasedMessages,
 ) -> Option<MessageId> {
     let draw = key.member(messages.digest(message));
-    messages.forge(message, about, &mut Forger::new(Some(from), corrupt, draw))
+    let mut forger = Forger::new(Some(from), corrupt, draw);
+    forger.aims_at_proofs = aims_at_proofs;
+    messages.forge(message, about, &mut forger)
 }
 
 impl Attacks {
@@ -307,11 +310,16 @@ impl Attacks {
         against: NodeSet,
         messages: &mut dyn ErasedMessages,
     ) {
-        let applies =
-            |kind: &&str| conduct.messages.is_empty() || conduct.messages.iter().any(|k| k == kind);
+        let aims_at_proofs = conduct.messages == [PROOFS] && !self.kinds.contains(&PROOFS);
+        let applies = |kind: &&str| {
+            aims_at_proofs
+                || conduct.messages.is_empty()
+                || conduct.messages.iter().any(|k| k == kind)
+        };
         let attack = Attack {
             strategy: conduct.strategy,
             kinds: self.kinds.iter().map(applies).collect(),
+            aims_at_proofs,
             probability: conduct.probability,
             against,
             by: conduct.by,
@@ -379,6 +387,7 @@ impl Attack {
             Strategy::Accuse => Lie::Accusation,
             _ => Lie::Content,
         };
+        let about = (about, self.aims_at_proofs);
         match self.strategy {
             Strategy::Mute => {
                 messages.discard(message);

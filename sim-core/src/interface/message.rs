@@ -6,7 +6,7 @@ use std::hash::Hash;
 
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::packed::Packing;
-use crate::values::rng::{Draw, Stream, Streams};
+use crate::values::rng::{Draw, Random as _, Stream, Streams};
 use crate::values::signature::{Signature, Signer};
 
 /// A message between nodes.
@@ -56,6 +56,12 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
     ///
     /// Equal draws must give equal forgeries of equal messages: colluding nodes share their draws.
     fn forge(&self, _lie: Lie, _forger: &mut Forger<'_>) -> Option<Self> {
+        None
+    }
+
+    /// Returns the message with a false proof, such as a certificate or a chain of signatures; `None` if it has no proof.
+    /// [`Forger::rearrange`] and [`Forger::certify`] make one. An attack on [`PROOFS`] sends it.
+    fn forge_proof(&self, _forger: &mut Forger<'_>) -> Option<Self> {
         None
     }
 }
@@ -162,6 +168,10 @@ impl Kinds {
     }
 }
 
+/// As the only name in the `messages` of an attack, this makes it [forge the proof](Message::forge_proof) of each message
+/// that has one. It treats the other messages as usual.
+pub const PROOFS: &str = "proofs";
+
 /// The part of a message that is forged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub enum Lie {
@@ -180,6 +190,7 @@ pub enum Lie {
 pub struct Forger<'a> {
     speaker: Option<NodeId>,
     corrupted: &'a NodeSet,
+    pub(crate) aims_at_proofs: bool,
     /// Random draws, equal for equal messages, whichever corrupted node forges them.
     pub draw: Draw,
 }
@@ -189,7 +200,7 @@ static NOBODY: NodeSet = NodeSet::EMPTY;
 impl<'a> Forger<'a> {
     /// Returns a context without any keys.
     pub const fn without_keys(draw: Draw) -> Forger<'static> {
-        Forger { speaker: None, corrupted: &NOBODY, draw }
+        Forger { speaker: None, corrupted: &NOBODY, aims_at_proofs: false, draw }
     }
 
     /// Returns a context in which the first of these nodes speaks with the keys of all, for tests.
@@ -200,7 +211,7 @@ impl<'a> Forger<'a> {
 
     /// Whoever speaks through `speaker`, and has the keys of all `corrupted`.
     pub(crate) const fn new(speaker: Option<NodeId>, corrupted: &'a NodeSet, draw: Draw) -> Self {
-        Self { speaker, corrupted, draw }
+        Self { speaker, corrupted, aims_at_proofs: false, draw }
     }
 
     /// Returns the corrupted sender and its key; `None` without keys.
@@ -217,6 +228,45 @@ impl<'a> Forger<'a> {
     /// Returns the key of an identity, if the node is corrupted.
     pub fn signer(&self, identity: NodeId) -> Option<Signer> {
         self.corrupted.contains(identity).then(|| Signer::new(identity))
+    }
+
+    /// Returns the parts of a proof with one dropped, one repeated, one in the place of another, or two swapped.
+    pub fn rearrange<T: Clone>(&mut self, parts: &[T]) -> Vec<T> {
+        let mut parts = parts.to_vec();
+        if parts.is_empty() {
+            return parts;
+        }
+
+        let [one, other] = [(); 2].map(|()| self.draw.below(parts.len() as u64) as usize);
+        match self.draw.below(4) {
+            0 => _ = parts.remove(one),
+            1 if one != other => parts[other] = parts[one].clone(),
+            2 if one != other => parts.swap(one, other),
+            _ => parts.insert(one, parts[one].clone()),
+        }
+        parts
+    }
+
+    /// Returns signatures for a claim that no quorum has made. They are too few, or repeat their signers, or are
+    /// `borrowed` from a genuine certificate for something else.
+    pub fn certify<T: Hash + ?Sized>(
+        &mut self,
+        domain: &'static str,
+        claim: &T,
+        borrowed: &[Signature],
+    ) -> Vec<Signature> {
+        let own =
+            Vec::from_iter(self.corrupted.iter().map(|node| Signer::new(node).sign(domain, claim)));
+        // With 3f + 1 nodes, a quorum is 2f + 1.
+        let quorum = borrowed.len().max(2 * own.len() + 1);
+
+        match self.draw.below(3) {
+            0 => own,
+            1 if !borrowed.is_empty() => {
+                borrowed.iter().map(|old| self.resign(*old, domain, claim)).collect()
+            }
+            _ => own.iter().copied().cycle().take(quorum).collect(),
+        }
     }
 
     /// Signs a changed message again, if the adversary has the signer's key; otherwise the old

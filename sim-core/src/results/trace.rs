@@ -200,6 +200,23 @@ pub trait StepSink {
     /// Takes the link of the next event, after the steps of that event.
     fn link(&mut self, _link: Link) {}
 
+    /// Returns whether it wants the [input](Self::input) and the [state](Self::state) of each call of a handler in this
+    /// event.
+    fn watches(&mut self, _event: u64) -> bool {
+        false
+    }
+
+    /// Takes the input that a node is about to handle. The step of its arrival is earlier if the node was busy or paused.
+    /// A message does not say here in which event it was sent.
+    fn input(&mut self, _input: Step) {}
+
+    /// Takes the state after that input, as `Debug` writes it, before the steps of its outputs. Twins are one node with
+    /// two instances.
+    fn state(&mut self, _instance: usize, _state: String) {}
+
+    /// Hears of a violation right after the step that showed it. Its own step comes only at the end of the run.
+    fn violation(&mut self, _property: &str) {}
+
     /// Hears that the measured part of the run has ended. `record` makes its record of service.
     fn service(&mut self, _record: &dyn Fn() -> ServiceRecord) {}
 

@@ -55,6 +55,7 @@ pub enum Refinement {
 /// Settings of the consensus builder.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-marks-need" = { "blind": { "fault": "disk-corrupt" } }))]
 pub struct Config {
     /// Criteria by which the options are evaluated. Each agent judges by one of them, in turn,
     /// starting over with the first where there are more agents.

@@ -2,6 +2,7 @@
 
 use sim_core::id::NodeId;
 use sim_core::message::{Forger, Lie};
+use sim_core::rng::Random as _;
 
 use crate::problem::decision::Choice;
 
@@ -30,6 +31,19 @@ impl sim_core::message::Message for Message {
 
     fn bytes(&self) -> u32 {
         BYTES + BYTES_PER_NAME * self.path.len() as u32
+    }
+
+    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+        let choice = self.choice.other(&mut forger.draw)?;
+        if forger.draw.below(2) == 0 {
+            return Some(Self { path: forger.rearrange(&self.path), choice });
+        }
+
+        // Nothing is signed, so a traitor can also swap its own name for a neighbour's.
+        let mut path = self.path.clone();
+        let last = path.last_mut()?;
+        last.0 = if last.0 > 1 { last.0 - 1 } else { last.0 + 1 };
+        Some(Self { path, choice })
     }
 
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {

@@ -88,6 +88,12 @@ impl sim_core::message::Message for Message {
         self.chain.len() as u32
     }
 
+    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+        let choice = self.choice.other(&mut forger.draw)?;
+        let rearranged = Self { choice, chain: forger.rearrange(&self.chain) };
+        Some(rearranged.with(choice, forger))
+    }
+
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         match lie {
             Lie::Content => {

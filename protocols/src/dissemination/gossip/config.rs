@@ -66,6 +66,7 @@ pub enum Rounds {
 /// Settings of gossip.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-marks-need" = { "rumour_forgotten": { "setting": "memory" } }))]
 pub struct Config {
     /// Direction in which rumours travel in a contact.
     pub contact: Contact,

@@ -205,6 +205,38 @@ impl message::Message for Message {
 
     /// A liar passes off every second block as an empty one, and votes for that: so liars who collude
     /// tell the same lie.
+    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+        let (_, signer) = forger.speaker()?;
+        // The certificate of a block beside the one that was certified.
+        let mut sibling = |genuine: &Certificate| {
+            let block = Header { content: !genuine.block.content, ..genuine.block };
+            (block.view > 0).then(|| {
+                Arc::new(Certificate {
+                    block,
+                    votes: forger.certify("vote", &block, &genuine.votes),
+                })
+            })
+        };
+
+        match self {
+            Self::Proposal(block) => {
+                let told = Block::new(
+                    block.header.view,
+                    sibling(&block.justify)?,
+                    block.batch.clone(),
+                    signer,
+                );
+                Some(Self::Proposal(Arc::new(told)))
+            }
+            Self::Timeout(timeout) => Some(Self::Timeout(Arc::new(Timeout::new(
+                timeout.view,
+                sibling(&timeout.high)?,
+                signer,
+            )))),
+            _ => None,
+        }
+    }
+
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         let ahead = 1 + forger.draw.below(3);
         let changed = |header: Header| match lie {

@@ -109,6 +109,28 @@ fn sign_new_view(mut new_view: NewView, forger: &Forger<'_>) -> Message {
     Message::NewView(Arc::new(new_view))
 }
 
+/// A view change whose certificates have no quorum, or a new view that no quorum has asked for.
+pub(super) fn proof(message: &Message, forger: &mut Forger<'_>) -> Option<Message> {
+    match message {
+        Message::ViewChange(change) if !change.prepared.is_empty() => {
+            let mut told = ViewChange { prepared: made_up(change), ..ViewChange::clone(change) };
+            for prepared in &mut told.prepared {
+                let offer = Arc::make_mut(&mut prepared.pre_prepare);
+                offer.seal = reseal(offer.seal, Phase::PrePrepare, &offer.proposal, forger);
+                prepared.prepares = forger
+                    .certify(Phase::Prepare.domain(), &offer.proposal, &prepared.prepares)
+                    .into();
+            }
+            Some(sign_view_change(told, forger))
+        }
+        Message::NewView(genuine) => {
+            let view_changes = forger.rearrange(&genuine.view_changes);
+            Some(sign_new_view(NewView { view_changes, ..NewView::clone(genuine) }, forger))
+        }
+        _ => None,
+    }
+}
+
 /// Proposes null requests in place of what may have been committed.
 fn new_view(told: &NewView, forger: &Forger<'_>) -> Option<Message> {
     let null = Batch::Null.digest();

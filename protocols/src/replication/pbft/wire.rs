@@ -174,6 +174,10 @@ impl sim_core::message::Message for Message {
         self.signatures() + of_seal
     }
 
+    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+        forge::proof(self, forger)
+    }
+
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         match lie {
             Lie::Content => forge::content(self, forger),

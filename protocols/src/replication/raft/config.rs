@@ -28,6 +28,12 @@ use crate::support::config_errors::ConfigErrors;
     { "pre_vote": true, "check_quorum": true, "timers": "ticks", "leader_writes": "blocking" },
     { "check_quorum": true, "timers": "free-running", "leader_lease": "120ms", "leader_writes": "first" },
 ]))]
+#[schemars(extend("x-marks-need" = {
+    "follower_read": { "problem": "kv", "setting": "max_staleness" },
+    "state_too_old": { "problem": "kv", "setting": "max_staleness" },
+    "keys_expired": { "problem": "kv", "setting": "ttl" },
+    "snapshot_installed": { "setting": "snapshot_after" },
+}))]
 pub struct Config {
     /// Time without a message from a leader after which a server stands for election, drawn anew
     /// from this range, such as `150ms..300ms`, each time the timer is set (§5.2); greater than 0.

@@ -200,6 +200,38 @@ impl message::Message for Message {
 
     /// A liar passes off every second block as an empty one, and votes for that: so liars who collude
     /// tell the same lie.
+    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+        let block = Some(Batch::Null.digest());
+        match self {
+            // A quorum is said to have accepted the null block in the last round, which would release any lock.
+            Self::Proposal(proposal) => {
+                let vote = Vote {
+                    phase: Phase::Prevote,
+                    height: proposal.height,
+                    round: proposal.round.checked_sub(1)?,
+                    block,
+                };
+                let borrowed = proposal.valid.as_ref().map_or(&[][..], |valid| &valid.signatures);
+                let valid =
+                    Certificate { vote, signatures: forger.certify("vote", &vote, borrowed) };
+                let mut told =
+                    Proposal { batch: Batch::Null, valid: Some(Arc::new(valid)), ..**proposal };
+                told.signature = forger.resign(told.signature, "proposal", &told.claim());
+                Some(Self::Proposal(Arc::new(told)))
+            }
+            Self::Decisions(decisions) => {
+                let genuine = &decisions.first()?.commit;
+                let vote = Vote { block, ..genuine.vote };
+                let commit = Certificate {
+                    vote,
+                    signatures: forger.certify("vote", &vote, &genuine.signatures),
+                };
+                Some(Self::Decisions([Arc::new(Decision { batch: Batch::Null, commit })].into()))
+            }
+            _ => None,
+        }
+    }
+
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         let ahead = 1 + forger.draw.below(3) as Round;
         match self {

@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use super::{Attempt, Occurrence, World};
-use crate::interface::erased::{MessageId, Subject, TimerId};
+use crate::interface::erased::{Input, MessageId, Subject, TimerId};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::queue::Popped;
 use crate::results::trace::{Ends, EventKind, Link, NodeState, Step, StepKind, StepSink, Trace};
@@ -101,6 +101,38 @@ impl World<'_> {
         message: MessageId,
     ) {
         self.keep(kind, Some(instance), Some(ends), Text::Of(Subject::Message(message)));
+    }
+
+    /// Shows a sink what a handler is called for.
+    #[cold]
+    pub(super) fn show_input(&mut self, instance: InstanceId, input: Option<&Input>) {
+        let node = self.nodes[instance.index()].identity;
+        let words = |subject| self.protocol.describe(subject, true).0;
+        let mut ends = None;
+        let (kind, what) = match input.copied() {
+            None => (StepKind::Boot, "boots".to_owned()),
+            Some(Input::Request(op)) => (StepKind::Request, words(Subject::Request(op))),
+            Some(Input::Timer(timer)) => (StepKind::Timer, words(Subject::Timer(timer))),
+            Some(Input::Durable(mark)) => (StepKind::Durable, format!("up to {}", mark.0)),
+            Some(Input::Message(from, message)) => {
+                ends = Some(Ends { from, to: node, sent: self.event });
+                (StepKind::Deliver, words(Subject::Message(message)))
+            }
+            Some(notice) => (StepKind::Deliver, format!("{notice:?}")),
+        };
+
+        if let Some(sink) = &mut self.recording.sink {
+            sink.input(Step {
+                at: self.now,
+                event: self.event,
+                cause: self.cause,
+                node: Some(node),
+                kind,
+                ends,
+                value: 0,
+                what,
+            });
+        }
     }
 
     /// Adds a step about a protocol event to the trace, if one is kept.
