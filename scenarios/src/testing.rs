@@ -1,30 +1,19 @@
-//! The search of `synod-test`: replays kept cases, draws new ones, repeats some, and shrinks what fails.
+//! The search as `synod-test` uses it.
 
-mod words;
-mod replay;
+pub(crate) mod words;
 
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 
-use records::guard::{counted, guarded};
-use sim_core::outcome::{Outcome, Verdict};
+use records::guard::guarded;
+use sim_core::outcome::Outcome;
 use sim_core::simulation::Entry;
-use sim_core::time::{Duration, Time};
+use sim_core::time::Duration;
 
-use crate::base::seeds::Seeds;
+use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
-use crate::debug::fuzz::kept::Shelf;
-use crate::debug::fuzz::{Case, Swarm, changes};
-use crate::debug::shrink::{self, Failure};
+use crate::debug::search::{Budget, Corpus, Finding, Observer, Report, Request, Search, TestModel};
+use crate::debug::shrink;
 use crate::load::point::Point;
-use crate::runs::divergence;
-
-/// The most events of a run.
-const LONGEST: u64 = 400_000;
-/// So many runs at the start are repeated, and then one in so many.
-const REPEATED: [u64; 2] = [4, 16];
-/// The work of shrinking: at least so much, and as much as so many runs like the one that failed.
-const SHRINKING: [u64; 2] = [2_500_000, 150];
 
 /// What a test asks for.
 #[non_exhaustive]
@@ -41,6 +30,10 @@ pub struct Task {
     pub runs: u64,
     /// The seed of the first.
     pub first_seed: u64,
+    /// The real time after which shrinking ends, whatever is left of its budget.
+    pub shrink_for: std::time::Duration,
+    /// Hears of a failure as soon as it is saved.
+    pub announce: fn(&str),
 }
 
 impl Task {
@@ -53,6 +46,8 @@ impl Task {
             folder: PathBuf::new(),
             runs: 256,
             first_seed: 0,
+            shrink_for: std::time::Duration::from_mins(1),
+            announce: |_| {},
         }
     }
 }
@@ -93,6 +88,12 @@ pub struct Counterexample {
 }
 
 impl Counterexample {
+    /// Runs it again, with a trace.
+    pub fn trace(&self) -> (Outcome, sim_core::trace::Trace) {
+        let (again, trace) = self.point.simulation.trace(self.outcome.seed);
+        (shrink::judged(again, std::slice::from_ref(&self.outcome.reason)), trace)
+    }
+
     fn new(point: Point, outcome: Outcome, origin: String, file: Result<PathBuf, String>) -> Self {
         let setup = point.simulation.setup();
         Self { faults: shrink::in_words(setup.nodes, &setup.faults), point, outcome, origin, file }
@@ -119,101 +120,112 @@ pub fn spawn(entry: &'static Entry, work: impl FnOnce() + Send + 'static) -> Res
 pub fn search(task: &Task) -> Result<Found, String> {
     // The program `synod` knows nothing of a test.
     let is_useful = |line: &&str| !line.contains("synod explain");
-    replay_and_draw(task)
-        .map_err(|error| Vec::from_iter(error.lines().filter(is_useful)).join("\n"))
+    run(task).map_err(|error| Vec::from_iter(error.lines().filter(is_useful)).join("\n"))
 }
 
-fn replay_and_draw(task: &Task) -> Result<Found, String> {
+fn run(task: &Task) -> Result<Found, String> {
     let (scenario, kinds) = words::read(task)?;
-    let swarm = Swarm::of_test(&scenario, kinds.as_deref());
-    if let Some(kind) = kinds.iter().flatten().find(|kind| !swarm.draws(**kind)) {
+    let words = task.faults.as_ref().map_or_else(|| "all".to_owned(), |words| words.join(" "));
+    let request = Request {
+        scenario: &scenario,
+        corpus: Corpus::exclusive(&task.folder),
+        first: task.first_seed,
+        budget: Budget::Cases(task.runs),
+        test: Some(TestModel { kinds: kinds.as_deref(), words }),
+    };
+    let search = Search::new(&request);
+    if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(**kind)) {
         return Err(format!(
             "the search cannot draw `{}`: it is outside the fault model of this test",
             kind.name()
         ));
     }
-    let (shelf, mut found) = (Shelf::own(&scenario, &task.folder), Found::default());
-    replay::all(task, &scenario.points[0], &shelf, &swarm, &mut found)?;
-    for place in 0..task.runs {
-        if found.counterexample.is_some() || found.difference.is_some() {
-            break;
-        }
-        let Some(case) = swarm.case(task.first_seed.wrapping_add(place), LONGEST) else { continue };
-        let (outcome, events) = counted(case.point.simulation.as_ref(), case.seed);
-        found.runs += 1;
-        found.undecided += u64::from(outcome.is_cut || outcome.reason == "checker");
-        found.simulated = found.simulated.saturating_add(outcome.ended.since(Time::ZERO));
-        // The faults that a test has written are part of its fault model.
-        let counts =
-            Failure::of(&outcome).is_some_and(|it| it.assumptions_held || case.is_as_written());
-        let fails = counts && !(outcome.verdict == Verdict::Stalled && swarm.is_slow(&case));
-        if fails || place < REPEATED[0] || place.is_multiple_of(REPEATED[1]) {
-            found.difference = difference(&case.point, &outcome);
-        }
-        if fails {
-            let origin = format!("Found in run {}", found.runs);
-            let kept = found
-                .difference
-                .is_none()
-                .then(|| keep(task, (&case, events), &swarm, &shelf, &origin));
-            let whole = || {
-                Counterexample::new(
-                    case.point,
-                    outcome,
-                    origin,
-                    Err("it does not repeat".to_owned()),
-                )
-            };
-            found.counterexample = Some(kept.flatten().unwrap_or_else(whole));
+
+    let mut client = Client { task, shrinking: None };
+    let Report { replayed, tally, finding, difference } = search.run(&mut client);
+    if let Some((file, reason)) = replayed.invalid.first() {
+        return Err(format!(
+            "{} cannot be replayed; correct or delete it: {reason}",
+            file.display()
+        ));
+    }
+
+    let mut notes = replayed.notes;
+    let mut counterexample = finding.map(|finding| client.counterexample(finding));
+    for saved in replayed.failing {
+        if saved.is_known {
+            notes.push(format!("{} still fails, which is known", saved.file.display()));
+        } else if counterexample.is_none() {
+            counterexample = Some(Counterexample::new(
+                saved.point,
+                saved.outcome,
+                "A kept case".to_owned(),
+                Ok(saved.file),
+            ));
         }
     }
-    Ok(found)
+    Ok(Found {
+        runs: tally.runs,
+        undecided: tally.undecided,
+        simulated: tally.simulated,
+        replayed: replayed.count,
+        notes,
+        counterexample,
+        difference,
+    })
 }
 
-/// Repeats a run twice, and says where the three differ.
-fn difference(point: &Point, first: &Outcome) -> Option<String> {
-    let seed = first.seed;
-    let [(again, one), (_, other)] = [(); 2].map(|()| point.simulation.trace(seed));
-    let Some(event) = divergence::first(&one, &other) else {
-        return (again.fingerprint != first.fingerprint)
-            .then(|| format!("the first run of seed {seed} differs from its repetitions."));
-    };
-    let place = divergence::first_step(&one, &other, event);
-    let [one, other] = [one, other].map(|trace| divergence::sentence(&trace, event, place));
-    Some(format!("two runs of seed {seed} differ first in event {event}:\n  {one}\n  {other}"))
+struct Client<'a> {
+    task: &'a Task,
+    /// Runs from the moment of a finding.
+    shrinking: Option<Stopwatch>,
 }
 
-/// Shrinks and saves a case; `None` if it does not fail again.
-fn keep(
-    task: &Task,
-    (case, events): (&Case, u64),
-    swarm: &Swarm<'_>,
-    shelf: &Shelf<'_>,
-    origin: &str,
-) -> Option<Counterexample> {
-    let (Case { point, seed, .. }, base) = (case, swarm.origin(case));
-    let mut fixed: Vec<String> = changes::written(base).into_iter().map(|(path, _)| path).collect();
-    fixed.retain(|path| path != "workload.clients");
-    // An invariant may count on the faults that the test has written.
-    fixed.extend((0..base.simulation.setup().faults.len()).map(|place| format!("fault[{place}]")));
-    let run = shrink::cost(events, point.simulation.event_cost());
-    let work = SHRINKING[0].max(SHRINKING[1] * run);
-    let asked = shrink::Task {
-        point,
-        seed: *seed,
-        others: Seeds::Range(0, 4),
-        most_tries: shrink::MOST_TRIES,
-        limits: Vec::new(),
-    };
-    let shrunk = shrink::for_a_test(&asked, work, &fixed, &|_| {}, &AtomicBool::new(false)).ok()?;
+impl Observer for Client<'_> {
+    fn found(&mut self, finding: &Finding) {
+        self.shrinking = Some(Stopwatch::start());
+        if let Some(kept) = &finding.kept
+            && let Ok(file) = &kept.file
+        {
+            (self.task.announce)(&format!(
+                "run {} fails ({}); saved as {}, and shrinking for up to {:?}",
+                finding.runs,
+                kept.shrunk.failure.reason,
+                file.display(),
+                self.task.shrink_for
+            ));
+        }
+    }
 
-    let small = shrink::kept_point(&shrunk)?;
-    let outcome = guarded(small.simulation.as_ref(), shrunk.after.seed);
-    Failure::of(&outcome)?;
-    let text = shrink::regression_test(point, *seed, &shrunk, None)
-        + &changes::record(base)
-        + &replay::record(task)
-        + "\n";
-    let file = shelf.add(&shrunk.failure.reason, &text).map_err(|error| error.to_string());
-    Some(Counterexample::new(small, outcome, format!("{origin}, and shrunk to"), file))
+    /// Events say little of the time that hosted code takes: a node may compute for a second in one of them.
+    fn is_stopped(&self) -> bool {
+        self.shrinking.is_some_and(|watch| watch.seconds() >= self.task.shrink_for.as_secs_f64())
+    }
+}
+
+impl Client<'_> {
+    fn counterexample(&self, Finding { run, runs, kept }: Finding) -> Counterexample {
+        let mut origin = format!("Found in run {runs}");
+        let small = kept.as_ref().and_then(|kept| shrink::kept_point(&kept.shrunk));
+        let Some((kept, small)) = kept.zip(small) else {
+            return Counterexample::new(
+                run.case.point,
+                run.outcome,
+                origin,
+                Err("it does not repeat".to_owned()),
+            );
+        };
+
+        if self.is_stopped() && !kept.shrunk.is_finished {
+            origin += &format!(
+                "; the clock stopped shrinking after {:?} (`shrink_for`), at",
+                self.task.shrink_for
+            );
+        } else {
+            origin += ", and shrunk to";
+        }
+        let outcome =
+            kept.shrunk.failure.judge(guarded(small.simulation.as_ref(), kept.shrunk.after.seed));
+        Counterexample::new(small, outcome, origin, kept.file.map_err(|error| error.to_string()))
+    }
 }

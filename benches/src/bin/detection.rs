@@ -2,6 +2,7 @@
 //! bug: `cargo run --release -p benches --bin detection --features scenarios/mutants [BUG]…`.
 //!
 //! Each search has one thread, so the time on the clock is no less than its processor time.
+//! `SYNOD_SEED` is the first seed of each.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
@@ -45,6 +46,7 @@ fn search(protocol: &str, bug: &str, folder: &Path) -> io::Result<Option<Finding
     let mut command = synod()?;
     command.args(["fuzz", protocol, &format!("mutant={bug}")]).args(features);
     command.args(["-j1", "--max-time", &format!("{LIMIT}s"), "-o"]).arg(folder);
+    command.args(env::var("SYNOD_SEED").map(|seed| format!("--seed={seed}")));
     let (began, mut child) = (Stopwatch::start(), command.stdout(Stdio::piped()).spawn()?);
     let mut lines = BufReader::new(child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?).lines();
     let found = lines

@@ -41,11 +41,6 @@ pub(crate) fn confine(entry: &'static Entry) {
     CONFINED.set(Some(entry));
 }
 
-/// Whether a protocol hosts code that knows nothing of Synod: it has no contract, and marks only its writes and syncs.
-pub(crate) fn is_hosted(entry: &Entry) -> bool {
-    declared(entry, "x-hosted") == true
-}
-
 /// What people type to start this program; commands to type next begin with it.
 pub fn program() -> &'static str {
     &installed().program

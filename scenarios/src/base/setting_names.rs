@@ -177,7 +177,7 @@ fn rename(
 }
 
 /// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 58] = [
+pub(crate) const KEYS: [&str; 59] = [
     "adapt",
     "adversary",
     "allow_unsafe",
@@ -205,6 +205,7 @@ pub(crate) const KEYS: [&str; 58] = [
     "expect_failure",
     "extends",
     "fault",
+    "found",
     "gst",
     "horizon",
     "kafka",

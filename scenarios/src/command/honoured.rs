@@ -153,7 +153,7 @@ mod tests {
         let mut keys = setting_names::KEYS.to_vec();
         keys.retain(|key| topic(key) == System && !systems.contains(key));
         let of_system = "adapt adversary allow_unsafe append check compared corrections defaults delta disk edition \
-                         example expect_failure extends gst limits liveness_timeout matrix mechanism name order patience profile \
+                         example expect_failure extends found gst limits liveness_timeout matrix mechanism name order patience profile \
                          protocol recovery sweep team template timing title workload";
         assert_eq!(keys.join(" "), of_system);
         assert!(KEYS.iter().all(|(topic, _)| SWEEP.has(*topic) || COMPARE.has(*topic)));

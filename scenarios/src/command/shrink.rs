@@ -33,14 +33,16 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
     let others = args.seeds.clone();
     let limits = Limit::at(&scenario.expectations, place);
     let task = Task { point: &point, seed, others, most_tries: args.tries, limits };
-    let quiet = terminal.is_quiet();
-    let progress = |case: &Case, tries: u64| {
-        if !quiet {
-            terminal.note(&told(case, tries));
-        }
-    };
     let stopped = super::threads::interruption();
-    let shrunk = shrink::on_threads_until(&task, jobs, &progress, &stopped)?
+    let rules = shrink::Rules {
+        work: None,
+        fixed: &shrink::of_system(&point, false),
+        expected: &shrink::expected_at(&scenario.expectations, place),
+        progress: &|shrunk| terminal.note(&told(&shrunk.after, shrunk.tries)),
+        is_stopped: &|| stopped.load(std::sync::atomic::Ordering::Relaxed),
+    };
+    let shrunk = crate::base::pool::pool(jobs)?
+        .install(|| shrink::under(&task, rules))
         .map_err(|outcome| sound(&scenario, &outcome, !task.limits.is_empty()))?;
     let is_interrupted = stopped.load(std::sync::atomic::Ordering::Relaxed);
     if is_interrupted {

@@ -8,6 +8,7 @@ use crate::cli::flags::TraceFlags;
 use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::debug::export::record::{self as page, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
+use crate::debug::shrink::{expected_at, judged};
 use crate::load::point::Point;
 use crate::load::scenario::{Scenario, selection};
 use crate::runs::rerun::{self, Recorded};
@@ -61,6 +62,8 @@ pub(crate) fn trace_with(
         return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, terminal);
     }
     if format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose()) {
+        let mut run = run;
+        run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, place));
         let explained = run.excerpt(&point)?;
         let (mut screen, window) = super::screen::story::screen(&point, &run.outcome, &explained);
         // A run can keep the guarantees of its protocol, and still fail its test.

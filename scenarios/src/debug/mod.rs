@@ -1,5 +1,6 @@
 //! Works on one run: reproduces, shrinks, explores and exports it.
 
+pub(crate) mod policy;
 pub mod shrink;
 pub mod explore;
 pub(crate) mod event;
@@ -12,4 +13,8 @@ pub(crate) mod course;
 mod excerpt;
 #[cfg(feature = "command-line")]
 pub(crate) mod reproduce;
-pub(crate) mod fuzz;
+#[cfg(feature = "command-line")]
+pub(crate) mod change;
+#[cfg(feature = "command-line")]
+pub(crate) mod explanation;
+pub(crate) mod search;

@@ -27,7 +27,6 @@ pub(crate) fn kind(name: &str) -> Option<&'static KindInfo> {
 }
 
 /// The kind of a fault as it is written.
-#[cfg(feature = "command-line")]
 pub(crate) fn kind_of(fault: &serde_json::Value) -> Option<FaultKind> {
     Some(kind(fault.get("kind")?.as_str()?)?.kind)
 }

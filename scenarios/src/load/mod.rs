@@ -50,6 +50,7 @@ pub(crate) mod haste;
 pub(crate) mod unmet;
 mod units;
 pub mod scenario;
+pub(crate) mod arguments;
 pub mod quorums;
 pub(crate) mod mechanism;
 #[cfg(feature = "command-line")]

@@ -444,6 +444,10 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "description": "The agents: their names, a table for each, or a file with [[agent]] tables.",
         "anyOf": [{ "type": "string" }, { "type": "array", "items": { "anyOf": [{ "type": "string" }, agent] } }],
     });
+    keys["found"] = json!({
+        "type": "object",
+        "description": "Written by a search: the scenario, the failure and the settings that this case was saved for. It does not change the run.",
+    });
     keys["compared"] = json!({
         "type": "array",
         "items": { "type": "string" },

@@ -98,7 +98,8 @@ pub(crate) fn read(
     if key.is_empty() || !head.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]\"".contains(c)) {
         return false;
     }
-    let is_limit = value.contains(['<', '>', '≤', '≥']);
+    let is_property = || registry::entries().iter().any(|entry| entry.properties.contains(&key));
+    let is_limit = value.contains(['<', '>', '≤', '≥']) || value == "holds" && is_property();
     let is_of_fault = before.last().is_some_and(|it| it.takes(key));
     let translated = vocabulary
         .flag(key, value)

@@ -2,12 +2,12 @@
 
 use sim_core::simulation::Entry;
 
-use super::load;
+use crate::load::arguments::baselines::load;
 use crate::load::catalog::is_built_in;
 use crate::load::draft::roles::RELAYS;
 use crate::load::draft::team::TEAM;
 use crate::load::opinions;
-use crate::load::scenario::{Overrides, Scenario};
+use crate::load::scenario::Scenario;
 use crate::load::word::Word;
 
 const OPINIONS: &str = "workload.opinions";
@@ -29,9 +29,9 @@ fn has_written_opinions(scenario: &Scenario, words: &[Word]) -> bool {
     let has_opinions = |it: &Scenario| it.points.first().is_some_and(opinions::are_written);
     let gives_opinions = |word: &Word| match word {
         Word::Setting { path, value } if path == TEAM && value.starts_with('"') => {
-            let overrides =
-                Overrides { set: vec![format!("{TEAM}={value}")], ..Overrides::default() };
-            load(&scenario.reference, &overrides).as_ref().is_some_and(has_opinions)
+            load(&scenario.reference, vec![format!("{TEAM}={value}")])
+                .as_ref()
+                .is_some_and(has_opinions)
         }
         Word::Setting { path, .. } => path == OPINIONS,
         _ => false,

@@ -8,7 +8,7 @@ use std::fs;
 
 use rayon::prelude::*;
 
-use super::{vocabulary_of, write_out};
+use super::{Baselines, vocabulary_of, write_out};
 use crate::base::typed::Generated;
 use crate::load::{flags, systems};
 
@@ -68,7 +68,7 @@ fn record_vocabulary() {
     let protocols = protocols::REGISTRY.iter().map(|entry| format!("protocol:{}", entry.name));
 
     for subject in protocols.chain(systems::names().into_iter().map(str::to_owned)) {
-        let vocabulary = vocabulary_of(&subject);
+        let vocabulary = vocabulary_of(&subject, &Baselines::default());
         let mut names = BTreeSet::from_iter(vocabulary.names());
         names.extend(flags::of(&subject).iter().map(|flag| flag.name()));
         let subject = crate::load::catalog::shortest(&subject);

@@ -8,8 +8,8 @@ use std::path::Path;
 use clap::Command;
 
 use super::positionals;
-use super::units::is_unit;
 use crate::base::setting_names::SHORT;
+use crate::load::arguments::units::is_unit;
 use crate::load::point::entry;
 use crate::load::vocabulary::AGENTS;
 use crate::load::{catalog, form};

@@ -10,7 +10,7 @@ use std::path::Path;
 use clap::Command;
 use sim_core::time::Duration;
 
-use super::{chosen_command, positionals, repaired, vocabulary_of, write_out};
+use super::{Baselines, chosen_command, positionals, repaired, vocabulary_of, write_out};
 use crate::base::diagnostic::{nearest, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
@@ -132,7 +132,8 @@ fn candidates(line: &Suggestion, error: &str, command: &Command) -> Vec<Suggesti
             found.extend(places.iter().filter_map(|fault| behind_fault(line, at, *fault)));
             continue;
         }
-        let vocabulary = name.map(|name| vocabulary_of(name)).unwrap_or_default();
+        let vocabulary =
+            name.map(|name| vocabulary_of(name, &Baselines::default())).unwrap_or_default();
         for near in near_keys(key, &vocabulary) {
             let mut changed = line.with(at, format!("{near}={value}"));
             changed.key.get_or_insert_with(|| near.to_owned());

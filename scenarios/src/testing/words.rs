@@ -1,102 +1,90 @@
 //! The words of a test, as a scenario.
 
-use serde_json::json;
-use sim_core::fault::{Exit, Fault, FaultKind};
-use sim_core::target::Target;
+use sim_core::fault::FaultKind;
 
 use super::Task;
 use crate::base::diagnostic::{clean, nearest};
-use crate::base::error::Error;
-use crate::base::registry::is_hosted;
-use crate::base::values::inline;
-use crate::debug::fuzz::NOT_HOSTED;
+use crate::debug::policy::Policy;
+use crate::load::arguments::{Arguments, Baselines, Inherited, Subject};
 use crate::load::catalog::PROTOCOL;
 use crate::load::form;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::vocabulary::Vocabulary;
-use crate::load::word::{self, NONE, Word};
+use crate::load::word::{NONE, Word};
 
 /// The scenario, and the kinds of fault that are drawn if the test names them.
-pub(super) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), String> {
-    let (mut overrides, mut kinds) = (Overrides::default(), Vec::new());
-    let (vocabulary, text) = (Vocabulary::of(task.entry), |error: Error| error.to_string());
-    let mut words = meanings(&task.settings, &vocabulary)?;
-    for word in meanings(task.faults.as_deref().unwrap_or_default(), &vocabulary)? {
-        match bare_kind(&word) {
-            Some(kind) => kinds.push(kind),
-            None => words.push(word),
+pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), String> {
+    let vocabulary = Vocabulary::of(task.entry);
+    let mut arguments = Arguments::default();
+    add(&task.settings, &vocabulary, &mut arguments)?;
+    let first_fault = arguments.words.len();
+    add(task.faults.as_deref().unwrap_or_default(), &vocabulary, &mut arguments)?;
+    arguments.join_times();
+
+    // A kind without keys is for the search to draw, and no fault of the scenario.
+    let mut kinds = Vec::new();
+    for (place, word) in arguments.words.iter_mut().enumerate() {
+        if let Word::Expectation { name, phrase } = word
+            && phrase != "holds"
+        {
+            return Err(format!("`{name}` has a limit, but a test checks invariants only"));
+        }
+        if let Some(kind) = bare_kind(word)
+            && place >= first_fault
+        {
+            kinds.push(kind);
+            *word = Word::Unused;
         }
     }
-    let mut faults = Vec::new();
-    for mut word in words {
-        word.fill_in(|| !is_hosted(task.entry));
-        word.find_section(None, &vocabulary).map_err(text)?;
-        word.arm(false, &[]);
-        for word in word.written_out().map_err(text)? {
-            match word {
-                Word::Setting { path, value } if !word::is_varied(&value) => {
-                    overrides.set.push(format!("{path}={value}"));
-                }
-                Word::Fault { keys, varied } if varied.is_empty() => faults.push(keys),
-                Word::Expectation { name, .. } => {
-                    return Err(format!("`{name}` has a limit, but a test checks invariants only"));
-                }
-                other => {
-                    return Err(format!("`{other}` has several values; write a test for each"));
-                }
-            }
-        }
+
+    let policy = Policy::of(task.entry);
+    let reference = format!("{PROTOCOL}{}", task.entry.name);
+    let baselines = Baselines::default();
+    let baseline = baselines.get(&reference);
+    let subject = Subject {
+        vocabulary: &vocabulary,
+        first: baseline.as_ref().and_then(|scenario| scenario.points.first()),
+        protocols: &[task.entry],
+        systems: &[],
+        is_one_scenario: true,
+        has_leader: &|| policy.sees_inside && baselines.has_leader(task.entry.name),
+    };
+    arguments.normalise(&subject).map_err(|error| error.to_string())?;
+    arguments.arm(subject.first, &[]);
+    let overrides = arguments
+        .overrides(&mut Inherited::of(baseline.as_deref(), 1))
+        .map_err(|error| error.to_string())?;
+    if let Some(axis) = overrides.over.first() {
+        return Err(format!("`{}` has several values; write a test for each", clean(axis)));
     }
-    overrides.set.extend((!faults.is_empty()).then(|| format!("fault={}", inline(&json!(faults)))));
-    let reference = [format!("{PROTOCOL}{}", task.entry.name)];
-    let scenario = scenario::load(&reference, &overrides, false).map_err(text)?.0.remove(0);
-    if is_hosted(task.entry) {
-        scenario
-            .points
-            .iter()
-            .flat_map(|it| &it.simulation.setup().faults)
-            .try_for_each(|it| check_hosted(&it.fault))?;
+
+    let (mut scenarios, _) =
+        scenario::load(&[reference], &overrides, false).map_err(|error| error.to_string())?;
+    let scenario = scenarios.remove(0);
+    for spec in &scenario.points[0].simulation.setup().faults {
+        policy.check(&spec.fault)?;
     }
     Ok((scenario, task.faults.is_some().then_some(kinds)))
 }
 
-fn meanings(words: &[String], vocabulary: &Vocabulary) -> Result<Vec<Word>, String> {
-    let mut meant = Vec::new();
-    for text in words.iter().filter(|it| *it != NONE) {
-        if !word::read(text, false, vocabulary, &mut meant) {
-            let names: Vec<&str> = FaultKind::ALL.iter().map(|it| it.name).collect();
-            let help = nearest(text, &names).map_or_else(
-                || format!("the kinds are {}", names.join(" ")),
-                |it| format!("did you mean `{it}`?"),
-            );
-            return Err(format!(
-                "`{}` is neither a kind of fault nor key=value; {help}",
-                clean(text)
-            ));
+fn add(texts: &[String], vocabulary: &Vocabulary, arguments: &mut Arguments) -> Result<(), String> {
+    for text in texts {
+        if text == NONE || arguments.read(text, false, vocabulary) {
+            continue;
         }
+
+        let kinds = Vec::from_iter(FaultKind::ALL.iter().map(|info| info.name));
+        let help = match nearest(text, &kinds) {
+            Some(kind) => format!("did you mean `{kind}`?"),
+            None => format!("the kinds are {}", kinds.join(" ")),
+        };
+        return Err(format!("`{}` is neither a kind of fault nor key=value; {help}", clean(text)));
     }
-    Ok(meant)
+    Ok(())
 }
 
 fn bare_kind(word: &Word) -> Option<FaultKind> {
     let Word::Fault { keys, .. } = word else { return None };
     let name = keys.get("kind")?.as_str().filter(|name| keys.len() == 1 && !form::is_exit(name))?;
     Some(form::kind(name)?.kind)
-}
-
-/// Refuses a fault that would not do to closures what its words say.
-fn check_hosted(fault: &Fault) -> Result<(), String> {
-    let has_role = |target: &Target| {
-        matches!(target, Target::Leader | Target::Followers | Target::LeaderRegion)
-    };
-    let reason = if NOT_HOSTED.contains(&fault.kind()) {
-        "this kind needs a `Protocol`"
-    } else if fault.exit() != Exit::Silent || matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
-        "their only crash is a power failure; write crash=n0"
-    } else if fault.targets().iter().any(has_role) {
-        "Synod does not know their leader; name a node, or `random`"
-    } else {
-        return Ok(());
-    };
-    Err(format!("`{fault}` does not apply to closures: {reason}"))
 }

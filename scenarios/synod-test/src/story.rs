@@ -66,7 +66,7 @@ pub(crate) fn failure(found: &Found, style: &Style<'_>) -> Option<String> {
 
 fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     panics::take();
-    let (again, trace) = case.point.simulation.trace(case.outcome.seed);
+    let (again, trace) = case.trace();
     if again.verdict != case.outcome.verdict {
         return format!(
             "{}\nIt did not repeat, so there are no events to show.",

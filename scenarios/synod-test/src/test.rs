@@ -1,5 +1,6 @@
 //! A test: what it runs, under which faults, and for how long.
 
+use std::io::Write as _;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -93,18 +94,26 @@ impl Test {
         self
     }
 
+    /// Ends shrinking after this much real time, by default a minute. The failure then says so.
+    pub const fn shrink_for(mut self, time: Duration) -> Self {
+        self.task.shrink_for = time;
+        self
+    }
+
     /// Keeps cases in this folder. For the test `atomic` in `tests/db.rs` the default is `tests/db.synod/atomic`.
     pub fn keep_in(mut self, folder: impl Into<PathBuf>) -> Self {
         self.folder = Some(folder.into());
         self
     }
 
-    /// Replays the kept cases, searches, shrinks what fails, and keeps it.
+    /// Replays the kept cases, searches, saves what fails, and shrinks it.
     ///
     /// # Panics
     /// If the test fails, with its events and the command that repeats them.
     #[track_caller]
-    pub fn run(self) {
+    pub fn run(mut self) {
+        // The test harness holds back what `eprintln!` writes until the test has ended.
+        self.task.announce = |line| _ = writeln!(std::io::stderr(), "{line}");
         match self.try_run() {
             Ok(Passed { runs, undecided, replayed, simulated }) => println!(
                 "no violation; runs: {runs} ({undecided} undecided), virtual time: {simulated:.0?}, kept cases: {replayed}"

@@ -206,3 +206,114 @@ fn a_search_names_what_it_leaves_out() {
     desk.says("explore raft nodes=3 --events 2", 0, "1146 states");
     desk.says("explore raft nodes=3 sync=0ms --events 2", 0, "a crash before a sync");
 }
+
+#[test]
+fn a_saved_case_needs_neither_its_name_nor_its_comments() {
+    let desk = Desk::new("fuzz_renamed");
+    desk.put("store.toml", STORE);
+    let found = fuzz(&desk, "store.toml --events 300000 -o elsewhere", 10);
+    let lines = found["document"].as_str().unwrap().lines().filter(|line| !line.starts_with('#'));
+    let text = Vec::from_iter(lines).join("\n");
+
+    let older = text.split("[found]").next().unwrap();
+    for text in [&text.replace("store-shrunk", "mine"), older] {
+        desk.put("stale-read.toml", text);
+        desk.says("fuzz store.toml --events 1", 10, "stale-read.toml shows that regularity");
+    }
+    // It is no case of another scenario in that folder.
+    desk.put("other.toml", STORE);
+    desk.says("fuzz other.toml --events 1", 0, "No violation");
+}
+
+#[test]
+fn an_expected_property_is_searched_and_shrunk() {
+    let desk = Desk::new("fuzz_expected");
+    let system = "seeds = '0..3'\nprotocol = { kind = 'primary-backup', acks = 1 }\n\
+        fault = [{ kind = 'partition', target = 'leader', at = '2s', for = '1s' }]\n";
+    desk.put("split.toml", system);
+    let said = desk.says("fuzz split.toml --events 100000", 0, "no_lost_write (seen)");
+    assert!(
+        said.out.starts_with('○')
+            && said.out.contains("synod fuzz split.toml no_lost_write=holds\n"),
+        "{said:?}"
+    );
+
+    let found = fuzz(&desk, "split.toml no_lost_write=holds --events 100000", 10);
+    assert_eq!(found["failure"], "no_lost_write");
+    assert_eq!(found["needed_faults"].as_array().map(Vec::len), Some(1), "{found}");
+    desk.says("test split-no_lost_write.toml", 10, "no_lost_write");
+    desk.says("trace split-no_lost_write.toml", 0, "FAIL: no_lost_write is violated");
+    desk.says("fuzz split.toml --events 1", 0, "neither guarantees nor expects");
+
+    desk.put("split.toml", format!("{system}expect.no_lost_write = 'holds'"));
+    desk.says("fuzz split.toml --events 1", 10, "shows that no_lost_write");
+    desk.says("shrink split.toml --seed 0 --tries 30", 0, "no_lost_write = \"holds\"");
+    // Drawn settings that give up a guarantee say nothing of the scenario.
+    desk.says("fuzz primary-backup no_lost_write=holds --events 600000", 0, "No violation");
+}
+
+#[test]
+fn the_story_of_a_lost_write_ends_with_its_loss() {
+    let desk = Desk::new("fuzz_story");
+    desk.put(
+        "lost.toml",
+        "protocol = 'primary-backup'\nnodes = 2\nduration = '3s'\nexpect.no_lost_write = 'holds'\n\
+         workload.operations = [{ at = '100ms', do = 'put', key = 1 }]\n\
+         fault = [{ kind = 'wipe', target = 'n1', at = '200ms', for = '10ms' }, { kind = 'crash', target = 'n0', at = '205ms' }]",
+    );
+    let said = desk.says("trace lost.toml --seed 0", 0, "--from 405ms --to 456ms");
+    let story = Vec::from_iter(said.out.split_whitespace()).join(" ");
+    let mut rest = story.as_str();
+    for part in [
+        // The node is busy when this arrives, and handles it in a later event.
+        "n0 gets from client 0 Request(c0.0, put k1, 1) Δ log.length 0 → 1",
+        "reports c0.0 Answered(written)",
+        "wipe {n1}",
+        "crash {n0}",
+        "log.length 1 → 0",
+        "✗ 0.4550 n1 gets from controller",
+        "leads (term 3)",
+        "Folded as periodic",
+    ] {
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}: {}", said.out)).1;
+    }
+
+    // The wipe is outside the fault model, but the scenario says that the property holds under it.
+    assert_eq!(fuzz(&desk, "lost.toml --events 100000", 10)["way"], "as the scenario is");
+}
+
+#[test]
+#[cfg(feature = "mutants")]
+#[ignore = "long: a search"]
+fn a_setting_is_needed_only_if_the_case_passes_without_it() {
+    let desk = Desk::new("fuzz_needed");
+    let found = fuzz(&desk, "primary-backup mutant=PB2", 10);
+    let settings = found["settings"].as_array().unwrap();
+    assert!(!settings.is_empty() && !settings.contains(&"flush=never".into()), "{found}");
+}
+
+#[test]
+#[cfg(feature = "mutants")]
+fn false_proofs_convince_only_a_faulty_verifier() {
+    let desk = Desk::new("fuzz_proofs");
+    for (system, bug) in [
+        ("signed_messages nodes=3 byzantine=n0", "SM3"),
+        ("oral_messages nodes=4 byzantine=n2", "O03"),
+    ] {
+        let attack =
+            format!("{system} strategy=equivocate messages=[proofs] seeds=40 --no-figures");
+        desk.says(&attack, 0, "PASS");
+        desk.says(&format!("{attack} mutant={bug}"), 10, "FAIL");
+    }
+}
+
+#[test]
+fn coverage_has_only_the_marks_that_can_be_reached() {
+    let desk = Desk::new("fuzz_marks");
+    for (line, is_listed) in
+        [("raft", false), ("raft-kv max_staleness=200ms clock_drift_bound=10%", true)]
+    {
+        let found = fuzz(&desk, &format!("{line} --events 5000"), 0);
+        assert_eq!(found["marks"].get("state_too_old").is_some(), is_listed, "{line}");
+    }
+}

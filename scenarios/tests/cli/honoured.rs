@@ -48,8 +48,8 @@ fn an_ignored_key_gets_a_note() {
         ("run raft nodes=3 curve=true", "run ignores `curve`"),
         ("test gossip curve=true seeds=1", "`curve` is ignored: gossip has no curve"),
         (
-            "fuzz primary-backup acks=1 expect=[{no_lost_write=\"holds\"}] --events 2000",
-            "`test` also checks: no_lost_write holds",
+            "fuzz raft expect=[{split_vote=\"seen\"}] --events 2000",
+            "`test` checks them: split_vote",
         ),
     ] {
         desk.says(line, 0, note);

@@ -52,6 +52,15 @@ pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
     places.into_iter().collect()
 }
 
+/// Whether a violation came from a search through the history once the run was over. Its witness then cites operations and
+/// blames no node, and the last step of the run has nothing to do with it.
+pub(crate) fn is_found_afterwards(steps: &[Step], witness: &str, at: Time) -> bool {
+    let blames_node =
+        words(witness).iter().any(|word| word.starts_with('n') && word.parse::<NodeId>().is_ok());
+    let goes_on = steps.iter().rev().any(|step| step.kind != StepKind::Violation && step.at > at);
+    !goes_on && !blames_node && !operations(witness).is_empty()
+}
+
 fn words(witness: &str) -> Vec<&str> {
     witness.split([' ', ',', ';', '(', ')', ':', '→', '|']).collect()
 }
@@ -98,8 +107,8 @@ pub fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
     };
     let answers = used.iter().filter(|place| steps[**place].kind == StepKind::Indicate);
     let mut roots: Vec<(usize, usize)> = answers.map(|place| (*place, MESSAGES[0])).collect();
+    let until = steps[..end].partition_point(|step| seen.is_none_or(|seen| step.at <= seen));
     if roots.is_empty() {
-        let until = steps[..end].partition_point(|step| seen.is_none_or(|seen| step.at <= seen));
         let last = used.last().copied().or(until.checked_sub(1));
         roots.extend(last.map(|last| (last, MESSAGES[1])));
         // An invariant is about the nodes that it names, of which one at most made the last step.
@@ -114,6 +123,13 @@ pub fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
                 .rposition(|step| step.node == Some(node) && step.kind == StepKind::Deliver);
             roots.extend(heard.map(|place| (place, MESSAGES[0])));
         }
+    }
+    // A write is lost long after the answer that the witness names.
+    if let Some(last) = until.checked_sub(1).filter(|last| Some(steps[*last].at) == seen)
+        && found
+            .is_some_and(|place| !is_found_afterwards(steps, &steps[place].what, steps[last].at))
+    {
+        roots.push((last, MESSAGES[0]));
     }
     let last = roots.iter().map(|(place, _)| *place).max().unwrap_or(0);
     let mut shown = used;

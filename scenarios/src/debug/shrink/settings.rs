@@ -40,7 +40,8 @@ impl Shrinker<'_> {
         let base = self.best.document.clone();
         let mut settings = leaves(&base);
         let stays = |path: &Path| {
-            self.fixed
+            self.rules
+                .fixed
                 .iter()
                 .filter_map(|it| it.split_once('.'))
                 .any(|(section, key)| path.starts_with(&document::below(section, key)))
@@ -62,7 +63,7 @@ impl Shrinker<'_> {
             let resolved = point.resolved();
             let is_same =
                 |less: &Json| self.build(less).is_some_and(|other| other.resolved() == resolved);
-            self.best.document = document::terse(&self.best.document, self.fixed, is_same);
+            self.best.document = document::terse(&self.best.document, self.rules.fixed, is_same);
         }
     }
 

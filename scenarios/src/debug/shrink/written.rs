@@ -105,7 +105,7 @@ pub(super) fn lengthened(case: &Case, failure: &Failure) -> Option<Lengthened> {
     }
     let point = read(&root)?;
     let (outcome, events) = counted(point.simulation.as_ref(), case.seed);
-    (Failure::of(&outcome).as_ref() == Some(failure)).then_some(Lengthened {
+    (Failure::of(&failure.judge(outcome)).as_ref() == Some(failure)).then_some(Lengthened {
         document: root,
         point,
         events,
@@ -166,6 +166,24 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
             sim_core::audit::AUDITS.iter().all(|audit| name != audit || is_checked(audit))
         });
     }
+    text_of(point, seed, shrunk, known, (root, &seeds))
+}
+
+/// A case as a test of its one seed. This takes no run, so it can be saved at once.
+pub(crate) fn draft(point: &Point, seed: u64, shrunk: &Shrunk) -> String {
+    let seeds = Seeds::List(vec![shrunk.after.seed]);
+    text_of(point, seed, shrunk, None, (shrunk.after.document.clone(), &seeds))
+}
+
+/// The file of a case, given the scenario and the seeds that it runs.
+fn text_of(
+    point: &Point,
+    seed: u64,
+    shrunk: &Shrunk,
+    known: Option<&str>,
+    (mut root, seeds): (Json, &Seeds),
+) -> String {
+    let (failure, after) = (&shrunk.failure, &shrunk.after);
     // A test is for the program as it will be.
     if let Some(keys) =
         root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::load::program::PROGRAM)
@@ -233,7 +251,8 @@ fn without_rules(mut root: Json) -> Json {
 /// Whether a scenario shows this failure under this seed.
 fn shows(root: &Json, seed: u64, failure: &Failure) -> bool {
     point::build("", point::settings(root), Vec::new()).is_ok_and(|point| {
-        Failure::of(&guarded(point.simulation.as_ref(), seed)).as_ref() == Some(failure)
+        Failure::of(&failure.judge(guarded(point.simulation.as_ref(), seed))).as_ref()
+            == Some(failure)
     })
 }
 

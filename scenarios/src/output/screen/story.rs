@@ -12,9 +12,9 @@ use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
 use crate::debug::course::longest_outage;
 use crate::debug::event::Event;
+use crate::debug::explanation::{Explanation, Record};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall::Stall;
-use crate::debug::export::witness;
 use crate::debug::incident::{Incident, incidents};
 use crate::debug::reproduce::Explained;
 use crate::findings::experience::aggregate_of;
@@ -67,9 +67,18 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, explained: &Explained) -> (
     if breach.is_none() {
         run::served(outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
-    let (is_unsafe, is_whole) = (outcome.verdict == Verdict::Unsafe, is_short(outcome, steps));
+    if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Unsafe) {
+        let record = Record::of(point, outcome.seed, steps, breach);
+        let explanation = Explanation::of(&record, breach);
+        screen.block(super::explanation::lines(point, &explanation));
+        let last = explanation.moments.last().map_or(breach.at, |moment| moment.steps[0].at);
+        let last = last.as_nanos() / 1_000_000;
+        return (screen, format!("--from {}ms --to {}ms", last.saturating_sub(50), last + 1));
+    }
+
+    let is_whole = is_short(outcome, steps);
     let places = if is_whole { whole(steps) } else { main_steps(outcome, steps) };
-    let mut lines = if is_unsafe { Vec::new() } else { outcome_lines(point, outcome, explained) };
+    let mut lines = outcome_lines(point, outcome, explained);
     lines.retain(|line| breach.is_none_or(|breach| line.at.0 <= breach.at.as_nanos()));
     for &place in &places {
         if lines.iter().all(|line| line.at.1 != place) {
@@ -85,10 +94,8 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, explained: &Explained) -> (
 
     let millis = |place: &usize| steps[*place].at.as_nanos() / 1_000_000;
     let fault = places.iter().find(|place| steps[**place].kind == StepKind::Fault);
-    let window = match (places.last().filter(|_| is_unsafe).map(millis), fault.map(millis)) {
-        _ if is_whole => "--all".to_owned(),
-        (Some(last), _) => format!("--from {}ms --to {}ms", last.saturating_sub(50), last + 1),
-        (_, Some(first)) => format!("--from {first}ms --to {}ms", first + 400),
+    let window = match fault.map(millis) {
+        Some(first) if !is_whole => format!("--from {first}ms --to {}ms", first + 400),
         _ => "--all".to_owned(),
     };
     (screen, window)
@@ -109,34 +116,17 @@ fn whole(steps: &[Step]) -> BTreeSet<usize> {
     places
 }
 
-/// The steps that led to a violation of safety, or else the turning points.
+/// The turning points of a run without a safety violation.
 fn main_steps(outcome: &Outcome, steps: &[Step]) -> BTreeSet<usize> {
     let breach = outcome.first_violation();
-    let mut places = match breach {
-        Some(breach) if outcome.verdict == Verdict::Unsafe => {
-            witness::story(steps, Some(breach.at))
-        }
-        _ => turning_points(steps),
-    };
+    let mut places = turning_points(steps);
     if let Some(breach) = breach {
         let end = steps.partition_point(|step| step.at <= breach.at);
         let lost = (0..end).rev().filter(|place| Event::of(&steps[*place]) == Event::LostWrites);
         places.extend(lost.take(STEPS / 4));
         places.retain(|place| *place < end);
     }
-    // A message is shown where it arrives, and the violation in the first line.
-    let all = places.clone();
-    places.retain(|place| match (steps[*place].kind, Event::of(&steps[*place])) {
-        (StepKind::Send | StepKind::Violation, _) | (_, Event::Gst) => false,
-        // It only corrects the line in which the node gets something.
-        (_, Event::FoundDown) => place.checked_sub(1).is_some_and(|before| {
-            all.contains(&before)
-                && steps[before].kind != StepKind::Lose
-                && steps[before].event == steps[*place].event
-        }),
-        (StepKind::Landmark, event) => matches!(event, Event::Leader { .. }),
-        _ => true,
-    });
+    places.retain(|place| Event::of(&steps[*place]) != Event::Gst);
     places
 }
 
@@ -261,11 +251,12 @@ const fn plural_name(incident: Incident<'_>) -> &'static str {
     }
 }
 
-fn describe(point: &Point, step: &Step) -> String {
+pub(super) fn describe(point: &Point, step: &Step) -> String {
     let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
     let is_client = step.node.is_some_and(|node| node.0 >= point.cluster().n);
     match (step.kind, Event::of(step)) {
         (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
+        (_, Event::Boot) if step.event == 0 => format!("{node}starts"),
         (_, Event::Boot) => format!("{node}restarts"),
         (_, Event::LostWrites) => format!("{node}loses {}", step.what),
         (StepKind::Send, _) => format!("{node}sends {}", step.words()),

@@ -150,3 +150,17 @@ fn a_kept_case_needs_its_faults_and_a_readable_file() {
     std::fs::write(folder().join("one-boot.toml"), "<<<<<<< HEAD").unwrap();
     fails(damaged, &["one-boot.toml cannot be replayed"]);
 }
+
+#[test]
+fn a_failure_is_saved_before_it_is_shrunk() {
+    let tests = [(); 2]
+        .map(|()| records_one().always("one boot", |seen: &[u8]| seen.len() == 1).faults("crash"));
+    let [hasty, again] = tests;
+    fails(
+        hasty.runs(40).shrink_for(Duration::ZERO),
+        &["the clock stopped shrinking", "one-boot.toml"],
+    );
+
+    std::fs::rename(folder().join("one-boot.toml"), folder().join("renamed.toml")).unwrap();
+    fails(again.runs(0), &["A kept case", "renamed.toml"]);
+}

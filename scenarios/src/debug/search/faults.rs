@@ -7,6 +7,7 @@ use sim_core::protocol::{Contract, Premises};
 use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
+use crate::debug::policy::Policy;
 
 /// What a schedule is drawn for.
 pub(super) struct Stage<'a> {
@@ -20,7 +21,7 @@ pub(super) struct Stage<'a> {
     pub(super) events: Vec<Json>,
     /// The only kinds that are drawn, if a test names them.
     pub(super) only: Option<&'a [Kind]>,
-    pub(super) is_hosted: bool,
+    pub(super) policy: &'static Policy,
     pub(super) has_leader: bool,
     /// Whether an attack of the protocol's own is chosen, which only the strategy `program` carries out.
     pub(super) has_program: bool,
@@ -48,16 +49,6 @@ const FREQUENT: [Kind; 9] = [
     Kind::Delay,
 ];
 
-/// Kinds that act on the requests, records or messages of a state machine.
-pub(crate) const NOT_HOSTED: [Kind; 6] = [
-    Kind::Corrupt,
-    Kind::Surge,
-    Kind::ClientCrash,
-    Kind::RequestTwice,
-    Kind::Rollback,
-    Kind::DiskCorrupt,
-];
-
 impl Stage<'_> {
     /// Whether safety is guaranteed under a kind of fault, as long as it takes no more nodes than are tolerated.
     pub(super) fn allows(&self, kind: Kind) -> bool {
@@ -65,8 +56,8 @@ impl Stage<'_> {
         let is_asynchronous = safety.synchrony.is_none();
         match kind {
             _ if self.only.is_some_and(|only| !only.contains(&kind)) => false,
-            _ if self.is_hosted && NOT_HOSTED.contains(&kind) => false,
-            Kind::Wipe | Kind::DiskLie if self.is_hosted => self.only.is_some(),
+            _ if self.policy.unsupported.contains(&kind) => false,
+            _ if self.policy.on_request.contains(&kind) => self.only.is_some(),
             Kind::Corrupt => safety.byzantine > 0,
             Kind::Wipe | Kind::Rollback | Kind::DiskLie | Kind::DiskCorrupt => {
                 safety.forgetful > 0 && self.has_disk && !premises.no_restarts
@@ -102,7 +93,7 @@ impl Stage<'_> {
 
     /// The schedule of the case with this number: a few kinds, and a few faults of them.
     pub(super) fn schedule(&self, number: u64, dice: &mut Dice) -> Vec<Json> {
-        if self.is_hosted && number % 4 == 2 && self.allows(Kind::Crash) {
+        if self.policy.aims_at_disk && number % 4 == 2 && self.allows(Kind::Crash) {
             return vec![self.lone_crash(number / 4, dice)];
         }
         let all = Kind::ALL.iter().map(|info| info.kind).filter(|kind| *kind != Kind::Corrupt);
@@ -227,8 +218,8 @@ impl Stage<'_> {
 
     fn set_time(&self, fault: &mut Json, dice: &mut Dice) {
         let [start, span] = self.window;
-        let is_aimed = self.is_hosted && fault["kind"] == Kind::Crash.name();
-        if self.is_hosted && !is_aimed || !dice.one_in(if is_aimed { 2 } else { 4 }) {
+        let is_aimed = self.policy.aims_at_disk && fault["kind"] == Kind::Crash.name();
+        if self.policy.aims_at_disk && !is_aimed || !dice.one_in(if is_aimed { 2 } else { 4 }) {
             fault["at"] = time(start + dice.within(span));
             return;
         }
@@ -281,6 +272,11 @@ impl Stage<'_> {
             Strategy::Selective | Strategy::Equivocate | Strategy::Twins | Strategy::Split
         ) {
             fault["against"] = json!(dice.pick(&["random", "half", "majority"]));
+        }
+        let is_lie =
+            matches!(strategy, Strategy::Equivocate | Strategy::Forge | Strategy::DoubleVote);
+        if is_lie && number / strategies.len() as u64 % 3 == 2 {
+            fault["messages"] = json!([sim_core::message::PROOFS]);
         }
         if strategy == Strategy::Flood {
             fault["copies"] = json!(3);
@@ -377,12 +373,12 @@ impl Stage<'_> {
 
     /// A short crash of any nodes, up to a power failure of all, or a permanent one of as many as are tolerated.
     fn crash(&self, [one, some]: [&str; 2], lasts: Json, dice: &mut Dice) -> Json {
-        if self.premises.no_restarts || dice.one_in(8) && !self.is_hosted {
+        if self.premises.no_restarts || dice.one_in(8) && self.policy.allows_permanent_crashes {
             return json!({ "target": one, "tolerated": true });
         }
         let mut fault = json!({ "target": some, "restart_after": lasts });
         // Hosted files draw their own losses.
-        if self.has_disk && !self.is_hosted {
+        if self.has_disk && self.policy.sees_inside {
             fault["keeps"] = json!(dice.pick(&["nothing", "prefix", "torn", "everything"]));
         }
         if dice.one_in(4) {

@@ -20,7 +20,7 @@ fn unit(text: &str) -> Option<(&'static str, Option<f64>)> {
 }
 
 /// Whether a word is only a unit, which a space has separated from its number.
-pub(super) fn is_unit(text: &str) -> bool {
+pub(crate) fn is_unit(text: &str) -> bool {
     text == "%" || unit(text.strip_prefix('/').unwrap_or(text)).is_some()
 }
 

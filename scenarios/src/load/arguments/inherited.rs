@@ -12,14 +12,14 @@ use crate::load::mechanism;
 use crate::load::scenario::{Overrides, Scenario};
 
 /// The scenario that words change.
-pub(super) struct Inherited<'a> {
+pub(crate) struct Inherited<'a> {
     scenario: Option<&'a Scenario>,
     /// Its faults, as far as words have not replaced them.
     faults: Vec<Json>,
     /// Whether all scenarios of the command are built in, so that a fault replaces those of its kind.
     is_built_in: bool,
     /// What was done besides what the words say.
-    pub(super) notes: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 /// Whether a fault of secure messaging makes the broker, its last node, an attacker.
@@ -32,7 +32,7 @@ fn is_of_broker(fault: &Json) -> bool {
 
 impl<'a> Inherited<'a> {
     /// `scenario` is the first of `count` scenarios, if it can be read.
-    pub(super) fn of(scenario: Option<&'a Scenario>, count: usize) -> Self {
+    pub(crate) fn of(scenario: Option<&'a Scenario>, count: usize) -> Self {
         let first = scenario.and_then(|scenario| scenario.points.first());
         let faults = first.and_then(|point| {
             Some(items(point.document().get("fault")?).iter().map(plain).collect())
@@ -42,7 +42,7 @@ impl<'a> Inherited<'a> {
     }
 
     /// Sets the faults of the words. Returns the place of each in the list of faults.
-    pub(super) fn place(
+    pub(crate) fn place(
         &mut self,
         typed: &[&Map<String, Json>],
         overrides: &mut Overrides,
@@ -108,7 +108,7 @@ impl<'a> Inherited<'a> {
     }
 
     /// Lifts a budget that was written for other faults. `paths` are those that the command line sets.
-    pub(super) fn lift_budget(&mut self, paths: &[String], overrides: &mut Overrides) {
+    pub(crate) fn lift_budget(&mut self, paths: &[String], overrides: &mut Overrides) {
         let Some(scenario) = self.scenario else { return };
         let has_budget =
             scenario.points.iter().any(|point| point.simulation.setup().budget.is_some());
@@ -120,7 +120,7 @@ impl<'a> Inherited<'a> {
     }
 
     /// Drops an expected failure that needs other nodes or faults. `paths` are those that plain words set.
-    pub(super) fn drop_expected_failure(&mut self, paths: &[String], overrides: &mut Overrides) {
+    pub(crate) fn drop_expected_failure(&mut self, paths: &[String], overrides: &mut Overrides) {
         let Some(scenario) = self.scenario else { return };
         let is_changed = paths.iter().any(|path| {
             is_of_faults(path) || ["protocol.nodes", "team", "tolerates"].contains(&path.as_str())

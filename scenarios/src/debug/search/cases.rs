@@ -11,7 +11,8 @@ use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
 use super::faults::Stage;
-use crate::base::registry::is_hosted;
+use crate::debug::policy::Policy;
+use crate::debug::shrink::{expected_at, judged};
 use crate::load::draw::Draw;
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
@@ -28,6 +29,9 @@ const ATTACK: &str = "protocol.attack";
 /// The way of a case that is the scenario itself.
 const AS_WRITTEN: &str = "as the scenario is";
 
+/// The way of a case with a short load of its own.
+const SHORT: &str = "drawn settings and faults";
+
 /// One run of a search.
 pub(crate) struct Case {
     pub(crate) point: Point,
@@ -41,6 +45,10 @@ pub(crate) struct Case {
 }
 
 impl Case {
+    pub(super) fn is_short(&self) -> bool {
+        self.way == SHORT
+    }
+
     pub(crate) fn is_as_written(&self) -> bool {
         self.way == AS_WRITTEN
     }
@@ -55,6 +63,10 @@ pub(crate) struct Swarm<'a> {
 /// A point of the scenario, and what can be drawn around it.
 struct Base<'a> {
     point: &'a Point,
+    /// The properties that the scenario expects to hold.
+    expected: Vec<String>,
+    /// Those of them that the protocol does not guarantee with the scenario's settings.
+    unguaranteed: Vec<String>,
     document: Json,
     draw: Draw,
     features: Vec<Json>,
@@ -99,6 +111,12 @@ fn events(has_leader: bool) -> Vec<Json> {
     kinds.into_iter().chain([Kind::Recovered, Kind::Marked]).map(|kind| json!(kind)).collect()
 }
 
+/// Invariants and audits are always guaranteed, and the properties of the problem if the settings are strong enough.
+pub(super) fn guarantees(point: &Point, property: &str) -> bool {
+    !point.entry.properties.contains(&property)
+        || point.simulation.contract().promise.includes(property)
+}
+
 fn set(document: &mut Json, path: &str, value: Json) {
     *path.split('.').fold(document, |table, key| &mut table[key]) = value;
 }
@@ -106,7 +124,11 @@ fn set(document: &mut Json, path: &str, value: Json) {
 impl<'a> Swarm<'a> {
     pub(crate) fn new(scenario: &'a Scenario) -> Self {
         let step = scenario.points.len().div_ceil(BASES);
-        Self { scenario, bases: scenario.points.iter().step_by(step).map(Base::new).collect() }
+        let mut bases = Vec::new();
+        for (place, point) in scenario.points.iter().enumerate().step_by(step) {
+            bases.push(Base::new(point, expected_at(&scenario.expectations, place)));
+        }
+        Self { scenario, bases }
     }
 
     /// The cases of a test, which keep the faults and the load that it has written.
@@ -137,6 +159,22 @@ impl<'a> Swarm<'a> {
         self.bases[case.base].point
     }
 
+    /// The properties that count in a case beside its own guarantees. A guarantee of the scenario is not among them: drawn
+    /// settings may give it up, and its violation then says nothing of the scenario.
+    pub(super) fn unguaranteed(&self, case: &Case) -> &[String] {
+        &self.bases[case.base].unguaranteed
+    }
+
+    /// Whether the scenario names this property under `[expect]`.
+    pub(super) fn expects(&self, case: &Case, property: &str) -> bool {
+        self.bases[case.base].expected.iter().any(|name| name == property)
+    }
+
+    /// Whether some cases around the same point are [short](Case::is_short).
+    pub(super) fn has_short_cases(&self, case: &Case) -> bool {
+        self.bases[case.base].can_be_shortened()
+    }
+
     /// The case with this number, whose run has at most so many events.
     pub(crate) fn case(&self, number: u64, events: u64) -> Option<Case> {
         let count = self.bases.len() as u64;
@@ -164,7 +202,7 @@ impl<'a> Swarm<'a> {
     }
 
     /// Whether a run that stalled was only slow: it does not stall with a longer liveness timeout. Drawn timers may need that.
-    pub(crate) fn is_slow(&self, case: &Case) -> bool {
+    pub(crate) fn recovers_with_longer_timeout(&self, case: &Case) -> bool {
         const LONGER: u64 = 16;
         // What the scenario itself asks for is judged as it asks.
         if case.is_as_written() || (self.bases[case.base].is_set)("patience") {
@@ -173,6 +211,7 @@ impl<'a> Swarm<'a> {
         let setup = case.point.simulation.setup();
         let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * LONGER;
         let mut document = case.point.resolved();
+        document["limits"] = self.base(case)["limits"].clone();
         document["patience"] = json!(patience);
         document["horizon"] = json!(setup.horizon + patience * 2);
         // Requests end when they did.
@@ -182,24 +221,27 @@ impl<'a> Swarm<'a> {
         point::build(&self.scenario.name, point::settings(&document), Vec::new()).is_ok_and(
             |point| {
                 matches!(
-                    guarded(point.simulation.as_ref(), case.seed).verdict,
+                    judged(guarded(point.simulation.as_ref(), case.seed), self.unguaranteed(case))
+                        .verdict,
                     Verdict::Pass | Verdict::Inconclusive
                 )
             },
         )
     }
 
-    /// The same case without the limit of the search on its events.
-    pub(crate) fn unlimited(&self, case: Case) -> Case {
+    /// Lifts the limit of the search on the events of a case.
+    pub(crate) fn lift_limit(&self, case: &mut Case) {
         let mut document = case.point.resolved();
-        document["limits"] = self.base(&case)["limits"].clone();
+        document["limits"] = self.base(case)["limits"].clone();
         let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
-        Case { point: point.unwrap_or(case.point), ..case }
+        if let Ok(point) = point {
+            case.point = point;
+        }
     }
 }
 
 impl<'a> Base<'a> {
-    fn new(point: &'a Point) -> Self {
+    fn new(point: &'a Point, expected: Vec<String>) -> Self {
         let setup = point.simulation.setup();
         let written = point.document();
         let mut document = point.resolved();
@@ -216,15 +258,19 @@ impl<'a> Base<'a> {
         check.extend(
             AUDITS.map(str::to_owned).into_iter().filter(|audit| !setup.check.contains(audit)),
         );
-        if !is_hosted(point.entry) {
+        if Policy::of(point.entry).sees_inside {
             document["check"] = json!(check);
         }
         let mut with_member = document.clone();
         with_member["fault"] = json!([{ "kind": "remove", "target": "n0", "at": "0s" }]);
         let [schema, _] = (point.entry.keys)(&mut schemars::SchemaGenerator::default());
         let patience = setup.patience.unwrap_or_else(|| part(setup.horizon, 2));
+        let mut unguaranteed = expected.clone();
+        unguaranteed.retain(|property| !guarantees(point, property));
         Self {
             point,
+            expected,
+            unguaranteed,
             draw: Draw::around(point.entry, &document, crate::load::defaults::NEWEST, &is_set),
             features: schema.get(FEATURES).and_then(Json::as_array).cloned().unwrap_or_default(),
             is_set: Box::new(is_set),
@@ -238,6 +284,13 @@ impl<'a> Base<'a> {
         }
     }
 
+    fn can_be_shortened(&self) -> bool {
+        let simulation = &self.point.simulation;
+        !self.is_whole
+            && simulation.workload().operations.is_empty()
+            && simulation.setup().order.is_none()
+    }
+
     /// The scenario of a case, how it was drawn, and the paths of its drawn settings.
     fn document(&self, turn: u64, dice: &mut Dice) -> (Json, &'static str, Vec<String>) {
         let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
@@ -247,8 +300,7 @@ impl<'a> Base<'a> {
         if place == 0 {
             return (self.document.clone(), AS_WRITTEN, Vec::new());
         }
-        let is_short =
-            place != 3 && !self.is_whole && workload.operations.is_empty() && setup.order.is_none();
+        let is_short = place != 3 && self.can_be_shortened();
         let (mut document, mut drawn, simulation) = self.settings(is_short, dice);
         let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
         let window = if is_short {
@@ -278,11 +330,7 @@ impl<'a> Base<'a> {
         document["fault"] = json!([own, stage.schedule(turn, dice)].concat());
         (
             document,
-            if is_short {
-                "drawn settings and faults"
-            } else {
-                "drawn settings and faults, at full length"
-            },
+            if is_short { SHORT } else { "drawn settings and faults, at full length" },
             drawn,
         )
     }
@@ -294,20 +342,20 @@ impl<'a> Base<'a> {
             .marks
             .iter()
             .any(|mark| mark.name.contains("leader") || mark.name.contains("view"));
-        let is_hosted = is_hosted(entry);
+        let policy = Policy::of(entry);
         Stage {
             contract: simulation.contract(),
             premises: simulation.premises(),
             nodes: simulation.setup().nodes,
             controller: simulation.controller().map(|node| node.to_string()),
-            messages: if is_hosted { &[] } else { entry.messages },
-            events: if is_hosted {
+            messages: if policy.sees_inside { entry.messages } else { &[] },
+            events: if policy.aims_at_disk {
                 vec![json!(ProtocolEventKind::Marked)]
             } else {
                 events(has_leader)
             },
             only: self.only,
-            is_hosted,
+            policy,
             has_leader,
             hands_over: simulation.hands_over(),
             has_program: false,
@@ -325,6 +373,11 @@ impl<'a> Base<'a> {
         is_short: bool,
         dice: &mut Dice,
     ) -> (Json, Vec<String>, Option<Box<dyn Simulation>>) {
+        // Beyond its guarantees, a scenario speaks of its own settings only.
+        if !self.unguaranteed.is_empty() {
+            return (self.document.clone(), Vec::new(), None);
+        }
+
         let own = self.point.simulation.setup().nodes;
         for attempt in 0..8 {
             let mut settings = self.draw.settings(dice.below(u64::MAX));

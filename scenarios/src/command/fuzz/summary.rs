@@ -1,0 +1,238 @@
+//! What `fuzz` says of a finding, and of all that it has tried.
+
+use sim_core::trace::StepKind;
+
+use crate::base::diagnostic::{clean, clipped, quoted};
+use crate::base::error::Error;
+use crate::base::registry::program;
+use crate::base::terminal::{Terminal, plural};
+use crate::debug::reproduce::TracedRun;
+use crate::debug::search::necessity::Necessity;
+use crate::debug::search::{Finding, Report, Tally};
+use crate::debug::shrink::{Shrunk, sentence};
+use crate::load::expect::{Claim, Share};
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::output::screen::{Screen, story};
+
+pub(super) fn marks(tally: &Tally) -> String {
+    let reached = tally.marks.values().filter(|is_reached| **is_reached).count();
+    format!("{reached} of {} coverage marks", tally.marks.len())
+}
+
+pub(super) fn found(Finding { run, runs, .. }: &Finding) -> Screen {
+    let violation = run.outcome.first_violation();
+    let what = match violation {
+        Some(violation) => format!("{} is violated", clean(violation.property)),
+        None => format!("panic: {}", clean(&run.outcome.reason)),
+    };
+
+    let mut screen = Screen::default();
+    screen.say(
+        "✗",
+        &format!("Found: {what} (seed {}, after {runs} run{}).", run.case.seed, plural(*runs)),
+    );
+    if let Some(violation) = violation {
+        screen.say(" ", &clipped(&clean(&violation.witness), 300));
+    }
+    screen
+}
+
+/// Prints the smallest case, and how its run comes to fail.
+pub(super) fn explain(
+    finding: &Finding,
+    small: &Point,
+    necessity: &Necessity,
+    terminal: &mut Terminal,
+) -> Result<(), Error> {
+    let Some(kept) = &finding.kept else { return Ok(()) };
+    let Shrunk { after, failure, is_finished, .. } = &kept.shrunk;
+    let mut run = TracedRun::of(small, after.seed)?;
+    run.outcome = failure.judge(run.outcome);
+    let explained = run.excerpt(small)?;
+
+    let failed = run.outcome.first_violation().map_or(run.outcome.ended, |violation| violation.at);
+    let last = explained
+        .trace
+        .steps
+        .iter()
+        .rfind(|step| step.at <= failed && step.kind != StepKind::Violation);
+    let events = last.map_or(0, |step| step.event);
+    let size = format!(
+        "{} request{}, {events} event{} (of {})",
+        after.operations,
+        plural(after.operations),
+        plural(events),
+        finding.run.outcome.events
+    );
+    let what = if *is_finished { "Minimal reproduction" } else { "Shrinking stopped early, at" };
+
+    let mut screen = Screen::default();
+    let names = small.names();
+    screen.say(" ", &format!("{what}: {}; {size}.", names.shown(&sentence(after))));
+    let needed = [&necessity.faults[..], &necessity.settings].concat();
+    if !needed.is_empty() {
+        screen.say(
+            " ",
+            &format!(
+                "Needed, as this run passes without each: {}.",
+                names.shown(&needed.join("; "))
+            ),
+        );
+    }
+    if !necessity.other_settings.is_empty() {
+        screen.say(
+            " ",
+            &format!("Drawn settings that it also has: {}.", necessity.other_settings.join(" ")),
+        );
+    }
+    for part in [screen, story::told(small, &run.outcome, &explained).0] {
+        terminal.line("")?;
+        part.print(terminal)?;
+    }
+    terminal.line("")?;
+
+    match &kept.file {
+        Ok(file) => terminal.exact(&format!(
+            "trace    {} trace {}",
+            program(),
+            quoted(&file.to_string_lossy())
+        )),
+        // That took long to find.
+        Err(_) => {
+            terminal.exact(&kept.text)?;
+            terminal.note("the case above could not be saved; -o DIR names another folder");
+            Ok(())
+        }
+    }
+}
+
+/// What the result of a search does not cover. `command` repeats the search.
+pub(super) fn notes(scenario: &Scenario, report: &Report, command: &str) -> Vec<String> {
+    let mut notes = report.replayed.notes.clone();
+    for (file, reason) in &report.replayed.invalid {
+        notes.push(format!(
+            "{} was not run: {}.",
+            file.display(),
+            reason.lines().next().unwrap_or_default()
+        ));
+    }
+
+    // Drawn faults would miss most limits, and drawn runs are no sample of the scenario.
+    let mut limits = Vec::new();
+    let mut statistics = Vec::new();
+    for expectation in &scenario.expectations {
+        match expectation.claim {
+            Claim::Metric { .. } => limits.push(expectation.to_string()),
+            Claim::Bites { .. }
+            | Claim::Reaches { .. }
+            | Claim::Verdict { share: Share::Between(Some(_), _), .. } => {
+                statistics.push(expectation.to_string());
+            }
+            _ => {}
+        }
+    }
+    for (what, ignored) in [("Limits", limits), ("Shares of runs", statistics)] {
+        if !ignored.is_empty() {
+            notes.push(format!(
+                "{what} are not searched; `test` checks them: {}.",
+                clipped(&clean(&ignored.join("; ")), 200)
+            ));
+        }
+    }
+
+    if let Some(reason) = &report.tally.outside {
+        notes.push(format!(
+            "As written, the scenario violates {} outside the fault model, which a search does not count; `shrink` does.",
+            clean(reason)
+        ));
+    }
+
+    // Beside a bug, harm may be the bug's doing.
+    let permitted = &report.tally.permitted;
+    let gravest =
+        permitted.iter().max_by_key(|(name, runs)| (**runs > 0, **name == "no_lost_write"));
+    if let Some((property, _)) = gravest
+        && report.finding.is_none()
+    {
+        let mut counts = Vec::new();
+        for (name, runs) in permitted {
+            counts.push(format!("{name} ({})", if *runs > 0 { "seen" } else { "not seen" }));
+        }
+        notes.push(format!(
+            "These settings permit violations of {}. To search for one, and get its smallest case:\n{command} {property}=holds",
+            counts.join(", ")
+        ));
+    }
+    notes
+}
+
+/// What was tried, and which failures were skipped.
+pub(super) fn of(report: &Report, notes: &[String]) -> Screen {
+    let mut screen = Screen::default();
+    if let Some(finding @ Finding { kept: None, .. }) = &report.finding {
+        screen = found(finding);
+        screen.say(" ", "It was not saved, since it does not repeat.");
+    }
+    if let Some(difference) = &report.difference {
+        screen.say("✗", "Nondeterminism:");
+        difference.lines().for_each(|line| screen.say(" ", &clean(line.trim())));
+    }
+
+    for saved in &report.replayed.failing {
+        let (mark, word) = if saved.is_known { ("!", "FAIL (known)") } else { ("✗", "FAIL") };
+        let count = report.tally.skipped[&saved.reason];
+        let text = format!(
+            "{word}: {} shows that {} is violated; {count} such run{} skipped, which may have other causes.",
+            saved.file.display(),
+            clean(&saved.reason),
+            plural(count)
+        );
+        screen.say(mark, &text);
+    }
+    if report.finding.is_none() && report.difference.is_none() {
+        add_coverage(report, &mut screen);
+    }
+
+    for note in notes {
+        // A command must stay on one line.
+        match note.split_once('\n') {
+            Some((words, command)) => {
+                screen.say("!", words);
+                screen.block(vec![format!("  {command}")]);
+            }
+            None => screen.say("!", note),
+        }
+    }
+    screen
+}
+
+fn add_coverage(Report { tally, replayed, .. }: &Report, screen: &mut Screen) {
+    let Tally { runs, events, within_model, .. } = tally;
+    let other = if replayed.failing.is_empty() { "" } else { " other" };
+    let is_pass = replayed.failing.is_empty()
+        && replayed.invalid.is_empty()
+        && *within_model > 0
+        && tally.outside.is_none();
+    let (mark, what) = if tally.permitted.values().all(|runs| *runs == 0) {
+        ("✓", "violation")
+    } else {
+        ("○", "violation of a guarantee")
+    };
+    let text = format!(
+        "No{other} {what} within the fault model, in {within_model} run{} ({runs} in all, {events} events).",
+        plural(*within_model)
+    );
+    screen.say(if is_pass { mark } else { " " }, &text);
+
+    let missed = Vec::from_iter(tally.marks.keys().copied().filter(|mark| !tally.marks[mark]));
+    let but =
+        if missed.is_empty() { String::new() } else { format!(", but not {}", missed.join(", ")) };
+    screen.say(" ", &format!("That proves nothing. Reached {}{but}.", marks(tally)));
+
+    let unchecked =
+        Vec::from_iter(tally.checked.keys().copied().filter(|name| tally.checked[name] == 0));
+    if !unchecked.is_empty() {
+        screen.say(" ", &format!("Never checked: {}.", unchecked.join(", ")));
+    }
+}

@@ -1,0 +1,180 @@
+//! Saves a counterexample, and then makes it small.
+
+use std::path::PathBuf;
+
+use rayon::prelude::*;
+
+use super::cases::Case;
+use super::draw::Run;
+use super::origin::{self, Origin};
+use super::{Budget, Corpus, Observer, Search, Tally};
+use crate::base::error::Error;
+use crate::base::seeds::Seeds;
+use crate::debug::shrink::{self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Task, cost};
+
+/// The work of shrinking, in events of Raft: about 20 s on two cores.
+const SHRINKING: u64 = 40_000_000;
+
+/// A test has one thread and less patience. It gets this much work, or that of so many runs like the one that failed.
+const SHRINKING_IN_A_TEST: u64 = 2_500_000;
+const RUNS_IN_A_TEST: u64 = 150;
+const SEEDS_IN_A_TEST: Seeds = Seeds::Range(0, 4);
+
+/// The search for a short case takes at most this fraction of the work of shrinking.
+const SHORT_SEARCH_DIVISOR: u64 = 10;
+
+/// A counterexample, and what became of it.
+pub(crate) struct Finding {
+    pub(crate) run: Run,
+    /// The runs that it took to find.
+    pub(crate) runs: u64,
+    /// `None` if it did not fail again.
+    pub(crate) kept: Option<Kept>,
+}
+
+pub(crate) struct Kept {
+    pub(crate) shrunk: Shrunk,
+    /// The paths of the settings that were drawn for the case that was shrunk.
+    pub(super) drawn: Vec<String>,
+    pub(crate) text: String,
+    pub(crate) file: Result<PathBuf, Error>,
+}
+
+impl Finding {
+    pub(super) const fn new(run: Run, runs: u64) -> Self {
+        Self { run, runs, kept: None }
+    }
+}
+
+impl Search<'_> {
+    /// Saves, announces and shrinks a finding. `next` is the number of the first case that was not tried.
+    pub(super) fn keep(&self, finding: &mut Finding, next: u64, observer: &mut dyn Observer) {
+        self.swarm.lift_limit(&mut finding.run.case);
+        let case = &finding.run.case;
+
+        // Without any work, shrinking only writes the case down.
+        let Some(whole) = self.shrink(case, 0, &|_| {}, observer) else { return };
+        let table = Origin::new(self.request, self.swarm.origin(case), &whole.failure).table();
+        let text = shrink::draft(&case.point, case.seed, &whole) + &table;
+        let file = self.request.corpus.add(&whole.failure.reason, &text);
+        finding.kept = Some(Kept { shrunk: whole, drawn: case.drawn.clone(), text, file });
+        observer.found(finding);
+
+        let kept = finding.kept.as_mut().expect("it was saved above");
+        let work = match self.request.test {
+            Some(_) => SHRINKING_IN_A_TEST
+                .max(RUNS_IN_A_TEST * cost(finding.run.events, self.event_cost())),
+            None => SHRINKING,
+        };
+        let tally = Tally::new(next, Budget::Work(work / SHORT_SEARCH_DIVISOR));
+        let short = self.short_case(&finding.run, &kept.shrunk.failure, tally, observer);
+        let case = short.as_ref().unwrap_or(case);
+
+        let file = kept.file.as_ref().ok();
+        let save = |smaller: &Shrunk| {
+            if let Some(file) = file {
+                // If the disk is full, the last write reports it.
+                let _ = Corpus::replace(
+                    file,
+                    &(shrink::draft(&case.point, case.seed, smaller) + &table),
+                );
+            }
+        };
+        let Some(shrunk) = self.shrink(case, work, &save, observer) else { return };
+
+        kept.text = shrink::regression_test(&case.point, case.seed, &shrunk, None) + &table;
+        kept.shrunk = shrunk;
+        kept.drawn.clone_from(&case.drawn);
+        if let Some(file) = file
+            && let Err(error) = Corpus::replace(file, &kept.text)
+        {
+            kept.file = Err(error);
+        }
+    }
+
+    /// Looks for a short case that fails like a long one. Each try of the shrinker costs a run, so it gets much further
+    /// from there.
+    fn short_case(
+        &self,
+        long: &Run,
+        failure: &Failure,
+        mut tally: Tally,
+        observer: &dyn Observer,
+    ) -> Option<Case> {
+        // Setting a run up costs as much as two thousand events, so little is gained below that.
+        let is_long = cost(long.events, self.event_cost()) > 3 * cost(0, 1);
+        if !is_long || long.case.is_short() || !self.swarm.has_short_cases(&long.case) {
+            return None;
+        }
+
+        while tally.progress() < 100 && !observer.is_stopped() {
+            let (count, _) = self.batch_size(&tally);
+            let run_at = |place: usize| {
+                let case =
+                    self.swarm.case(tally.next.wrapping_add(place as u64), long.events / 2)?;
+                let is_wanted = case.is_short() && case.base == long.case.base;
+                (is_wanted && !observer.is_stopped()).then(|| self.run_case(case))
+            };
+            let runs: Vec<_> = (0..count).into_par_iter().with_max_len(1).map(run_at).collect();
+
+            for run in runs {
+                tally.spend(run.as_ref().map_or(0, |run| run.events), self.event_cost());
+                if let Some(run) = run
+                    && self.failure_of(&run).as_ref() == Some(failure)
+                    && let Some(Run { mut case, .. }) = self.confirmed(run)
+                {
+                    self.swarm.lift_limit(&mut case);
+                    return Some(case);
+                }
+            }
+        }
+        None
+    }
+
+    /// `None` if the case does not fail again.
+    fn shrink(
+        &self,
+        case: &Case,
+        work: u64,
+        progress: &(dyn Fn(&Shrunk) + Sync),
+        observer: &dyn Observer,
+    ) -> Option<Shrunk> {
+        let task = Task {
+            point: &case.point,
+            seed: case.seed,
+            others: if self.request.test.is_some() { SEEDS_IN_A_TEST } else { OTHERS },
+            most_tries: MOST_TRIES,
+            limits: Vec::new(),
+        };
+        let rules = Rules {
+            work: Some(work),
+            fixed: &self.fixed_paths(case),
+            expected: self.swarm.unguaranteed(case),
+            progress,
+            is_stopped: &|| observer.is_stopped(),
+        };
+        shrink::under(&task, rules).ok()
+    }
+
+    /// What the user has written stays, because a failure without it may have another cause.
+    fn fixed_paths(&self, case: &Case) -> Vec<String> {
+        let written = self.swarm.origin(case);
+        let mut paths;
+        if self.request.test.is_some() {
+            paths = Vec::from_iter(origin::settings_of(written).into_iter().map(|(path, _)| path));
+            paths.retain(|path| path != "workload.clients");
+            for place in 0..written.simulation.setup().faults.len() {
+                paths.push(format!("fault[{place}]"));
+            }
+        } else {
+            paths = shrink::of_system(written, true);
+            paths.retain(|path| !case.drawn.contains(path));
+        }
+
+        // No contract says how few nodes an expected property needs.
+        if !self.swarm.unguaranteed(case).is_empty() {
+            paths.push("protocol.nodes".to_owned());
+        }
+        paths
+    }
+}

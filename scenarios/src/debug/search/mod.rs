@@ -1,0 +1,136 @@
+//! The search for a failing run, which `synod fuzz` and `synod-test` share. It prints nothing.
+//!
+//! A search takes these steps:
+//!
+//! 1. It replays the cases that earlier searches have saved in its [`Corpus`].
+//! 2. It draws cases by swarm testing (Groce and others, ISSTA 2012): each has its own settings and its own few kinds of
+//!    fault. Some runs are repeated, to check that they are deterministic.
+//! 3. It saves the first counterexample and announces it. Shrinking can take long, and must not put a finding at risk.
+//! 4. It shrinks that case, and improves the file as it goes.
+//!
+//! Budgets count events and runs, so the result is the same on any machine and with any number of threads.
+
+mod dice;
+mod faults;
+mod cases;
+mod origin;
+mod corpus;
+mod determinism;
+mod replay;
+mod tally;
+mod draw;
+mod finding;
+#[cfg(feature = "command-line")]
+pub(crate) mod necessity;
+
+use sim_core::fault::FaultKind;
+
+use self::cases::Swarm;
+pub(crate) use self::corpus::Corpus;
+pub(crate) use self::finding::Finding;
+use self::replay::Replayed;
+pub(crate) use self::tally::{Budget, Tally};
+use crate::load::scenario::Scenario;
+
+/// What is searched, and for how long.
+pub(crate) struct Request<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) corpus: Corpus,
+    /// The number of the first case.
+    pub(crate) first: u64,
+    pub(crate) budget: Budget,
+    /// `None` leaves the fault model to the protocol's contract.
+    pub(crate) test: Option<TestModel<'a>>,
+}
+
+/// The fault model of a test in Rust. The faults and settings that it has written are part of every case, because its
+/// invariants may count on them.
+pub(crate) struct TestModel<'a> {
+    /// The only kinds of fault that are drawn.
+    pub(crate) kinds: Option<&'a [FaultKind]>,
+    /// Its faults as they were typed.
+    pub(crate) words: String,
+}
+
+/// The client of a search.
+pub(crate) trait Observer: Sync {
+    /// Asked before each batch of runs.
+    fn goes_on(&mut self, _tally: &Tally) -> bool {
+        true
+    }
+
+    /// Hears of a counterexample that has been saved, before it is shrunk.
+    fn found(&mut self, finding: &Finding);
+
+    /// Whether shrinking is to end before its budget does.
+    fn is_stopped(&self) -> bool;
+}
+
+/// What a search has tried and found.
+pub(crate) struct Report {
+    pub(crate) replayed: Replayed,
+    pub(crate) tally: Tally,
+    pub(crate) finding: Option<Finding>,
+    /// Where two runs of one seed differ first.
+    pub(crate) difference: Option<String>,
+}
+
+pub(crate) struct Search<'a> {
+    request: &'a Request<'a>,
+    swarm: Swarm<'a>,
+}
+
+impl<'a> Search<'a> {
+    pub(crate) fn new(request: &'a Request<'a>) -> Self {
+        assert!(!request.scenario.points.is_empty(), "cases are drawn around a point");
+        let swarm = match &request.test {
+            Some(test) => Swarm::of_test(request.scenario, test.kinds),
+            None => Swarm::new(request.scenario),
+        };
+        Self { request, swarm }
+    }
+
+    /// Whether cases have faults of this kind.
+    pub(crate) fn draws(&self, kind: FaultKind) -> bool {
+        self.swarm.draws(kind)
+    }
+
+    pub(crate) fn run(&self, observer: &mut dyn Observer) -> Report {
+        let mut report = Report {
+            replayed: self.replay(),
+            tally: Tally::new(self.request.first, self.request.budget),
+            finding: None,
+            difference: None,
+        };
+
+        // A test has failed with its first failure. Other searches go on, and look for a different one.
+        let failing = report.replayed.failing.iter().find(|saved| !saved.is_known);
+        if self.request.test.is_some() && (failing.is_some() || !report.replayed.invalid.is_empty())
+        {
+            report.difference =
+                failing.and_then(|saved| determinism::difference(&saved.point, &saved.outcome));
+            return report;
+        }
+        for saved in &report.replayed.failing {
+            report.tally.skipped.insert(saved.reason.clone(), 0);
+        }
+
+        while report.tally.progress() < 100 && observer.goes_on(&report.tally) {
+            let batch = self.draw_batch(&mut report.tally);
+            report.difference = batch.difference;
+
+            if let Some(run) = batch.counterexample {
+                let mut finding = Finding::new(run, report.tally.runs);
+                // A case that does not repeat can be neither shrunk nor replayed.
+                if report.difference.is_none() {
+                    self.keep(&mut finding, report.tally.next, observer);
+                }
+                report.finding = Some(finding);
+            }
+            if report.finding.is_some() || report.difference.is_some() {
+                break;
+            }
+        }
+        report
+    }
+}

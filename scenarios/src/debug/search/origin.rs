@@ -1,0 +1,164 @@
+//! The table `[found]` of a saved case: where it comes from, and what its scenario was like then.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json, json};
+use sim_core::digest::Digest;
+use sim_core::settings::{self, Value};
+
+use super::Request;
+use crate::base::diagnostic::clean;
+use crate::debug::shrink::{Failure, in_toml, of_system};
+use crate::load::data::DRAWN;
+use crate::load::point::{self, Edit, Point, at};
+
+const TABLE: &str = "found";
+
+/// A longer value is recorded by its digest.
+const LONGEST_VALUE: usize = 40;
+
+/// These say where a program is and which version it has. A case is for the program as it will be.
+const OF_CODE: [&str; 2] = ["protocol.files", "protocol.folder"];
+
+/// An older file may lack any of these.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Origin {
+    /// The name of the scenario that was searched.
+    pub(super) scenario: Option<String>,
+    /// The violated property, or the message of a panic.
+    pub(super) failure: Option<String>,
+    /// The faults of a test in Rust.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) faults: Option<String>,
+    /// The settings that the scenario had written.
+    settings: Option<Map<String, Json>>,
+}
+
+impl Origin {
+    pub(super) fn new(request: &Request<'_>, written: &Point, failure: &Failure) -> Self {
+        Self {
+            scenario: Some(clean(&request.scenario.name)),
+            failure: Some(failure.reason.clone()),
+            faults: request.test.as_ref().map(|test| test.words.clone()),
+            settings: Some(settings_of(written)),
+        }
+    }
+
+    /// The end of a saved file.
+    pub(super) fn table(&self) -> String {
+        format!("\n{}", in_toml(TABLE, &json!(self)))
+    }
+
+    /// `None` if the text is no saved case.
+    pub(super) fn read(text: &str) -> Option<Self> {
+        let mut root: toml::Table = text.parse().unwrap_or_default();
+        if let Some(origin) = root.remove(TABLE).and_then(|table| table.try_into().ok()) {
+            return Some(origin);
+        }
+
+        // Until 0.1.6 these facts stood in comments. A file that has lost them still has its `name`.
+        let comment =
+            |start: &str| text.lines().find_map(|line| Some(line.strip_prefix(start)?.trim()));
+        let by_name = root.get("name").and_then(|name| name.as_str()?.strip_suffix("-shrunk"));
+        let by_comment =
+            comment("# Shrunk from ").and_then(|rest| Some(rest.rsplit_once(", seed ")?.0));
+        Some(Self {
+            scenario: Some(by_name.or(by_comment)?.to_owned()),
+            failure: None,
+            faults: comment("# Faults of the test:").map(str::to_owned),
+            settings: comment("# Settings of the scenario:")
+                .and_then(|line| serde_json::from_str(line).ok()),
+        })
+    }
+
+    /// The edits that give a saved case the settings which its scenario has changed, added or removed since. A user who
+    /// fixes a scenario by a setting expects its case to pass.
+    pub(super) fn edits(&self, saved: &Point, current: &Point) -> Vec<Edit> {
+        let mut paths = match &self.settings {
+            Some(then) => {
+                let now = settings_of(current);
+                then.keys()
+                    .chain(now.keys())
+                    .filter(|path| then.get(*path) != now.get(*path))
+                    .cloned()
+                    .collect()
+            }
+            None => of_system(current, false),
+        };
+        paths.sort();
+        paths.dedup();
+
+        let saved = saved.resolved();
+        let current = current.resolved();
+        let mut edits = Vec::new();
+        for path in paths {
+            let value = at(&current, &path);
+            if at(&saved, &path) != value && !OF_CODE.contains(&path.as_str()) {
+                edits.push((path, value.map(point::settings)));
+            }
+        }
+        edits
+    }
+}
+
+/// The settings that a scenario has written, but for the pace of its load, which a case replaces.
+pub(super) fn settings_of(point: &Point) -> Map<String, Json> {
+    const DERIVED: settings::Origin = settings::Origin(0);
+    let document = point.document();
+
+    let mut paths = of_system(point, true);
+    paths.retain(|path| !OF_CODE.contains(&path.as_str()));
+    if document.get("patience").is_some_and(|patience| patience.origin != DERIVED) {
+        paths.push("patience".to_owned());
+    }
+    for section in ["workload", "network", "disk", "clock", "cost"] {
+        let Some(Value::Table(fields)) = document.get(section).map(|table| &table.value) else {
+            continue;
+        };
+        for (key, field) in fields {
+            if field.settings.origin != DERIVED && !DRAWN.contains(&key.as_str()) {
+                paths.push(format!("{section}.{key}"));
+            }
+        }
+    }
+
+    let resolved = point.resolved();
+    let mut all = Map::new();
+    for path in paths {
+        let Some(value) = at(&resolved, &path) else { continue };
+        let text = value.to_string();
+        let is_plain = text.len() <= LONGEST_VALUE
+            && !text.contains(char::is_control)
+            && toml::Value::try_from(value).is_ok();
+        let digest = || json!(format!("{:016x}", Digest::of(&text)));
+        all.insert(path, if is_plain { value.clone() } else { digest() });
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    #[test]
+    fn an_older_case_has_its_facts_in_comments() {
+        let text = "# Shrunk from a, b, seed 1 (synod 0.1.6).\r\nnodes = 3\r\n\
+                    # Settings of the scenario: {\"protocol.nodes\":3}\r\n# Faults of the test: crash\r\n";
+        let expected = json!({ "scenario": "a, b", "failure": null, "faults": "crash", "settings": { "protocol.nodes": 3 } });
+        assert_eq!(json!(Origin::read(text)), expected);
+        assert_eq!(Origin::read("# Shrunk from five servers to three.\nname = \"a\""), None);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn the_table_is_read_as_it_was_written(text in "(?s).{0,20}", faults: Option<String>, number: i64) {
+            let settings = json!({ "protocol.a": text, "protocol.b": { "c": [number] }, "workload.d": 1.0 });
+            let origin = Origin { scenario: Some(text.clone()), failure: Some(text), faults, settings: settings.as_object().cloned() };
+            prop_assert_eq!(Origin::read(&format!("[expect]\n{}", origin.table())), Some(origin));
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! Translates plain arguments, such as `latency=1-5ms crash=leader for=2s`, into overrides of a scenario.
+//!
+//! The command line and `synod-test` both take these stages, in this order:
+//!
+//! 1. [`read`](Arguments::read) sorts each text into a setting, a fault, a key of a fault or an expectation.
+//! 2. [`normalise`](Arguments::normalise) finds full paths, converts units and adds the default keys of faults.
+//! 3. [`arm`](Arguments::arm) gives Byzantine nodes a strategy.
+//! 4. [`overrides`](Arguments::overrides) writes the result as arguments of `--set` and `--over`.
+
+pub(crate) mod baselines;
+pub(crate) mod units;
+mod values;
+mod inherited;
+mod overrides;
+
+use std::ops::Range;
+
+use sim_core::simulation::Entry;
+
+pub(crate) use self::baselines::Baselines;
+pub(crate) use self::inherited::Inherited;
+use self::values::Values;
+use crate::base::diagnostic::clean;
+use crate::base::error::Error;
+use crate::base::typed::{Group, Line};
+use crate::load::point::Point;
+use crate::load::scenario::Overrides;
+use crate::load::vocabulary::Vocabulary;
+use crate::load::word::{self, Word};
+
+/// What liars do, unless their fault says it.
+pub(crate) const STRATEGY: &str = "adversary.strategy";
+
+/// The plain arguments of one command or test.
+#[derive(Default)]
+pub(crate) struct Arguments {
+    /// Their meanings. A client that takes one out leaves [`Word::Unused`] in its place.
+    pub(crate) words: Vec<Word>,
+    /// Where each of them stands in `typed`, so that an error can quote what the user wrote.
+    spans: Vec<Vec<Range<usize>>>,
+    pub(crate) typed: Line,
+    /// Where an argument does not mean exactly what was typed.
+    pub(crate) notes: Vec<String>,
+}
+
+/// What the arguments apply to.
+pub(crate) struct Subject<'a> {
+    pub(crate) vocabulary: &'a Vocabulary,
+    /// The first point of the unchanged scenario, if that can be loaded.
+    pub(crate) first: Option<&'a Point>,
+    pub(crate) protocols: &'a [&'static Entry],
+    /// The presets whose own flags are understood.
+    pub(crate) systems: &'a [&'static str],
+    pub(crate) is_one_scenario: bool,
+    /// This takes a run, so it is asked only for a fault that would strike the leader.
+    pub(crate) has_leader: &'a dyn Fn() -> bool,
+}
+
+impl Arguments {
+    /// Takes the next text. Returns `false` if it is no argument, and so may name a scenario. `is_name` prefers that
+    /// meaning where a kind of fault is also a scenario.
+    pub(crate) fn read(&mut self, text: &str, is_name: bool, vocabulary: &Vocabulary) -> bool {
+        let span = self.quote(text);
+        if !word::read(text, is_name, vocabulary, &mut self.words) {
+            return false;
+        }
+
+        // The key of a fault has joined the word before it, which then has several spans.
+        self.spans.resize(self.words.len(), Vec::new());
+        self.spans[self.words.len() - 1].push(span);
+        true
+    }
+
+    /// Adds a text to the line that errors quote.
+    pub(crate) fn quote(&mut self, text: &str) -> Range<usize> {
+        if !self.typed.text.is_empty() {
+            self.typed.text.push(' ');
+        }
+        let start = self.typed.text.len();
+        self.typed.text += &clean(text);
+        start..self.typed.text.len()
+    }
+
+    /// Ends the reading. With only one fault, `at` and `for` belong to it wherever they stand.
+    pub(crate) fn join_times(&mut self) {
+        let Some((times, fault)) = word::join_times(&mut self.words) else { return };
+        for place in times {
+            let spans = std::mem::take(&mut self.spans[place]);
+            self.spans[fault].extend(spans);
+        }
+    }
+
+    /// Adds a word that the line implies as a whole.
+    pub(crate) fn imply(&mut self, word: Word) {
+        self.words.push(word);
+        self.spans.push(std::iter::once(0..self.typed.text.len()).collect());
+    }
+
+    /// The value of the first setting of this path.
+    pub(crate) fn value_of(&self, wanted: &str) -> Option<&str> {
+        self.words.iter().find_map(|word| match word {
+            Word::Setting { path, value } if path == wanted => Some(value.as_str()),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn normalise(&mut self, subject: &Subject<'_>) -> Result<(), Error> {
+        self.expand_flags(subject);
+        assert_eq!(self.words.len(), self.spans.len(), "each word can be quoted");
+
+        let mut values = Values::new(&self.words, subject.first, subject.vocabulary);
+        let mut clashes = Vec::new();
+        for (word, spans) in self.words.iter_mut().zip(&self.spans) {
+            // A short name may also be a key of the protocol. A whole path has one meaning.
+            let text = spans.first().map_or("", |span| &self.typed.text[span.clone()]);
+            let is_short = !text.split('=').next().is_some_and(|key| key.contains('.'));
+
+            word.fill_in(subject.has_leader);
+            word.find_section(subject.first, subject.vocabulary)?;
+            if let [protocol] = subject.protocols
+                && subject.is_one_scenario
+                && is_short
+            {
+                word.settle_clash(protocol);
+            }
+            values.rewrite(word);
+
+            if is_short {
+                let with_key = subject.protocols.iter().find_map(|protocol| word.clash(protocol));
+                let with_flag =
+                    subject.systems.iter().find_map(|system| word.clash_with_flag(system));
+                clashes.extend(with_key.or(with_flag));
+            }
+        }
+
+        self.notes.extend(values.notes);
+        self.notes.extend(clashes);
+        Ok(())
+    }
+
+    /// A flag that several of the systems have becomes a setting of each.
+    fn expand_flags(&mut self, subject: &Subject<'_>) {
+        for place in 0..self.words.len() {
+            let mut flags =
+                self.words[place].as_flags(subject.systems, subject.vocabulary).into_iter();
+            if let Some(flag) = flags.next() {
+                self.words[place] = flag;
+            }
+            for flag in flags {
+                self.words.push(flag);
+                self.spans.push(self.spans[place].clone());
+            }
+        }
+    }
+
+    /// `messages` are the only kinds that the nodes lie in, if there are any.
+    pub(crate) fn arm(&mut self, first: Option<&Point>, messages: &[&str]) {
+        if self.value_of(STRATEGY).is_some() {
+            return;
+        }
+
+        // The attacks on secure messaging are those of its own program.
+        let has_attacks = first.is_some_and(|point| point.entry.problem == "secure_messaging");
+        for word in &mut self.words {
+            word.arm(has_attacks, messages);
+        }
+    }
+
+    pub(crate) fn overrides(&mut self, inherited: &mut Inherited<'_>) -> Result<Overrides, Error> {
+        let mut all = Vec::new();
+        for (word, spans) in self.words.iter().zip(&self.spans) {
+            let parts = word.written_out()?;
+            for generated in parts.iter().flat_map(Word::generated) {
+                self.typed.groups.push(Group { words: spans.clone(), generated });
+            }
+            all.extend(parts);
+        }
+        Ok(overrides::of(&all, inherited))
+    }
+}

@@ -1,0 +1,139 @@
+//! The lines of an explanation: each input, with what it changed and what the node did.
+
+use sim_core::trace::{Step, StepKind};
+
+use super::WIDTH;
+use super::story::describe;
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::terminal::wrapped;
+use crate::debug::change::compact;
+use crate::debug::event::{Event, variant};
+use crate::debug::explanation::{Explanation, Moment, Rank};
+use crate::load::label::with_names;
+use crate::load::point::Point;
+
+/// The width of the column of times.
+const MARGIN: usize = 12;
+const ROOM: usize = WIDTH - 1 - MARGIN;
+
+/// The most lines for the input of a moment, for its changes, and for its outputs. A cited one gets twice as many.
+const MOST_LINES: usize = 3;
+
+/// The most kinds of input that are named as folded.
+const MOST_FOLDED: usize = 4;
+
+pub(super) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String> {
+    let mut lines = vec![format!("{:>10}", "seconds")];
+    for moment in &explanation.moments {
+        if moment.left_out > 0 {
+            lines.push(format!("{:>10}  {} more", "…", moment.left_out));
+        }
+        let most = ROOM * MOST_LINES * if moment.rank >= Rank::Cited { 2 } else { 1 };
+        let mark = if moment.rank == Rank::Violating { '✗' } else { ' ' };
+        let mut margin = format!("{mark}{:>9.4}", moment.steps[0].at.as_millis_f64() / 1e3);
+
+        let input = vec![describe(point, &compacted(&moment.steps[0]))];
+        let changes =
+            moment.changes.iter().map(|change| format!("{} {}", change.path, change.how)).collect();
+        for (lead, items) in [("", input), ("  Δ ", changes), ("  ", outputs(point, moment))] {
+            if items.is_empty() {
+                continue;
+            }
+            let text = with_names(point, &clean(&fitted(&items, most)));
+            for line in wrapped(&format!("{lead}{text}"), "    ", ROOM) {
+                lines.push(format!(
+                    "{:MARGIN$}{}",
+                    std::mem::take(&mut margin),
+                    clipped(&line, ROOM)
+                ));
+            }
+        }
+    }
+
+    let mut footer =
+        "Δ: the fields that a step changed, unless to a past time. ✗: where the violation showed."
+            .to_owned();
+    if !explanation.folded.is_empty() {
+        let kinds = explanation.folded.iter().take(MOST_FOLDED).map(|kind| clean(kind));
+        let more = if explanation.folded.len() > MOST_FOLDED { " and others" } else { "" };
+        footer +=
+            &format!(" Folded as periodic or idle: {}{more}.", Vec::from_iter(kinds).join(", "));
+    }
+    lines.push(String::new());
+    lines.extend(wrapped(&footer, "", WIDTH - 1));
+    lines
+}
+
+/// Joins items within about `most` characters. The longest are cut first, so that none pushes the others out.
+fn fitted(items: &[String], most: usize) -> String {
+    const SHORTEST: usize = 56;
+    let length =
+        |each: usize| items.iter().map(|item| item.chars().count().min(each)).sum::<usize>();
+    let each =
+        (SHORTEST..=most).rev().step_by(8).find(|each| length(*each) <= most).unwrap_or(SHORTEST);
+    clipped(
+        &Vec::from_iter(items.iter().map(|item| clipped(item, each))).join("; "),
+        most + most / 2,
+    )
+}
+
+fn compacted(step: &Step) -> Step {
+    match step.kind {
+        StepKind::Fault | StepKind::Lose | StepKind::Landmark => step.clone(),
+        _ => Step { what: compact(&step.what), ..step.clone() },
+    }
+}
+
+/// What a node did after its input. A message has its fields where it arrives, unless the story ends before that or
+/// it may be a lie.
+fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
+    let has_lie = moment.steps.iter().any(|step| step.kind == StepKind::Alter);
+    let mut outputs = Vec::new();
+    let mut sent: Vec<(String, Vec<String>)> = Vec::new();
+    for step in &moment.steps[1..] {
+        match (step.kind, step.ends) {
+            (StepKind::Send, Some(ends)) => {
+                let message = if has_lie || moment.rank == Rank::Violating {
+                    compact(&step.what)
+                } else {
+                    variant(&step.what).to_owned()
+                };
+                match sent.iter_mut().find(|(known, _)| *known == message) {
+                    Some((_, receivers)) => receivers.push(ends.to.to_string()),
+                    None => sent.push((message, vec![ends.to.to_string()])),
+                }
+            }
+            // The network loses a message right after it was sent.
+            (StepKind::Lose, Some(ends)) if step.node.is_none() => {
+                let receiver = ends.to.to_string();
+                match sent
+                    .iter_mut()
+                    .rev()
+                    .filter_map(|(_, receivers)| receivers.last_mut())
+                    .find(|last| **last == receiver)
+                {
+                    Some(last) => *last += " (lost)",
+                    None => outputs.push(describe(point, step)),
+                }
+            }
+            _ if Event::of(step) == Event::FoundDown => {
+                outputs.push("lost, since it is down".to_owned());
+            }
+            (StepKind::Landmark, _) if !matches!(Event::of(step), Event::Leader { .. }) => {
+                outputs.push(compact(&step.what));
+            }
+            _ => {
+                let words = describe(point, &compacted(step));
+                let subject = step.node.map(|node| format!("{node} ")).unwrap_or_default();
+                outputs.push(
+                    words.strip_prefix(&subject).unwrap_or(&words).trim_end_matches(':').to_owned(),
+                );
+            }
+        }
+    }
+
+    for (message, receivers) in sent {
+        outputs.push(format!("sends {message} to {}", receivers.join(", ")));
+    }
+    outputs
+}

@@ -1,0 +1,250 @@
+//! Applies the arguments of a command line to its scenarios, and adapts built-in examples to them.
+
+use std::path::Path;
+use std::rc::Rc;
+
+use serde_json::json;
+use sim_core::simulation::Entry;
+
+use super::reading::Reading;
+use super::{Substitute, liars, sides, tables};
+use crate::base::error::Error;
+use crate::load::arguments::baselines::load;
+use crate::load::arguments::{Inherited, STRATEGY, Subject};
+use crate::load::catalog::PROTOCOL;
+use crate::load::derived::OPINIONS;
+use crate::load::draft::compared::COMPARED;
+use crate::load::draft::example::words::{self as adapted, Adaptation};
+use crate::load::layers::key_of;
+use crate::load::point::{self, inline};
+use crate::load::scenario::{Overrides, Scenario};
+use crate::load::word::Word;
+use crate::load::{mechanism, use_case};
+
+fn is_built_in(reference: &str) -> bool {
+    reference != "-" && !Path::new(reference).is_file()
+}
+
+impl Reading<'_> {
+    /// Whether the user asks for an example to be fitted to the arguments.
+    fn is_adapted(&self) -> bool {
+        adapted::is_asked(&self.arguments.words, &self.set_arguments(), self.is("test"))
+    }
+
+    /// The use cases whose examples the arguments replace.
+    pub(super) fn mechanisms(&self) -> Vec<Substitute> {
+        let mut substitutes = Vec::new();
+        if self.is_adapted() || self.arguments.words.is_empty() || !self.substitutes.is_empty() {
+            return substitutes;
+        }
+
+        for (name, reference) in self.names.iter().zip(&self.references) {
+            if let Some((example, reference)) = self.example_of(reference)
+                && use_case::wants_mechanism(&example, &self.arguments.words)
+            {
+                substitutes.push(Substitute { name: (*name).to_owned(), reference, is_job: false });
+            }
+        }
+        substitutes
+    }
+
+    /// The built-in example that a reference names, and the reference to its mechanism.
+    fn example_of(&self, reference: &str) -> Option<(Rc<Scenario>, String)> {
+        if !is_built_in(reference) || reference.starts_with(PROTOCOL) {
+            return None;
+        }
+        let example = self.baselines.get(reference)?;
+        let mechanism = use_case::mechanism_of(&example)?;
+        Some((example, mechanism))
+    }
+
+    /// The options that the arguments stand for, with all that follows from them.
+    pub(super) fn overrides(&mut self) -> Result<Overrides, Error> {
+        let is_adapted = self.is_adapted();
+        let flagged = self.flagged_paths();
+        let is_changed = !(self.arguments.words.is_empty() && flagged.is_empty());
+        let reference = self.references.first().filter(|_| is_changed).cloned();
+        let scenario = reference.as_ref().and_then(|reference| {
+            tables::as_read(reference, &self.arguments.words, self.baselines)
+        });
+
+        let protocols = self.normalise(scenario.as_deref())?;
+        let spared_messages = self.arm(scenario.as_deref(), &protocols, is_adapted);
+
+        let mut example = None;
+        if is_changed && self.references.iter().all(|reference| is_built_in(reference)) {
+            example = self.references.iter().find_map(|reference| self.example_of(reference));
+        }
+        let mut adaptation = Adaptation::default();
+        if let Some((example, _)) = &example
+            && is_adapted
+        {
+            adaptation = adapted::adaptation(
+                example,
+                &self.arguments.words,
+                &self.set_arguments(),
+                self.is("test"),
+            );
+        }
+
+        // The arguments refer to the faults that the adapted scenario has.
+        let adapted = reference
+            .zip(adaptation.setting.clone())
+            .and_then(|(reference, setting)| load(&reference, vec![setting]));
+        let mut inherited =
+            Inherited::of(adapted.as_ref().or(scenario.as_deref()), self.references.len());
+        let mut overrides = self.arguments.overrides(&mut inherited)?;
+        let plain = Vec::from_iter(
+            overrides.set.iter().chain(&overrides.over).map(|argument| key_of(argument).to_owned()),
+        );
+        let paths = [&plain[..], &flagged].concat();
+
+        overrides.set.extend(spared_messages);
+        overrides.set.extend(adaptation.setting.filter(|_| !adaptation.is_typed));
+        if let Some((example, mechanism)) = example.filter(|_| self.is_judged() && !is_adapted)
+            && example.points[0].document().get("expect").is_some()
+            && self.arguments.words.iter().any(|word| use_case::changes(&example, word))
+        {
+            inherited.notes.push(format!("the example's expectations apply; {mechanism} has none"));
+        }
+        inherited.lift_budget(&paths, &mut overrides);
+        if !self.is("test") && paths.iter().all(|path| path != "expect_failure") {
+            inherited.drop_expected_failure(&plain, &mut overrides);
+        }
+        self.arguments.notes.extend(inherited.notes);
+
+        self.add_sides(&paths, &mut overrides);
+        self.add_disagreement(&paths, &mut overrides);
+        Ok(overrides)
+    }
+
+    /// Returns the protocols that the first scenario will run.
+    fn normalise(&mut self, scenario: Option<&Scenario>) -> Result<Vec<&'static Entry>, Error> {
+        if let Some(scenario) = scenario {
+            let has_key = |key: &str| self.vocabulary.section(key).is_some();
+            let note = use_case::drop_unused(&mut self.arguments.words, scenario, has_key);
+            self.arguments.notes.extend(note);
+        }
+
+        let points = scenario.map_or(&[][..], |scenario| &scenario.points);
+        let kinds = self.arguments.value_of("protocol.kind").map(str::to_owned);
+        let mut protocols: Vec<&Entry> = match &kinds {
+            Some(kinds) => kinds.split(',').filter_map(point::entry).collect(),
+            None => points.iter().map(|point| point.entry).collect(),
+        };
+        protocols.sort_by_key(|entry| entry.name);
+        protocols.dedup_by_key(|entry| entry.name);
+
+        // A comparison has the same faults on each side, so one protocol without a leader decides.
+        let all_have_leaders = || {
+            let mut names = Vec::from_iter(kinds.iter().flat_map(|kinds| kinds.split(',')));
+            if names.is_empty() {
+                for scenario in self.references.iter().filter_map(|name| self.baselines.get(name)) {
+                    names.extend(scenario.points.iter().map(|point| point.entry.name));
+                }
+            }
+            names.sort_unstable();
+            names.dedup();
+            names.into_iter().all(|name| self.baselines.has_leader(name))
+        };
+
+        let compared = if self.sides().is_empty() { &[] } else { &self.names[..] };
+        self.arguments.normalise(&Subject {
+            vocabulary: &self.vocabulary,
+            first: points.first(),
+            protocols: &protocols,
+            systems: &sides::systems(compared, points.iter()),
+            is_one_scenario: self.references.len() == 1,
+            has_leader: &all_have_leaders,
+        })?;
+        Ok(protocols)
+    }
+
+    /// Returns the setting that keeps the liars of a mechanism to some messages, if that is needed.
+    fn arm(
+        &mut self,
+        scenario: Option<&Scenario>,
+        protocols: &[&Entry],
+        is_adapted: bool,
+    ) -> Option<String> {
+        let lacks_strategy = |word: &Word| {
+            word.is_byzantine()
+                && matches!(word, Word::Fault { keys, .. } if !keys.contains_key("strategy"))
+        };
+        // A search for violations may use every lie.
+        let keeps_ballots = !is_adapted
+            && !self.is("fuzz")
+            && self.arguments.value_of(STRATEGY).is_none()
+            && self.arguments.words.iter().any(lacks_strategy);
+        let relays = match scenario {
+            Some(scenario) if keeps_ballots => {
+                liars::messages(scenario, protocols, &self.arguments.words)
+            }
+            _ => Vec::new(),
+        };
+
+        let first = scenario.and_then(|scenario| scenario.points.first());
+        let has_strategy = self.references.len() == 1
+            && first.is_some_and(|point| point.document().at(STRATEGY).is_some());
+        if !has_strategy {
+            self.arguments.arm(first, &relays);
+            return None;
+        }
+
+        // The strategy of a mechanism is not one that the user wrote.
+        let is_mechanism = self.references[0].starts_with(mechanism::PREFIX);
+        (is_mechanism && !relays.is_empty())
+            .then(|| format!("adversary.messages={}", inline(&json!(relays))))
+    }
+
+    fn add_sides(&self, paths: &[String], overrides: &mut Overrides) {
+        let sides = self.sides();
+        let are_named =
+            paths.iter().chain(&self.set_arguments()).any(|path| key_of(path) == COMPARED);
+        if !sides.is_empty() && !are_named {
+            overrides.set.push(sides::setting(&sides, &sides::systems(&self.names, [].iter())));
+        }
+    }
+
+    /// Makes agents disagree, if all scenarios are decisions that say nothing of opinions. Among agents that agree,
+    /// neither a rule nor a Byzantine agent makes a difference.
+    fn add_disagreement(&self, paths: &[String], overrides: &mut Overrides) {
+        let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
+        let matters = asks_for_rule || self.arguments.words.iter().any(Word::is_byzantine);
+        // The file of a team may say what its agents think.
+        let has_team_file = overrides.set.iter().any(|setting| setting.starts_with("team=\""));
+        let is_job = self.substitutes.iter().any(|substitute| substitute.is_job);
+        if !matters || has_team_file || is_job || self.references.is_empty() {
+            return;
+        }
+
+        let mut documents = Vec::new();
+        for reference in &self.references {
+            let scenario = self.baselines.get(reference);
+            match scenario.as_ref().and_then(|scenario| scenario.points.first()) {
+                Some(first) if first.entry.problem == "decision" => {
+                    documents.push(first.document().into_owned());
+                }
+                _ => return,
+            }
+        }
+        let is_written = |path: &str| documents.iter().any(|document| document.at(path).is_some());
+        let is_said = |key: &str| {
+            let path = format!("workload.{key}");
+            is_written(&path) || paths.iter().any(|typed| typed.starts_with(&path))
+        };
+        // A mechanism may have a default team.
+        if OPINIONS.into_iter().any(is_said)
+            || is_written("mechanism.opinion")
+            || is_written("mechanism.competence")
+        {
+            return;
+        }
+
+        // All rules agree about two options.
+        if asks_for_rule && !is_said("options") {
+            overrides.set.push(r#"workload.options=["a", "b", "c"]"#.to_owned());
+        }
+        overrides.set.push("workload.impartial=true".to_owned());
+    }
+}

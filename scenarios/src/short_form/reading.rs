@@ -1,0 +1,233 @@
+//! Splits the plain words of a command line into scenarios and arguments, and finds what each name refers to.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use clap::Command;
+use sim_core::simulation::Entry;
+
+use super::{EVERYDAY, Substitute, chosen_command, positionals, sides, tables};
+use crate::load::arguments::{Arguments, Baselines};
+use crate::load::catalog::{self, PROTOCOL, Prefer};
+use crate::load::layers::key_of;
+use crate::load::point;
+use crate::load::variant::Variant;
+use crate::load::vocabulary::{Vocabulary, synonyms};
+
+/// A command line of a command that takes plain words.
+pub(super) struct Reading<'a> {
+    /// The program comes first.
+    pub(super) words: &'a [OsString],
+    pub(super) command: &'a Command,
+    /// The name of that command, or nothing if the line only implies it.
+    pub(super) named: &'a str,
+    /// The place of the first word after it.
+    pub(super) from: usize,
+    /// The places of the plain words, and of those among them that are no scenarios.
+    pub(super) places: Vec<usize>,
+    pub(super) taken: Vec<usize>,
+    /// The scenarios as they were typed, and as the loader takes them.
+    pub(super) names: Vec<&'a str>,
+    pub(super) references: Vec<String>,
+    /// Which meaning was taken of each name that has two.
+    pub(super) meanings: Vec<String>,
+    pub(super) arguments: Arguments,
+    pub(super) vocabulary: Vocabulary,
+    pub(super) substitutes: &'a [Substitute],
+    pub(super) baselines: &'a Baselines,
+}
+
+impl<'a> Reading<'a> {
+    pub(super) fn of(
+        words: &'a [OsString],
+        program: &'a Command,
+        substitutes: &'a [Substitute],
+        baselines: &'a Baselines,
+    ) -> Option<Self> {
+        let (command, from) = chosen_command(words, program)?;
+        let first = *positionals(words, 1, program).first()?;
+        let mut reading = Self {
+            words,
+            command,
+            named: if first < from { words[first].to_str()? } else { "" },
+            from,
+            places: positionals(words, from, command),
+            taken: Vec::new(),
+            names: Vec::new(),
+            references: Vec::new(),
+            meanings: Vec::new(),
+            arguments: Arguments::default(),
+            vocabulary: Vocabulary::default(),
+            substitutes,
+            baselines,
+        };
+
+        reading.find_vocabulary();
+        reading.split();
+        reading.join_tables();
+        for name in reading.names.clone() {
+            let (reference, meaning) = reading.resolve(name);
+            reading.references.push(reference);
+            reading.meanings.extend(meaning);
+        }
+        Some(reading)
+    }
+
+    fn texts(&self) -> Vec<&'a str> {
+        self.places.iter().filter_map(|place| self.words[*place].to_str()).collect()
+    }
+
+    pub(super) fn substitute(&self, name: &str) -> Option<&'a Substitute> {
+        self.substitutes.iter().find(|substitute| substitute.name == name)
+    }
+
+    /// The first scenario says which keys there are. A name alone needs none, and is not loaded for them.
+    fn find_vocabulary(&mut self) {
+        let texts = self.texts();
+        let has_keys =
+            texts.iter().any(|text| text.contains('=') || synonyms(text).next().is_some());
+        let subject = texts.into_iter().find(|text| {
+            !text.contains(['=', '<', '>'])
+                || Path::new(text).exists()
+                || Variant::of(text).is_some()
+        });
+
+        if let Some(name) = subject
+            && has_keys
+        {
+            let name = self.substitute(name).map_or(name, |substitute| &substitute.reference);
+            self.vocabulary = vocabulary_of(name, self.baselines);
+        }
+    }
+
+    fn split(&mut self) {
+        for place in self.places.clone() {
+            let Some(text) = self.words[place].to_str() else { continue };
+
+            // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
+            let is_name = self.names.is_empty()
+                || ["test", EVERYDAY].contains(&self.named) && catalog::find(text, None).is_ok();
+            if Path::new(text).exists() {
+                self.arguments.quote(text);
+            } else if self.arguments.read(text, is_name, &self.vocabulary) {
+                self.taken.push(place);
+                continue;
+            }
+
+            self.names.push(text);
+            for side in self.sides_among(&self.names) {
+                self.vocabulary.extend(Vocabulary::of(side));
+            }
+        }
+        self.arguments.join_times();
+    }
+
+    /// Several files of recorded answers may be one table.
+    fn join_tables(&mut self) {
+        if ["test", "compare"].contains(&self.named) {
+            return;
+        }
+        let Some(files) = tables::joined(&self.names, &self.arguments.words, self.baselines) else {
+            return;
+        };
+
+        for name in self.names.split_off(1) {
+            self.taken.extend(self.places.iter().filter(|place| self.words[**place] == *name));
+        }
+        self.arguments.imply(files);
+    }
+
+    /// Whether the line is more than a command with names and options.
+    pub(super) fn is_short(&self) -> bool {
+        self.named.is_empty() || !self.arguments.words.is_empty()
+    }
+
+    /// Whether a name means the protocol if it is also that of a scenario.
+    pub(super) fn prefers_protocol(&self) -> bool {
+        self.is_short() || ["fuzz", "compare"].contains(&self.named)
+    }
+
+    /// The reference for a name, and a note if it has another meaning too.
+    pub(super) fn resolve(&self, name: &str) -> (String, Option<String>) {
+        if let Some(substitute) = self.substitute(name) {
+            return (substitute.reference.clone(), None);
+        }
+
+        // `explain` describes both meanings, and `--faults` takes protocols only.
+        let is_explained = self.is("explain") && !self.is_short();
+        if is_explained || self.words.contains(&"--faults".into()) || Path::new(name).exists() {
+            return (name.to_owned(), None);
+        }
+
+        let prefer =
+            if self.prefers_protocol() { Prefer::among(&self.names) } else { Prefer::Scenario };
+        match catalog::resolve(name, prefer) {
+            // For `test`, the name of a protocol is also a folder of the catalogue.
+            (_, None) if self.is("test") && self.is_short() && point::entry(name).is_some() => {
+                (format!("{PROTOCOL}{name}"), None)
+            }
+            resolved => resolved,
+        }
+    }
+
+    pub(super) fn is(&self, command: &str) -> bool {
+        self.command.get_name() == command
+    }
+
+    /// Other commands look for failures, or work on the one that there is.
+    pub(super) fn is_judged(&self) -> bool {
+        self.is("sweep") || self.is("run") || self.is("test")
+    }
+
+    /// The protocols that run side by side.
+    pub(super) fn sides(&self) -> Vec<&'static Entry> {
+        self.sides_among(&Vec::from_iter(self.references.iter().map(String::as_str)))
+    }
+
+    fn sides_among(&self, names: &[&str]) -> Vec<&'static Entry> {
+        let is_comparison =
+            (self.is("compare") || self.is(EVERYDAY)) && !self.words.contains(&"--faults".into());
+        if is_comparison { sides::protocols(names, &self.texts()) } else { Vec::new() }
+    }
+
+    /// The arguments of `--set`.
+    pub(super) fn set_arguments(&self) -> Vec<String> {
+        let mut arguments = Vec::new();
+        for pair in self.words.windows(2) {
+            let next = pair[1].to_string_lossy();
+            let argument = next.strip_prefix("--set=").or((pair[0] == "--set").then_some(&next));
+            arguments.extend(argument.map(str::to_owned));
+        }
+        arguments
+    }
+
+    /// The paths of nodes and faults that `--set` and `--over` change, and of what follows from them.
+    pub(super) fn flagged_paths(&self) -> Vec<String> {
+        if !self.is_judged() {
+            return Vec::new();
+        }
+
+        let arguments =
+            self.words.windows(2).filter(|pair| pair[0] == "--set" || pair[0] == "--over");
+        let paths = arguments.filter_map(|pair| pair[1].to_str()).map(key_of);
+        let named = ["protocol.nodes", "tolerates", "append.fault", "budget", "expect_failure"];
+        paths
+            .filter(|path| path.starts_with("fault") || named.contains(path))
+            .map(str::to_owned)
+            .collect()
+    }
+}
+
+/// The keys of the protocol of a scenario; none if that cannot be read.
+pub(super) fn vocabulary_of(name: &str, baselines: &Baselines) -> Vocabulary {
+    let name = Variant::of(name).map_or(name, |it| it.base);
+    // A table may be unreadable without the words that follow it.
+    if catalog::is_table(name) {
+        return point::entry("voting").map(Vocabulary::of).unwrap_or_default();
+    }
+    let scenario = baselines.get(&catalog::resolve(name, Prefer::Protocol).0);
+    let first = scenario.as_ref().and_then(|scenario| scenario.points.first());
+    let mut vocabulary = first.map(|point| Vocabulary::of(point.entry)).unwrap_or_default();
+    vocabulary.system = first.and_then(|point| Some(point.derived.system?.name));
+    vocabulary
+}
