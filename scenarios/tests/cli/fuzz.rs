@@ -103,6 +103,7 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
         ("raft mutant=R21", "justified_steps"),
         ("raft mutant=R30", "justified_steps"),
         ("epaxos mutant=EP1", "justified_steps"),
+        ("pbft mutant=B03", "justified_steps"),
         ("hotstuff mutant=H01", "justified_steps"),
         ("protocol:consensus-builder mutant=CB1", "justified_steps"),
     ] {

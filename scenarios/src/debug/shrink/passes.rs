@@ -129,9 +129,13 @@ impl Shrinker<'_> {
         };
         let mut cases: Vec<Case> = seeds.par_iter().with_max_len(1).filter_map(case).collect();
         self.tries += 1;
-        self.spend(work.into_inner());
         cases.sort_by_key(|case| case.events);
-        if let Some(shortest) = cases.into_iter().find(|case| self.is_its_doing(case)) {
+        // The shortest run of all may be one without any request.
+        let shortest = cases
+            .into_iter()
+            .find(|case| self.is_its_doing(case) && self.can_be_judged(case, &work));
+        self.spend(work.into_inner());
+        if let Some(shortest) = shortest {
             self.best = shortest;
         }
     }

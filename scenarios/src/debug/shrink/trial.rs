@@ -135,7 +135,7 @@ impl Shrinker<'_> {
     }
 
     /// Whether a case that is to become a test leaves something to check once its bug is fixed: a request, and time.
-    fn can_be_judged(&self, case: &Case, work: &AtomicU64) -> bool {
+    pub(super) fn can_be_judged(&self, case: &Case, work: &AtomicU64) -> bool {
         if self.work.is_none() {
             return true;
         }
