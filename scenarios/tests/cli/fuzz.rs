@@ -288,9 +288,11 @@ fn the_story_of_a_lost_write_ends_with_its_loss() {
 #[ignore = "long: a search"]
 fn a_setting_is_needed_only_if_the_case_passes_without_it() {
     let desk = Desk::new("fuzz_needed");
-    let found = fuzz(&desk, "primary-backup mutant=PB2", 10);
-    let settings = found["settings"].as_array().unwrap();
-    assert!(!settings.is_empty() && !settings.contains(&"flush=never".into()), "{found}");
+    let found = fuzz(&desk, "raft-kv mutant=R23", 10);
+    // The case also has a bound on clock drift, which the bug does not depend on.
+    assert!(found["document"].as_str().unwrap().contains("clock_drift_bound"), "{found}");
+    let needed = found["settings"].to_string();
+    assert!(needed.contains("max_staleness") && !needed.contains("clock_drift_bound"), "{found}");
 }
 
 #[test]
@@ -317,4 +319,17 @@ fn coverage_has_only_the_marks_that_can_be_reached() {
         let found = fuzz(&desk, &format!("{line} --events 5000"), 0);
         assert_eq!(found["marks"].get("state_too_old").is_some(), is_listed, "{line}");
     }
+}
+
+#[test]
+fn a_long_scenario_is_run_to_its_end_or_not_passed() {
+    let desk = Desk::new("fuzz_long");
+    let line = "fuzz raft crash=n0 at=2s rate=2000/s workload.until=15s";
+    assert!(!desk.says(&format!("{line} --events 1000"), 0, "has more events").out.contains('✓'));
+    assert!(
+        !desk
+            .says(&format!("{line} --max-time 200ms"), 0, "No violation")
+            .out
+            .contains("has more events")
+    );
 }

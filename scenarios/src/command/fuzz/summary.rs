@@ -141,6 +141,9 @@ pub(super) fn notes(scenario: &Scenario, report: &Report, command: &str) -> Vec<
         }
     }
 
+    if report.tally.has_cut_scenario() && report.finding.is_none() {
+        notes.push("The scenario as written has more events than these runs had; `test` checks it to its end.".to_owned());
+    }
     if let Some(reason) = &report.tally.outside {
         notes.push(format!(
             "As written, the scenario violates {} outside the fault model, which a search does not count; `shrink` does.",
@@ -213,7 +216,8 @@ fn add_coverage(Report { tally, replayed, .. }: &Report, screen: &mut Screen) {
     let is_pass = replayed.failing.is_empty()
         && replayed.invalid.is_empty()
         && *within_model > 0
-        && tally.outside.is_none();
+        && tally.outside.is_none()
+        && !tally.has_cut_scenario();
     let (mark, what) = if tally.permitted.values().all(|runs| *runs == 0) {
         ("✓", "violation")
     } else {

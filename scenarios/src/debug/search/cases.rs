@@ -170,6 +170,13 @@ impl<'a> Swarm<'a> {
         self.bases[case.base].expected.iter().any(|name| name == property)
     }
 
+    /// Whether a case is the scenario itself, and that has faults or expected properties. Its end may be what it is about.
+    pub(super) fn is_scripted(&self, case: &Case) -> bool {
+        let base = &self.bases[case.base];
+        case.is_as_written()
+            && !(base.expected.is_empty() && base.point.simulation.setup().faults.is_empty())
+    }
+
     /// Whether some cases around the same point are [short](Case::is_short).
     pub(super) fn has_short_cases(&self, case: &Case) -> bool {
         self.bases[case.base].can_be_shortened()

@@ -71,7 +71,15 @@ impl Search<'_> {
             if place > first_unsafe.load(Ordering::Relaxed) {
                 return None;
             }
-            let case = self.swarm.case(tally.next.wrapping_add(place as u64), most_events)?;
+            let number = tally.next.wrapping_add(place as u64);
+            let mut case = self.swarm.case(number, most_events)?;
+            // The first case of each point runs to its end, as under `test`, unless the user has limited the events.
+            if number == case.base as u64
+                && self.swarm.is_scripted(&case)
+                && matches!(tally.budget, Budget::Work(_))
+            {
+                self.swarm.lift_limit(&mut case);
+            }
             let run = self.run_case(case);
 
             if let Some(failure) = self.failure_of(&run)

@@ -52,6 +52,8 @@ pub(crate) struct Tally {
     pub(crate) skipped: BTreeMap<String, u64>,
     /// The first failure of the scenario as it is written that lies outside the fault model.
     pub(crate) outside: Option<String>,
+    /// For each point whose own schedule was run: whether one of these runs came to its end.
+    is_completed: BTreeMap<usize, bool>,
 }
 
 impl Tally {
@@ -67,6 +69,11 @@ impl Tally {
             Budget::Cases(all) => (self.cases, all),
         };
         if used >= all { 100 } else { (u128::from(used) * 100 / u128::from(all)) as u64 }
+    }
+
+    /// Whether the limit on events has cut every run of some point as it is written.
+    pub(crate) fn has_cut_scenario(&self) -> bool {
+        self.is_completed.values().any(|is_completed| !is_completed)
     }
 
     /// Charges a case. One without events costs something too, or a protocol that refuses all would be searched for ever.
@@ -110,6 +117,9 @@ impl Tally {
             }
         }
 
+        if swarm.is_scripted(case) {
+            *self.is_completed.entry(case.base).or_default() |= outcome.reason != "event_cap";
+        }
         if case.is_as_written()
             && let Some(failure) = Failure::of(outcome)
             && !failure.assumptions_held
