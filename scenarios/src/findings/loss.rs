@@ -6,7 +6,7 @@ use sim_core::meaning::Described;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
-use crate::load::copies::{Copies, Nodes};
+use crate::load::copies::{Copies, Nodes, leader};
 use crate::load::point::Point;
 
 pub(crate) const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
@@ -68,7 +68,9 @@ impl Loss {
             {
                 let together = crashed(&|spec| spec.when == first.when);
                 is_exposed |= copies.can_be_only_on(&together);
-                if copies.are_all_among(&together) {
+                if copies.are_all_among(&together)
+                    || together.may_include(leader(point)) && resumes(point, first)
+                {
                     unsynced = window;
                 }
             }
@@ -99,6 +101,14 @@ impl Loss {
 /// Whether a run lost a write. A quorum store's metric would also count the writes that concurrent ones overwrite.
 pub(crate) fn has_occurred(aggregate: &Aggregate) -> bool {
     aggregate.broken.contains_key("no_lost_write")
+}
+
+/// Whether a primary returns from this fault in time to keep its role. Its backups then drop what it has lost.
+fn resumes(point: &Point, spec: &FaultSpec) -> bool {
+    let protocol = point.resolved()["protocol"].take();
+    let session = protocol["session"].as_str().and_then(|time| time.parse::<Duration>().ok());
+    protocol["on_restart"] == "resume"
+        && spec.lasts.zip(session).is_some_and(|(lasts, session)| lasts.min < session)
 }
 
 /// Whether an asynchronous primary is replaced before this fault ends. It then discards what only it has.

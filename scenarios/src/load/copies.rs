@@ -214,6 +214,10 @@ impl Nodes {
         lost
     }
 
+    pub(crate) fn may_include(&self, node: NodeId) -> bool {
+        self.missing(&[node], 1) <= self.drawn
+    }
+
     /// How many nodes must be drawn so that `needed` nodes of a group are lost.
     fn missing(&self, group: &[NodeId], needed: usize) -> usize {
         needed.saturating_sub(group.iter().filter(|node| self.named.contains(node)).count())

@@ -309,6 +309,7 @@ fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
                 0,
                 "Limit met",
             ),
+            ("sentinel appendonly=yes crash=leader for=5s rpo<900ms", 12, "it is 1 s"),
             ("swim rpo=0", 3, "logs and stores"),
         ],
     );

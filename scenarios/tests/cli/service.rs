@@ -532,6 +532,7 @@ fn the_harm_of_a_store_is_named_and_drawn() {
         (riak.to_owned(), 0, "No outage"),
         (riak.to_owned(), 0, "stale reads ▃"),
         (format!("{riak} outage<5s"), 20, "may take up to 75 s"),
+        (format!("{riak} availability>95%"), 20, "may take up to 75 s"),
         ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),
     ] {
         desk.says(&format!("{line} seeds=3 --no-figures"), code, part);

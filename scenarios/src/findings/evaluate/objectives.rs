@@ -3,6 +3,7 @@
 use records::aggregate::Aggregate;
 use records::outage;
 use sim_core::fault::Exit;
+use sim_core::meaning::Described;
 
 use super::{Answer, Found};
 use crate::base::numbers::spoken;
@@ -17,19 +18,34 @@ pub(super) fn corrected(
     point: &Point,
     aggregate: &Aggregate,
 ) -> Found {
-    let Claim::Metric { metric, stat, min: None, max: Some(limit) } = *claim else { return found };
-    if *metric == RPO && stat == Stat::Max && aggregate.runs > 0 {
-        return recovery_point(limit, point, aggregate);
-    }
+    // The longest outage that the limit allows.
+    let limit = match *claim {
+        Claim::Metric { metric, stat: Stat::Max, min: None, max: Some(limit) }
+            if *metric == RPO && aggregate.runs > 0 =>
+        {
+            return recovery_point(limit, point, aggregate);
+        }
+        Claim::Metric { metric, min: None, max: Some(limit), .. }
+            if outage::is_part(metric.name) =>
+        {
+            limit
+        }
+        Claim::Metric { metric, min: Some(share), .. }
+            if *metric == Described::AVAILABILITY.metric =>
+        {
+            let load = point.simulation.workload();
+            (1.0 - share)
+                * load.until.unwrap_or(aggregate.horizon).saturating_sub(load.start).as_millis_f64()
+        }
+        _ => return found,
+    };
 
     let estimate = point
         .derived
         .system
         .and_then(|system| system.estimated_recovery(point.simulation.as_ref()));
     match estimate {
-        Some(millis)
-            if millis > limit && found.answer == Answer::Holds && outage::is_part(metric.name) =>
-        {
+        Some(millis) if millis > limit && found.answer == Answer::Holds => {
             let note = format!(
                 ", without steps in which the real system may take up to {}",
                 spoken(millis)
