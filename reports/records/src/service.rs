@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 
 use sim_core::outcome::{Outcome, RegionRequests};
+use sim_core::time::{Duration, Time};
+use sim_core::workload::Workload;
 
 use crate::codec::slice_at;
 use crate::stats::Histogram;
@@ -41,6 +43,10 @@ pub struct Service {
     regions: BTreeMap<String, [Tally; FATES.len()]>,
     /// Whether a run was stored without its requests.
     is_partial: bool,
+    /// The pause of a closed loop's clients between two requests, and the end of their load.
+    closed_loop: Option<(Duration, Option<Duration>)>,
+    /// The requests that its clients could not send while they waited, by region and slice.
+    withheld: BTreeMap<String, BTreeMap<usize, u64>>,
 }
 
 /// The requests that were meant to start in some slices in a row.
@@ -57,6 +63,17 @@ pub struct Bucket {
 }
 
 impl Service {
+    /// Nothing yet, for runs with this load.
+    pub fn of(workload: &Workload) -> Self {
+        let is_closed = workload.rate.is_none()
+            && workload.requests.is_none()
+            && workload.operations.is_empty();
+        Self {
+            closed_loop: is_closed.then_some((workload.think, workload.until)),
+            ..Self::default()
+        }
+    }
+
     /// Takes in a run.
     pub fn add(&mut self, outcome: &Outcome, slice_ns: u64) {
         self.add_earlier(outcome, 0, slice_ns);
@@ -76,6 +93,44 @@ impl Service {
                 }
             }
         }
+        for requests in &outcome.requests {
+            self.add_withheld(requests, slices, slice_ns);
+        }
+    }
+
+    /// Corrects for coordinated omission. A client of a closed loop sends nothing while it waits, so a count of requests
+    /// would hardly show that it fails. It is charged with those that it would have sent at the pace of served clients.
+    fn add_withheld(&mut self, requests: &RegionRequests, earlier: usize, slice_ns: u64) {
+        let Some((think, until)) = self.closed_loop else { return };
+        // A shard stores rounded times, and must give the same table.
+        let rounded =
+            |waited: &Duration| Histogram::least(Histogram::index(waited.as_nanos())).unwrap_or(0);
+        let served: u128 =
+            requests.in_time.iter().map(|(_, waited)| u128::from(rounded(waited))).sum();
+        let pace = think.as_nanos() + (served / requests.in_time.len().max(1) as u128) as u64;
+        if pace == 0 {
+            return;
+        }
+
+        let last =
+            until.map_or(Outcome::BUCKETS - 1, |until| slice_at(Time::ZERO + until, slice_ns));
+        let withheld = self.withheld.entry(requests.region.clone()).or_default();
+        for (start, waited) in
+            [&requests.late, &requests.open, &requests.refused].into_iter().flatten()
+        {
+            let (first, all) = (slice_at(*start, slice_ns), rounded(waited) / pace);
+            let mut charged = 0;
+            for slice in first..=last {
+                let due = all.min((slice + 1 - first) as u64 * slice_ns / pace);
+                if due > charged {
+                    *withheld.entry(slice.saturating_sub(earlier)).or_default() += due - charged;
+                }
+                charged = due;
+                if charged == all {
+                    break;
+                }
+            }
+        }
     }
 
     /// The buckets of each region; none if a run is missing from them.
@@ -86,6 +141,11 @@ impl Service {
                 for (key, count) in tally.counts().iter() {
                     slices[(key % SLICES) as usize].push(((fate, (key / SLICES) as u16), *count));
                 }
+            }
+            // Like a refused request, one that was never sent has no latency.
+            for (slice, count) in self.withheld.get(region).into_iter().flatten() {
+                slices[*slice].push(((Fate::Refused, 0), *count));
+                sum_by_key(&mut slices[*slice]);
             }
             let slices = (0..).zip(slices).filter(|(_, kinds)| !kinds.is_empty());
             let slices = slices.map(|(from, kinds)| Bucket {
@@ -183,8 +243,6 @@ impl Bucket {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::time::{Duration, Time};
-
     use super::*;
 
     /// The buckets of so many requests in each of 100 slices; `None` is one that stays open for 5 s.

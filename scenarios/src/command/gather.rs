@@ -265,6 +265,7 @@ pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
             wanted.push(records::outage::VOTERS[0]);
         }
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
+        aggregate.service = records::service::Service::of(point.simulation.workload());
         if index >= SHOWN {
             // The summary does not get so far, and a histogram for each metric takes the most memory.
             aggregate.headlines.clear();
