@@ -41,9 +41,12 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
         progress: &|shrunk| terminal.note(&told(&shrunk.after, shrunk.tries)),
         is_stopped: &|| stopped.load(std::sync::atomic::Ordering::Relaxed),
     };
-    let shrunk = crate::base::pool::pool(jobs)?
-        .install(|| shrink::under(&task, rules))
-        .map_err(|outcome| sound(&scenario, &outcome, !task.limits.is_empty()))?;
+    let shrunk = crate::base::pool::pool(jobs)?.install(|| shrink::under(&task, rules)).map_err(
+        |outcome| {
+            let unmet = super::run::unmet_limits((&scenario, place), &point, &outcome);
+            sound(&scenario, &outcome, !task.limits.is_empty(), &unmet)
+        },
+    )?;
     let is_interrupted = stopped.load(std::sync::atomic::Ordering::Relaxed);
     if is_interrupted {
         terminal.warn("interrupted: this is the smallest scenario so far, and shrinking it goes on from there");
@@ -132,7 +135,17 @@ fn spare(scenario: &Scenario, out: &Path) -> Result<(), Error> {
 }
 
 /// That there is nothing to shrink.
-fn sound(scenario: &Scenario, outcome: &Outcome, has_limits: bool) -> Error {
+fn sound(scenario: &Scenario, outcome: &Outcome, has_limits: bool, unmet: &[String]) -> Error {
+    if let Some(limit) = unmet.first() {
+        return Error::Usage {
+            message: format!(
+                "the settings miss a limit whatever happens in seed {}, so it has nothing to shrink: {limit}",
+                outcome.seed
+            ),
+            next: format!("synod sweep {}", super::quoted(&scenario.reference)),
+        };
+    }
+
     let colon = if outcome.reason.is_empty() { "" } else { ": " };
     let reason = crate::base::diagnostic::clean(&outcome.reason);
     let (seed, verdict) = (outcome.seed, outcome.verdict);

@@ -8,6 +8,7 @@ use sim_core::time::Duration;
 
 use crate::load::copies::{Copies, Nodes, leader};
 use crate::load::point::Point;
+use crate::load::systems::System;
 
 pub(crate) const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
 pub(crate) const LOST_SPAN: &str = Described::LOST_SPAN.metric.name;
@@ -71,7 +72,7 @@ impl Loss {
                 if copies.are_all_among(&together)
                     || together.may_include(leader(point)) && resumes(point, first)
                 {
-                    unsynced = window;
+                    unsynced = window.max(unsynced);
                 }
             }
         }
@@ -122,23 +123,18 @@ fn replaces_primary(point: &Point, copies: &Copies, spec: &FaultSpec) -> bool {
 
 /// For how long an acknowledged write is in memory that such an end of its node loses; `None` if it never is.
 pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
-    /// Cassandra's `commitlog_sync_period`. Riak never syncs, and leaves its writes to Linux's `dirty_expire_centisecs`.
-    const OF_CASSANDRA: f64 = 10_000.0;
-    const OF_RIAK: f64 = 30_000.0;
-
     let protocol = point.resolved()["protocol"].take();
-    let system = point.derived.system.map(|system| system.name);
-    // The page cache outlives a process, but PostgreSQL's asynchronous commits are still in its own buffers.
-    let loses_cache = exit == Exit::Silent || exit != Exit::Stop && system == Some("patroni");
+    let system = point.derived.system;
+    // The page cache outlives a process.
+    let loses_cache =
+        exit == Exit::Silent || exit != Exit::Stop && system.is_some_and(System::has_own_buffers);
 
-    match (protocol["flush"].as_str(), system) {
-        (Some("never"), _) if exit != Exit::Stop => Some(f64::INFINITY),
+    match protocol["flush"].as_str() {
+        Some("never") if exit != Exit::Stop => Some(f64::INFINITY),
         _ if !loses_cache => None,
-        (Some("background"), _) => {
+        Some("background") => {
             protocol["flush_every"].as_str()?.parse().ok().map(Duration::as_millis_f64)
         }
-        (_, Some("cassandra")) => Some(OF_CASSANDRA),
-        (_, Some("riak")) => Some(OF_RIAK),
-        _ => None,
+        _ => system?.unsynced_millis(),
     }
 }

@@ -155,6 +155,17 @@ impl Copies {
         lost.missing(&self.all, self.per_key) <= lost.drawn
     }
 
+    /// Whether some key of a ring with several ranges can lack a quorum without these nodes.
+    pub(crate) fn can_lack_quorum(&self, lost: &Nodes, read_quorum: usize) -> bool {
+        let lacks = |nodes: &[NodeId], needed: usize| {
+            let spare = self.replicas_among(nodes).saturating_sub(needed);
+            lost.missing(nodes, spare + 1) <= lost.drawn
+        };
+        self.per_key < self.all.len()
+            && (lacks(&self.all, read_quorum)
+                || self.groups.iter().any(|(nodes, needed)| lacks(nodes, *needed)))
+    }
+
     /// Whether some write can be acknowledged while only these nodes have it.
     pub(crate) fn can_be_only_on(&self, lost: &Nodes) -> bool {
         let mut missing = lost.missing(&self.certain, self.certain.len());

@@ -45,6 +45,18 @@ impl System {
         Some(millis)
     }
 
+    pub(crate) fn unsynced_millis(&self) -> Option<f64> {
+        table::UNSYNCED.into_iter().find(|(name, _)| *name == self.name).map(|(_, millis)| millis)
+    }
+
+    pub(crate) fn has_own_buffers(&self) -> bool {
+        table::WITH_OWN_BUFFERS.contains(&self.name)
+    }
+
+    pub(crate) fn has_virtual_nodes(&self) -> bool {
+        table::WITH_VIRTUAL_NODES.contains(&self.name)
+    }
+
     /// The differences that concern the faults or the load of a run.
     pub(crate) fn differences_in(&self, run: &dyn Simulation) -> Vec<String> {
         self.differences

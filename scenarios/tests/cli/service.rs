@@ -494,6 +494,61 @@ fn pooled_runs_have_their_fault_at_one_time() {
 }
 
 #[test]
+fn pooled_runs_show_the_clients_that_wait() {
+    // One of three clients is cut off with its node, and has no quorum.
+    let desk = Desk::new("service-withheld");
+    desk.says(
+        "cassandra nodes=3 consistency=quorum partition=n0 at=3s for=20s seeds=0..3 --no-figures",
+        0,
+        "",
+    );
+    let table = desk.text("results/latest/service.csv");
+    let mut sums = [0.0; 2];
+    for row in csv::Reader::from_reader(table.as_bytes()).deserialize::<BTreeMap<String, String>>()
+    {
+        let row = row.unwrap();
+        let [from, length, due, ok] = ["t_ms", "bucket_ms", "due_count", "ok_count"]
+            .map(|it| row[it].parse::<f64>().unwrap());
+        if from + length > 5_000.0 && from < 20_000.0 {
+            sums = [sums[0] + ok, sums[1] + due];
+        }
+    }
+    assert!((sums[0] / sums[1] - 2.0 / 3.0).abs() < 0.05, "{table}");
+}
+
+#[test]
+fn nodes_that_are_apart_on_the_ring_share_keys_in_cassandra() {
+    let ring = "cassandra nodes=6 think=200ms";
+    says(
+        "service-tokens",
+        &[
+            (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<4s"), 20, "16 tokens"),
+            (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 20, "up to 8 s"),
+            (&format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"), 20, "may never"),
+            (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<12s"), 0, "met"),
+            (&format!("{ring} consistency=one crash=[n0,n3] for=8s outage<4s"), 0, "met"),
+            (
+                &format!(
+                    "{ring} consistency=quorum crash=n0 at=1s for=5s crash=n3 at=9s for=5s outage<4s"
+                ),
+                0,
+                "met",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_limit_that_the_settings_miss_is_not_called_met_by_shrink() {
+    let desk = Desk::new("service-shrink-rpo");
+    desk.says(
+        "shrink patroni think=1s crash=leader rpo=0 --seed 0",
+        2,
+        "replication lag can be lost",
+    );
+}
+
+#[test]
 fn a_met_limit_says_what_it_covers() {
     says(
         "service-covers",
@@ -537,4 +592,13 @@ fn the_harm_of_a_store_is_named_and_drawn() {
     ] {
         desk.says(&format!("{line} seeds=3 --no-figures"), code, part);
     }
+}
+
+#[test]
+fn a_count_after_a_region_is_not_blamed_on_the_fault() {
+    let listed = "etcd network.regions.a=[n0,n1] network.regions.b=[n2] round_trip=9ms crash=b";
+    says(
+        "service-counted",
+        &[("etcd regions=a:2,b:1 crash=a", 3, "list its nodes"), (listed, 0, "3 nodes")],
+    );
 }

@@ -138,6 +138,28 @@ pub(super) fn expand_faults(draft: &mut Draft<Context>) -> Step {
         entry_mut(&mut draft.root, "fault").into_iter().for_each(holder_as_leader);
     }
     form::faults(&mut draft.root);
+    refuse_counted_region(&draft.root)
+}
+
+/// `regions=a:2,b:1` makes a region called `a:2`. A fault of `a` shows that a number of nodes was meant.
+fn refuse_counted_region(root: &Settings) -> Step {
+    let Some(regions) = root.at("network.regions") else { return Ok(()) };
+    for region in form::regions(root) {
+        if let Some((name, count)) = region.rsplit_once(':')
+            && count.parse::<u32>().is_ok()
+            && name.parse::<sim_core::target::Target>().is_err()
+            && root
+                .get("fault")
+                .is_some_and(|faults| plain(faults).to_string().contains(&format!("{name:?}")))
+        {
+            let error =
+                Diagnostic::new("E0110", "wrong value for `regions`".to_owned(), regions.origin);
+            return Err(vec![error.label(
+                "a region takes no count; list its nodes, as in 'network.regions.a=[n0,n1]'",
+            )]
+            .into());
+        }
+    }
     Ok(())
 }
 

@@ -20,6 +20,8 @@ pub(super) enum Case {
     Restarts,
     /// More than one node is lost.
     SeveralLost,
+    /// There are more nodes than copies of a key.
+    Sharded,
     /// A node stops answering without closing its connections.
     Silence,
     /// So many nodes do that some client may lack a quorum of a key's replicas.
@@ -72,6 +74,9 @@ impl Case {
                 faults.any(|spec| spec.fault.kind() == Kind::Crash && spec.lasts.is_some())
             }
             Self::SeveralLost => faults.map(lost).sum::<usize>() > 1,
+            Self::Sharded => serde_json::to_value(run.config()).is_ok_and(|config| {
+                config["copies"].as_u64().is_some_and(|copies| copies < setup.nodes.into())
+            }),
             Self::Silence => [Self::Ends(Exit::Silent), CUTS, Self::Of(&[Kind::Pause])]
                 .iter()
                 .any(|case| case.holds(run)),

@@ -73,6 +73,20 @@ pub(super) const ESTIMATED_RECOVERIES: [(&str, super::Case, f64); 2] = [
     ("riak", super::Case::SilentQuorum, 75_000.0),
 ];
 
+/// For how many milliseconds a write can be unsynced, in the systems whose protocol has no setting for that.
+pub(super) const UNSYNCED: [(&str, f64); 2] = [
+    // `commitlog_sync_period`.
+    ("cassandra", 10_000.0),
+    // Bitcask never syncs. Every 5 s, Linux writes the pages that have been dirty for 30 s (mm/page-writeback.c).
+    ("riak", 35_000.0),
+];
+
+/// The systems whose unsynced writes are still in their own buffers, and not in the page cache.
+pub(super) const WITH_OWN_BUFFERS: [&str; 1] = ["patroni"];
+
+/// The systems whose strict quorums lie on a ring with many tokens for each node. The model's ring has one.
+pub(super) const WITH_VIRTUAL_NODES: [&str; 1] = ["cassandra"];
+
 pub(super) const SYSTEMS: &[System] = &[
     System {
         name: "etcd",
@@ -190,6 +204,11 @@ pub(super) const SYSTEMS: &[System] = &[
         title: "Cassandra",
         forwards: false,
         differences: &[
+            // `num_tokens`.
+            (
+                Both(&SeveralLost, &Case::Sharded),
+                "has 16 tokens per node, so nearly any two nodes share some keys; here only neighbours do",
+            ),
             (
                 PowerFailure,
                 "syncs its commit log every 10 s, so a power failure can lose that much of acknowledged writes",
