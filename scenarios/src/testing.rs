@@ -5,12 +5,15 @@ pub(crate) mod words;
 use std::path::PathBuf;
 
 use records::guard::guarded;
-use sim_core::outcome::Outcome;
+use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
+use sim_core::trace::Step;
 
 use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
+use crate::debug::explanation::{self, Explanation, Record};
+use crate::debug::policy::Policy;
 use crate::debug::search::{Budget, Corpus, Finding, Observer, Report, Request, Search, TestModel};
 use crate::debug::shrink;
 use crate::load::point::Point;
@@ -92,6 +95,17 @@ impl Counterexample {
     pub fn trace(&self) -> (Outcome, sim_core::trace::Trace) {
         let (again, trace) = self.point.simulation.trace(self.outcome.seed);
         (shrink::judged(again, std::slice::from_ref(&self.outcome.reason)), trace)
+    }
+
+    /// The steps of its trace that led to a safety violation, with the fields that each changed. `None` for another
+    /// failure, and for code whose state Synod cannot see.
+    pub fn explanation(&self, steps: &[Step]) -> Option<Vec<String>> {
+        if self.outcome.verdict != Verdict::Unsafe || !Policy::of(self.point.entry).sees_inside {
+            return None;
+        }
+        let violation = self.outcome.first_violation()?;
+        let record = Record::of(&self.point, self.outcome.seed, steps, violation);
+        Some(explanation::lines(&self.point, &Explanation::of(&record, violation)))
     }
 
     fn new(point: Point, outcome: Outcome, origin: String, file: Result<PathBuf, String>) -> Self {

@@ -13,5 +13,6 @@ pub(crate) mod numbers;
 pub(crate) mod values;
 pub mod seeds;
 pub mod document;
+pub(crate) mod wrapping;
 #[cfg(feature = "command-line")]
 pub mod terminal;

@@ -4,6 +4,7 @@
 //! fields that it changed, so the run is repeated with the state of each node after each event.
 
 mod record;
+mod lines;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::outcome::ViolationEvent;
 use sim_core::trace::{Step, StepKind};
 
+#[cfg(feature = "command-line")]
+pub(crate) use self::lines::describe;
+pub(crate) use self::lines::lines;
 pub(crate) use self::record::Record;
 use super::change::Change;
 use super::event::{Event, variant};

@@ -13,8 +13,6 @@ pub(crate) mod course;
 mod excerpt;
 #[cfg(feature = "command-line")]
 pub(crate) mod reproduce;
-#[cfg(feature = "command-line")]
 pub(crate) mod change;
-#[cfg(feature = "command-line")]
 pub(crate) mod explanation;
 pub(crate) mod search;

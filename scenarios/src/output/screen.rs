@@ -8,7 +8,6 @@ pub(crate) mod run;
 mod stall;
 pub(crate) mod saturation;
 pub(crate) mod story;
-mod explanation;
 pub(crate) mod strip;
 pub(crate) mod table;
 mod grid;

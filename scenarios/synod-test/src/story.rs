@@ -88,8 +88,14 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
             style.names.iter().map(|(name, id)| format!("n{id} is {name}")).collect();
         lines.push(names.join(", ") + ".");
     }
-    lines.push("\n  seconds".to_owned());
-    lines.extend(events(&steps, case.point.simulation.setup().nodes, style));
+    lines.push(String::new());
+    match case.explanation(&trace.steps).filter(|_| std::env::var_os(EVENTS_VARIABLE).is_none()) {
+        Some(explanation) => lines.extend(explanation),
+        None => {
+            lines.push("  seconds".to_owned());
+            lines.extend(events(&steps, case.point.simulation.setup().nodes, style));
+        }
+    }
     match &case.file {
         Ok(file) => lines.push(format!(
             "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}",

@@ -18,5 +18,6 @@ fn a_protocol_is_tested_by_its_problem() {
         failure.contains("`regularity` is violated") && failure.contains("regularity.toml"),
         "{failure}"
     );
+    assert!(failure.contains("  Δ "), "no changed field: {failure}");
     assert_eq!(test().set("read_quorum=2 write_quorum=2").try_run().unwrap().replayed, 1);
 }

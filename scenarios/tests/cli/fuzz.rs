@@ -326,10 +326,6 @@ fn a_long_scenario_is_run_to_its_end_or_not_passed() {
     let desk = Desk::new("fuzz_long");
     let line = "fuzz raft crash=n0 at=2s rate=2000/s workload.until=15s";
     assert!(!desk.says(&format!("{line} --events 1000"), 0, "has more events").out.contains('✓'));
-    assert!(
-        !desk
-            .says(&format!("{line} --max-time 200ms"), 0, "No violation")
-            .out
-            .contains("has more events")
-    );
+    let timed = desk.says(&format!("{line} --max-time 2s"), 0, "No violation").out;
+    assert!(!timed.contains("has more events") && !timed.contains("in 0 runs"), "{timed}");
 }

@@ -81,7 +81,7 @@ struct Base<'a> {
     patience: Duration,
 }
 
-/// The most points of a scenario that cases are drawn around.
+/// The size of the sample of a scenario's points that cases are drawn around.
 const BASES: usize = 64;
 
 /// Protocol events that faults wait for. One that a protocol never announces costs a fault that does not happen.
@@ -125,8 +125,12 @@ impl<'a> Swarm<'a> {
     pub(crate) fn new(scenario: &'a Scenario) -> Self {
         let step = scenario.points.len().div_ceil(BASES);
         let mut bases = Vec::new();
-        for (place, point) in scenario.points.iter().enumerate().step_by(step) {
-            bases.push(Base::new(point, expected_at(&scenario.expectations, place)));
+        for (place, point) in scenario.points.iter().enumerate() {
+            // Its neighbours can stand for a point's guarantees, but not for what is expected beyond them.
+            let expected = expected_at(&scenario.expectations, place);
+            if place % step == 0 || expected.iter().any(|property| !guarantees(point, property)) {
+                bases.push(Base::new(point, expected));
+            }
         }
         Self { scenario, bases }
     }
@@ -195,10 +199,15 @@ impl<'a> Swarm<'a> {
             let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
             Some((point.ok()?, way, drawn))
         })?;
-        // A recorded question is selected by the seed.
-        let seeds = &self.scenario.seeds;
-        let seed =
-            if base.point.answers.is_some() { seeds.get(number % seeds.len()) } else { number };
+        // A recorded question is selected by the seed. And the runs that `test` would make are the first that must pass.
+        let (seeds, round) = (&self.scenario.seeds, turn / base.period());
+        let seed = if base.point.answers.is_some() {
+            seeds.get(number % seeds.len())
+        } else if way == AS_WRITTEN && !base.expected.is_empty() && round < seeds.len() {
+            seeds.get(round)
+        } else {
+            number
+        };
         (point.allowed.len() <= base.point.allowed.len()).then_some(Case {
             point,
             seed,
@@ -291,6 +300,15 @@ impl<'a> Base<'a> {
         }
     }
 
+    /// One in so many cases is the scenario itself.
+    fn period(&self) -> u64 {
+        // Runs of full length take ten times as long as the others. Those of a schedule that somebody wrote are worth it.
+        let simulation = &self.point.simulation;
+        let is_written =
+            !simulation.setup().faults.is_empty() || !simulation.workload().operations.is_empty();
+        if is_written { 5 } else { 59 }
+    }
+
     fn can_be_shortened(&self) -> bool {
         let simulation = &self.point.simulation;
         !self.is_whole
@@ -301,9 +319,7 @@ impl<'a> Base<'a> {
     /// The scenario of a case, how it was drawn, and the paths of its drawn settings.
     fn document(&self, turn: u64, dice: &mut Dice) -> (Json, &'static str, Vec<String>) {
         let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
-        // Runs of full length take ten times as long as the others. Those of a schedule that somebody wrote are worth it.
-        let is_written = !setup.faults.is_empty() || !workload.operations.is_empty();
-        let place = turn % if is_written { 5 } else { 59 };
+        let place = turn % self.period();
         if place == 0 {
             return (self.document.clone(), AS_WRITTEN, Vec::new());
         }

@@ -12,7 +12,7 @@ use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
 use crate::debug::course::longest_outage;
 use crate::debug::event::Event;
-use crate::debug::explanation::{Explanation, Record};
+use crate::debug::explanation::{self, Explanation, Record, describe};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall::Stall;
 use crate::debug::incident::{Incident, incidents};
@@ -70,7 +70,7 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, explained: &Explained) -> (
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Unsafe) {
         let record = Record::of(point, outcome.seed, steps, breach);
         let explanation = Explanation::of(&record, breach);
-        screen.block(super::explanation::lines(point, &explanation));
+        screen.block(explanation::lines(point, &explanation));
         let last = explanation.moments.last().map_or(breach.at, |moment| moment.steps[0].at);
         let last = last.as_nanos() / 1_000_000;
         return (screen, format!("--from {}ms --to {}ms", last.saturating_sub(50), last + 1));
@@ -248,27 +248,6 @@ const fn plural_name(incident: Incident<'_>) -> &'static str {
         Incident::Attack => "successful attacks",
         Incident::LeaseExpired { .. } => "expired leases",
         Incident::Fenced { .. } => "refused results",
-    }
-}
-
-pub(super) fn describe(point: &Point, step: &Step) -> String {
-    let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
-    let is_client = step.node.is_some_and(|node| node.0 >= point.cluster().n);
-    match (step.kind, Event::of(step)) {
-        (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
-        (_, Event::Boot) if step.event == 0 => format!("{node}starts"),
-        (_, Event::Boot) => format!("{node}restarts"),
-        (_, Event::LostWrites) => format!("{node}loses {}", step.what),
-        (StepKind::Send, _) => format!("{node}sends {}", step.words()),
-        (StepKind::Deliver, _) => format!("{node}gets {}", step.words()),
-        (StepKind::Request, _) if is_client => format!("{node}requests {}", step.what),
-        (StepKind::Request, _) => format!("{node}is asked {}", step.what),
-        (StepKind::Indicate, _) => format!("{node}reports {}", step.what),
-        (StepKind::Landmark, _) => format!("{node}announces {}", step.what),
-        (StepKind::Lose, _) => format!("lost: {node}{}", step.words().trim_end_matches(" lost")),
-        (StepKind::Timer, _) => format!("{node}timer {}", step.what),
-        (StepKind::Durable, _) => format!("{node}has synced {}", step.what),
-        _ => format!("{node}{}", step.words()),
     }
 }
 

@@ -2,15 +2,16 @@
 
 use sim_core::trace::{Step, StepKind};
 
-use super::WIDTH;
-use super::story::describe;
+use super::{Explanation, Moment, Rank};
 use crate::base::diagnostic::{clean, clipped};
-use crate::base::terminal::wrapped;
+use crate::base::wrapping::wrapped;
 use crate::debug::change::compact;
 use crate::debug::event::{Event, variant};
-use crate::debug::explanation::{Explanation, Moment, Rank};
 use crate::load::label::with_names;
 use crate::load::point::Point;
+
+/// The width of a line.
+const WIDTH: usize = 80;
 
 /// The width of the column of times.
 const MARGIN: usize = 12;
@@ -22,7 +23,7 @@ const MOST_LINES: usize = 3;
 /// The most kinds of input that are named as folded.
 const MOST_FOLDED: usize = 4;
 
-pub(super) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String> {
+pub(crate) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String> {
     let mut lines = vec![format!("{:>10}", "seconds")];
     for moment in &explanation.moments {
         if moment.left_out > 0 {
@@ -136,4 +137,25 @@ fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
         outputs.push(format!("sends {message} to {}", receivers.join(", ")));
     }
     outputs
+}
+
+pub(crate) fn describe(point: &Point, step: &Step) -> String {
+    let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
+    let is_client = step.node.is_some_and(|node| node.0 >= point.cluster().n);
+    match (step.kind, Event::of(step)) {
+        (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
+        (_, Event::Boot) if step.event == 0 => format!("{node}starts"),
+        (_, Event::Boot) => format!("{node}restarts"),
+        (_, Event::LostWrites) => format!("{node}loses {}", step.what),
+        (StepKind::Send, _) => format!("{node}sends {}", step.words()),
+        (StepKind::Deliver, _) => format!("{node}gets {}", step.words()),
+        (StepKind::Request, _) if is_client => format!("{node}requests {}", step.what),
+        (StepKind::Request, _) => format!("{node}is asked {}", step.what),
+        (StepKind::Indicate, _) => format!("{node}reports {}", step.what),
+        (StepKind::Landmark, _) => format!("{node}announces {}", step.what),
+        (StepKind::Lose, _) => format!("lost: {node}{}", step.words().trim_end_matches(" lost")),
+        (StepKind::Timer, _) => format!("{node}timer {}", step.what),
+        (StepKind::Durable, _) => format!("{node}has synced {}", step.what),
+        _ => format!("{node}{}", step.words()),
+    }
 }
