@@ -7,6 +7,7 @@ use sim_core::time::{Duration, Time};
 
 use super::defence::{Defence, stands};
 use super::delivery::{draft, post};
+use super::effects::Effects;
 use super::evidence::SignedHead;
 use super::keys::{identity, key_of};
 use super::marks::{
@@ -89,6 +90,7 @@ pub(super) struct Agent {
     directory: SortedMap<NodeId, Certificate>,
     open: SortedMap<OpId, Open>,
     pub(super) taken: ReplayWindow,
+    pub(super) effects: Effects,
     pub(super) recorder: Recorder,
     pub(super) watch: Watch,
     /// Who left letters unanswered and was not heard of since.
@@ -107,6 +109,7 @@ pub(super) struct Agent {
 impl Agent {
     pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
         let mut agent = Self::default();
+        agent.effects.durable = ctx.written();
         let mut taken = Vec::new();
         for stored in disk {
             match stored {
@@ -114,6 +117,9 @@ impl Agent {
                 Stored::Intact(Record::Seen { from, op, seen }) if !ctx.mutant("S01") => {
                     agent.taken.note(*from, *op, *seen, ctx.config().window);
                     taken.extend(seen.outcome.is_ok().then_some(*op));
+                    if seen.outcome == Err(Cause::Credential) {
+                        taken.retain(|about| about != op);
+                    }
                 }
                 Stored::Intact(Record::Head(head)) => agent.recorder.saw(*head),
                 Stored::Intact(Record::Policy(head)) => agent.policy = Some(*head),

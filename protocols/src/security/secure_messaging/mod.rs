@@ -32,6 +32,7 @@ mod theft;
 mod equivocation;
 mod policy_log;
 mod receiving;
+mod effects;
 mod ledger;
 mod attack;
 mod misuse;
@@ -272,6 +273,12 @@ impl Protocol for SecureMessaging {
             (Part::Agent(agent), timer) => agent.wake(timer, ctx),
             (Part::Authority(registry), Timer::Refresh) => registry.refresh(ctx),
             _ => {}
+        }
+    }
+
+    fn on_durable(&mut self, mark: sim_core::protocol::DiskMark, ctx: &mut Context<'_>) {
+        if let Part::Agent(agent) = &mut self.part {
+            agent.take_effects(mark, ctx);
         }
     }
 

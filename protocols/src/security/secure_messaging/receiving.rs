@@ -17,7 +17,7 @@ use super::message::{Body, Envelope, Message, Record, Seen, Warning};
 use super::watch::Quarantine;
 use crate::algorithms::capability::{Action, Asked, Capability, Denial, Resource};
 use crate::algorithms::credential::{Certificate, Flaw, PublicKey};
-use crate::problem::secure_messaging::{Cause, Claim, Indication, LogEntry, Office, policy};
+use crate::problem::secure_messaging::{Cause, Claim, Indication, Office, policy};
 
 /// The suspicion that an act earns which its presenter may not do.
 const FOR_OVERREACH: u32 = 3;
@@ -35,7 +35,9 @@ impl Agent {
                     // Its sender missed the receipt, and sent it anew.
                     Some(seen) if seen.sent_at < letter.sent_at => {
                         ctx.announce(CoverageMark::RETRY_ANSWERED.reached());
-                        self.acknowledge(from, op, seen.outcome, ctx);
+                        if !self.effects.has(from, op) {
+                            self.acknowledge(from, op, seen.outcome, ctx);
+                        }
                     }
                     // Whoever carried it brought it twice.
                     _ => {
@@ -67,7 +69,7 @@ impl Agent {
         }
     }
 
-    fn refuse(&self, from: NodeId, op: OpId, cause: Cause, ctx: &mut Context<'_>) {
+    pub(super) fn refuse(&self, from: NodeId, op: OpId, cause: Cause, ctx: &mut Context<'_>) {
         ctx.indicate(Indication::Refused { from, op, cause });
     }
 
@@ -141,7 +143,7 @@ impl Agent {
     }
 
     /// Whether a certificate is good.
-    fn trusts(&self, certificate: &Certificate, ctx: &Context<'_>) -> Result<(), Flaw> {
+    pub(super) fn trusts(&self, certificate: &Certificate, ctx: &Context<'_>) -> Result<(), Flaw> {
         let config = ctx.config();
         let authority = key_of(policy::authority(ctx.cluster()));
         // Without the defence of expiry any time will do.
@@ -170,9 +172,7 @@ impl Agent {
                 if let Some(statement) = letter.statement() {
                     self.take_statement(statement, ctx);
                 }
-                self.conclude(from, op, letter.sent_at, Ok(()), ctx);
-                ctx.indicate(Indication::Accepted { claim, key });
-                self.recorder.record(LogEntry { by: ctx.me(), about: op }, ctx);
+                self.accept(letter, Indication::Accepted { claim, key }, ctx);
             }
             Body::Act { resource, action, capability } => {
                 let target = (resource, action);
@@ -228,9 +228,7 @@ impl Agent {
         ctx: &mut Context<'_>,
     ) {
         let (presenter, op) = (letter.from, letter.op);
-        self.conclude(presenter, op, letter.sent_at, Ok(()), ctx);
-        ctx.indicate(Indication::Acted { resource, action, op, presenter, key });
-        self.recorder.record(LogEntry { by: ctx.me(), about: op }, ctx);
+        self.accept(letter, Indication::Acted { resource, action, op, presenter, key }, ctx);
     }
 
     /// What is not permitted is denied; the mark tells why.
@@ -270,12 +268,23 @@ impl Agent {
         outcome: Result<(), Cause>,
         ctx: &mut Context<'_>,
     ) {
+        self.remember(from, op, sent_at, outcome, ctx);
+        self.acknowledge(from, op, outcome, ctx);
+    }
+
+    pub(super) fn remember(
+        &mut self,
+        from: NodeId,
+        op: OpId,
+        sent_at: Time,
+        outcome: Result<(), Cause>,
+        ctx: &mut Context<'_>,
+    ) {
         if stands(ctx, Defence::ReplayWindow) {
             let seen = Seen { outcome, sent_at };
             self.taken.note(from, op, seen, ctx.config().window);
             ctx.persist(Record::Seen { from, op, seen });
         }
-        self.acknowledge(from, op, outcome, ctx);
     }
 
     /// Suspects somebody, and does not hear him for a while if that is enough.
