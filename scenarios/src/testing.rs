@@ -232,7 +232,7 @@ impl Client<'_> {
 
         if self.is_stopped() && !kept.shrunk.is_finished {
             origin += &format!(
-                "; the clock stopped shrinking after {:?} (`shrink_for`), at",
+                ", and partly shrunk; the clock stopped shrinking after {:?} (`shrink_for`), at",
                 self.task.shrink_for
             );
         } else {

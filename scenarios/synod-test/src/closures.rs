@@ -2,9 +2,9 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::io::Write as _;
 use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, MutexGuard, Once};
 use std::time::Duration;
 
 use scenarios::testing::{self, Task};
@@ -13,9 +13,18 @@ use crate::host::invariant::{Invariant, Mode};
 use crate::host::{self, Hosted, Op, System, TaskResult, linearizable, logs};
 use crate::story::Style;
 use crate::test::{Passed, Test, conclude};
+use crate::watchdog::Watchdog;
 
 const UNSEEDED: &str = "tokio draws random numbers for `select!` and `watch`, and Synod can seed them only under a flag. \
 Add these lines to .cargo/config.toml (RUSTFLAGS, if set, replaces them):\n\n[build]\nrustflags = [\"--cfg\", \"tokio_unstable\"]";
+
+/// Why runs can differ although libc is intercepted.
+const CAUSES: &str = "The usual cause is a static or a captured variable that one run changes for the next: create such state \
+within the node, or initialise a constant one before the test. Addresses and the IDs of threads and tasks differ too, and so does what \
+is seeded by them: a HashMap of hashbrown or ahash, fastrand, and a tokio runtime that a node builds itself.";
+
+const NOT_INTERCEPTED: &str = "synod-test intercepts libc only on 64-bit Linux with glibc. Here std::time, std::fs, std::net, threads \
+and entropy are real: bugs in their use are not found, and tokio::net does not start. synod_test::{fs, net} are simulated.";
 
 impl Default for Test {
     fn default() -> Self {
@@ -76,9 +85,9 @@ impl Test {
         count: usize,
         operation: impl AsyncFnMut(Op) -> TaskResult + Clone + Send + 'static,
     ) -> Self {
-        for operation in std::iter::repeat_n(operation, count) {
+        for operation in std::iter::repeat_n(operation, count).map(Mutex::new) {
             self.system().clients.push(Box::new(move || {
-                let own = Rc::new(tokio::sync::Mutex::new(operation.clone()));
+                let own = Rc::new(tokio::sync::Mutex::new(host::lock(&operation).clone()));
                 Box::new(move |op| {
                     let own = Rc::clone(&own);
                     Box::pin(async move {
@@ -150,6 +159,26 @@ impl Test {
         self
     }
 
+    /// Sets the date at which each run starts, in seconds since 1970. The default is 10⁹, in September 2001, when most
+    /// certificates were not yet valid.
+    pub fn unix_time(mut self, seconds: u32) -> Self {
+        self.system().date = Some(Duration::from_secs(seconds.into()));
+        self
+    }
+
+    /// Makes a new or renamed file of [`fs`](crate::fs) durable only once its directory is synced, as with `std::fs`.
+    pub fn strict_directories(mut self) -> Self {
+        self.system().has_strict_directories = true;
+        self
+    }
+
+    /// Runs all nodes on one thread and leaves libc alone, as on platforms other than Linux. Only tokio's clock and what
+    /// this crate exports are then simulated: std gets the real clock, disk and network.
+    pub fn without_interception(mut self) -> Self {
+        self.system().is_portable = true;
+        self
+    }
+
     /// Sets the real time for which tasks may run without all of them waiting, by default 20 s.
     pub const fn blocked_after(mut self, limit: Duration) -> Self {
         self.blocked_after = limit;
@@ -157,18 +186,43 @@ impl Test {
     }
 }
 
+/// Waits for the other simulations of this process. A node that is suspended while it holds a static lock would block the
+/// nodes of another test at a moment that no seed decides.
+pub(crate) fn take_turn(system: &System) -> Option<MutexGuard<'static, ()>> {
+    static TURN: Mutex<()> = Mutex::new(());
+    system.intercepts().then(|| host::lock(&TURN))
+}
+
+/// Says once in a process what this build cannot check. The test harness would hold back an `eprintln!`.
+fn warn_of_limits(system: &System) {
+    static OF_PLATFORM: Once = Once::new();
+    static OF_FLAG: Once = Once::new();
+    let warn = |text: &str| _ = writeln!(std::io::stderr(), "note: {text}");
+
+    if !system.intercepts() && !system.is_portable {
+        OF_PLATFORM.call_once(|| warn(NOT_INTERCEPTED));
+    }
+    if !cfg!(tokio_unstable) {
+        OF_FLAG.call_once(|| warn("without `--cfg tokio_unstable`, the choices of tokio's `select!` and `watch` do not repeat"));
+    }
+}
+
 pub(crate) fn search(
     mut system: System,
     mut task: Task,
     name: &str,
-    steps: Arc<AtomicU64>,
+    watchdog: Arc<Watchdog>,
 ) -> Result<Passed, String> {
     if system.nodes.is_empty() {
         return Err("the test has no node: add .nodes(3, async |id| …)".to_owned());
     }
-    system.steps = steps;
+    warn_of_limits(&system);
+    system.watchdog = watchdog;
+    system.directory =
+        std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
     task.settings.splice(0..0, system.settings());
-    let (system, _subscribed) = (system.install(), logs::subscribe());
+    let (system, _subscribed) = (Arc::new(system), logs::subscribe());
+    system.install();
     let found = testing::search(&task)?;
 
     let mut style = Style {
@@ -178,15 +232,21 @@ pub(crate) fn search(
         has_clients: !system.clients.is_empty(),
         ..Style::of_protocol(name)
     };
+    if system.intercepts() {
+        CAUSES.clone_into(&mut style.causes);
+    }
     if !cfg!(tokio_unstable) {
-        style.causes = UNSEEDED;
+        style.causes += &format!("\nAlso, {UNSEEDED}");
     }
     logs::enable();
-    let passed = conclude(found, &style).map_err(|text| text + &system.unread())?;
+    let passed = conclude(found, &style).map_err(|text| text + &system.notes())?;
     match system.unchecked() {
         Some(reason) if passed.runs > 0 => {
-            Err(format!("in {} runs, {reason}{}", passed.runs, system.unread()))
+            Err(format!("in {} runs, {reason}{}", passed.runs, system.notes()))
         }
-        _ => Ok(passed),
+        _ => {
+            system.notes().lines().skip(1).for_each(|note| println!("{note}"));
+            Ok(passed)
+        }
     }
 }

@@ -1,7 +1,9 @@
 //! Files with the signatures of `tokio::fs`. Each node has its own, and begins with none.
 //!
 //! A crash keeps what was synced. Of the later writes to a file it keeps none, all, or the first few with the last one torn.
-//! Creations, renames and removals reach the disk in their order, and any sync takes the earlier ones along.
+//! Creations, renames and removals reach the disk in their order, and any sync takes the earlier ones along. That
+//! rule holds for all files of a node that uses this module, unless the test has
+//! [`strict_directories`](crate::Test::strict_directories).
 
 use std::ffi::OsString;
 use std::future::poll_fn;
@@ -12,12 +14,9 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
-use crate::host::disk::{Change, DIRECTORY, Inode};
+use crate::host::disk::{Change, DIRECTORY, Inode, LARGEST, describe_write, size};
 use crate::host::logs::tell;
 use crate::host::machine::Machine;
-
-/// Files are kept in memory.
-const LARGEST: u64 = 1 << 28;
 
 /// The one name of a path. The working directory is the root.
 fn normal(path: impl AsRef<Path>) -> PathBuf {
@@ -30,16 +29,6 @@ fn normal(path: impl AsRef<Path>) -> PathBuf {
         }
     }
     normal
-}
-
-fn size(bytes: u64) -> io::Result<usize> {
-    if bytes > LARGEST {
-        return Err(io::Error::new(
-            ErrorKind::FileTooLarge,
-            "a simulated file has at most 256 MiB",
-        ));
-    }
-    Ok(bytes as usize)
 }
 
 /// How a file is opened.
@@ -74,6 +63,7 @@ impl OpenOptions {
     /// Opens a file, or a directory in order to sync it.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let (machine, path) = (Machine::current(), normal(path));
+        machine.lock().disk.syncs_all_names = !machine.system().has_strict_directories;
         let (writes, creates) = (self.write || self.append, self.create || self.create_new);
         if !writes && (creates || self.truncate || !self.read)
             || self.append && self.truncate && !self.create_new
@@ -133,7 +123,7 @@ impl File {
 
     /// Waits until the earlier writes to this file are durable.
     pub async fn sync_all(&self) -> io::Result<()> {
-        let mark = self.machine.lock().disk.change(Change::Sync(self.inode));
+        let mark = self.machine.lock().disk.sync(self.inode, &self.path);
         poll_fn(|cx| self.machine.lock().disk.poll_durable(mark, cx)).await;
         tell(|| format!("has synced /{}", self.path.display()));
         Ok(())
@@ -175,7 +165,7 @@ impl File {
         let start = size(if self.options.append { self.len() } else { self.position })?;
         let end = size((start + bytes.len()) as u64)?;
         self.change(Change::Write(self.inode, start, bytes.into()))?;
-        tell(|| format!("writes to /{} \"{}\"", self.path.display(), bytes.escape_ascii()));
+        tell(|| describe_write(&self.path, start, bytes));
         self.position = end as u64;
         Ok(bytes.len())
     }

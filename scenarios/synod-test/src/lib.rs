@@ -20,7 +20,12 @@
 //! ```
 
 mod panics;
+mod watchdog;
 #[cfg(feature = "tokio")]
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu")),
+    expect(dead_code, reason = "parts serve only libc")
+)]
 mod host;
 #[cfg(feature = "tokio")]
 pub mod fs;

@@ -10,19 +10,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use sim_core::id::NodeId;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use self::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use crate::host::System;
+use crate::host::hosts::{address, literal};
 use crate::host::machine::Machine;
 use crate::host::tcp::Link;
-
-const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
-
-fn address(node: NodeId, port: u16) -> SocketAddr {
-    (Ipv4Addr::from_bits(FIRST_ADDRESS + node.0), port).into()
-}
 
 /// What names a host and a port.
 pub trait ToSocketAddrs {
@@ -33,23 +27,17 @@ pub trait ToSocketAddrs {
 impl ToSocketAddrs for (&str, u16) {
     fn resolve(&self) -> io::Result<SocketAddr> {
         let (host, port) = *self;
-        if let Ok(ip) = if host == "localhost" {
-            Ok(Ipv4Addr::LOCALHOST.into())
-        } else {
-            host.parse::<IpAddr>()
-        } {
+        if let Some(ip) = literal(host) {
             return Ok((ip, port).into());
         }
         let system = System::current();
-        let named = system.names.iter().find(|it| it.0 == host).map(|it| NodeId(it.1 as u32));
-        let node = named.or_else(|| host.parse().ok()).filter(|it| it.index() < system.nodes.len());
         let unknown = || {
             io::Error::other(format!(
                 "unknown host `{host}`: the nodes are n0 to n{}",
                 system.nodes.len() - 1
             ))
         };
-        Ok(address(node.ok_or_else(unknown)?, port))
+        Ok((system.resolve(host).ok_or_else(unknown)?, port).into())
     }
 }
 
@@ -104,19 +92,6 @@ pub async fn lookup_host<T: ToSocketAddrs>(
     host.resolve().map(std::iter::once)
 }
 
-/// The node that an address means at the node `me`.
-fn node_at(ip: IpAddr, me: NodeId) -> Option<NodeId> {
-    match ip {
-        _ if ip.is_loopback() || ip.is_unspecified() => Some(me),
-        IpAddr::V4(ip) => ip
-            .to_bits()
-            .checked_sub(FIRST_ADDRESS)
-            .map(NodeId)
-            .filter(|it| it.index() < System::current().nodes.len()),
-        IpAddr::V6(_) => None,
-    }
-}
-
 /// A socket that accepts connections.
 #[derive(Debug)]
 pub struct TcpListener {
@@ -129,7 +104,7 @@ impl TcpListener {
     pub async fn bind<A: ToSocketAddrs>(addr: A) -> io::Result<Self> {
         let (machine, mut address) = (Machine::current(), addr.resolve()?);
         let me = machine.lock().id;
-        if node_at(address.ip(), me) != Some(me) {
+        if machine.system().node_at(address.ip(), me) != Some(me) {
             return Err(ErrorKind::AddrNotAvailable.into());
         }
         address.set_port(
@@ -183,7 +158,10 @@ impl TcpStream {
     /// Connects. It is refused if nobody listens there, and waits while the node is down or cut off.
     pub async fn connect<A: ToSocketAddrs>(addr: A) -> io::Result<Self> {
         let (machine, address) = (Machine::current(), addr.resolve()?);
-        let peer = node_at(address.ip(), machine.lock().id).ok_or(ErrorKind::HostUnreachable)?;
+        let peer = machine
+            .system()
+            .node_at(address.ip(), machine.lock().id)
+            .ok_or(ErrorKind::HostUnreachable)?;
         let link = machine.lock().tcp.connect(peer, address.port());
         let socket = Socket { machine, link };
         let refused = |error: io::Error| {
@@ -255,7 +233,8 @@ macro_rules! halves {
     ($($reader:ty, $writer:ty;)*) => {$(
         impl AsyncRead for $reader {
             fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-                self.0.machine.lock().tcp.connection(self.0.link).poll_read(buf, cx)
+                let taken = self.0.machine.lock().tcp.connection(self.0.link).poll_take(buf.remaining(), false, cx);
+                taken.map_ok(|bytes| buf.put_slice(&bytes))
             }
         }
 

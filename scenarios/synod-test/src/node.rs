@@ -22,7 +22,7 @@ pub fn me() -> usize {
 /// happens. Outside a test it does nothing.
 pub fn record<T: Debug + Send + Sync + 'static>(value: T) {
     if let Some(machine) = Machine::try_current() {
-        System::current().recorded.borrow_mut().insert(std::any::type_name::<T>());
+        System::current().seen().recorded.insert(std::any::type_name::<T>());
         machine.lock().outputs.push(Output::Note(Note::Record(Value::of(value))));
     }
 }
@@ -51,7 +51,7 @@ where
 #[track_caller]
 pub fn send<T: Clone + Debug + Send + Sync + 'static>(to: usize, message: T) {
     let (machine, system) = (Machine::current(), System::current());
-    system.is_awaited.borrow_mut().entry(std::any::type_name::<T>()).or_default();
+    system.seen().is_awaited.entry(std::any::type_name::<T>()).or_default();
     let hosts = system.nodes.len() + system.clients.len();
     assert!(
         to < hosts,
@@ -67,7 +67,7 @@ pub fn send<T: Clone + Debug + Send + Sync + 'static>(to: usize, message: T) {
 /// Waits for the next message of type `T`, and returns its sender too. It is cancel safe.
 pub async fn recv<T: Clone + 'static>() -> (usize, T) {
     let machine = Machine::current();
-    System::current().is_awaited.borrow_mut().insert(std::any::type_name::<T>(), true);
+    System::current().seen().is_awaited.insert(std::any::type_name::<T>(), true);
     let (from, value) = poll_fn(|cx| {
         let mut state = machine.lock();
         let inbox = state.inboxes.entry(TypeId::of::<T>()).or_default();

@@ -9,27 +9,29 @@ thread_local! {
     static FIRST: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// From now on, the panics of this thread are noted and not printed. Other threads keep their hook.
+/// From now on, the panics of this thread and of all nodes are noted and not printed. Other threads keep their hook.
 pub(crate) fn capture() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let usual = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
+            let place = info.location().map(ToString::to_string).unwrap_or_default();
+            let text =
+                format!("panicked at {place}: {}", info.payload_as_str().unwrap_or("no message"));
+            #[cfg(feature = "tokio")]
+            if let Some(machine) = crate::host::machine::Machine::try_current() {
+                return machine.fail(text);
+            }
             if !IS_SEARCHING.get() {
                 return usual(info);
             }
-            let place = info.location().map(ToString::to_string).unwrap_or_default();
-            note(format!("panicked at {place}: {}", info.payload_as_str().unwrap_or("no message")));
+            FIRST.with_borrow_mut(|first| _ = first.get_or_insert(text));
         }));
     });
     IS_SEARCHING.set(true);
 }
 
-pub(crate) fn note(text: String) {
-    FIRST.with_borrow_mut(|first| _ = first.get_or_insert(text));
-}
-
-/// The first panic since the last call.
+/// The first panic outside the nodes since the last call.
 pub(crate) fn take() -> Option<String> {
     FIRST.take()
 }

@@ -1,7 +1,5 @@
 //! The message of a test that failed.
 
-use std::time::Duration;
-
 use scenarios::testing::{Counterexample, Found};
 use sim_core::id::NodeId;
 use sim_core::outcome::Outcome;
@@ -31,7 +29,7 @@ pub(crate) struct Style<'a> {
     /// How a fault names the mark that it waits for.
     pub(crate) marked: &'static str,
     /// Why runs may differ.
-    pub(crate) causes: &'static str,
+    pub(crate) causes: String,
 }
 
 impl<'a> Style<'a> {
@@ -42,16 +40,9 @@ impl<'a> Style<'a> {
             names: Vec::new(),
             has_clients: true,
             marked: MARKED,
-            causes: CAUSES,
+            causes: CAUSES.to_owned(),
         }
     }
-}
-
-pub(crate) fn blocked(limit: Duration) -> String {
-    format!(
-        "a run is blocked: its tasks have kept the thread for {limit:?} of real time. Virtual time passes only when all tasks \
-         wait. Look for spawn_blocking, a lock or channel of std, or a loop that never sleeps; `blocked_after` raises the limit."
-    )
 }
 
 /// What went wrong, if anything did.
@@ -109,6 +100,13 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
 
 fn headline(outcome: &Outcome) -> String {
     match outcome.first_violation() {
+        // A refused call or a deadlock fails the same check as a panic, whose name would mislead.
+        Some(it)
+            if it.property == "no panic"
+                && !matches!(it.witness.split(' ').nth(1), Some("panicked" | "returned")) =>
+        {
+            format!("At {:.4} s, {}", seconds(it.at), it.witness)
+        }
         Some(it) => {
             format!("`{}` is violated at {:.4} s: {}", it.property, seconds(it.at), it.witness)
         }

@@ -4,8 +4,7 @@ use std::io::Write as _;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, fmt, thread};
 
@@ -14,6 +13,7 @@ use sim_core::protocol::Protocol;
 use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
 
+use crate::watchdog::Watchdog;
 use crate::{panics, story};
 
 pub(crate) const RUNS_VARIABLE: &str = "SYNOD_RUNS";
@@ -134,30 +134,23 @@ impl Test {
         self.task.runs = number(RUNS_VARIABLE)?.unwrap_or(self.task.runs);
         self.task.first_seed = number(SEED_VARIABLE)?.unwrap_or(0);
 
-        let (steps, limit) = (Arc::new(AtomicU64::new(0)), self.blocked_after);
-        let ((sender, results), counted) = (mpsc::channel(), Arc::clone(&steps));
+        #[cfg(feature = "tokio")]
+        let _turn = self.system.as_ref().and_then(crate::closures::take_turn);
+        let (watchdog, limit) = (Arc::new(Watchdog::default()), self.blocked_after);
+        let ((sender, results), watched) = (mpsc::channel(), Arc::clone(&watchdog));
         testing::spawn(self.task.entry, move || {
             panics::capture();
-            let result = scenarios::guard::shielded(|| self.search(&name, counted));
+            let result = scenarios::guard::shielded(|| self.search(&name, watched));
             let _ = sender.send(result.unwrap_or_else(|text| Err(panics::take().unwrap_or(text))));
         })
         .map_err(Failure)?;
-        loop {
-            // The count is odd while the code under test has the thread.
-            let before = steps.load(Ordering::Relaxed);
-            match results.recv_timeout(limit) {
-                Ok(result) => return result.map_err(Failure),
-                Err(RecvTimeoutError::Timeout)
-                    if before.is_multiple_of(2) || before != steps.load(Ordering::Relaxed) => {}
-                Err(_) => return Err(Failure(story::blocked(limit))),
-            }
-        }
+        watchdog.wait(&results, limit).map_err(Failure)
     }
 
-    fn search(self, name: &str, _steps: Arc<AtomicU64>) -> Result<Passed, String> {
+    fn search(self, name: &str, _watchdog: Arc<Watchdog>) -> Result<Passed, String> {
         #[cfg(feature = "tokio")]
         if let Some(system) = self.system {
-            return crate::closures::search(system, self.task, name, _steps);
+            return crate::closures::search(system, self.task, name, _watchdog);
         }
         let found = testing::search(&self.task)?;
         conclude(found, &story::Style::of_protocol(name))

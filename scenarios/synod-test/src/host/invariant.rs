@@ -34,7 +34,7 @@ pub(crate) struct Invariant {
     /// The type that it is about.
     pub(super) subject: &'static str,
     /// Makes the checker of a run, which sets the flag once it has had something to check; for `sometimes`, once it holds.
-    pub(super) checker: Box<dyn Fn(Arc<AtomicBool>) -> Check + Send>,
+    pub(super) checker: Box<dyn Fn(Arc<AtomicBool>) -> Check + Send + Sync>,
     pub(super) is_reached: Arc<AtomicBool>,
 }
 

@@ -1,8 +1,9 @@
 //! Lines for the story of a failure, `tracing` events among them. Only the last replay pays for them.
 
-use std::cell::Cell;
 use std::fmt::{Debug, Write as _};
 use std::path::Path;
+use std::sync::LazyLock;
+use std::sync::atomic::Ordering::Relaxed;
 
 use tracing_core::dispatcher::{DefaultGuard, set_default};
 use tracing_core::span::{Attributes, Id, Record};
@@ -10,25 +11,28 @@ use tracing_core::{Dispatch, Event, Field, Interest, Level, Metadata, Subscriber
 
 use super::machine::{Machine, Output};
 
-thread_local!(static IS_ENABLED: Cell<bool> = const { Cell::new(false) });
-
 pub(crate) fn enable() {
-    IS_ENABLED.set(true);
+    super::System::current().has_logs.store(true, Relaxed);
+}
+
+/// The machine of this thread, if its lines are wanted.
+fn listening() -> Option<Machine> {
+    Machine::try_current().filter(|machine| machine.system().has_logs.load(Relaxed))
 }
 
 pub(crate) fn tell(line: impl FnOnce() -> String) {
-    if IS_ENABLED.get()
-        && let Some(machine) = Machine::try_current()
-    {
+    if let Some(machine) = listening() {
         let line = line();
         machine.lock().outputs.push(Output::Log(line));
     }
 }
 
 /// Takes the events of this thread while the result lives.
-pub(crate) fn subscribe() -> (DefaultGuard, Dispatch) {
+pub(crate) fn subscribe() -> DefaultGuard {
     // With a single dispatcher, `tracing` would let a thread without any disable a call site for all.
-    (set_default(&Dispatch::new(Story)), Dispatch::new(Story))
+    static DISPATCHERS: LazyLock<[Dispatch; 2]> =
+        LazyLock::new(|| [Story, Story].map(Dispatch::new));
+    set_default(&DISPATCHERS[0])
 }
 
 struct Story;
@@ -41,7 +45,9 @@ impl Subscriber for Story {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
         // Cargo names the files of the workspace by relative paths, and those of dependencies by absolute ones.
         let is_own = || metadata.file().is_some_and(|file| Path::new(file).is_relative());
-        IS_ENABLED.get() && metadata.is_event() && (*metadata.level() <= Level::WARN || is_own())
+        metadata.is_event()
+            && listening().is_some()
+            && (*metadata.level() <= Level::WARN || is_own())
     }
 
     fn event(&self, event: &Event<'_>) {

@@ -7,7 +7,7 @@ use std::any::TypeId;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
 use sim_core::id::{NodeId, OpId};
@@ -18,6 +18,8 @@ use sim_core::time::Time;
 use super::disk::Disk;
 use super::problem::{Note, Value};
 use super::tcp::{Segment, Tcp};
+use super::udp::{Datagram, Udp};
+use super::{System, lock};
 
 pub(super) const OUTSIDE: &str =
     "this part of synod_test works only in the nodes and clients of a `Test`";
@@ -28,6 +30,9 @@ thread_local!(static CURRENT: RefCell<Option<Machine>> = const { RefCell::new(No
 pub(crate) enum Packet {
     Message(Value),
     Segment(Segment),
+    Datagram(Datagram),
+    /// Makes a node take a step after another has woken one of its tasks.
+    Wake,
 }
 
 impl fmt::Debug for Packet {
@@ -35,13 +40,19 @@ impl fmt::Debug for Packet {
         match self {
             Self::Message(value) => value.fmt(f),
             Self::Segment(segment) => segment.fmt(f),
+            Self::Datagram(datagram) => datagram.fmt(f),
+            Self::Wake => f.write_str("a wake-up through shared memory"),
         }
     }
 }
 
 impl Message for Packet {
     fn bytes(&self) -> u32 {
-        64 + if let Self::Segment(segment) = self { segment.payload() } else { 0 }
+        64 + match self {
+            Self::Segment(segment) => segment.payload(),
+            Self::Datagram(datagram) => datagram.bytes.len() as u32,
+            Self::Message(_) | Self::Wake => 0,
+        }
     }
 }
 
@@ -65,12 +76,36 @@ pub(crate) struct State {
     pub(crate) outputs: Vec<Output>,
     pub(crate) inboxes: BTreeMap<TypeId, Inbox>,
     pub(crate) tcp: Tcp,
+    pub(super) udp: Udp,
     pub(crate) disk: Disk,
 }
 
-/// A handle of that state. It has a lock only so that sockets and files are `Send`, as tokio's are.
+impl State {
+    fn new(id: NodeId, life: u64, disk: Disk) -> Self {
+        Self {
+            id,
+            wall_clock: Time::ZERO,
+            random: draw(life),
+            outputs: Vec::new(),
+            inboxes: BTreeMap::new(),
+            tcp: Tcp::new(life),
+            udp: Udp::default(),
+            disk,
+        }
+    }
+}
+
+/// A handle of that state. Threads take turns, so nobody ever waits for its locks.
 #[derive(Clone)]
-pub(crate) struct Machine(Arc<Mutex<State>>);
+pub(crate) struct Machine(Arc<Shared>);
+
+struct Shared {
+    system: Arc<System>,
+    label: String,
+    state: Mutex<State>,
+    /// The first failure of this step. It may occur while the state is locked.
+    failure: Mutex<Option<String>>,
+}
 
 impl fmt::Debug for Machine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -81,19 +116,46 @@ impl fmt::Debug for Machine {
 impl Machine {
     /// `life` is drawn at each boot.
     pub(super) fn new(id: NodeId, life: u64, disk: Disk) -> Self {
-        Self(Arc::new(Mutex::new(State {
-            id,
-            wall_clock: Time::ZERO,
-            random: draw(life),
-            outputs: Vec::new(),
-            inboxes: BTreeMap::new(),
-            tcp: Tcp::new(life),
-            disk,
-        })))
+        let (system, state) = (System::current(), Mutex::new(State::new(id, life, disk)));
+        Self(Arc::new(Shared { label: system.label(id), system, state, failure: Mutex::default() }))
+    }
+
+    pub(crate) fn system(&self) -> &Arc<System> {
+        &self.0.system
+    }
+
+    pub(super) fn label(&self) -> &str {
+        &self.0.label
+    }
+
+    /// Fails the run. The text follows the name of the node.
+    pub(crate) fn fail(&self, text: String) {
+        lock(&self.0.failure).get_or_insert(text);
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        lock(&self.0.failure).is_some()
+    }
+
+    pub(super) fn take_failure(&self) -> Option<String> {
+        lock(&self.0.failure).take()
+    }
+
+    /// Frees its files and buffers.
+    pub(super) fn clear(&self) {
+        let empty = State::new(self.lock().id, 0, Disk::default());
+        // The destructor of a message may need the lock.
+        let _old = std::mem::replace(&mut *self.lock(), empty);
+    }
+
+    /// Makes it the current one for the rest of this thread.
+    pub(super) fn adopt_thread(&self) {
+        self.system().install();
+        CURRENT.set(Some(self.clone()));
     }
 
     pub(crate) fn try_current() -> Option<Self> {
-        CURRENT.with_borrow(Clone::clone)
+        CURRENT.try_with(|current| current.borrow().clone()).ok().flatten()
     }
 
     pub(crate) fn current() -> Self {
@@ -109,13 +171,15 @@ impl Machine {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0.state)
     }
 
     pub(super) fn receive(&self, from: NodeId, packet: Packet) {
         let mut state = self.lock();
         match packet {
             Packet::Segment(segment) => state.tcp.receive(from, segment),
+            Packet::Datagram(datagram) => state.udp.receive(datagram),
+            Packet::Wake => {}
             Packet::Message(value) => {
                 let inbox = state.inboxes.entry(value.kind()).or_default();
                 inbox.messages.push_back((from, value));

@@ -1,4 +1,4 @@
-//! Hosts async code as a protocol of the kernel. Each life of a node has a paused tokio runtime of its own.
+//! Hosts async code as a protocol of the kernel. Each life of a node has a tokio runtime of its own.
 
 pub(crate) mod disk;
 pub(crate) mod invariant;
@@ -6,10 +6,22 @@ pub(crate) mod linearizable;
 pub(crate) mod logs;
 pub(crate) mod machine;
 pub(crate) mod problem;
+pub(crate) mod hosts;
+mod paused;
 mod protocol;
 mod runtime;
 mod system;
 pub(crate) mod tcp;
+mod udp;
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
+    not(target_feature = "crt-static")
+))]
+mod os;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim_core::time::Duration;
 
@@ -20,4 +32,22 @@ pub use self::system::TaskResult;
 
 pub(crate) fn span(real: std::time::Duration) -> Duration {
     Duration::from_nanos(real.as_nanos().min(Duration::LONGEST.as_nanos().into()) as u64)
+}
+
+type Boot = fn(&machine::Machine, u64) -> Box<dyn runtime::Runtime>;
+
+/// The runtime that intercepts libc, on the platforms of `synod-libc`.
+const THREADED: Option<Boot> = cfg_select! {
+    all(
+        target_os = "linux",
+        target_env = "gnu",
+        any(target_arch = "x86_64", target_arch = "aarch64"),
+        not(target_feature = "crt-static")
+    ) => Some(os::boot),
+    _ => None,
+};
+
+/// Takes a lock. The panics of nodes are results of a test, and poison nothing.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

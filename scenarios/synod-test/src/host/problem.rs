@@ -116,7 +116,7 @@ impl Debug for Note {
             Self::Record(value) => write!(f, "records {value:?}"),
             Self::Call(operation) => write!(f, "calls {operation:?}"),
             Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
-            Self::Failure(_) => f.write_str("fails"),
+            Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
             Self::Ended => f.write_str(ENDED),
         }
     }

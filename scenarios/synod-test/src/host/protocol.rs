@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::Ordering;
+use std::error::Error;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -21,10 +21,9 @@ use super::disk::{Change, Disk};
 use super::invariant::NO_PANIC;
 use super::machine::{Machine, Output, Packet};
 use super::problem::{ENDED, Note, Op, Tested};
-use super::runtime::Runtime;
-use super::system::{Client, System};
+use super::runtime::{self, Input, Runtime};
+use super::system::System;
 use super::{logs, span, tcp};
-use crate::panics;
 
 /// Where the search aims its crashes.
 const DISK: CoverageMark = CoverageMark {
@@ -33,20 +32,14 @@ const DISK: CoverageMark = CoverageMark {
     sign: MarkCondition::Named,
 };
 
-/// What of a node is not `Send`.
-struct Process {
-    runtime: Runtime,
-    client: Option<Client>,
-}
-
-// A thread has one run at a time, and a run one life of each node.
-thread_local!(static PROCESSES: RefCell<BTreeMap<NodeId, Process>> = const { RefCell::new(BTreeMap::new()) });
+// These are not `Send`. A thread has one run at a time, and a run one life of each node.
+thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("x-hosted" = true))]
 pub(crate) struct Config {
-    /// Resolution of timers without `tokio_unstable`.
+    /// Resolution of timers with neither interception nor `tokio_unstable`.
     tick: Duration,
 }
 
@@ -68,26 +61,27 @@ pub(crate) struct Hosted {
 }
 
 impl Hosted {
-    fn step(&mut self, ctx: &mut Context<'_, Self>, input: impl FnOnce(Option<&Client>)) {
-        let system = System::current();
-        let real = |span: Duration| std::time::Duration::from_nanos(span.as_nanos());
+    fn step(&mut self, ctx: &mut Context<'_, Self>, input: Input<'_>) {
         let passed = real(ctx.elapsed().since(self.now));
-        let tick = real(ctx.config().tick.max(Duration::from_millis(1)));
         self.now = ctx.elapsed();
-        self.machine.lock().wall_clock = ctx.wall_clock();
+        self.machine.lock().wall_clock = self.machine.system().dated(ctx.wall_clock());
 
-        panics::take();
-        system.steps.fetch_add(1, Ordering::Relaxed);
-        let sleep = PROCESSES.with_borrow_mut(|all| {
-            let Process { runtime, client } = all.get_mut(&ctx.me()).expect("it has booted");
-            self.machine.enter(|| runtime.step(passed, tick, || input(client.as_ref())))
+        let sleep = RUNTIMES.with_borrow_mut(|all| {
+            let runtime = all.get_mut(&ctx.me()).expect("it has booted");
+            let step = || self.machine.enter(|| runtime.step(passed, input));
+            let sleep = self.machine.system().watchdog.watch(self.machine.label(), step);
+
+            // A node runs only in its own steps, and only a message can give it one.
+            for (other, _) in all.iter().filter(|(_, runtime)| runtime.is_woken()) {
+                self.machine.system().seen().sharing.get_or_insert([ctx.me(), *other]);
+                self.machine.lock().outputs.push(Output::Send(*other, Packet::Wake));
+            }
+            sleep
         });
-        system.steps.fetch_add(1, Ordering::Relaxed);
 
         let resend = self.flush(ctx);
-        if let Some(text) = panics::take() {
-            let who = ctx.client().map_or_else(|| ctx.me().to_string(), |it| format!("c{}", it.0));
-            ctx.indicate(Note::Failure(format!("{who} {text}")));
+        if let Some(text) = self.machine.take_failure() {
+            ctx.indicate(Note::Failure(format!("{} {text}", self.machine.label())));
         }
         let next = sleep
             .and_then(|sleep| self.now.checked_add(span(sleep)))
@@ -129,19 +123,37 @@ impl Hosted {
     }
 }
 
+const fn real(span: Duration) -> std::time::Duration {
+    std::time::Duration::from_nanos(span.as_nanos())
+}
+
+/// An error with its causes. That of an HTTP client says little without them.
+fn with_causes(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    for cause in
+        std::iter::successors(error.source(), |cause| (*cause).source()).map(ToString::to_string)
+    {
+        if !text.contains(&cause) {
+            text += &format!(": {cause}");
+        }
+    }
+    text
+}
+
 fn wait_for_client(ctx: &mut Context<'_, Hosted>) {
     ctx.set_timer(Timer::GiveUp, System::current().timescale() * 3);
 }
 
 impl Drop for Hosted {
     fn drop(&mut self) {
-        let (id, steps) = (self.machine.lock().id, &System::current().steps);
-        let process = PROCESSES.with_borrow_mut(|all| all.remove(&id));
-        steps.fetch_add(1, Ordering::Relaxed);
-        self.machine.enter(|| drop(process));
-        steps.fetch_add(1, Ordering::Relaxed);
-        // After a real crash no destructor runs.
-        panics::take();
+        let id = self.machine.lock().id;
+        let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
+        // After a real crash no destructor runs, so nobody looks at their failures.
+        let label = format!(
+            "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
+            self.machine.label()
+        );
+        self.machine.system().watchdog.watch(&label, || self.machine.enter(|| drop(runtime)));
     }
 }
 
@@ -182,24 +194,23 @@ impl Protocol for Hosted {
         let (disk, losses) =
             Disk::recover(log, ctx.written(), Digest::of(&(ctx.extras().seed(), id)));
         losses.into_iter().for_each(|loss| ctx.log(loss));
-        let client =
-            ctx.client().and_then(|it| system.clients.get(it.0 as usize)).map(|make| make());
-        PROCESSES
-            .with_borrow_mut(|all| all.insert(id, Process { runtime: Runtime::new(life), client }));
-        let mut node = Self {
-            machine: Machine::new(id, life, disk),
-            now: ctx.elapsed(),
-            due: None,
-            open: BTreeSet::new(),
-        };
-        if let Some(main) = system.nodes.get(id.index()).map(|main| main(id.index())) {
-            node.step(ctx, |_| {
-                spawn_local(async {
-                    main.await.unwrap_or_else(|error| {
-                        panics::note(format!("returned an error: {error}"));
-                    });
+
+        let machine = Machine::new(id, life, disk);
+        let runtime =
+            runtime::boot(&machine, life, real(ctx.config().tick.max(Duration::from_millis(1))));
+        RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
+        let mut node =
+            Self { machine: machine.clone(), now: ctx.elapsed(), due: None, open: BTreeSet::new() };
+
+        if id.index() < system.nodes.len() {
+            let start = move |_: &mut _| {
+                spawn_local(async move {
+                    if let Err(error) = system.nodes[id.index()](id.index()).await {
+                        machine.fail(format!("returned an error: {}", with_causes(&*error)));
+                    }
                 });
-            });
+            };
+            node.step(ctx, Input::Job(Box::new(start)));
         }
         node
     }
@@ -213,31 +224,33 @@ impl Protocol for Hosted {
             wait_for_client(ctx);
         }
         self.open.insert(op);
-        self.step(ctx, |client| {
-            let task = client.expect("it has a closure")(Op::new(op, system.clients.len(), seed));
+        let start = move |client: &mut Option<_>| {
+            let client = client.get_or_insert_with(&system.clients[op.client.0 as usize]);
+            let task = client(Op::new(op, system.clients.len(), seed));
             spawn_local(async move {
-                match task.await {
-                    Ok(()) => system.has_success.set(true),
+                match task.await.map_err(|error| with_causes(&*error)) {
+                    Ok(()) => system.seen().has_success = true,
                     Err(error) => {
                         logs::tell(|| format!("ends its operation with an error: {error}"));
-                        system.first_error.get_or_init(|| error.to_string());
+                        system.seen().first_error.get_or_insert(error);
                     }
                 }
                 machine.lock().outputs.push(Output::Ended(op));
             });
-        });
+        };
+        self.step(ctx, Input::Job(Box::new(start)));
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
         let machine = self.machine.clone();
-        self.step(ctx, |_| machine.receive(from, packet));
+        self.step(ctx, Input::Event(&mut || machine.receive(from, packet.clone())));
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
             Timer::Wake => {
                 self.due = None;
-                self.step(ctx, |_| {});
+                self.step(ctx, Input::Event(&mut || {}));
             }
             Timer::GiveUp => std::mem::take(&mut self.open)
                 .into_iter()
@@ -249,7 +262,7 @@ impl Protocol for Hosted {
         let mut waiting = self.machine.lock().disk.set_durable(mark);
         if !waiting.is_empty() {
             ctx.announce(DISK.reached());
-            self.step(ctx, |_| super::machine::wake(&mut waiting));
+            self.step(ctx, Input::Event(&mut || super::machine::wake(&mut waiting)));
         }
     }
 

@@ -1,103 +1,35 @@
-//! A tokio runtime whose clock only the kernel moves.
-//!
-//! Under `tokio_unstable` it is seeded, and tells its next deadline. Otherwise it has to be polled at each tick.
+//! What runs the tasks of one boot of a node.
 
 use std::time::Duration;
 
-use tokio::runtime::{Builder, LocalOptions};
-
 use super::machine::Machine;
-use crate::panics;
+use super::system::Client;
 
-#[cfg(tokio_unstable)]
-pub(super) struct Runtime {
-    /// tokio leaves a paused clock alone while a blocking task runs. This ends that task, before `tasks` waits for it.
-    _brake: std::sync::mpsc::Sender<()>,
-    tasks: tokio::runtime::event_loop::LocalEventLoop,
+/// Starts tasks. It runs within the node's runtime, with the state of its client, which is not `Send`.
+pub(super) type Job = Box<dyn FnOnce(&mut Option<Client>) + Send>;
+
+/// Why a node takes a step.
+pub(super) enum Input<'a> {
+    Job(Job),
+    /// Changes the machine, which may wake tasks.
+    Event(&'a mut dyn FnMut()),
 }
 
-#[cfg(not(tokio_unstable))]
-pub(super) struct Runtime {
-    tasks: tokio::runtime::LocalRuntime,
-    /// Ends a step just before tokio would park, and advance the clock.
-    brake: std::sync::Arc<tokio::sync::Notify>,
-}
-
-fn builder() -> Builder {
-    let mut builder = Builder::new_current_thread();
-    // The one hook that the task itself runs before tokio starts a thread.
-    builder.enable_time().start_paused(true).thread_name_fn(|| {
-        if Machine::try_current().is_none() {
-            return "brake".to_owned();
-        }
-        let text = "called spawn_blocking, whose thread would run outside virtual time. tokio::fs and tokio::net use it too: \
-                    import synod_test::{fs, net} in their place, and call other blocking work directly";
-        panics::note(text.to_owned());
-        panic!("{text}")
-    });
-    builder
-}
-
-#[cfg(tokio_unstable)]
-impl Runtime {
-    pub(super) fn new(seed: u64) -> Self {
-        let seed = tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes());
-        let tasks = builder()
-            .rng_seed(seed)
-            .build_local_event_loop(LocalOptions::default())
-            .expect("it needs no resource");
-        let (_brake, held) = std::sync::mpsc::channel();
-        tasks.handle().spawn_blocking(move || held.recv());
-        Self { _brake, tasks }
-    }
-
+/// Dropping it is the crash of its node.
+pub(super) trait Runtime {
     /// Moves the clock, gives the input, and runs until all tasks wait. Returns the time until the next step.
-    pub(super) fn step(
-        &mut self,
-        passed: Duration,
-        _tick: Duration,
-        input: impl FnOnce(),
-    ) -> Option<Duration> {
-        use std::task::{Context, Waker};
+    fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration>;
 
-        self.tasks.tick_with(usize::MAX, || {
-            // Its first poll moves the clock, and the rest only yields.
-            let _ = std::pin::pin!(tokio::time::advance(passed))
-                .poll(&mut Context::from_waker(Waker::noop()));
-            input();
-        });
-        loop {
-            match self.tasks.next_sleep() {
-                Some(Duration::ZERO) => _ = self.tasks.tick(usize::MAX),
-                later => return later,
-            }
-        }
+    /// Whether a task has been woken since its last step.
+    fn is_woken(&self) -> bool {
+        false
     }
 }
 
-#[cfg(not(tokio_unstable))]
-impl Runtime {
-    pub(super) fn new(_seed: u64) -> Self {
-        let brake = std::sync::Arc::new(tokio::sync::Notify::new());
-        let idle = brake.clone();
-        let tasks = builder()
-            .on_thread_park(move || idle.notify_waiters())
-            .build_local(LocalOptions::default());
-        Self { tasks: tasks.expect("it needs no resource"), brake }
-    }
-
-    /// Moves the clock, gives the input, and runs until all tasks wait. Returns the time until the next step.
-    pub(super) fn step(
-        &mut self,
-        passed: Duration,
-        tick: Duration,
-        input: impl FnOnce(),
-    ) -> Option<Duration> {
-        self.tasks.block_on(async {
-            input();
-            tokio::time::advance(passed).await;
-            self.brake.notified().await;
-        });
-        (self.tasks.metrics().num_alive_tasks() > 0).then_some(tick)
+/// `tick` is the resolution of timers, for a runtime that cannot tell its next deadline.
+pub(super) fn boot(machine: &Machine, seed: u64, tick: Duration) -> Box<dyn Runtime> {
+    match super::THREADED.filter(|_| machine.system().intercepts()) {
+        Some(boot) => boot(machine, seed),
+        None => Box::new(super::paused::Paused::new(seed, tick)),
     }
 }

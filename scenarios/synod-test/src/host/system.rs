@@ -1,17 +1,20 @@
 //! The closures of a test. The kernel knows a protocol by its type alone, so they wait in the thread of the search.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
+use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::pin::Pin;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, MutexGuard};
 
-use sim_core::time::Duration;
+use sim_core::id::NodeId;
+use sim_core::time::{Duration, Time};
 
 use super::invariant::Invariant;
 use super::problem::Op;
+use crate::watchdog::Watchdog;
 
 /// What the closure of a node or a client returns.
 pub type TaskResult<T = ()> = Result<T, Box<dyn Error>>;
@@ -20,32 +23,75 @@ type Task = Pin<Box<dyn Future<Output = TaskResult>>>;
 /// Makes the operations of one client in one run.
 pub(super) type Client = Box<dyn Fn(Op) -> Task>;
 
-thread_local!(static CURRENT: OnceCell<Rc<System>> = const { OnceCell::new() });
+thread_local!(static CURRENT: OnceCell<Arc<System>> = const { OnceCell::new() });
 
 #[derive(Default)]
 pub(crate) struct System {
-    pub(crate) nodes: Vec<Box<dyn Fn(usize) -> Task + Send>>,
+    pub(crate) nodes: Vec<Box<dyn Fn(usize) -> Task + Send + Sync>>,
     pub(crate) names: Vec<(String, usize)>,
-    pub(crate) clients: Vec<Box<dyn Fn() -> Client + Send>>,
+    pub(crate) clients: Vec<Box<dyn Fn() -> Client + Send + Sync>>,
     pub(crate) invariants: Vec<Invariant>,
     pub(crate) timescale: Option<Duration>,
-    /// Rises when tasks get the thread, and when they give it back.
-    pub(crate) steps: Arc<AtomicU64>,
-    /// The types of all records of the search.
-    pub(crate) recorded: RefCell<BTreeSet<&'static str>>,
+    /// What a correct wall clock shows at the start of a run, if not the kernel's time.
+    pub(crate) date: Option<std::time::Duration>,
+    /// Whether the test has turned the interception of libc off.
+    pub(crate) is_portable: bool,
+    /// Whether a name needs a sync of its directory under `synod_test::fs` too.
+    pub(crate) has_strict_directories: bool,
+    /// The real working directory.
+    pub(crate) directory: PathBuf,
+    pub(crate) watchdog: Arc<Watchdog>,
+    /// Whether runs make the lines of a story.
+    pub(super) has_logs: AtomicBool,
+    seen: Mutex<Seen>,
+}
+
+/// What has happened in any run of a search.
+#[derive(Default)]
+pub(crate) struct Seen {
+    /// The types of its records.
+    pub(crate) recorded: BTreeSet<&'static str>,
     /// The types of its messages, and whether `recv` was called for each.
-    pub(crate) is_awaited: RefCell<BTreeMap<&'static str, bool>>,
+    pub(crate) is_awaited: BTreeMap<&'static str, bool>,
     /// Whether an operation has succeeded, and the first error of one.
-    pub(super) has_success: Cell<bool>,
-    pub(super) first_error: OnceCell<String>,
+    pub(super) has_success: bool,
+    pub(super) first_error: Option<String>,
+    pub(super) real_files: BTreeSet<PathBuf>,
+    /// The first listener that only its own node can reach.
+    pub(super) on_loopback: Option<(NodeId, SocketAddr)>,
+    /// The first node that has woken another through memory, and that other.
+    pub(super) sharing: Option<[NodeId; 2]>,
+    pub(super) abandoned_threads: u64,
+    /// Whether a later boot has tried to wake one of those.
+    pub(super) has_global_thread: bool,
+    pub(super) has_deadlocked: bool,
 }
 
 impl System {
-    pub(crate) fn install(self) -> Rc<Self> {
-        CURRENT.with(|current| Rc::clone(current.get_or_init(|| Rc::new(self))))
+    /// Makes it the one of this thread.
+    pub(crate) fn install(self: &Arc<Self>) {
+        CURRENT.with(|current| _ = current.set(Arc::clone(self)));
     }
 
-    pub(crate) fn current() -> Rc<Self> {
+    pub(crate) fn seen(&self) -> MutexGuard<'_, Seen> {
+        super::lock(&self.seen)
+    }
+
+    pub(crate) const fn intercepts(&self) -> bool {
+        super::THREADED.is_some() && !self.is_portable
+    }
+
+    /// Moves a wall clock of the kernel to the date of the test.
+    pub(super) fn dated(&self, clock: Time) -> Time {
+        /// What the kernel's clocks show at the start.
+        const START_NANOS: u128 = 10_u128.pow(18);
+        let Some(date) = self.date else { return clock };
+        Time::from_nanos(
+            (date.as_nanos() + u128::from(clock.as_nanos())).saturating_sub(START_NANOS) as u64,
+        )
+    }
+
+    pub(crate) fn current() -> Arc<Self> {
         CURRENT.with(|current| current.get().cloned()).expect(super::machine::OUTSIDE)
     }
 
@@ -66,20 +112,53 @@ impl System {
         ]
     }
 
-    /// A line for each type of message that was sent in vain, as when a literal has become an `i32`.
-    pub(crate) fn unread(&self) -> String {
-        let types = self.is_awaited.borrow();
-        types
-            .iter()
-            .filter(|it| !it.1)
-            .map(|(name, _)| format!("\nnote: `{name}` was sent, but no `recv` has that type"))
-            .collect()
+    /// Lines on what may explain a result, or limits it.
+    pub(crate) fn notes(&self) -> String {
+        const MOST_FILES: usize = 20;
+        let (seen, mut notes) = (self.seen(), Vec::new());
+
+        // A literal may have become an `i32`.
+        for (name, _) in seen.is_awaited.iter().filter(|(_, is_awaited)| !**is_awaited) {
+            notes.push(format!("`{name}` was sent, but no `recv` has that type"));
+        }
+        if !seen.real_files.is_empty() {
+            let mut files = Vec::from_iter(
+                seen.real_files.iter().take(MOST_FILES).map(|it| it.display().to_string()),
+            );
+            if seen.real_files.len() > MOST_FILES {
+                files.push(format!("and {} more", seen.real_files.len() - MOST_FILES));
+            }
+            notes.push(format!("the nodes read these real files: {}", files.join(", ")));
+        }
+        if let Some((node, address)) = seen.on_loopback {
+            notes.push(format!(
+                "{} listens on {address}, which other hosts cannot reach; they can reach 0.0.0.0",
+                self.label(node)
+            ));
+        }
+        if let Some([one, other]) = seen.sharing.map(|pair| pair.map(|id| self.label(id))) {
+            notes.push(format!(
+                "{one} and {other} share memory, such as a channel, a lock or a pool of connections; real hosts do not"
+            ));
+        }
+        if seen.has_global_thread {
+            let note = "a node needs a thread that ended with an earlier boot or run. A static keeps it, as with the global pool \
+                        of rayon: let each node start its own";
+            notes.push(note.to_owned());
+        } else if seen.abandoned_threads > 0 {
+            notes.push(format!(
+                "{} threads did not end when their node's tasks were dropped. They were stopped, but keep their memory and locks",
+                seen.abandoned_threads
+            ));
+        }
+        notes.iter().map(|note| format!("\nnote: {note}")).collect()
     }
 
     /// Why a search without a violation has shown nothing.
     pub(crate) fn unchecked(&self) -> Option<String> {
-        if !self.clients.is_empty() && !self.has_success.get() {
-            return Some(match self.first_error.get() {
+        let seen = self.seen();
+        if !self.clients.is_empty() && !seen.has_success {
+            return Some(match &seen.first_error {
                 Some(error) => {
                     format!("no operation of a client succeeded; the first error: {error}")
                 }
@@ -89,6 +168,6 @@ impl System {
                 }
             });
         }
-        self.invariants.iter().find_map(|it| it.unchecked(&self.recorded.borrow()))
+        self.invariants.iter().find_map(|it| it.unchecked(&seen.recorded))
     }
 }

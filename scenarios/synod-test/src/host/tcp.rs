@@ -11,7 +11,6 @@ use std::task::{Context, Poll, Waker};
 
 use sim_core::id::NodeId;
 use sim_core::time::{Duration, Time};
-use tokio::io::ReadBuf;
 
 use super::machine::{wait, wake};
 
@@ -41,6 +40,27 @@ enum Part {
     Open,
     Data(Arc<[u8]>),
     End,
+    Encrypted(Ciphertext),
+}
+
+/// How a stream of TLS begins: a handshake record, of major version 3 (RFC 8446, 5.1).
+const TLS_START: [u8; 2] = [22, 3];
+
+/// Bytes of TLS. They tell a reader nothing, and some libraries mix the processor's own entropy into them. So neither they
+/// nor their number count when runs are compared.
+#[derive(Clone, Debug)]
+struct Ciphertext(Arc<[u8]>);
+
+impl std::hash::Hash for Ciphertext {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}
+
+/// What a connection can do without waiting.
+pub(super) struct Readiness {
+    pub(super) has_bytes: bool,
+    pub(super) has_room: bool,
+    pub(super) has_ended: bool,
+    pub(super) is_reset: bool,
 }
 
 #[derive(Clone, Hash, Debug)]
@@ -63,7 +83,11 @@ pub(crate) struct Segment {
 
 impl Segment {
     pub(super) fn payload(&self) -> u32 {
-        if let Body::Part(_, Part::Data(bytes)) = &self.body { bytes.len() as u32 } else { 0 }
+        match &self.body {
+            Body::Part(_, Part::Data(bytes)) => bytes.len() as u32,
+            Body::Part(_, Part::Encrypted(_)) => SEGMENT_BYTES as u32,
+            _ => 0,
+        }
     }
 }
 
@@ -71,6 +95,7 @@ impl fmt::Debug for Segment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.body {
             Body::Part(_, Part::Data(bytes)) => write!(f, "\"{}\"", bytes.escape_ascii()),
+            Body::Part(_, Part::Encrypted(_)) => f.write_str("TLS data"),
             Body::Reset => f.write_str("a TCP reset"),
             body => write!(f, "{CONTROL} {body:?}"),
         }
@@ -83,6 +108,8 @@ pub(crate) struct Connection {
     cookie: Option<u64>,
     /// What tasks have written in this step.
     written: Vec<u8>,
+    /// `None` before the first bytes.
+    is_tls: Option<bool>,
     /// The parts from the number `acknowledged` on, of which the first `sent` are on their way.
     outgoing: VecDeque<Part>,
     acknowledged: u64,
@@ -110,30 +137,54 @@ impl Connection {
         }
     }
 
-    pub(crate) fn poll_read(
+    /// Its next change wakes the caller.
+    pub(super) fn watch(&mut self, cx: &Context<'_>) -> Readiness {
+        let _ = wait::<()>(&mut self.waiting, cx);
+        Readiness {
+            has_bytes: !self.readable.is_empty(),
+            has_room: self.cookie.is_some() && self.room() > 0,
+            has_ended: self.has_peer_ended,
+            is_reset: self.is_reset,
+        }
+    }
+
+    fn room(&self) -> usize {
+        (WINDOW.saturating_sub(self.outgoing.len()) * SEGMENT_BYTES)
+            .saturating_sub(self.written.len())
+    }
+
+    pub(super) fn stop_reading(&mut self) {
+        self.has_peer_ended = true;
+        wake(&mut self.waiting);
+    }
+
+    /// Reads at most so many bytes. If it `peeks`, they stay for the next call.
+    pub(crate) fn poll_take(
         &mut self,
-        buf: &mut ReadBuf<'_>,
+        most: usize,
+        peeks: bool,
         cx: &Context<'_>,
-    ) -> Poll<io::Result<()>> {
-        if self.readable.is_empty() && !self.has_peer_ended && buf.remaining() > 0 {
+    ) -> Poll<io::Result<Vec<u8>>> {
+        if self.readable.is_empty() && !self.has_peer_ended && most > 0 {
             return if self.is_reset {
                 Poll::Ready(Err(ErrorKind::ConnectionReset.into()))
             } else {
                 wait(&mut self.waiting, cx)
             };
         }
-        let count = self.readable.len().min(buf.remaining());
-        buf.put_slice(&self.readable.make_contiguous()[..count]);
-        self.readable.drain(..count);
-        Poll::Ready(Ok(()))
+        let count = self.readable.len().min(most);
+        let bytes = self.readable.make_contiguous()[..count].to_vec();
+        if !peeks {
+            self.readable.drain(..count);
+        }
+        Poll::Ready(Ok(bytes))
     }
 
     pub(crate) fn poll_write(&mut self, bytes: &[u8], cx: &Context<'_>) -> Poll<io::Result<usize>> {
         if self.is_reset || self.is_shut_down {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
-        let room = (WINDOW.saturating_sub(self.outgoing.len()) * SEGMENT_BYTES)
-            .saturating_sub(self.written.len());
+        let room = self.room();
         if room == 0 {
             return wait(&mut self.waiting, cx);
         }
@@ -156,8 +207,14 @@ impl Connection {
     }
 
     fn cut_segments(&mut self) {
-        self.outgoing
-            .extend(self.written.chunks(SEGMENT_BYTES).map(|bytes| Part::Data(bytes.into())));
+        for bytes in self.written.chunks(SEGMENT_BYTES) {
+            let is_tls = *self.is_tls.get_or_insert(bytes.starts_with(&TLS_START));
+            self.outgoing.push_back(if is_tls {
+                Part::Encrypted(Ciphertext(bytes.into()))
+            } else {
+                Part::Data(bytes.into())
+            });
+        }
         self.written.clear();
     }
 
@@ -191,8 +248,10 @@ impl Connection {
             self.expected += 1;
             match part {
                 Part::Open => {}
-                Part::Data(_) if self.is_closed => self.is_reset = true,
-                Part::Data(bytes) => self.readable.extend(bytes.iter()),
+                Part::Data(_) | Part::Encrypted(_) if self.is_closed => self.is_reset = true,
+                Part::Data(bytes) | Part::Encrypted(Ciphertext(bytes)) => {
+                    self.readable.extend(bytes.iter());
+                }
                 Part::End => self.has_peer_ended = true,
             }
         }
@@ -245,7 +304,7 @@ impl Tcp {
         Self { life, ..Self::default() }
     }
 
-    fn ephemeral_port(&mut self) -> u16 {
+    pub(super) fn ephemeral_port(&mut self) -> u16 {
         self.opened += 1;
         FIRST_EPHEMERAL + (self.opened % u64::from(u16::MAX - FIRST_EPHEMERAL)) as u16
     }
@@ -268,6 +327,13 @@ impl Tcp {
     pub(crate) fn poll_accept(&mut self, port: u16, cx: &Context<'_>) -> Poll<Link> {
         let listener = self.listeners.entry(port).or_default();
         listener.backlog.pop_front().map_or_else(|| wait(&mut listener.waiting, cx), Poll::Ready)
+    }
+
+    /// Whether a connection waits to be accepted. The next one wakes the caller either way.
+    pub(super) fn watch_listener(&mut self, port: u16, cx: &Context<'_>) -> bool {
+        let listener = self.listeners.entry(port).or_default();
+        let _ = wait::<()>(&mut listener.waiting, cx);
+        !listener.backlog.is_empty()
     }
 
     pub(crate) fn connect(&mut self, peer: NodeId, peer_port: u16) -> Link {
@@ -297,7 +363,10 @@ impl Tcp {
         let answer = match (&body, listener) {
             _ if self.connections.contains_key(&link) => {
                 let connection = self.connection(link);
-                wake(&mut connection.waiting);
+                // Half of all segments are acknowledgements, which matter only to a writer without room.
+                if !matches!(body, Body::Ack(_)) || connection.room() == 0 {
+                    wake(&mut connection.waiting);
+                }
                 connection.receive(cookie, body)
             }
             (Body::Syn, Some(_)) => {

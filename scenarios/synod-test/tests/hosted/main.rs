@@ -2,6 +2,8 @@
 
 mod commit;
 mod files;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod intercepted;
 mod search;
 mod sockets;
 

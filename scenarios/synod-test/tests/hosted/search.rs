@@ -79,7 +79,7 @@ fn nondeterminism_fails_with_the_first_difference() {
     } else {
         "rustflags = [\"--cfg\", \"tokio_unstable\"]"
     };
-    fails(test(), &["nondeterminism", "records 1", "records 2", cause]);
+    fails(test(), &["nondeterminism", "records 1", "records 2", "a static", cause]);
     fails(
         test().always("positive", |seen: &[u64]| seen[0] > 0),
         &["`positive` is violated", "did not repeat"],
@@ -97,22 +97,24 @@ fn select_repeats_or_names_the_flag() {
     if cfg!(tokio_unstable) {
         test.run();
     } else {
-        assert!(!fails(test, &[".cargo/config.toml"]).contains("HashMap"));
+        fails(test, &["`select!`", ".cargo/config.toml"]);
     }
 }
 
 #[test]
 fn a_blocked_run_names_spawn_blocking() {
     fails(
-        fresh().nodes(1, async |_| Ok(tokio::task::spawn_blocking(|| ()).await?)),
+        fresh()
+            .without_interception()
+            .nodes(1, async |_| Ok(tokio::task::spawn_blocking(|| ()).await?)),
         &["called spawn_blocking"],
     );
     let parks = async |_| loop {
         std::thread::park();
     };
     fails(
-        fresh().nodes(1, parks).blocked_after(Duration::from_millis(50)),
-        &["is blocked", "spawn_blocking"],
+        fresh().without_interception().nodes(1, parks).blocked_after(Duration::from_millis(50)),
+        &["n0 is blocked", "spawn_blocking"],
     );
 }
 

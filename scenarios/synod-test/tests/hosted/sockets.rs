@@ -101,6 +101,8 @@ fn a_retry_that_counts_twice_is_not_linearizable() {
     };
     fails(test(true), &["`linearizability` is violated", "fits no order"]);
     test(false).run();
+    fails(test(true).without_interception(), &["`linearizability` is violated"]);
+    test(false).without_interception().run();
 }
 
 #[test]

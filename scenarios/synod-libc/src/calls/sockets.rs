@@ -1,0 +1,89 @@
+//! The system calls of sockets.
+
+use libc::*;
+
+use crate::argument::{Argument, Buffers};
+use crate::os::{Fd, Os, Result};
+
+pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
+    let fd = arguments[0].int();
+    // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
+    unsafe {
+        match (number, arguments) {
+            (SYS_socket, [family, kind, ..]) => {
+                return Ok(os.socket(family.int(), kind.int())? as usize);
+            }
+            (SYS_bind, [_, address, ..]) => os.bind(fd, address.address()?)?,
+            (SYS_listen, _) => os.listen(fd)?,
+            (SYS_accept4, [_, address, length, flags, ..]) => {
+                let accepted = os.accept(fd, flags.int())?;
+                address.put_address(length, os.peer_address(accepted)?)?;
+                return Ok(accepted as usize);
+            }
+            (SYS_connect, [_, address, ..]) => os.connect(fd, address.address()?)?,
+            (SYS_shutdown, [_, how, ..]) => os.shut_down(fd, how.int())?,
+            (SYS_getsockname, [_, address, length, ..]) => {
+                address.put_address(length, os.local_address(fd)?)?;
+            }
+            (SYS_getpeername, [_, address, length, ..]) => {
+                address.put_address(length, os.peer_address(fd)?)?;
+            }
+            (SYS_setsockopt, [_, level, name, value, length, _]) => {
+                os.set_option(fd, [level.int(), name.int()], value.slice(length.int() as usize)?)?;
+            }
+            (SYS_getsockopt, [_, level, name, value, length, _]) => {
+                let mut bytes = os.option(fd, [level.int(), name.int()])?;
+                bytes.resize(length.get::<socklen_t>()? as usize, 0);
+                value.fill(bytes.len(), &bytes)?;
+            }
+
+            (SYS_sendto, [_, buffer, count, flags, to, _]) => {
+                return os.send(fd, buffer.slice(count.0)?, flags.int(), to.address().ok());
+            }
+            (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
+                let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
+                from.put_address(length, sender)?;
+                return buffer.fill(count.0, &bytes);
+            }
+            (SYS_sendmsg, [_, message, flags, ..]) => {
+                return send(os, fd, &*message.pointer()?, flags.int());
+            }
+            (SYS_recvmsg, [_, message, flags, ..]) => {
+                return receive(os, fd, &mut *message.pointer()?, flags.int());
+            }
+            // These may handle fewer messages than they are given.
+            (SYS_sendmmsg | SYS_recvmmsg, [_, first, count, flags, ..]) if count.int() > 0 => {
+                let mmsghdr { msg_hdr, msg_len } = &mut *first.pointer()?;
+                *msg_len = match number {
+                    SYS_sendmmsg => send(os, fd, msg_hdr, flags.int())?,
+                    _ => receive(os, fd, msg_hdr, flags.int())?,
+                } as c_uint;
+                return Ok(1);
+            }
+            _ => return super::files::call(os, number, arguments),
+        }
+    }
+    Ok(0)
+}
+
+unsafe fn send(os: &dyn Os, fd: Fd, message: &msghdr, flags: c_int) -> Result<usize> {
+    // SAFETY: a message has so many readable buffers, and an address or null.
+    unsafe {
+        let bytes =
+            Buffers::new(Argument(message.msg_iov as usize), message.msg_iovlen)?.gather()?;
+        os.send(fd, &bytes, flags, Argument(message.msg_name as usize).address().ok())
+    }
+}
+
+unsafe fn receive(os: &dyn Os, fd: Fd, message: &mut msghdr, flags: c_int) -> Result<usize> {
+    // SAFETY: a message has so many writable buffers, and room for an address or null.
+    unsafe {
+        let buffers = Buffers::new(Argument(message.msg_iov as usize), message.msg_iovlen)?;
+        let (bytes, sender) = os.receive(fd, buffers.room(), flags)?;
+        Argument(message.msg_name as usize)
+            .put_address(Argument(&raw mut message.msg_namelen as usize), sender)?;
+        message.msg_controllen = 0;
+        message.msg_flags = if bytes.len() > buffers.room() { MSG_TRUNC } else { 0 };
+        buffers.scatter(&bytes)
+    }
+}

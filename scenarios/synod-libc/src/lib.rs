@@ -1,0 +1,38 @@
+//! The libc boundary of `synod-test`, and the only unsafe code of Synod. It has no stable API of its own.
+//!
+//! A program that links this crate defines functions such as `read` and `clock_gettime` itself, so the linker binds the
+//! standard library and all other crates to them. On an ordinary thread they call glibc. On a thread that has
+//! [entered](enter) an [`Os`], they turn their pointers into Rust values and call that. Nothing is simulated here.
+//!
+//! On other platforms than 64-bit Linux with glibc, the crate is empty.
+
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
+    not(target_feature = "crt-static")
+))]
+
+mod os;
+mod current;
+mod real;
+#[cfg(target_arch = "x86_64")]
+mod context;
+mod turns;
+mod argument;
+mod calls;
+mod wrappers;
+mod listing;
+mod library;
+#[cfg(target_arch = "x86_64")]
+mod inline;
+mod threads;
+
+pub use libc;
+
+pub use self::current::enter;
+pub use self::os::{
+    At, Clock, Descriptors, Error, FIRST_FD, Fd, Files, Os, Result, Sockets, Status, Threads,
+};
+pub use self::real::Futex;
+pub use self::turns::{Turn, abandon_thread};

@@ -1,0 +1,210 @@
+//! What a simulated operating system provides. Flags and error numbers are those of Linux.
+
+use std::ffi::OsString;
+use std::io::{self, SeekFrom};
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use libc::{epoll_event, pollfd, pthread_t};
+
+use crate::real::Futex;
+use crate::turns::Turn;
+
+/// A file descriptor.
+pub type Fd = i32;
+
+/// The lowest simulated descriptor. No real one is so high, so a call that escapes with one fails with `EBADF`.
+pub const FIRST_FD: Fd = 1 << 30;
+
+/// Why a call has no simulated result.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Error {
+    /// It fails with this number.
+    Errno(i32),
+    /// It cannot be simulated, and fails the test. The text follows the name of the function.
+    Refused(String),
+    /// It is harmless, and goes to glibc.
+    Real,
+}
+
+/// The result of a call.
+pub type Result<T = ()> = std::result::Result<T, Error>;
+
+impl Error {
+    pub(crate) fn unsupported() -> Self {
+        Self::Refused("which is not simulated".to_owned())
+    }
+}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        let has_its_kind =
+            |number: &i32| io::Error::from_raw_os_error(*number).kind() == error.kind();
+        Self::Errno(
+            error
+                .raw_os_error()
+                .or_else(|| (1..libc::EHWPOISON).find(has_its_kind))
+                .unwrap_or(libc::EIO),
+        )
+    }
+}
+
+/// A clock of a machine.
+#[derive(Clone, Copy)]
+pub enum Clock {
+    /// The time since 1970.
+    Wall,
+    /// The time since some moment before the boot.
+    Monotonic,
+}
+
+/// A path, with the directory in which a relative one begins.
+#[derive(Clone, Copy)]
+pub struct At<'a>(pub Fd, pub &'a Path);
+
+/// The metadata of a file.
+#[derive(Clone, Copy)]
+pub struct Status {
+    /// One of the constants `S_IF…`.
+    pub kind: u32,
+    /// Its identity.
+    pub inode: u64,
+    /// Its length in bytes.
+    pub length: u64,
+}
+
+/// The operating system, as one thread sees it. Its methods get the real functions of libc.
+pub trait Os: Threads + Descriptors + Sockets + Files + Send + Sync {
+    /// Hears of a call that was refused. Its caller gets `EPERM`, but may ignore that.
+    fn refuse(&self, function: &str, reason: &str);
+}
+
+/// Time, entropy and threads.
+pub trait Threads {
+    /// Reads a clock.
+    fn now(&self, clock: Clock) -> Duration;
+    /// Draws so many bytes.
+    fn random(&self, count: usize) -> Vec<u8>;
+    /// The number of the process.
+    fn process_id(&self) -> u32;
+    /// The number of processors.
+    fn processors(&self) -> usize;
+    /// Waits for so long.
+    fn sleep(&self, time: Duration) -> Result;
+    /// Lets other threads run.
+    fn yield_now(&self);
+    /// Waits until the futex is woken.
+    fn wait(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result;
+    /// Wakes at most so many threads that wait at an address, and returns their number.
+    fn wake(&self, address: usize, most: usize) -> Result<usize>;
+    /// Adds a thread. `create` starts the real one, with its view of the system.
+    fn spawn(
+        &self,
+        create: &mut dyn FnMut(Arc<dyn Os>) -> Result<(pthread_t, Arc<Turn>)>,
+    ) -> Result;
+    /// Called by a new thread in its first turn, with its code.
+    fn run(&self, code: &mut dyn FnMut());
+    /// Called last by a thread, after the destructors of its thread-locals. Returns who runs next.
+    fn end(&self) -> Arc<Turn>;
+    /// Waits until a thread has called [`end`](Self::end).
+    fn join(&self, thread: pthread_t) -> Result;
+    /// Stops this thread for good, in place of the whole program.
+    fn abort(&self) -> Result;
+}
+
+/// What applies to descriptors of several kinds.
+pub trait Descriptors {
+    /// Reads at most so many bytes.
+    fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>>;
+    /// Writes some of the bytes, and returns their number.
+    fn write(&self, fd: Fd, bytes: &[u8]) -> Result<usize>;
+    /// Closes a descriptor.
+    fn close(&self, fd: Fd) -> Result;
+    /// Makes another descriptor of the same thing.
+    fn duplicate(&self, fd: Fd) -> Result<Fd>;
+    /// Its flags, such as `O_NONBLOCK`.
+    fn flags(&self, fd: Fd) -> Result<i32>;
+    /// Replaces those of its flags that can change.
+    fn set_flags(&self, fd: Fd, flags: i32) -> Result;
+    /// Makes an `eventfd`.
+    fn event(&self, count: u64, flags: i32) -> Result<Fd>;
+    /// Makes an `epoll` instance.
+    fn epoll(&self) -> Result<Fd>;
+    /// Sets or removes its interest in a descriptor.
+    fn watch(&self, epoll: Fd, fd: Fd, interest: Option<epoll_event>) -> Result;
+    /// Waits for at most so many of its events.
+    fn events(&self, epoll: Fd, most: usize, timeout: Option<Duration>)
+    -> Result<Vec<epoll_event>>;
+    /// Waits until one of these is ready, and returns how many are.
+    fn poll(&self, all: &mut [pollfd], timeout: Option<Duration>) -> Result<usize>;
+}
+
+/// Sockets and host names.
+pub trait Sockets {
+    /// Makes a socket.
+    fn socket(&self, family: i32, kind: i32) -> Result<Fd>;
+    /// Gives it an address.
+    fn bind(&self, fd: Fd, address: SocketAddr) -> Result;
+    /// Lets it accept connections.
+    fn listen(&self, fd: Fd) -> Result;
+    /// Takes its next connection.
+    fn accept(&self, fd: Fd, flags: i32) -> Result<Fd>;
+    /// Gives it a peer.
+    fn connect(&self, fd: Fd, address: SocketAddr) -> Result;
+    /// Sends some of the bytes, and returns their number.
+    fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize>;
+    /// Receives at most so many bytes of a stream, or one whole datagram.
+    fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, SocketAddr)>;
+    /// Ends one direction, or both.
+    fn shut_down(&self, fd: Fd, how: i32) -> Result;
+    /// The address of this end.
+    fn local_address(&self, fd: Fd) -> Result<SocketAddr>;
+    /// The address of the other end.
+    fn peer_address(&self, fd: Fd) -> Result<SocketAddr>;
+    /// The value of an option, by its level and its name.
+    fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>>;
+    /// Sets an option.
+    fn set_option(&self, fd: Fd, key: [i32; 2], value: &[u8]) -> Result;
+    /// The address of a host.
+    fn resolve(&self, host: &str) -> Result<IpAddr>;
+    /// The name of this host.
+    fn host_name(&self) -> String;
+}
+
+/// Files and directories.
+pub trait Files {
+    /// Opens one.
+    fn open(&self, at: At<'_>, flags: i32) -> Result<Fd>;
+    /// The metadata at a path.
+    fn status_at(&self, at: At<'_>) -> Result<Status>;
+    /// The metadata of a descriptor.
+    fn status(&self, fd: Fd) -> Result<Status>;
+    /// The absolute form of a path that exists.
+    fn canonical(&self, at: At<'_>) -> Result<PathBuf>;
+    /// Reads without moving the position.
+    fn read_at(&self, fd: Fd, most: usize, offset: u64) -> Result<Vec<u8>>;
+    /// Writes without moving the position.
+    fn write_at(&self, fd: Fd, bytes: &[u8], offset: u64) -> Result<usize>;
+    /// Moves the position.
+    fn seek(&self, fd: Fd, to: SeekFrom) -> Result<u64>;
+    /// Sets the length.
+    fn resize(&self, fd: Fd, length: u64) -> Result;
+    /// Waits until earlier changes are durable.
+    fn sync(&self, fd: Fd) -> Result;
+    /// Takes or releases a lock, as `flock` does.
+    fn lock(&self, fd: Fd, operation: i32) -> Result;
+    /// The real descriptor that can be mapped into memory in place of this one.
+    fn mappable(&self, fd: Fd) -> Result<Fd>;
+    /// The next name in a directory.
+    fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>>;
+    /// Makes a directory.
+    fn create_directory(&self, at: At<'_>) -> Result;
+    /// Removes a file, or an empty directory.
+    fn remove(&self, at: At<'_>, is_directory: bool) -> Result;
+    /// Moves a file or a directory.
+    fn rename(&self, from: At<'_>, to: At<'_>, may_replace: bool) -> Result;
+    /// Gives a file another name.
+    fn link(&self, from: At<'_>, to: At<'_>) -> Result;
+}

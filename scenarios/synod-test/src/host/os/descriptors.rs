@@ -1,0 +1,295 @@
+//! The descriptors of a process, and the calls that apply to several kinds of them.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicI32;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use synod_libc::Error::{Errno, Real, Refused};
+use synod_libc::libc::*;
+use synod_libc::{Descriptors, Error, FIRST_FD, Fd, Result, Sockets as _, Threads as _};
+
+use super::epoll::{Counter, Epoll};
+use super::files::File;
+use super::process::Process;
+use super::sockets::Socket;
+use super::threads::Thread;
+use crate::host::lock;
+
+/// The most descriptors of a process.
+const MOST: usize = 1 << 14;
+
+/// What one or more descriptors stand for.
+pub(super) struct Description {
+    pub(super) kind: Kind,
+    flags: AtomicI32,
+}
+
+pub(super) enum Kind {
+    Socket(Mutex<Socket>),
+    File(Mutex<File>),
+    Epoll(Epoll),
+    Counter(Mutex<Counter>),
+    /// `/dev/urandom`.
+    Random,
+    /// `/dev/null`.
+    Null,
+    /// A duplicate of a real descriptor, such as tokio's pipe for signals. It is never ready.
+    Real(Fd),
+}
+
+impl Description {
+    pub(super) fn flags(&self) -> i32 {
+        self.flags.load(Relaxed)
+    }
+
+    pub(super) fn is_blocking(&self) -> bool {
+        self.flags() & O_NONBLOCK == 0
+    }
+
+    /// Its events, in the bits that `poll` and `epoll` share. Its next change wakes the caller.
+    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+        match &self.kind {
+            Kind::Socket(socket) => lock(socket).watch(cx),
+            Kind::Counter(counter) => lock(counter).watch(cx),
+            Kind::File(_) | Kind::Random | Kind::Null => EPOLLIN | EPOLLOUT,
+            Kind::Epoll(_) | Kind::Real(_) => 0,
+        }
+    }
+}
+
+/// The ranges of descriptors that running processes have, or in which an ended one has left some open.
+static TAKEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+
+pub(super) struct Table {
+    range: u16,
+    first: Fd,
+    open: Vec<Option<Arc<Description>>>,
+}
+
+impl Table {
+    /// Each node and boot has its own range, so that a descriptor which a static has kept is recognised as foreign.
+    pub(super) fn new(seed: u64) -> Self {
+        let mut taken = lock(&TAKEN);
+        let free = (0..=u16::MAX)
+            .map(|step| step.wrapping_add(seed as u16))
+            .find(|range| taken.insert(*range));
+        let range = free.unwrap_or(seed as u16);
+        Self { range, first: FIRST_FD + Fd::from(range) * MOST as Fd, open: Vec::new() }
+    }
+
+    fn place(&mut self, fd: Fd) -> Option<&mut Option<Arc<Description>>> {
+        self.open.get_mut(usize::try_from(fd.checked_sub(self.first)?).ok()?)
+    }
+
+    fn get(&mut self, fd: Fd) -> Option<Arc<Description>> {
+        self.place(fd)?.clone()
+    }
+
+    fn insert(&mut self, description: Arc<Description>) -> Result<Fd> {
+        let place = self.open.iter().position(Option::is_none).unwrap_or(self.open.len());
+        if place == MOST {
+            return Err(Errno(EMFILE));
+        }
+        self.open.resize(self.open.len().max(place + 1), None);
+        self.open[place] = Some(description);
+        Ok(self.first + place as Fd)
+    }
+
+    pub(super) fn descriptions(&self) -> impl Iterator<Item = &Arc<Description>> {
+        self.open.iter().flatten()
+    }
+
+    pub(super) fn close_all(&mut self) {
+        if self.descriptions().next().is_none() {
+            lock(&TAKEN).remove(&self.range);
+        }
+        self.open = Vec::new();
+    }
+}
+
+/// Leaves a call that changes nothing to glibc, if its descriptor is real.
+pub(super) const fn pass_real(fd: Fd) -> Result {
+    if fd < FIRST_FD { Err(Real) } else { Ok(()) }
+}
+
+fn opened_outside() -> Error {
+    Refused(
+        "with a real file or socket that was opened outside the node. Open it within the node"
+            .to_owned(),
+    )
+}
+
+impl Thread {
+    pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
+        lock(&self.process.descriptors)
+            .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }))
+    }
+
+    pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
+        match lock(&self.process.descriptors).get(fd) {
+            Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
+            Some(description) => Ok(description),
+            None if fd <= STDERR_FILENO => Err(Real),
+            None if fd < FIRST_FD => Err(opened_outside()),
+            None => Err(Refused(
+                "with a file or socket of another node, boot or run. A static or a captured variable has kept it".to_owned(),
+            )),
+        }
+    }
+
+    /// Polls once, or until there is a result if the descriptor blocks.
+    pub(super) fn transfer<T>(
+        &self,
+        blocks: bool,
+        timeout: Option<Duration>,
+        mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
+    ) -> Result<T> {
+        self.delay();
+        self.preempt()?;
+        if !blocks {
+            let Poll::Ready(result) = poll(&Context::from_waker(std::task::Waker::noop())) else {
+                return Err(Errno(EAGAIN));
+            };
+            return result;
+        }
+
+        let poll = |cx: &Context<'_>| {
+            if self.has_crashed() { Poll::Ready(self.fail_after_crash(EIO)) } else { poll(cx) }
+        };
+        self.block(timeout, poll)
+            .map_err(|error| if error == Errno(ETIMEDOUT) { Errno(EAGAIN) } else { error })
+    }
+}
+
+/// Wakes the runtime of another node, if that still runs. Nodes that share a channel of tokio call each other's wakers.
+fn wake_foreign(fd: Fd) {
+    for process in Process::all() {
+        if let Some(description) = lock(&process.descriptors).get(fd)
+            && let Kind::Counter(counter) = &description.kind
+        {
+            lock(counter).add(1);
+        }
+    }
+}
+
+impl Descriptors for Thread {
+    fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
+        let description = self.description(fd)?;
+        match &description.kind {
+            Kind::Socket(_) => Ok(self.receive(fd, most, 0)?.0),
+            Kind::File(_) => self.read_file(fd, most, None),
+            Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
+                lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
+            }),
+            Kind::Random => Ok(self.random(most)),
+            Kind::Null | Kind::Real(_) => Ok(Vec::new()),
+            Kind::Epoll(_) => Err(Errno(EINVAL)),
+        }
+    }
+
+    fn write(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+        let description = match self.description(fd) {
+            Err(_) if fd >= FIRST_FD && bytes == 1_u64.to_ne_bytes() => {
+                wake_foreign(fd);
+                return Ok(bytes.len());
+            }
+            found => found?,
+        };
+        match &description.kind {
+            Kind::Socket(_) => return self.send(fd, bytes, 0, None),
+            Kind::File(_) => return self.write_file(fd, bytes, None),
+            Kind::Counter(counter) => {
+                lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
+            }
+            Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
+            Kind::Random | Kind::Null => {}
+            Kind::Epoll(_) => return Err(Errno(EINVAL)),
+        }
+        Ok(bytes.len())
+    }
+
+    fn close(&self, fd: Fd) -> Result {
+        pass_real(fd)?;
+        let closed = lock(&self.process.descriptors).place(fd).and_then(Option::take);
+        drop(closed);
+        Ok(())
+    }
+
+    fn duplicate(&self, fd: Fd) -> Result<Fd> {
+        if fd < FIRST_FD {
+            return self.add(Kind::Real(fd), O_RDWR);
+        }
+        let description = self.description(fd)?;
+        lock(&self.process.descriptors).insert(description)
+    }
+
+    fn flags(&self, fd: Fd) -> Result<i32> {
+        Ok(self.description(fd)?.flags())
+    }
+
+    fn set_flags(&self, fd: Fd, flags: i32) -> Result {
+        const CHANGEABLE: i32 = O_NONBLOCK | O_APPEND;
+        let description = self.description(fd)?;
+        description.flags.store(description.flags() & !CHANGEABLE | flags & CHANGEABLE, Relaxed);
+        Ok(())
+    }
+
+    fn event(&self, count: u64, flags: i32) -> Result<Fd> {
+        if flags & EFD_SEMAPHORE != 0 {
+            return Err(Refused("whose semaphores are not simulated".to_owned()));
+        }
+        let mut counter = Counter::default();
+        counter.add(count);
+        self.add(Kind::Counter(Mutex::new(counter)), flags)
+    }
+
+    fn epoll(&self) -> Result<Fd> {
+        self.add(Kind::Epoll(Epoll::default()), 0)
+    }
+
+    fn watch(&self, epoll: Fd, fd: Fd, interest: Option<epoll_event>) -> Result {
+        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        let Some(interest) = interest else { return epoll.remove(fd) };
+        let own = lock(&self.process.descriptors).get(fd);
+        epoll.set(fd, &own.map_or_else(|| self.description(fd), Ok)?, interest);
+        Ok(())
+    }
+
+    fn events(
+        &self,
+        epoll: Fd,
+        most: usize,
+        timeout: Option<Duration>,
+    ) -> Result<Vec<epoll_event>> {
+        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        let result = self.block(timeout, |cx| {
+            // A worker of tokio answers a panic with an abort.
+            let is_worker =
+                || std::thread::current().name().is_some_and(|name| name.starts_with("tokio-"));
+            if self.must_unwind() && !is_worker() {
+                Poll::Ready(self.fail_after_crash(EINVAL))
+            } else {
+                epoll.poll(most, cx).map(Ok)
+            }
+        });
+        if matches!(result, Err(Errno(ETIMEDOUT))) { Ok(Vec::new()) } else { result }
+    }
+
+    fn poll(&self, all: &mut [pollfd], timeout: Option<Duration>) -> Result<usize> {
+        let result = self.transfer(true, timeout, |cx| {
+            for entry in all.iter_mut() {
+                let events =
+                    if entry.fd < 0 { 0 } else { self.description(entry.fd)?.watch(cx) as i16 };
+                entry.revents = events & (entry.events | POLLERR | POLLHUP);
+            }
+            match all.iter().filter(|entry| entry.revents != 0).count() {
+                0 => Poll::Pending,
+                ready => Poll::Ready(Ok(ready)),
+            }
+        });
+        if result == Err(Errno(EAGAIN)) { Ok(0) } else { result }
+    }
+}

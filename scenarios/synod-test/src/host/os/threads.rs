@@ -1,0 +1,308 @@
+//! A thread of a node: how it starts, waits and ends, and its clocks and entropy.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use sim_core::digest::Digest;
+use sim_core::rng::{Draw, Random as _};
+use synod_libc::Error::{Errno, Real};
+use synod_libc::libc::{EINVAL, EIO, ETIMEDOUT, pthread_t};
+use synod_libc::{Clock, Futex, Os, Result, Threads, Turn, abandon_thread};
+
+use super::process::{Phase, Process};
+use super::scheduler::Slot;
+use crate::host::machine::{Machine, draw, wait};
+use crate::host::{lock, logs};
+
+/// The monotonic clock at a boot. Code may subtract from an `Instant`.
+const UPTIME: Duration = Duration::from_hours(24);
+
+/// No real process has a higher number (`PID_MAX_LIMIT`).
+const REAL_PROCESS_IDS: u32 = 1 << 22;
+
+/// After a crash, a thread's calls fail once it has made so many. It is abandoned if it ignores so many failures.
+const CALLS_AFTER_CRASH: u32 = 1_000;
+const FAILURES_AFTER_CRASH: u32 = 32;
+
+/// A loop that only reads the clock is taken for endless after so many turns.
+const CLOCK_READS_AFTER_CRASH: u32 = 10_000;
+
+/// So many calls of `sched_yield` take time.
+const SPINS: u32 = 100;
+
+/// The number of the kernel's thread, which never waits in virtual time.
+const KERNEL: u64 = 0;
+const MAIN: u64 = 1;
+
+/// One in so many occasions delays a thread, by a power of two from 1 µs to about 2 ms.
+const DELAY_ODDS: u64 = 4;
+const DELAY_POWERS: u64 = 12;
+
+pub(super) struct Thread {
+    pub(super) process: Arc<Process>,
+    number: u64,
+    slot: Arc<Slot>,
+    pub(super) waker: Waker,
+    /// A generator for each size of request. A static that seeds itself in the first run then shifts few other draws.
+    entropy: Mutex<BTreeMap<usize, Draw>>,
+    delays: Mutex<Draw>,
+    /// Whether only the destructors of its thread-locals are left.
+    has_returned: AtomicBool,
+    yields: AtomicU32,
+    clock_reads_after_crash: AtomicU32,
+    calls_after_crash: AtomicU32,
+    failures_after_crash: AtomicU32,
+}
+
+impl Thread {
+    pub(super) fn of_kernel(process: &Arc<Process>) -> Self {
+        Self::new(process, KERNEL)
+    }
+
+    fn new(process: &Arc<Process>, number: u64) -> Self {
+        let slot = process.scheduler.new_slot();
+        Self {
+            process: Arc::clone(process),
+            number,
+            waker: Waker::from(Arc::clone(&slot)),
+            slot,
+            entropy: Mutex::default(),
+            delays: Mutex::new(draw(Digest::of(&(process.seed, number, "delays")))),
+            has_returned: AtomicBool::new(false),
+            yields: AtomicU32::new(0),
+            clock_reads_after_crash: AtomicU32::new(0),
+            calls_after_crash: AtomicU32::new(0),
+            failures_after_crash: AtomicU32::new(0),
+        }
+    }
+
+    pub(super) const fn is_kernel(&self) -> bool {
+        self.number == KERNEL
+    }
+
+    pub(super) fn machine(&self) -> &Machine {
+        &self.process.machine
+    }
+
+    pub(super) fn has_crashed(&self) -> bool {
+        self.process.phase() > Phase::Running
+    }
+
+    /// Waits in virtual time until `poll` is ready. It fails with `ETIMEDOUT`.
+    pub(super) fn block<T>(
+        &self,
+        timeout: Option<Duration>,
+        mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
+    ) -> Result<T> {
+        assert!(!self.is_kernel(), "a waker must not block");
+        let scheduler = &self.process.scheduler;
+        let deadline = timeout.and_then(|time| scheduler.now().checked_add(time));
+        loop {
+            if let Poll::Ready(result) = poll(&Context::from_waker(&self.waker)) {
+                return result;
+            }
+            self.suspend(deadline);
+            if deadline.is_some_and(|deadline| deadline <= scheduler.now()) {
+                let Poll::Ready(result) = poll(&Context::from_waker(&self.waker)) else {
+                    return Err(Errno(ETIMEDOUT));
+                };
+                return result;
+            }
+        }
+    }
+
+    /// The same for something that only another thread can do.
+    pub(super) fn block_on_thread(
+        &self,
+        timeout: Option<Duration>,
+        poll: impl FnMut(&Context<'_>) -> Poll<Result>,
+    ) -> Result {
+        self.slot.needs_thread.store(timeout.is_none(), Relaxed);
+        let result = self.block(timeout, poll);
+        self.slot.needs_thread.store(false, Relaxed);
+        result
+    }
+
+    fn suspend(&self, deadline: Option<Duration>) {
+        self.process.scheduler.suspend(&self.slot, deadline);
+        self.stop_if_given_up();
+
+        let phase = self.process.phase();
+        let is_endless = phase > Phase::Running
+            && self.calls_after_crash.fetch_add(1, Relaxed) > CALLS_AFTER_CRASH * 2;
+        if phase == Phase::Abandoning || is_endless {
+            self.abandon();
+        }
+    }
+
+    /// Lets the seed choose among this thread and the others that are ready.
+    pub(super) fn pass_turn(&self) {
+        if !self.is_kernel() {
+            self.suspend(Some(Duration::ZERO));
+        }
+    }
+
+    /// Begins a call that is slow in reality, so that other threads would run meanwhile.
+    pub(super) fn preempt(&self) -> Result {
+        self.pass_turn();
+        if self.calls_after_crash.load(Relaxed) > CALLS_AFTER_CRASH {
+            self.fail_after_crash(EIO)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// May keep this thread waiting, as for a processor or a page. Otherwise all work for one message would end before the
+    /// next arrives, and two requests could never race. The main thread keeps exact time, and races with the others anyway.
+    pub(super) fn delay(&self) {
+        let power = lock(&self.delays).below(DELAY_POWERS * DELAY_ODDS);
+        if self.number > MAIN && power < DELAY_POWERS {
+            let poll = |_: &Context<'_>| {
+                if self.has_crashed() { Poll::Ready(Ok(())) } else { Poll::Pending }
+            };
+            _ = self.block(Some(Duration::from_micros(1 << power)), poll);
+        }
+    }
+
+    pub(super) fn fail_after_crash<T>(&self, number: i32) -> Result<T> {
+        if self.failures_after_crash.fetch_add(1, Relaxed) > FAILURES_AFTER_CRASH {
+            self.abandon();
+        }
+        Err(Errno(number))
+    }
+
+    /// Whether a wait has to fail so that its caller panics. Within another panic, or in the destructor of a
+    /// thread-local, that would abort.
+    pub(super) fn must_unwind(&self) -> bool {
+        self.process.phase() == Phase::Unwinding
+            && !std::thread::panicking()
+            && !self.has_returned.load(Relaxed)
+    }
+
+    fn abandon(&self) -> ! {
+        self.machine().system().seen().abandoned_threads += 1;
+        lock(&self.process.abandoned).insert(self.slot.real_id.load(Relaxed));
+        self.abandon_futex();
+        abandon_thread(Some(&self.end()))
+    }
+
+    /// A thread that spins would take a processor from the later tests. It keeps the turn, so its search stops with it.
+    fn stop_if_given_up(&self) {
+        if self.machine().system().watchdog.has_given_up() && !self.is_kernel() {
+            abandon_thread(None);
+        }
+    }
+}
+
+impl Threads for Thread {
+    fn now(&self, clock: Clock) -> Duration {
+        self.stop_if_given_up();
+        if self.has_crashed()
+            && self.clock_reads_after_crash.fetch_add(1, Relaxed) > CLOCK_READS_AFTER_CRASH
+        {
+            self.abandon();
+        }
+        match clock {
+            Clock::Wall => Duration::from_nanos(self.process.wall_clock.load(Relaxed)),
+            Clock::Monotonic => UPTIME + self.process.scheduler.now(),
+        }
+    }
+
+    fn random(&self, count: usize) -> Vec<u8> {
+        let mut entropy = lock(&self.entropy);
+        let seed = Digest::of(&(self.process.seed, self.number, count as u64));
+        let generator = entropy.entry(count).or_insert_with(|| draw(seed));
+        std::iter::repeat_with(|| generator.next_u64().to_le_bytes())
+            .flatten()
+            .take(count)
+            .collect()
+    }
+
+    fn process_id(&self) -> u32 {
+        REAL_PROCESS_IDS + self.process.seed as u32 % REAL_PROCESS_IDS
+    }
+
+    /// Enough for races within a pool, and the same on every machine.
+    fn processors(&self) -> usize {
+        2
+    }
+
+    fn sleep(&self, time: Duration) -> Result {
+        let poll = |_: &Context<'_>| {
+            if self.must_unwind() {
+                Poll::Ready(self.fail_after_crash(EINVAL))
+            } else {
+                Poll::Pending
+            }
+        };
+        match self.block(Some(time), poll) {
+            Err(Errno(ETIMEDOUT)) => Ok(()),
+            result => result,
+        }
+    }
+
+    fn yield_now(&self) {
+        // A thread that spins for one that sleeps would otherwise stop the clock.
+        let scheduler = &self.process.scheduler;
+        let is_spinning =
+            self.yields.fetch_add(1, Relaxed) % SPINS == SPINS - 1 && !self.is_kernel();
+        match scheduler.idle_time().filter(|_| is_spinning) {
+            Some(time) => self.suspend(Some(scheduler.now() + time.min(Duration::from_millis(1)))),
+            None => self.pass_turn(),
+        }
+    }
+
+    fn wait(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {
+        if self.is_kernel() { Err(Real) } else { self.wait_at(futex, timeout) }
+    }
+
+    fn wake(&self, address: usize, most: usize) -> Result<usize> {
+        Ok(self.wake_at(address, most))
+    }
+
+    fn spawn(
+        &self,
+        create: &mut dyn FnMut(Arc<dyn Os>) -> Result<(pthread_t, Arc<Turn>)>,
+    ) -> Result {
+        let thread = Self::new(&self.process, self.process.started.fetch_add(1, Relaxed) + 1);
+        let slot = Arc::clone(&thread.slot);
+        let (id, turn) = create(Arc::new(thread))?;
+        slot.real_id.store(id, Relaxed);
+        slot.turn.get_or_init(|| turn);
+        self.process.scheduler.add(slot);
+        self.pass_turn();
+        Ok(())
+    }
+
+    fn run(&self, code: &mut dyn FnMut()) {
+        self.delay();
+        self.machine().adopt_thread();
+        let _subscribed = logs::subscribe();
+        code();
+        self.has_returned.store(true, Relaxed);
+    }
+
+    fn end(&self) -> Arc<Turn> {
+        self.process.scheduler.leave(&self.slot)
+    }
+
+    fn join(&self, thread: pthread_t) -> Result {
+        self.block_on_thread(None, |cx| match self.process.scheduler.find(thread) {
+            Some(slot) => wait(&mut lock(&slot.joining), cx),
+            None if lock(&self.process.abandoned).contains(&thread) => Poll::Pending,
+            None => Poll::Ready(Ok(())),
+        })
+    }
+
+    fn abort(&self) -> Result {
+        if self.is_kernel() {
+            return Err(Real);
+        }
+        self.machine().fail("called `abort`".to_owned());
+        self.abandon()
+    }
+}

@@ -1,0 +1,54 @@
+//! Notices in real time that the code under test does not give its thread back.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+#[derive(Default)]
+pub(crate) struct Watchdog {
+    /// Rises when a node begins a step, and when it ends one. So it is odd while the node runs.
+    steps: AtomicU64,
+    node: Mutex<String>,
+    has_given_up: AtomicBool,
+}
+
+impl Watchdog {
+    #[cfg(feature = "tokio")]
+    pub(crate) fn watch<T>(&self, node: &str, step: impl FnOnce() -> T) -> T {
+        node.clone_into(&mut self.node.lock().unwrap_or_else(PoisonError::into_inner));
+        self.steps.fetch_add(1, Relaxed);
+        let result = step();
+        self.steps.fetch_add(1, Relaxed);
+        result
+    }
+
+    pub(crate) fn has_given_up(&self) -> bool {
+        self.has_given_up.load(Relaxed)
+    }
+
+    /// Waits for the result of a search, unless one step takes longer than `limit`.
+    pub(crate) fn wait<T>(
+        &self,
+        results: &Receiver<Result<T, String>>,
+        limit: Duration,
+    ) -> Result<T, String> {
+        while !self.has_given_up() {
+            let before = self.steps.load(Relaxed);
+            match results.recv_timeout(limit) {
+                Ok(result) => return result,
+                Err(RecvTimeoutError::Timeout)
+                    if before.is_multiple_of(2) || before != self.steps.load(Relaxed) => {}
+                Err(_) => self.has_given_up.store(true, Relaxed),
+            }
+        }
+
+        Err(format!(
+            "{} is blocked or spins: it has run for {limit:?} of real time. Virtual time passes only when all its tasks and \
+             threads wait, those of spawn_blocking too. Look for a loop that never sleeps, or for a wait that is not \
+             simulated, such as for a spin lock or a lock of C code; `blocked_after` raises the limit.",
+            self.node.lock().unwrap_or_else(PoisonError::into_inner)
+        ))
+    }
+}
