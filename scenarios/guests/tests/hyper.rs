@@ -81,8 +81,6 @@ fn a_rename_without_a_sync_loses_a_write() {
     };
     let failure = test(false).try_run().unwrap_err().to_string();
     println!("{failure}");
-    assert!(
-        failure.contains("`linearizability` is violated") && failure.contains("unsynced")
-    );
+    assert!(failure.contains("`linearizability` is violated") && failure.contains("unsynced"));
     test(true).run();
 }
