@@ -180,6 +180,7 @@ fn crates_depend_in_one_direction() {
     for (krate, others) in [
         ("sim-core", &["protocols", "scenarios", "reports", "benches"][..]),
         ("reports", &["protocols", "scenarios", "benches"]),
+        ("scenarios", &["synod-test", "synod-libc"]),
         ("protocols", &["scenarios", "reports", "benches"]),
         ("protocols/problems", &["protocols", "scenarios", "reports", "benches"]),
     ] {
