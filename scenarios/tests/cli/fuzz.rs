@@ -333,5 +333,9 @@ fn a_long_scenario_is_run_to_its_end_or_not_passed() {
 #[test]
 fn a_key_that_expires_during_a_sync_is_refused() {
     let stall = "secure-messaging disk-stall=[n1,n2] at=0s for=15s workload.start=100ms requests=6 duration=60s";
-    Desk::new("fuzz_stale_key").says(&format!("{stall} seeds=0..6 --no-figures"), 0, "PASS");
+    Desk::new("fuzz_stale_key").says(
+        &format!("{stall} seeds=0..6 --no-figures"),
+        0,
+        "safety held in all 6 runs",
+    );
 }
