@@ -107,6 +107,9 @@ struct Shared {
     failure: Mutex<Option<String>>,
 }
 
+// Sockets and files are unwind safe. They reach the closures of the system through this, but never call them.
+impl std::panic::RefUnwindSafe for Shared {}
+
 impl fmt::Debug for Machine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Machine")
