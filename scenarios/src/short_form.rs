@@ -236,7 +236,7 @@ pub(crate) fn with_command(words: &[OsString]) -> Vec<OsString> {
 fn implied(first: &str, words: &[OsString]) -> &'static str {
     let has =
         |flag: &str| words.iter().any(|it| it.to_string_lossy().split('=').next() == Some(flag));
-    let is_folder = Path::new(first).is_dir() && catalog::find(first, None).is_err();
+    let is_folder = Path::new(first).is_dir() && !catalog::exists(first);
     if is_folder || has("--junit") || has("--github") {
         "test"
     } else if has("--seed") {
@@ -275,7 +275,7 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
     let commands: Vec<&str> = command.get_subcommands().map(Command::get_name).collect();
     nearest(word, &commands).is_some()
         && !Path::new(word).exists()
-        && catalog::find(word, None).is_err()
+        && !catalog::exists(word)
         && systems::without_preset(word).is_none()
 }
 

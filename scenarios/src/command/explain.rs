@@ -49,7 +49,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
         && !terminal.is_verbose();
     // Standard input can be read only once.
     let is_text = references[0] == "-" || Path::new(&references[0]).exists();
-    if !is_text && (is_plain || catalog::find(&references[0], None).is_err()) {
+    if !is_text && (is_plain || !catalog::exists(&references[0])) {
         let lines = if references[0] == OVERVIEW {
             glossary::overview()
         } else {

@@ -7,6 +7,7 @@
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use include_dir::{Dir, include_dir};
 use sim_core::settings::Origin;
@@ -69,6 +70,11 @@ pub fn stored_base(file: &Path) -> Option<PathBuf> {
 
 /// The names and texts of the built-in scenarios, by name.
 pub fn built_in() -> Vec<(String, &'static str)> {
+    BUILT_IN.clone()
+}
+
+/// Listed once, because each word of a command line is looked up in it.
+static BUILT_IN: LazyLock<Vec<(String, &'static str)>> = LazyLock::new(|| {
     fn gather(dir: &'static Dir<'_>, found: &mut Vec<(String, &'static str)>) {
         for file in dir.files().filter(|file| file.path().extension().is_some_and(|e| e == "toml"))
         {
@@ -84,7 +90,7 @@ pub fn built_in() -> Vec<(String, &'static str)> {
     gather(&CATALOG, &mut found);
     found.sort();
     found
-}
+});
 
 /// What the reference to a data file begins with.
 pub const DATA: &str = "data:";
@@ -107,31 +113,41 @@ fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
 /// # Errors
 /// When there is no such thing, or it is not a text of reasonable size.
 pub fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
+    look_up(reference, beside)?.ok_or_else(|| not_found(reference))
+}
+
+/// Whether [`find`] succeeds. It saves the search for similar names that an error would need.
+pub(crate) fn exists(reference: &str) -> bool {
+    matches!(look_up(reference, None), Ok(Some(_)))
+}
+
+/// `None` if nothing has this name.
+fn look_up(reference: &str, beside: Option<&Path>) -> Result<Option<Found>, Error> {
     if let Some(name) = reference.strip_prefix(DATA) {
-        return data(name, beside);
+        return data(name, beside).map(Some);
     }
     if let Some(program) = reference.strip_prefix(crate::load::program::PLACE) {
         let (text, shown) =
             (crate::load::program::place(program, beside)?, "the program".to_owned());
-        return Ok(Found { shown, stem: "program".to_owned(), text, folder: None });
+        return Ok(Some(Found { shown, stem: "program".to_owned(), text, folder: None }));
     }
     if let Some(variant) = Variant::of(reference) {
         let base = find(&resolve(variant.base, Prefer::Peer).0, beside)?;
-        return Ok(Found { stem: variant.label(), ..base });
+        return Ok(Some(Found { stem: variant.label(), ..base }));
     }
     if reference == "-" {
         let bytes = read_limited(io::stdin(), "stdin", Path::new("stdin"))?;
-        return text("stdin".into(), "stdin".into(), bytes, None);
+        return text("stdin".into(), "stdin".into(), bytes, None).map(Some);
     }
     let path = beside.map_or_else(|| PathBuf::from(reference), |folder| folder.join(reference));
     let named =
         by_name(reference).or_else(|| by_protocol(reference)).or_else(|| by_mechanism(reference));
     match fs::metadata(&path) {
-        Ok(metadata) if metadata.is_file() => file(&path),
+        Ok(metadata) if metadata.is_file() => file(&path).map(Some),
         // A folder may happen to be called like a scenario.
         Ok(metadata) if named.is_none() => Err(no_file(&path, &metadata)),
         Err(error) if named.is_none() && !is_absence(&error) => Err(Error::io("read", path)(error)),
-        _ => named.ok_or_else(|| not_found(reference)),
+        _ => Ok(named),
     }
 }
 
@@ -147,7 +163,7 @@ const ROLES: &str = "roles/";
 pub(crate) fn extended_name(reference: &str) -> String {
     let name = reference.strip_prefix("catalog:").unwrap_or(reference);
     let name = name.strip_suffix(".toml").unwrap_or(name);
-    let all = built_in();
+    let all = &*BUILT_IN;
     let is_role = all.iter().any(|(full, _)| full.strip_prefix(ROLES) == Some(name));
     let fixed = all
         .iter()
@@ -160,7 +176,7 @@ pub(crate) fn extended_name(reference: &str) -> String {
 fn by_name(reference: &str) -> Option<Found> {
     let name = reference.strip_prefix("catalog:").unwrap_or(reference);
     let name = name.strip_suffix(".toml").unwrap_or(name);
-    let all = built_in();
+    let all = &*BUILT_IN;
     let exact = all.iter().find(|(full, _)| full == name || full.strip_prefix(ROLES) == Some(name));
     let (name, text) = exact.or_else(|| {
         let mut last = all.iter().filter(|(full, _)| full.rsplit('/').next() == Some(name));

@@ -82,8 +82,7 @@ pub(crate) fn read(
             keys: Map::from_iter([("profile".to_owned(), json!(word))]),
             varied: Vec::new(),
         });
-        let name =
-            vocabulary.translate(word).filter(|_| crate::load::catalog::find(word, None).is_err());
+        let name = vocabulary.translate(word).filter(|_| !crate::load::catalog::exists(word));
         let name = name.as_deref().unwrap_or(word);
         let meant = schedule.or_else(|| Some(Word::fault(name, kind(name)?, None)));
         return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();

@@ -106,7 +106,7 @@ impl<'a> Reading<'a> {
 
             // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
             let is_name = self.names.is_empty()
-                || ["test", EVERYDAY].contains(&self.named) && catalog::find(text, None).is_ok();
+                || ["test", EVERYDAY].contains(&self.named) && catalog::exists(text);
             if Path::new(text).exists() {
                 self.arguments.quote(text);
             } else if self.arguments.read(text, is_name, &self.vocabulary) {

@@ -46,10 +46,8 @@ fn respelt(word: &str) -> String {
         return format!("{}={value}", known(key));
     }
     let is_name = name != word
-        && catalog::find(word, None).is_err()
-        && (entry(&name).is_some()
-            || form::kind(&name).is_some()
-            || catalog::find(&name, None).is_ok());
+        && !catalog::exists(word)
+        && (entry(&name).is_some() || form::kind(&name).is_some() || catalog::exists(&name));
     if is_name { name } else { word.to_owned() }
 }
 

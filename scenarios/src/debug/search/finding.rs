@@ -12,7 +12,7 @@ use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::debug::shrink::{self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Task, cost};
 
-/// The work of shrinking, in events of Raft: about 20 s on two cores.
+/// The work of shrinking, in events of Raft.
 const SHRINKING: u64 = 40_000_000;
 
 /// A test has one thread and less patience. It gets this much work, or that of so many runs like the one that failed.
