@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rayon::prelude::*;
 use serde_json::Value as Json;
 use sim_core::rng::{Random as _, Stream, Streams};
 
@@ -29,6 +30,11 @@ struct Operation {
 fn export(desk: &Desk, line: &str, seed: u64, format: &str) -> Vec<Json> {
     let said = desk.says(&format!("trace {line} --seed {seed} --export {format}"), 0, "");
     said.out.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+/// The steps that the oracles read. Most of a trace is messages and timers.
+fn steps(desk: &Desk, line: &str, seed: u64) -> Vec<Json> {
+    export(desk, &format!("{line} --kind fault --kind indicate --kind lose"), seed, "ndjson")
 }
 
 fn operations(history: &[Json]) -> Vec<Operation> {
@@ -67,7 +73,7 @@ fn of_store(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
     let all: Vec<&Operation> = all.iter().filter(|it| it.asked < until).collect();
     let has_failed = |it: &Operation| it.answered.is_none_or(|at| at - it.asked > 1_400.0);
     let from = all.iter().find(|it| has_failed(it)).unwrap().asked;
-    let to = times(&export(desk, line, seed, "ndjson"), "end of crash")[0];
+    let to = times(&steps(desk, line, seed), "end of crash")[0];
     let during: Vec<&Operation> =
         all.iter().copied().filter(|it| (from..to - 1_400.0).contains(&it.asked)).collect();
     let availability = Some(share(&all, is_in_time));
@@ -81,7 +87,7 @@ fn of_store(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
 
 /// No write counts from the first that is lost until one survives.
 fn of_primary(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
-    let steps = export(desk, line, seed, "ndjson");
+    let steps = steps(desk, line, seed);
     let loss = steps
         .iter()
         .find_map(|step| step["what"].as_str()?.strip_prefix("acknowledged writes are lost: "));
@@ -103,7 +109,7 @@ fn of_primary(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
 /// The longest pause between the first acknowledgements of two commands.
 fn of_log(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
     let mut first = BTreeMap::new();
-    for step in export(desk, line, seed, "ndjson") {
+    for step in steps(desk, line, seed) {
         if let Some((op, _)) = step["what"].as_str().and_then(|it| it.split_once(" Acknowledged")) {
             first.entry(op.to_owned()).or_insert(step["at_ms"].as_f64().unwrap());
         }
@@ -116,7 +122,7 @@ fn of_log(desk: &Desk, line: &str, seed: u64, until: f64) -> Expected {
 
 /// The lock is away from the fault until its second grant.
 fn of_lock(desk: &Desk, line: &str, seed: u64, _: f64) -> Expected {
-    let steps = export(desk, line, seed, "ndjson");
+    let steps = steps(desk, line, seed);
     let fault =
         steps.iter().find(|step| step["kind"] == "fault").unwrap()["at_ms"].as_f64().unwrap();
     let away = times(&steps, "Began(lock, 2)")[0] - fault;
@@ -243,11 +249,15 @@ fn check(turn: u64) {
         [-1.0, 1.0].map(|side| (expected.outage_ms + side * (tolerance + 2.0)).round());
     for limit in ["outage", "rto"] {
         desk.says(
-            &format!("{sweep} {limit}<{below}ms --no-figures"),
+            &format!("{sweep} {limit}<{below}ms --no-figures --no-extra-runs"),
             12,
             &format!("expected max {limit} <"),
         );
-        desk.says(&format!("{sweep} {limit}<{above}ms --no-figures"), 0, "Limit met");
+        desk.says(
+            &format!("{sweep} {limit}<{above}ms --no-figures --no-extra-runs"),
+            0,
+            "Limit met",
+        );
     }
 }
 
@@ -259,7 +269,7 @@ fn sentence_limit_and_picture_agree_with_the_history() {
 #[test]
 #[ignore = "long: further draws of the same"]
 fn many_draws_agree_with_their_histories() {
-    (4..32).for_each(check);
+    (4..32).into_par_iter().for_each(check);
 }
 
 fn says(test: &str, cases: &[(&str, i32, &str)]) {
