@@ -1,7 +1,9 @@
 //! What a second thread gains: whole commands `synod sweep`, from their start to their last file.
 //!
 //! Two separate sweeps of one thread each share nothing, so their gain is about what the machine has to give.
+//! `ROUNDS=3` gives a quicker and rougher result.
 
+use std::num::NonZero;
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::mpsc::{self, Receiver};
@@ -172,10 +174,13 @@ fn main() -> ExitCode {
     // As in `cargo bench -p benches --bench sweep -- Raft`.
     let words: Vec<String> = env::args().skip(1).filter(|it| !it.starts_with("--")).collect();
     let is_wanted = |name: &str| words.iter().all(|word| name.contains(word));
+    let asked_rounds: Option<NonZero<usize>> =
+        env::var("ROUNDS").ok().map(|text| text.parse().expect("ROUNDS is a number above 0"));
     let folder = env::temp_dir().join(format!("synod-sweep-{}", std::process::id()));
     println!("Runs a second, as a ratio to one thread: median (least to most)");
     println!("{:22}{:>7}{:>22}{:>22}{:>7}", "", "rounds", "two threads", "two processes", "steal");
     for (name, arguments, rounds) in SWEEPS.into_iter().filter(|(name, ..)| is_wanted(name)) {
+        let rounds = asked_rounds.map_or(rounds, NonZero::get);
         let before = ticks();
         let all: Vec<_> = (0..rounds).map(|_| round(arguments, &folder)).collect();
         let [threads, processes] = [0, 1].map(|which| {

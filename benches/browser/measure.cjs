@@ -33,6 +33,8 @@ sweep.seeds = "0..1"
     await page.waitForFunction(() => document.querySelector("#stage")?.dataset.painted, null, { polling: "raf", timeout: 60000 });
     const [paint, messages] = await page.$eval("#stage", stage => [+stage.dataset.painted, +stage.dataset.messages]);
     const steps = [];
+    // The diagram of a run that passed is folded away, where it takes no keys.
+    await page.$$eval("details", parts => parts.forEach(part => part.open = true));
     await page.focus("#stage");
     for (let i = 0; i < 40; i++) {
       await page.keyboard.press(i % 20 < 10 ? "+" : "-");
@@ -40,6 +42,7 @@ sweep.seeds = "0..1"
       steps.push(await page.$eval("#stage", stage => +stage.dataset.took));
     }
     steps.sort((a, b) => a - b);
+    if (steps[0] === steps[39]) throw new Error("the keys did not redraw the diagram");
     const size = (statSync(report).size / 1e6).toFixed(1);
     console.log([messages, size, Math.round(paint), `${steps[20].toFixed(1)} and ${steps[39].toFixed(1)}`].join("\t"));
     await page.close();
