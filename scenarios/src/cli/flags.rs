@@ -108,7 +108,8 @@ pub(crate) struct FuzzFlags {
 #[derive(Args, Default)]
 pub(crate) struct CompareFlags {
     /// Write no report.
-    #[arg(long, conflicts_with = "chart")]
+    #[arg(long)]
+    #[cfg_attr(feature = "charts", arg(conflicts_with = "chart"))]
     pub(crate) no_figures: bool,
     /// Estimate the time of the comparison from a few pilot runs; write nothing.
     #[arg(long)]
