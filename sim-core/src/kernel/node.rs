@@ -36,7 +36,8 @@ pub(crate) struct NodeFaults {
     pub(crate) interface_free: Time,
     /// The last message that was signed: copies of it are signed once.
     pub(crate) signed: Option<u64>,
-    pub(crate) verified: VerifiedRequests,
+    /// Boxed, since most runs have no use for it and some have millions of nodes.
+    pub(crate) verified: Option<Box<VerifiedRequests>>,
     /// Messages that it still gets out before it goes down, and the strike that wants it so.
     pub(crate) delayed_crash: Option<DelayedCrash>,
     /// The fault for which it is shutting down, and whether it is ready to exit.
@@ -55,7 +56,7 @@ impl Default for NodeFaults {
             processor_free: Time::ZERO,
             interface_free: Time::ZERO,
             signed: None,
-            verified: VerifiedRequests::default(),
+            verified: None,
             delayed_crash: None,
             shutdown: None,
             is_refusing: false,

@@ -63,7 +63,7 @@ impl World<'_> {
         if let Some(cost) = &self.cost
             && (!cost.is_benchmark || self.common.cluster.contains(identity))
         {
-            let verified = faults.verified.of_life(incarnation);
+            let verified = faults.verified.get_or_insert_default().of_life(incarnation);
             costs = costs + cost.of(front, identity, self.protocol.messages(), verified);
             if let Input::Request(op) = front {
                 let size =
