@@ -118,8 +118,11 @@ pub(crate) fn usual_latency(document: &Settings) -> (DurationRange, String) {
         }
     }
     let range = DurationRange { min: Duration::from_nanos(max.as_nanos() / 10), max };
+    let has_regions = document.at("network.regions").is_some();
+    let has_links = network.links.iter().any(|link| link.latency.is_some());
     let place = match measured.len() {
-        _ if document.at("network.regions").is_none() => "between nodes",
+        _ if !has_regions && has_links => "where no delay is given",
+        _ if !has_regions => "between nodes",
         0 => "within a region",
         count if count < network.regions.len() => "within the other regions",
         _ => return (range, String::new()),

@@ -142,6 +142,15 @@ fn rare_round_trips_are_as_rare_and_as_slow_as_measured() {
 }
 
 #[test]
+fn the_screen_says_what_a_topology_sets() {
+    let desk = Desk::new("topology-screen");
+    desk.put("links.csv", "from,to,delay_ms,bandwidth_mbps\na,b,5,100\nb,c,1,8\n");
+    desk.put("s.toml", "protocol = 'raft'\nnetwork.topology = 'links.csv'\n");
+    let said = desk.says("run s.toml", 0, "lowest bandwidth 8 Mbit/s");
+    assert!(said.out.contains("0.5–5 ms where no delay is given"), "{said:?}");
+}
+
+#[test]
 fn a_stored_sweep_reads_its_copies_as_it_did() {
     let desk = Desk::new("stored-reading");
     desk.put("links.csv", "from,to,delay_ms,loss\na,b,5,20%\nb,a,9,\nb,c,1,\n");

@@ -73,8 +73,12 @@ fn understood(topology: &Topology, nodes: usize, paths: &[Path]) -> String {
     } else {
         "no loss".into()
     };
+    let bandwidth = match paths.iter().filter_map(|path| path.bytes_per_second).min() {
+        Some(bytes) => format!("; lowest bandwidth {} Mbit/s", short(bytes as f64 * 8.0 / 1e6)),
+        None => String::new(),
+    };
     format!(
-        "{nodes} of {} places are nodes; one-way delays between them: median {}, at most {}; {loss}",
+        "{nodes} of {} places are nodes; one-way delays between them: median {}, at most {}; {loss}{bandwidth}",
         topology.len(),
         spoken(median(&millis)),
         spoken(millis[millis.len() - 1]),
