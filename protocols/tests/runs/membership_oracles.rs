@@ -44,6 +44,7 @@ fn mean(swim: &Experiment<Swim>, seeds: u64, name: &str) -> f64 {
 
 #[track_caller]
 fn check(name: &str, found: f64, expected: f64, tolerance: f64) {
+    println!("{name}: {found:.4}, expected {expected}");
     assert!((found - expected).abs() <= tolerance, "{name}: {found}, expected {expected}");
 }
 

@@ -327,6 +327,7 @@ fn a_condorcet_winner_is_elected_as_often_as_merrill_published() {
             // Three standard errors of both samples together.
             let error = (expected * (100.0 - expected) * (1.0 / of + 1.0 / (2.0 * of))).sqrt();
             let is_near = least - 3.0 * error < expected && expected < most + 3.0 * error;
+            println!("{rule} of {options}: {by_lot:.1}, published {expected}");
             assert!(is_near, "{rule} of {options}: {least:.1} to {most:.1}, published {expected}");
             assert!(most - least < 20.0, "{rule} of {options}: {least:.1} to {most:.1}");
         }
