@@ -272,8 +272,11 @@ impl Experience {
             let properties = &runs.aggregates[*at].properties;
             harm.properties.iter().filter_map(|name| properties.get(name)).all(|it| it.promised)
         });
+        let cut: u64 = points.iter().map(|at| runs.aggregates[*at].cut).sum();
         let runs = points.iter().map(|at| runs.aggregates[*at].runs).sum();
         self.spared.extend(match checked {
+            // The sentence would give another cause, such as a lost rumour.
+            0 if cut == runs => None,
             0 => harm.unchecked.map(|sentence| Fact::Unchecked { sentence }),
             _ => {
                 harm.absent.map(|sentence| Fact::Absent { sentence, checked, runs, is_guaranteed })

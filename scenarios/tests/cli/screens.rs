@@ -317,6 +317,15 @@ fn repeated_outages_are_not_told_as_one() {
 }
 
 #[test]
+fn a_run_that_is_cut_short_gets_no_other_cause() {
+    let desk = Desk::new("outcome-cut-short");
+    for (protocol, cause) in [("gossip", "rumour was lost"), ("bracha", "No broadcast")] {
+        let said = run(&desk, &format!("{protocol} limits.queue=2 seeds=0..2 --no-figures"));
+        assert!(said.out.contains("run cut short") && !said.out.contains(cause), "{said:?}");
+    }
+}
+
+#[test]
 fn the_outcome_names_what_a_reader_would_miss() {
     let desk = Desk::new("outcome-kinds");
     for (line, part) in [

@@ -161,7 +161,10 @@ pub(crate) fn screen(
         _ => false,
     };
     if is_implied && !has_passed {
-        screen.say(" ", &lead::outcome(findings, summary).join(" "));
+        let lines = lead::outcome(findings, summary);
+        if !lines.is_empty() {
+            screen.say(" ", &lines.join(" "));
+        }
     } else {
         lead::add(findings, summary, Vec::new(), &mut screen);
     }
