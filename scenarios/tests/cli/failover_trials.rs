@@ -36,7 +36,7 @@ fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
 }
 
 /// The longest gap between acknowledged writes in seconds, and the lost writes, of each run.
-fn simulate(name: &str, setup: &toml::Value) -> Vec<[f64; 2]> {
+fn simulate(name: &str, setup: &toml::Value, rate: &str) -> Vec<[f64; 2]> {
     let text = |key: &str| setup[key].as_str().unwrap();
     let integer = |key: &str| setup.get(key).and_then(toml::Value::as_integer);
     let mut line = format!(
@@ -51,7 +51,8 @@ fn simulate(name: &str, setup: &toml::Value) -> Vec<[f64; 2]> {
         line += &format!(" {key}={value}");
     }
     line += &format!(" workload.until={}s", 11 + integer("watch").unwrap());
-    line += " clients=1 rate=20/s arrivals=even reads=0% timeout=1s latency=100us sync=0ms";
+    line +=
+        &format!(" clients=1 rate={rate} arrivals=even reads=0% timeout=1s latency=100us sync=0ms");
 
     let desk = Desk::new(&format!("trial-{name}"));
     let declared = DECLARED.iter().find(|it| it.0 == name).map_or("", |it| it.1);
@@ -77,13 +78,15 @@ fn compare(name: &str, setup: &toml::Value) -> (String, bool) {
     let [trials, predictions] = ["trials.csv", "predictions.csv"].map(|table| {
         Vec::from_iter(rows(&file(table)).into_iter().filter(|row| row["setup"] == name))
     });
-    let runs = simulate(name, setup);
     if trials.iter().all(|trial| trial["recovered"] == "0") {
+        // There is no gap to resolve, and each request would be retried until the end of the run.
+        let runs = simulate(name, setup, "1/s");
         assert!(runs.iter().all(|run| run[0].is_infinite()), "{name} recovers: {runs:?}");
         let predicted = number(&predictions[0], "outage_s");
         return (format!("| {name} | never | {predicted:.1} | never | – | – | – | yes |\n"), true);
     }
 
+    let runs = simulate(name, setup, "20/s");
     let (mut row, mut agrees) = (format!("| {name} |"), true);
     // The client of the trials resolves 0.15 s, and one write.
     for (place, (column, digits, resolution)) in
