@@ -41,7 +41,7 @@ fn is_near(sentence: &str, before: &str, exact: f64) {
 #[ignore = "long: a sweep of many scenarios"]
 fn every_role_answers_for_any_number_of_agents_without_a_warning() {
     ROLES.par_iter().for_each(|(role, answer)| {
-        let desk = Desk::new(&format!("role-{role}"));
+        let desk = Desk::new(&format!("role-{role}")).verbatim();
         for agents in ["3", "4", "10", "25"] {
             let said = desk.says(
                 &format!("{role} agents={agents} seeds=0..1 --no-figures"),
@@ -89,7 +89,7 @@ fn a_file_that_extends_a_role_keeps_its_settings_and_expectations() {
 
 #[test]
 fn use_cases_say_their_outcome() {
-    let desk = Desk::new("use-cases");
+    let desk = Desk::new("use-cases").verbatim();
     for (name, part) in [
         ("code-review", "The reviewers are right most often with"),
         (

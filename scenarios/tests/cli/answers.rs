@@ -84,7 +84,7 @@ fn only_a_rule_that_always_decides_is_ranked() {
 
 #[test]
 fn faults_weights_and_vetoes_name_agents() {
-    let desk = desk("answers-names");
+    let desk = desk("answers-names").verbatim();
     let counts = |more: &str| {
         let said = desk.says(
             &format!("answers.csv panel=large,medium,small {more} --no-figures"),

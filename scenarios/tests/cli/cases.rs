@@ -114,7 +114,7 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
 
 /// The text of a file that a command wrote for a case.
 fn written(name: &str, words: &[&str], file: &str) -> String {
-    let desk = Desk::new(&format!("written-{}", name.replace(['/', '.'], "-")));
+    let desk = Desk::new(&format!("written-{}", name.replace(['/', '.'], "-"))).verbatim();
     let folder = input("cases").to_string_lossy().into_owned();
     let words: Vec<String> = words.iter().map(|word| word.replace("CASES", &folder)).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();

@@ -19,7 +19,7 @@ use crate::outputs;
 #[test]
 #[ignore = "long: a sweep of many scenarios"]
 fn every_built_in_scenario_comes_out_as_it_expects() {
-    let desk = Desk::new("catalogue");
+    let desk = Desk::new("catalogue").verbatim();
     let list = desk.synod(&["list", "scenarios", "--format", "json"]).exits(0).out;
     let list: serde_json::Value = serde_json::from_str(&list).expect("JSON");
     let scenarios = list["scenarios"].as_array().expect("a list");

@@ -19,7 +19,7 @@ fn number(row: &Row, column: &str) -> f64 {
 
 /// A sweep of two rates of loss.
 fn swept(test: &str) -> Desk {
-    let desk = Desk::new(test);
+    let desk = Desk::new(test).verbatim();
     desk.says("sweep raft loss=0%,2% --seeds 0..6 --no-fail", 0, "");
     desk
 }
@@ -64,7 +64,7 @@ fn nobody_leads_and_nothing_is_answered_without_a_majority() {
 
 #[test]
 fn each_region_has_one_curve_and_buckets_that_agree_with_its_metric() {
-    let desk = Desk::new("charts_regions");
+    let desk = Desk::new("charts_regions").verbatim();
     desk.says("sweep questions/dark-region-quorum --seeds 0..2 --no-fail", 0, "");
     let (marks, buckets, runs) = (
         rows(&desk, "figures/fig-regions.csv"),
@@ -187,7 +187,7 @@ fn title_states_the_finding() {
 
 #[test]
 fn seed_noise_is_no_histogram() {
-    let desk = Desk::new("charts_noise");
+    let desk = Desk::new("charts_noise").verbatim();
     desk.says("raft seeds=0..20 --no-figures --chart c.svg", 0, "c.svg");
     let svg = desk.text("c.svg");
     assert!(svg.contains("runs: ") && !svg.contains("Each bar counts"), "{svg}");
@@ -195,7 +195,7 @@ fn seed_noise_is_no_histogram() {
 
 #[test]
 fn chart_is_chosen_by_its_name() {
-    let desk = Desk::new("charts_by_name");
+    let desk = Desk::new("charts_by_name").verbatim();
     desk.says("raft partition=leader for=2s seeds=0..3 --chart availability.svg", 0, "");
     let usual = desk.text("results/latest/figures/fig-availability-p0.svg");
     assert!(desk.text("availability.svg") == usual);

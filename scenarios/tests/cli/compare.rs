@@ -173,7 +173,7 @@ fn the_values_of_an_axis_are_sides() {
 
 #[test]
 fn only_a_scenario_that_states_a_margin_has_sides_that_are_alike() {
-    let desk = desk("margin");
+    let desk = desk("margin").verbatim();
     let compared = |first: &str| {
         answer(&desk.synod(&["compare", first, "slow.toml", "--seeds", "0..60"]).exits(0))
     };
@@ -214,7 +214,7 @@ fn protocols_that_survive_the_same_faults_are_compared_with_what_they_survive() 
 
 #[test]
 fn the_latency_of_a_vote_is_not_compared_with_that_of_a_log() {
-    let desk = Desk::with_log("unlike");
+    let desk = Desk::with_log("unlike").verbatim();
     let arguments = ["compare", "raft", "voting", "--faults", "log.toml", "--seeds", "0..8"];
     let said = desk.synod(&arguments);
     assert!(answer(&said).contains("Latencies are not compared"), "{}", said.out);
@@ -339,7 +339,7 @@ fn answer_names_what_cannot_be_ranked() {
 
 #[test]
 fn unequal_guarantees_are_named() {
-    let desk = Desk::new("unequal-guarantees");
+    let desk = Desk::new("unequal-guarantees").verbatim();
     for (sides, part) in [
         ("raft-kv quorum-store", "! quorum-store does not guarantee linearizability. raft-kv"),
         ("abd quorum-store", "! quorum-store does not guarantee linearizability. abd tolerates 2"),
@@ -355,7 +355,7 @@ fn unequal_guarantees_are_named() {
 
 #[test]
 fn harm_has_no_check_mark() {
-    let desk = Desk::new("harm-mark");
+    let desk = Desk::new("harm-mark").verbatim();
     for (words, part) in [
         ("quorum-store read_quorum=1,3 loss=10%", "read_quorum=1 has stale reads"),
         ("security-manager --by protocol.defences", "defences=none has successful attacks"),
@@ -431,7 +431,7 @@ fn different_stores_get_one_load() {
 
 #[test]
 fn differing_settings_stand_side_by_side() {
-    let desk = Desk::new("side-by-side");
+    let desk = Desk::new("side-by-side").verbatim();
     for (line, row) in [
         ("compare gossip plumtree nodes=150", "forward forwarded in the next round –"),
         ("compare plumtree gossip nodes=20 forward=on-receipt", "forward – on-receipt"),

@@ -99,20 +99,25 @@ fn commands_reach_one_conclusion() {
         let drawn = protocols().into_iter().skip(place).step_by(WORDS.len());
         let names: Vec<String> = drawn.map(|name| format!("protocol:{name}")).collect();
         dissenters(
-            &Desk::new(&format!("conclusion-{place}")),
+            &Desk::new(&format!("conclusion-{place}")).verbatim(),
             &names,
             words,
             Digest::of(words) >> 56,
         )
     };
     let mut errors: Vec<String> = WORDS.par_iter().enumerate().flat_map(of_words).collect();
-    errors.extend(other_marks(&Desk::new("conclusion-harm"), "protocol:crdt", "partition=n0", 0));
+    errors.extend(other_marks(
+        &Desk::new("conclusion-harm").verbatim(),
+        "protocol:crdt",
+        "partition=n0",
+        0,
+    ));
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
 fn stored_sides_keep_their_conclusion() {
-    let desk = Desk::new("conclusion-stored");
+    let desk = Desk::new("conclusion-stored").verbatim();
     for name in ["raft", "pbft"] {
         ask(&desk, &format!("{name} duration=2s seeds=0..2 --no-figures -o {name}")).exits(0);
     }
@@ -159,7 +164,7 @@ fn first_row(markdown: &str) -> (String, BTreeMap<String, String>) {
 fn baseline_has_the_same_seeds() {
     let of_protocol = |protocol: &&str| {
         let (desk, first) =
-            (Desk::new(&format!("baseline-{protocol}")), Digest::of(protocol) >> 56);
+            (Desk::new(&format!("baseline-{protocol}")).verbatim(), Digest::of(protocol) >> 56);
         let is_service = scenarios::point::entry(protocol).is_some_and(|it| it.about.is_service);
         let load = if is_service { "--set workload.until=1500ms" } else { "" };
         let ask = |words: &str| {
@@ -186,7 +191,7 @@ fn baseline_has_the_same_seeds() {
 
 #[test]
 fn no_nodes_are_no_fault() {
-    let desk = Desk::new("zero-targets");
+    let desk = Desk::new("zero-targets").verbatim();
     for words in
         ["crash=0,1", "pause=0,1 for=1s", "partition=0,1 for=1s", "crash=0,1 pause=1 for=1s"]
     {

@@ -175,7 +175,7 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
 
 #[test]
 fn a_veto_that_the_rule_does_not_count_is_named() {
-    let desk = Desk::new("ignored-veto");
+    let desk = Desk::new("ignored-veto").verbatim();
     let vote = "voting nodes=3 voters.veto=2 options=a,r opinions=a,a,r";
     desk.says(
         &format!("{vote} rule=majority --seed 0"),
@@ -226,11 +226,14 @@ fn a_preset_keeps_the_first_leader_and_its_timeouts() {
 #[test]
 fn stale_reads_of_unsafe_runs_are_in_the_table() {
     let line = "coordinators/quorum-manager seeds=0..5 --no-fail --no-figures";
-    let said = Desk::new("stale-shares").says(line, 0, "stale reads");
+    let said = Desk::new("stale-shares").verbatim().says(line, 0, "stale reads");
     let row = |label: &str| said.out.lines().find(|line| line.starts_with(label)).expect(label);
     assert!(row("  read_quorum=3").contains("✓ 0 %"), "{}", said.out);
     assert!(row("  read_quorum=1").contains("unsafe"), "{}", said.out);
-    let whole = Desk::new("stale-shares-whole").says(&format!("{line} -v"), 0, "stale reads").out;
+    let whole = Desk::new("stale-shares-whole")
+        .verbatim()
+        .says(&format!("{line} -v"), 0, "stale reads")
+        .out;
     let row =
         whole.lines().find(|it| it.starts_with("  read_quorum=1 write_quorum=1")).expect("a row");
     assert!(row.contains(" %") && !row.contains(" 0 %"), "{whole}");
@@ -353,7 +356,7 @@ fn tolerance_is_that_of_the_current_voters() {
         let run = run(&faults, 0);
         assert_eq!((run.verdict, run.assumptions_held), (Verdict::Pass, true), "{faults}");
     }
-    let desk = Desk::new("voters");
+    let desk = Desk::new("voters").verbatim();
     desk.put("replace.toml", format!("{grown}{}", fault("crash", old, 8)));
     let said = desk.says(
         "replace.toml seeds=0..2 --no-figures",
@@ -374,7 +377,7 @@ fn tolerance_of_local_quorums_is_by_region() {
     };
     assert!(run(&text(r#"["n0", "n1"]"#), 0).assumptions_held, "one in each region");
     assert!(!run(&text(r#"["n0", "n2"]"#), 0).assumptions_held, "two in one region");
-    let desk = Desk::new("local");
+    let desk = Desk::new("local").verbatim();
     desk.put("local.toml", text("\"london\""));
     let said = desk.says(
         "local.toml client_placement=larger-side seeds=0..2 --no-figures",
@@ -418,7 +421,7 @@ fn a_request_to_a_crashed_server_is_unanswered_and_that_of_a_crashed_agent_left_
 
 #[test]
 fn a_short_load_and_a_leader_that_backs_off_are_no_overload() {
-    let desk = Desk::new("no-overload");
+    let desk = Desk::new("no-overload").verbatim();
     for line in [
         "raft regions=frankfurt,sydney,sao-paulo rate=5/s,10/s,20/s workload.until=2s seeds=0..5 --no-figures",
         "raft regions=frankfurt,sydney,sao-paulo rate=10/s,1000/s workload.until=1500ms seeds=0..5 --no-figures",
@@ -492,7 +495,7 @@ fn a_guarantee_that_is_given_up_is_still_checked() {
 
 #[test]
 fn an_unsafe_side_is_not_ranked() {
-    let desk = Desk::new("not-ranked");
+    let desk = Desk::new("not-ranked").verbatim();
     let said = desk.says(
         "compare oral_messages signed_messages lie=2 seeds=0..10",
         0,

@@ -5,11 +5,15 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 
 /// A folder, and the program in it. The folder goes when the test is over.
+///
+/// Figures and extra runs take most of the time of a small sweep, and few tests read them. So commands run without
+/// them, unless the test asks for [`Desk::verbatim`].
 pub(crate) struct Desk {
     folder: PathBuf,
+    is_verbatim: bool,
 }
 
 /// Five agents vote; every seed of it passes.
@@ -51,7 +55,14 @@ impl Desk {
         assert!(is_free, "two tests work in `{test}` at once");
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(&folder).expect("a folder to work in");
-        Self { folder }
+        Self { folder, is_verbatim: false }
+    }
+
+    /// Runs each command as it is typed. A test needs this if it reads figures, extra runs or a command that the program
+    /// repeats, and also if it asserts that one of them is absent.
+    pub(crate) const fn verbatim(mut self) -> Self {
+        self.is_verbatim = true;
+        self
     }
 
     /// The folder with the scenario [`VOTE`] in it, as `vote.toml`.
@@ -111,7 +122,42 @@ impl Desk {
 
     /// Runs the program there.
     pub(crate) fn synod(&self, arguments: &[&str]) -> Said {
-        Said::of(self.command(arguments).output().expect("the program"))
+        let mut command = self.command(arguments);
+        if !self.is_verbatim {
+            command.args(self.savings(arguments));
+        }
+        Said::of(command.output().expect("the program"))
+    }
+
+    /// The flags that spare a command line its figures and its extra runs.
+    fn savings(&self, arguments: &[&str]) -> Vec<&'static str> {
+        static PROGRAM: LazyLock<clap::Command> = LazyLock::new(scenarios::cli::command);
+        let has = |flag: &str| arguments.iter().any(|word| word.split('=').next() == Some(flag));
+        let Some(first) = arguments.first().filter(|first| !first.starts_with('-')) else {
+            return Vec::new();
+        };
+        if ["--", "--chart", "--all-extra-runs", "--help"].into_iter().any(has) || *first == "help"
+        {
+            return Vec::new();
+        }
+
+        // A line without a command implies one, by the rule of the program.
+        let implied = if has("--junit") || has("--github") || self.path(first).is_dir() {
+            "test"
+        } else if has("--seed") {
+            "run"
+        } else {
+            "sweep"
+        };
+        let command = PROGRAM.find_subcommand(first).or(PROGRAM.find_subcommand(implied));
+        let command = command.expect("a command of the program");
+
+        let mut flags = vec!["--no-figures", "--no-extra-runs"];
+        flags.retain(|flag| {
+            let is_taken = command.get_arguments().any(|it| it.get_long() == Some(&flag[2..]));
+            is_taken && !has(flag)
+        });
+        flags
     }
 
     /// Runs a line of words, which must end with this code and say this, however it is wrapped.

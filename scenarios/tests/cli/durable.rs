@@ -50,7 +50,7 @@ fn manifest(desk: &Desk, out: &str) -> serde_json::Value {
 
 #[test]
 fn a_sweep_killed_at_two_hundred_moments_ends_as_one_that_was_not() {
-    let desk = Desk::with_vote("killed");
+    let desk = Desk::with_vote("killed").verbatim();
     let (mut moment, mut unfinished) = (7_u64, 0);
     for kill in 0..200 {
         // More seeds each time, so that there is always something to do.
@@ -135,7 +135,7 @@ fn shards_merge_to_the_same_bytes_however_they_were_cut() {
 
 #[test]
 fn a_shard_is_a_function_of_its_plan_and_judges_nothing() {
-    let desk = Desk::with_log_that_stalls("shard");
+    let desk = Desk::with_log_that_stalls("shard").verbatim();
     let sweep = ["sweep", "log.toml", "--seeds", "0..10", "--no-figures"];
     for (out, jobs) in [("one", "1"), ("two", "3")] {
         let shard = ["--shard", "1/4", "-o", out, "-j", jobs];
@@ -153,7 +153,7 @@ fn a_shard_is_a_function_of_its_plan_and_judges_nothing() {
 
 #[test]
 fn two_sweeps_are_not_merged_as_one() {
-    let desk = Desk::with_vote("strangers");
+    let desk = Desk::with_vote("strangers").verbatim();
     desk.synod(&vote("0..4", "a")).exits(0);
     desk.synod(&[&vote("0..4", "b")[..], &["--set", "protocol.nodes=3"]].concat()).exits(3);
     desk.synod(&[&vote("0..4", "b")[..], &["--set", "horizon=6s"]].concat()).exits(0);
@@ -270,7 +270,7 @@ fn leftovers(folder: &Path) -> Vec<PathBuf> {
 #[test]
 #[ignore = "needs unshare"]
 fn a_full_disk_is_told_and_what_was_there_stays() {
-    let desk = Desk::with_vote("full");
+    let desk = Desk::with_vote("full").verbatim();
     fs::create_dir(desk.path("full")).expect("a folder");
     let script = r#"
         mount -t tmpfs -o size=1m none full 2>/dev/null || exit 99
@@ -348,7 +348,7 @@ fn memory_does_not_grow_with_the_seeds() {
 
 #[test]
 fn a_locale_changes_marks_and_nothing_that_is_read_again() {
-    let desk = Desk::with_vote("locale");
+    let desk = Desk::with_vote("locale").verbatim();
     fs::rename(desk.path("vote.toml"), desk.path("wähl – 1.toml")).expect("a name");
     let said = |locale: &str, more: &[&str]| {
         let sweep =

@@ -17,7 +17,7 @@ fn json(desk: &Desk, line: &str) -> Json {
 
 #[test]
 fn setting_without_effect_is_reported() {
-    let desk = Desk::new("no-difference");
+    let desk = Desk::new("no-difference").verbatim();
     // No batch of this light load has 50 requests.
     let words = "nodes=3 rate=10/s workload.until=2s";
     for (line, part) in [
@@ -47,7 +47,7 @@ fn setting_without_effect_is_reported() {
 
 #[test]
 fn deciding_default_is_named_and_drawn() {
-    let desk = Desk::new("deciding-default");
+    let desk = Desk::new("deciding-default").verbatim();
     let said = desk.says(&format!("{CRASH} -j1"), 0, "Outage follows the client timeout (500 ms):");
     assert!(said.out.contains("load 100/s"), "{}", said.out);
     let page = desk.text("results/latest/report.html");
@@ -63,7 +63,7 @@ fn deciding_default_is_named_and_drawn() {
 
 #[test]
 fn reported_figure_is_that_of_a_sweep() {
-    let desk = Desk::new("deciding-figure");
+    let desk = Desk::new("deciding-figure").verbatim();
     let line = "gossip nodes=10 seeds=0..11 --no-figures";
     assert!(json(&desk, line).get("extra_runs").is_none());
     let found = json(&desk, &format!("{line} --all-extra-runs"));
@@ -79,7 +79,7 @@ fn reported_figure_is_that_of_a_sweep() {
 
 #[test]
 fn reversal_of_a_ranking_is_reported() {
-    let desk = Desk::new("reversal");
+    let desk = Desk::new("reversal").verbatim();
     desk.put("fixed.toml", "protocol = { kind = \"gossip\", period = \"150ms\" }\nnodes = 20\n");
     desk.put("open.toml", "protocol = \"gossip\"\nnodes = 20\n");
     let line = "compare open.toml fixed.toml seeds=0..30";

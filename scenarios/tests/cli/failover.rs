@@ -180,7 +180,7 @@ fn fuzz_finds_the_planted_bugs() {
 
 #[test]
 fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
-    let desk = Desk::new("failover-picture");
+    let desk = Desk::new("failover-picture").verbatim();
     desk.put("k.toml", "protocol = 'kafka'\nseeds = '0..3'");
     let said = desk.says("k.toml crash=n1 --no-figures", 0, " writes █");
     assert!(!said.out.contains("recur"), "{}", said.out);
@@ -212,7 +212,7 @@ fn raft_hands_over_only_where_its_system_does() {
 
 #[test]
 fn the_typical_run_has_the_median_loss() {
-    let desk = Desk::new("failover-typical");
+    let desk = Desk::new("failover-typical").verbatim();
     let line = "patroni partition=leader for=70s rate=20/s reads=0% --seeds 0..9 --no-figures";
     let said = desk.says(line, 0, "typical seed");
     let lost = crate::clusters::sample(&desk.text("results/latest/runs.csv"), LOST);

@@ -47,7 +47,7 @@ fn types(desk: &Desk, command: &[String]) -> Said {
 
 #[test]
 fn the_first_run_of_a_broken_promise_is_told_with_its_witness_and_replays() {
-    let desk = Desk::new("failures-kept");
+    let desk = Desk::new("failures-kept").verbatim();
     let said = sweep(&desk, "0..5", &[]);
     let names: Vec<String> = kept(&desk, "results").into_keys().collect();
     assert_eq!(names, ["0/diagram.mmd", "0/trace.trace"], "one property, one run");

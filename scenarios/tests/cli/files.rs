@@ -215,7 +215,7 @@ fn a_given_compare_and_set_means_the_same_in_every_store() {
 #[cfg(unix)]
 #[test]
 fn a_full_disk_leaves_the_old_file_and_no_cut_one() {
-    let desk = Desk::with_log_that_stalls("full-disk");
+    let desk = Desk::with_log_that_stalls("full-disk").verbatim();
     for line in [
         "test log.toml --seeds 0..2 --junit",
         "trace log.toml --export ndjson -o",

@@ -26,7 +26,7 @@ fn assert_near(found: &[f64], exact: &[f64]) {
 
 #[test]
 fn an_ignored_key_gets_a_note() {
-    let desk = Desk::new("ignored-keys");
+    let desk = Desk::new("ignored-keys").verbatim();
     let text = "protocol = 'raft'\nnodes = 3\nrate = '5/s'\nseeds = '0..2'\nloss = '1%'\nanswer = 'It takes {latency}.'\n\
                 expect.outage = 'max < 9s'\nchart = [{ y = 'latency' }]\n";
     desk.put("a.toml", text);

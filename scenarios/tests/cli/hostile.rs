@@ -166,7 +166,7 @@ fn standard_input_is_a_scenario_and_an_empty_one_is_refused() {
 
 #[test]
 fn no_name_leads_out_of_the_folder_or_into_a_spreadsheet() {
-    let desk = Desk::new("names");
+    let desk = Desk::new("names").verbatim();
     let name = r#"name = "=HYPERLINK(\"../../x\")""#;
     desk.put("vote.toml", VOTE.replace("name = \"vote\"", name));
     desk.synod(&["sweep", "vote.toml", "--seeds", "0..2", "--no-figures"]).exits(0);
@@ -181,7 +181,7 @@ fn no_name_leads_out_of_the_folder_or_into_a_spreadsheet() {
 
 #[test]
 fn a_terminal_is_never_told_what_a_file_wants_it_to_do() {
-    let desk = Desk::new("escapes");
+    let desk = Desk::new("escapes").verbatim();
     desk.put(
         "vote.toml",
         VOTE.replace("name = \"vote\"", "name = \"a\\u001b]0;b\\u0007\\r\\u202e\""),
@@ -198,7 +198,7 @@ fn a_terminal_is_never_told_what_a_file_wants_it_to_do() {
 #[cfg(unix)]
 #[test]
 fn results_go_into_no_file_and_through_no_link() {
-    let desk = Desk::with_vote("links");
+    let desk = Desk::with_vote("links").verbatim();
     desk.put("file", "");
     fs::create_dir(desk.path("elsewhere")).expect("a folder");
     std::os::unix::fs::symlink("elsewhere", desk.path("link")).expect("a link");

@@ -60,7 +60,7 @@ fn every_command_takes_the_selector() {
 #[test]
 fn a_report_on_one_configuration_has_its_stored_runs() {
     // Beside Kafka, etcd gets a longer load than it has alone.
-    let desk = Desk::new("only-report");
+    let desk = Desk::new("only-report").verbatim();
     desk.says("etcd kafka crash=leader rate=1/s seeds=0..1 --no-figures", 0, "");
     let stored = column(&desk.text("results/latest/runs.csv"), "trace_hash");
     let report = document(&desk, "report results/latest --only etcd", 0);
@@ -87,7 +87,7 @@ fn a_selected_configuration_keeps_its_runs_and_limits() {
 
 #[test]
 fn a_preset_has_its_name_and_released_keys_keep_the_protocol() {
-    let desk = Desk::new("identity-of-presets");
+    let desk = Desk::new("identity-of-presets").verbatim();
     desk.put("mine.toml", "protocol = ['etcd', 'pbft']\nnodes = 4\nrate = '2/s'\nseeds = '0..1'\n");
     let said = desk.says("mine.toml --chart latency.svg", 0, "etcd, pbft · 4 nodes");
     assert!(!said.out.contains("raft") && !desk.text("latency.svg").contains("raft"), "{said:?}");
@@ -130,7 +130,7 @@ fn a_kept_case_names_its_preset() {
 
 #[test]
 fn the_key_of_a_variant_is_its_protocols_own_first() {
-    let desk = Desk::new("variant-keys");
+    let desk = Desk::new("variant-keys").verbatim();
     for (variant, path, value) in [
         ("swim:sync=5s", "protocol.sync", "5s"),
         ("crdt:sync=delta", "protocol.sync", "delta"),

@@ -8,7 +8,7 @@ use crate::driver::{Desk, require};
 /// A desk with the nodes in the folder `own`.
 fn desk(test: &str, interpreter: &str) -> Desk {
     require(interpreter);
-    let desk = Desk::new(test);
+    let desk = Desk::new(test).verbatim();
     fs::create_dir(desk.path("own")).expect("a folder");
     for name in ["maelstrom.py", "interfaces.py", "interfaces.js", "interfaces.go", "echo.sh"] {
         let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes").join(name);

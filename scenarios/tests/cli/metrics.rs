@@ -70,7 +70,7 @@ fn outage_ignores_deadline_and_idle_time() {
 #[test]
 fn comparison_shows_outage_within_deadline() {
     let words = ["compare", "hotstuff", "mysticeti", "slow-node=1", "duration=8s", "seeds=0..2"];
-    let screen = Desk::new("short_outage").synod(&words).out;
+    let screen = Desk::new("short_outage").verbatim().synod(&words).out;
     assert!(screen.contains("  outage (worst)") && !screen.contains("none"), "{screen}");
 }
 
@@ -299,7 +299,7 @@ fn queue_reaches_its_steady_state_by_default() {
 
 #[test]
 fn latency_of_a_far_region_is_no_outage() {
-    let desk = Desk::new("far_region");
+    let desk = Desk::new("far_region").verbatim();
     let line = "raft nodes=3 regions=frankfurt,london,sydney rate=10/s seeds=0..3";
     let screen = screen(&desk, line);
     assert!(screen.contains("  none  ") && !screen.contains("No answers"), "{screen}");
@@ -322,7 +322,7 @@ fn groups_replace_the_default_target_of_a_partition() {
 #[test]
 fn blocked_writes_are_a_partial_outage() {
     let line = "quorum-store nodes=3 read_quorum=2 crash=n1 for=6s rate=50/s seeds=0..3";
-    let desk = Desk::new("blocked_writes");
+    let desk = Desk::new("blocked_writes").verbatim();
     assert!(
         screen(&desk, &format!("{line} write_quorum=3")).contains("93 % of the writes and 0 %")
     );

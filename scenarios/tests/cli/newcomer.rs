@@ -276,7 +276,7 @@ fn what_may_not_be_read_is_told_with_the_command_that_allows_it() {
 
 #[test]
 fn what_was_found_is_told_even_where_no_file_takes_it() {
-    let desk = Desk::with_vote("told");
+    let desk = Desk::with_vote("told").verbatim();
     let shrink = ["shrink", "voting/two-liars-split", "--tries", "5", "-q", "-o", "new/small.toml"];
     let said = desk.verbose(&shrink).exits(74);
     assert!(said.err.contains("next: mkdir -p new"), "{}", said.err);
@@ -312,7 +312,7 @@ fn an_output_folder_that_exists_is_used_and_what_others_keep_in_it_stays() {
 
 #[test]
 fn nothing_is_run_for_a_comparison_that_cannot_be_made() {
-    let desk = Desk::with_vote("compare_first");
+    let desk = Desk::with_vote("compare_first").verbatim();
     for (typed, says) in [
         (&["raft", "pbtf", "--faults", "raft/leader-crash"][..], "did you mean `pbft`?"),
         (&["vote.toml", "nowhere.toml"], "neither a file nor"),

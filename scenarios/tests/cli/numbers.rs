@@ -145,7 +145,7 @@ fn the_points_of_a_stored_sweep_are_compared_by_what_was_varied() {
 
 #[test]
 fn three_runs_are_told_as_what_they_are() {
-    let desk = Desk::with_log("three_runs");
+    let desk = Desk::with_log("three_runs").verbatim();
     let words = ["sweep", "log.toml", "--seeds", "0..3", "--over", "network.loss=0%,5%"];
     let said = desk.verbose(&words).exits(0).out;
     assert!(said.contains("0 of 3 failed for each") && said.contains("loss=0%  ✓  4 ms"), "{said}");
@@ -199,7 +199,7 @@ fn an_error_at_each_point_makes_no_others() {
 /// The leader takes 10 ms for each of two answers of its followers: fifty requests a second at most.
 #[test]
 fn the_highest_load_is_found_between_the_rates_that_were_tried() {
-    let desk = Desk::new("capacity");
+    let desk = Desk::new("capacity").verbatim();
     desk.put(
         "load.toml",
         r#"

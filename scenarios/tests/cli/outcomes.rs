@@ -134,7 +134,7 @@ fn replacing_a_stalled_leader_is_a_failover() {
 
 #[test]
 fn no_update_is_replicated_during_a_partition() {
-    let said = Desk::new("outcome-lane").says(
+    let said = Desk::new("outcome-lane").verbatim().says(
         "anti-entropy nodes=12 partition for=20s seeds=2 --no-figures",
         0,
         "",

@@ -111,7 +111,7 @@ fn everywhere(desk: &Desk, words: &[&str], code: i32) -> (Json, String, String) 
 
 #[test]
 fn outage_is_one_number_under_one_label() {
-    let desk = Desk::new("one_outage");
+    let desk = Desk::new("one_outage").verbatim();
     desk.put("cluster.toml", CLUSTER);
     let (manifest, screen, _) = everywhere(&desk, &["cluster.toml", "--seeds", "0..12"], 0);
     let headline = &manifest["conclusion"]["headline"];
@@ -139,7 +139,7 @@ fn outage_is_one_number_under_one_label() {
 
 #[test]
 fn liveness_checked_in_few_runs_is_undecided() {
-    let desk = Desk::new("undecided_liveness");
+    let desk = Desk::new("undecided_liveness").verbatim();
     let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 0);
     assert_eq!(manifest["conclusion"]["kind"], "undecided");
     assert!(screen.contains("liveness undecided (termination was checked in 3 of 10"), "{screen}");
@@ -148,7 +148,7 @@ fn liveness_checked_in_few_runs_is_undecided() {
 
 #[test]
 fn partial_service_is_partial_everywhere() {
-    let desk = Desk::new("partial_everywhere");
+    let desk = Desk::new("partial_everywhere").verbatim();
     let words = ["voting", "loss=100%", "gst=0s", "--seeds", "0..5"];
     let (manifest, _, tested) = everywhere(&desk, &words, 0);
     assert_eq!(manifest["conclusion"]["kind"], "partial");
@@ -157,7 +157,7 @@ fn partial_service_is_partial_everywhere() {
 
 #[test]
 fn known_failure_is_named_everywhere() {
-    let desk = Desk::new("known_everywhere");
+    let desk = Desk::new("known_everywhere").verbatim();
     desk.put(
         "known.toml",
         "protocol = \"raft\"\nknown = \"ticket 12\"\nfault = [{ kind = \"crash\", target = 3 }]\n",
@@ -169,7 +169,7 @@ fn known_failure_is_named_everywhere() {
 
 #[test]
 fn few_runs_have_a_median_and_caveats_everywhere() {
-    let desk = Desk::new("few_everywhere");
+    let desk = Desk::new("few_everywhere").verbatim();
     let (manifest, ..) = everywhere(&desk, &["raft", "duration=2s", "seeds=0..3"], 0);
     assert!(text(&manifest["answer"]).contains("median"));
     assert!(!caveats(&manifest).is_empty());
@@ -177,7 +177,7 @@ fn few_runs_have_a_median_and_caveats_everywhere() {
 
 #[test]
 fn an_outage_without_an_end_has_no_length_on_screen_or_page() {
-    let desk = Desk::new("censored_everywhere");
+    let desk = Desk::new("censored_everywhere").verbatim();
     let screen =
         desk.synod(&["raft", "pbft", "lie=leader", "outage=max<1h", "--quick", "--no-fail"]).out;
     agree(&desk, "results", &screen);
@@ -187,7 +187,7 @@ fn an_outage_without_an_end_has_no_length_on_screen_or_page() {
 
 #[test]
 fn junit_words_a_limit_as_the_terminal_does() {
-    let desk = Desk::new("limit_everywhere");
+    let desk = Desk::new("limit_everywhere").verbatim();
     let words = ["raft", "crash=leader", "outage=max < 100ms", "--quick"];
     let (manifest, _, tested) = everywhere(&desk, &words, 12);
     let conclusion = text(&manifest["conclusion"]["text"]);
@@ -201,7 +201,7 @@ fn junit_words_a_limit_as_the_terminal_does() {
 
 #[test]
 fn comparison_has_one_answer() {
-    let desk = Desk::new("compared_everywhere");
+    let desk = Desk::new("compared_everywhere").verbatim();
     let words = ["compare", "raft", "pbft", "crash=leader", "--seeds", "0..20"];
     let screen = flat(&desk.synod(&words).exits(0).out);
     let json = desk.synod(&[&words[..], &["--format", "json"]].concat()).out;

@@ -25,7 +25,7 @@ fn metric(desk: &Desk, words: &str, name: &str) -> f64 {
 
 #[test]
 fn every_protocol_has_a_strip_with_its_fault() {
-    let desk = Desk::new("picture-protocols");
+    let desk = Desk::new("picture-protocols").verbatim();
     for entry in scenarios::registry::entries().iter().filter(|it| it.name != "program") {
         let load = if entry.about.is_service { " rate=5/s" } else { "" };
         let line = format!("protocol:{} crash=n1 at=0s{load} seeds=0..1 --no-figures", entry.name);
@@ -41,7 +41,7 @@ fn every_protocol_has_a_strip_with_its_fault() {
 
 #[test]
 fn each_family_has_its_lane_of_progress() {
-    let desk = Desk::new("picture-families");
+    let desk = Desk::new("picture-families").verbatim();
     for (words, parts) in [
         (
             "raft pause=leader for=2s",
@@ -69,7 +69,7 @@ fn each_family_has_its_lane_of_progress() {
 
 #[test]
 fn plain_strip_is_ascii_and_keeps_its_columns() {
-    let desk = Desk::new("picture-plain");
+    let desk = Desk::new("picture-plain").verbatim();
     for words in ["raft crash=3", "gossip nodes=50 crash=10", "raft pause=leader"] {
         let line = format!("{words} seeds=0..2 --no-figures");
         let mut command = desk.command(&line.split(' ').collect::<Vec<_>>());
@@ -83,7 +83,7 @@ fn plain_strip_is_ascii_and_keeps_its_columns() {
 
 #[test]
 fn strip_needs_one_configuration_a_fault_and_a_short_run() {
-    let desk = Desk::new("picture-none");
+    let desk = Desk::new("picture-none").verbatim();
     for words in [
         "raft",
         "raft nodes=3,5 crash=leader",
@@ -122,7 +122,7 @@ fn screen_chart_and_page_show_the_same_run() {
 
 #[test]
 fn trace_draws_any_run() {
-    let desk = Desk::new("picture-trace");
+    let desk = Desk::new("picture-trace").verbatim();
     desk.says("trace gossip nodes=50 --chart run.svg", 0, "run.svg");
     assert!(desk.text("run.svg").contains("Every correct node learned the rumour"));
     for (words, part) in [
@@ -191,7 +191,7 @@ fn incidents_agree_with_the_metrics() {
 
 #[test]
 fn short_run_is_shown_whole() {
-    let desk = Desk::new("picture-whole");
+    let desk = Desk::new("picture-whole").verbatim();
     let (story, all) =
         (out(&desk, "trace gossip nodes=3"), out(&desk, "trace gossip nodes=3 --all"));
     assert_eq!(story.matches(" gets from ").count(), all.matches(" < from ").count());

@@ -140,7 +140,7 @@ fn native_names_set_what_their_systems_mean() {
 
 #[test]
 fn the_screen_names_a_difference_only_under_its_fault() {
-    let desk = crate::driver::Desk::new("differences");
+    let desk = crate::driver::Desk::new("differences").verbatim();
     for (system, fault, words) in [
         ("cassandra nodes=3", "crash=all for=2s", "syncs its commit log"),
         ("cassandra nodes=3", "clock-step=n0 by=-3s", "takes timestamps"),

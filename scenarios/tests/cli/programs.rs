@@ -46,7 +46,7 @@ metrics = ["peers_count"]
 /// A desk with the examples in a folder.
 fn desk(test: &str, interpreter: &str) -> Desk {
     require(interpreter);
-    let desk = Desk::new(test);
+    let desk = Desk::new(test).verbatim();
     std::fs::create_dir(desk.path("own")).expect("a folder");
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/examples");
     for name in ["store.py", "store.toml", "broadcast.js", "broadcast.toml"] {

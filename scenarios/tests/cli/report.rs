@@ -22,7 +22,7 @@ fn rows(desk: &Desk, figure: &str) -> Vec<Vec<String>> {
 
 #[test]
 fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
-    let desk = Desk::new("asked_charts");
+    let desk = Desk::new("asked_charts").verbatim();
     let chart = "[[chart]]\ny = \"msgs_count\"\nx = \"loss\"\nwidth = \"85mm\"\n";
     desk.put("loss.toml", format!("{LOSS}\n{chart}"));
     let said = desk.verbose(&["sweep", "loss.toml", "-o", "out"]).exits(0);
@@ -59,7 +59,7 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
 
 #[test]
 fn a_sweep_without_charts_of_its_own_gets_its_answer_over_what_was_varied() {
-    let desk = Desk::new("usual_charts");
+    let desk = Desk::new("usual_charts").verbatim();
     desk.put("loss.toml", LOSS);
     let said = desk.synod(&["sweep", "loss.toml", "-o", "out"]).exits(0);
     assert_eq!(rows(&desk, "answer").len(), 4, "all points are in it");

@@ -94,7 +94,7 @@ fn next(said: &Said) -> Vec<String> {
 fn every_protocol_has_the_screen_of_its_family() {
     let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     let of_protocol = |name: &&str| {
-        let (desk, mut wrong) = (Desk::new(&format!("screen-{name}")), Vec::new());
+        let (desk, mut wrong) = (Desk::new(&format!("screen-{name}")).verbatim(), Vec::new());
         let mut lengths = Vec::new();
         for fault in FAULTS {
             let line = format!("protocol:{name} {fault} seeds=0..2 --no-figures");
@@ -185,7 +185,7 @@ fn mixed_results_lead_with_their_boundary() {
 
 #[test]
 fn a_fault_is_shown_beside_no_fault_and_with_its_cause() {
-    let desk = Desk::new("baseline");
+    let desk = Desk::new("baseline").verbatim();
     let said = desk.says(
         "pbft partition=minority for=2s seeds=0..5 --no-figures",
         0,
@@ -310,7 +310,7 @@ fn harm_comes_first_and_never_beside_a_check_mark() {
 
 #[test]
 fn repeated_outages_are_not_told_as_one() {
-    let desk = Desk::new("recur");
+    let desk = Desk::new("recur").verbatim();
     desk.says("hotstuff crash=1 seeds=0..2 --no-figures", 0, "Outages recur: ");
     let once = desk.says("raft crash=leader seeds=0..2 --no-figures", 0, "No answers for");
     assert!(!once.out.contains("recur"), "{}", once.out);
@@ -318,7 +318,7 @@ fn repeated_outages_are_not_told_as_one() {
 
 #[test]
 fn a_run_that_is_cut_short_gets_no_other_cause() {
-    let desk = Desk::new("outcome-cut-short");
+    let desk = Desk::new("outcome-cut-short").verbatim();
     for (protocol, cause) in [("gossip", "rumour was lost"), ("bracha", "No broadcast")] {
         let said = run(&desk, &format!("{protocol} limits.queue=2 seeds=0..2 --no-figures"));
         assert!(said.out.contains("run cut short") && !said.out.contains(cause), "{said:?}");
@@ -327,7 +327,7 @@ fn a_run_that_is_cut_short_gets_no_other_cause() {
 
 #[test]
 fn the_outcome_names_what_a_reader_would_miss() {
-    let desk = Desk::new("outcome-kinds");
+    let desk = Desk::new("outcome-kinds").verbatim();
     for (line, part) in [
         (
             "quorum-store read_quorum=1 write_quorum=2",

@@ -204,7 +204,7 @@ fn draw(turn: u64) -> (String, Oracle, &'static str, f64) {
 
 fn check(turn: u64) {
     let (desk, (line, oracle, words, tolerance)) =
-        (Desk::new(&format!("service-{turn}")), draw(turn));
+        (Desk::new(&format!("service-{turn}")).verbatim(), draw(turn));
     let until = if line.contains("until=30s") { 30_000.0 } else { 90_000.0 };
     let expected = oracle(&desk, &line, turn, until);
     let near = |what: &str, found: f64, wanted: f64, tolerance: f64| {
@@ -433,6 +433,7 @@ fn a_quorum_that_is_lost_for_good_misses_every_limit() {
         ],
     );
     let screen = Desk::new("service-length")
+        .verbatim()
         .says(&format!("{sites} seeds=0..3 --no-figures"), 11, "never recovers")
         .out;
     assert!(!screen.contains("> "), "{screen}");
@@ -575,7 +576,7 @@ fn a_met_limit_says_what_it_covers() {
 
 #[test]
 fn the_harm_of_a_store_is_named_and_drawn() {
-    let desk = Desk::new("service-of-stores");
+    let desk = Desk::new("service-of-stores").verbatim();
     let store = "quorum-store nodes=3 crash=n2 for=10s rate=100/s";
     let riak = "riak nodes=5 partition=[n0,n1] for=35s clients=5 rate=30/s";
     for (line, code, part) in [

@@ -60,7 +60,7 @@ fn raw_text_is_found() {
 
 #[test]
 fn the_page_tells_the_story_in_order() {
-    let desk = Desk::new("story");
+    let desk = Desk::new("story").verbatim();
     desk.put("cluster.toml", CLUSTER);
     let said = desk.says("cluster.toml", 0, "PASS: safety");
     let html = desk.text(named(&said.out, "report"));
@@ -113,7 +113,7 @@ fn the_chart_has_the_cells_of_the_table() {
 #[test]
 #[ignore = "long: a sweep of many scenarios"]
 fn the_form_of_the_chart_follows_the_data() {
-    let desk = Desk::new("chart-forms");
+    let desk = Desk::new("chart-forms").verbatim();
     desk.put("answers.csv", include_str!("../../examples/answers.csv"));
     let regions = "regions=washington,frankfurt,tokyo";
     for (line, code, parts) in [
@@ -165,7 +165,7 @@ fn the_form_of_the_chart_follows_the_data() {
 
 #[test]
 fn a_configuration_has_one_colour_in_all_charts() {
-    let desk = Desk::new("chart-colours");
+    let desk = Desk::new("chart-colours").verbatim();
     // Only the second has a failover, and would take the first colour in that chart.
     desk.says("raft crash=n4,leader seeds=0..6", 0, "report");
     let mut colours: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -186,7 +186,7 @@ fn a_configuration_has_one_colour_in_all_charts() {
 
 #[test]
 fn an_empty_chart_is_left_out_and_the_answer_printed() {
-    let desk = Desk::new("chart-empty");
+    let desk = Desk::new("chart-empty").verbatim();
     for line in ["raft", "compare raft pbft"] {
         let said = desk.says(
             &format!("{line} seeds=0..4 --chart informed_99_ms.png"),
@@ -203,7 +203,7 @@ fn an_empty_chart_is_left_out_and_the_answer_printed() {
 
 #[test]
 fn a_comparison_writes_a_page_or_says_why_not() {
-    let desk = Desk::new("compare-page");
+    let desk = Desk::new("compare-page").verbatim();
     let line = "compare raft pbft lie=leader seeds=0..4";
     let html = desk.text(named(&desk.says(line, 0, "Not ranked").out, "report"));
     for part in [
@@ -222,7 +222,7 @@ fn a_comparison_writes_a_page_or_says_why_not() {
 
 #[test]
 fn every_command_names_the_files_that_it_was_asked_to_write() {
-    let desk = Desk::new("named-files");
+    let desk = Desk::new("named-files").verbatim();
     for (line, file) in [
         ("raft seeds=0..2 --no-figures --chart c.pdf", "c.pdf"),
         ("raft seeds=0..2 --no-figures --format json --chart j.png", "j.png"),

@@ -53,7 +53,7 @@ fn points_their_mistakes_and_their_capacities_do_not_depend_on_the_threads() {
 
 #[test]
 fn the_page_of_a_sweep_that_stopped_by_itself_names_the_seeds_that_were_run() {
-    let desk = Desk::with_vote("stopped-page");
+    let desk = Desk::with_vote("stopped-page").verbatim();
     let sweep = "sweep vote.toml --seeds 0..2000 --until-ci decide_mean_ms:mean:10% -o out";
     desk.says(sweep, 0, "after 100 of at most 2000 seeds");
     let page = desk.text("out/latest/report.html");
@@ -64,7 +64,7 @@ fn the_page_of_a_sweep_that_stopped_by_itself_names_the_seeds_that_were_run() {
 
 #[test]
 fn tables_and_page_are_the_same_bytes_on_one_thread_and_on_eight() {
-    let desk = Desk::with_vote("threads");
+    let desk = Desk::with_vote("threads").verbatim();
     let over = "network.loss=0%,10%,30%";
     for jobs in ["1", "8"] {
         let out = format!("out{jobs}");
@@ -106,7 +106,7 @@ fn a_longer_sweep_begins_with_the_shorter_one_in_the_same_folder() {
 
 #[test]
 fn the_columns_are_in_the_order_of_the_contract() {
-    let desk = Desk::with_vote("columns");
+    let desk = Desk::with_vote("columns").verbatim();
     let arguments = [
         "sweep",
         "vote.toml",
@@ -228,7 +228,7 @@ fn expectations_decide_the_exit_code() {
 
 #[test]
 fn which_rule_is_right_most_often_is_told_with_its_interval() {
-    let desk = Desk::new("right");
+    let desk = Desk::new("right").verbatim();
     let text = "title = \"Which rule is right\"\nhorizon = \"20s\"\n\
                 [protocol]\nkind = \"voting\"\nnodes = 5\ntie = \"first\"\n\
                 [workload]\noptions = [\"merge\", \"rework\"]\n\
@@ -275,7 +275,7 @@ fn a_failure_is_told_with_the_command_that_shows_it() {
 
 #[test]
 fn a_sweep_is_json_if_asked_and_its_manifest_says_that_it_is_complete() {
-    let desk = Desk::with_vote("sweep_json");
+    let desk = Desk::with_vote("sweep_json").verbatim();
     let arguments = ["sweep", "vote.toml", "--seeds", "0..5", "--format", "json", "-q"];
     let said = desk.synod(&arguments).exits(0);
     assert_eq!(said.err, "", "quiet means quiet");
@@ -318,7 +318,7 @@ fn the_resolved_scenario_runs_as_the_one_it_was_resolved_from() {
 
 #[test]
 fn a_dry_run_runs_nothing_and_writes_nothing() {
-    let desk = Desk::with_vote("dry");
+    let desk = Desk::with_vote("dry").verbatim();
     let said = desk.synod(&["sweep", "vote.toml", "--seeds", "0..1000000", "--dry-run"]).exits(0);
     assert!(said.out.contains("1000000 runs · pilot 16 runs"), "{}", said.out);
     desk.says("sweep vote.toml --seeds 0..170 --shard 3/10 --dry-run", 0, "17 runs · pilot");

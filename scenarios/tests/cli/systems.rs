@@ -47,7 +47,7 @@ fn a_stop_hands_over_and_a_kill_is_refused_at_once() {
 #[ignore = "long: a sweep of many scenarios"]
 fn every_protocol_can_be_killed_and_stopped_and_says_so() {
     protocols::REGISTRY.par_iter().for_each(|entry| {
-        let desk = Desk::new(&format!("exits_{}", entry.name));
+        let desk = Desk::new(&format!("exits_{}", entry.name)).verbatim();
         let codes = ["crash", "kill", "stop"].map(|word| {
             let name = format!("protocol:{}", entry.name);
             let said = desk.synod(&[

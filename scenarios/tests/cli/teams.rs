@@ -393,7 +393,7 @@ fn order_and_names_of_agents_do_not_change_a_decision() {
 fn every_example_adapts_to_drawn_teams() {
     let seed = std::env::var("SYNOD_SEED").ok().and_then(|it| it.parse().ok()).unwrap_or(0);
     use_cases().par_iter().enumerate().for_each(|(place, use_case)| {
-        let desk = Desk::new(&format!("team-{place}"));
+        let desk = Desk::new(&format!("team-{place}")).verbatim();
         let mut random = Streams::new(seed).chacha(Stream::Load, place as u64);
         let is_file = random.below(2) == 0;
         let team = Team::draw(&mut random, use_case);
@@ -585,7 +585,7 @@ fn with_crew(name: &str) -> Desk {
 fn a_fixed_answer_replaces_the_dissent_of_the_example() {
     let line =
         "approval-with-veto agents=legal,sales,ops,finance voters.veto=legal always.legal=reject";
-    let said = Desk::new("team-always").says(
+    let said = Desk::new("team-always").verbatim().says(
         &format!("{line} thinking=10s seeds=0..2 --no-figures"),
         0,
         "say reject, approve, approve, approve, they decide reject",
@@ -610,7 +610,7 @@ fn weights_count_or_are_warned_of() {
 
 #[test]
 fn an_attack_that_nobody_tried_does_not_pass() {
-    let desk = Desk::new("team-attacks");
+    let desk = Desk::new("team-attacks").verbatim();
     let line = "security-manager agents=triage,billing,intern thinking=2s seeds=0..2 --no-figures";
     desk.says(&format!("{line} byzantine=intern"), 0, "attack=overreach");
     desk.says(&format!("{line} faults=none"), 20, "NOT TESTED");
@@ -625,7 +625,7 @@ fn an_attack_that_nobody_tried_does_not_pass() {
 
 #[test]
 fn ordinary_latency_is_no_outage() {
-    let desk = with_crew("team-outage");
+    let desk = with_crew("team-outage").verbatim();
     let line = "raft-manager seeds=0..10 --no-figures";
     for target in ["architect", "none"] {
         desk.says(&format!("{line} team=crew.toml crash={target}"), 0, "no outage)");
@@ -692,7 +692,7 @@ fn times_are_those_of_the_work() {
 
 #[test]
 fn filters_exports_and_tables_have_the_names() {
-    let desk = Desk::new("team-exports");
+    let desk = Desk::new("team-exports").verbatim();
     desk.put("calls.csv", "question,truth,\"big, slow\",bo,cy\nq1,-5,-5,-5,7\n");
     for vote in ["voting agents=al,bo,cy", "calls.csv"] {
         for (export, part) in [

@@ -70,7 +70,7 @@ fn a_liar_casts_its_written_opinion() {
 
 #[test]
 fn a_fault_of_the_user_replaces_that_of_the_mechanism() {
-    let desk = Desk::new("use-faults");
+    let desk = Desk::new("use-faults").verbatim();
     let team = "configuration-management agents=5 thinking=40s seeds=3";
     desk.says(&format!("{team} --no-figures"), 0, "crash leader");
     let said =
@@ -80,7 +80,7 @@ fn a_fault_of_the_user_replaces_that_of_the_mechanism() {
 
 #[test]
 fn an_event_that_never_occurred_is_not_tested() {
-    let desk = Desk::new("use-untested");
+    let desk = Desk::new("use-untested").verbatim();
     let line = "credential-management agents=4 thinking=5s validity=15m seeds=1 --no-figures";
     let said = desk.says(&format!("{line} --save keys.toml"), 20, "NOT TESTED");
     assert!(said.out.contains("workload.until=1800s") && !said.out.contains('✓'), "{said:?}");

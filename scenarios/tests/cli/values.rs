@@ -54,7 +54,7 @@ fn shares_that_add_up_to_nothing_are_refused() {
 
 #[test]
 fn a_cut_has_two_sides_and_a_node_one_place() {
-    let desk = Desk::new("sides");
+    let desk = Desk::new("sides").verbatim();
     for (lines, part) in [
         (
             "[[fault]]\nat = \"1ms\"\nkind = \"partition\"\ngroups = [[\"n0\", \"n1\"], [\"n1\"]]",
@@ -96,7 +96,7 @@ fn what_strikes_nothing_is_said_to_have_changed_nothing() {
 
 #[test]
 fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written() {
-    let desk = Desk::new("idle_profile");
+    let desk = Desk::new("idle_profile").verbatim();
     with(&desk, "[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n[[fault]]\nprofile = \"chaos\"");
     let out = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
     let details = out.lines().skip_while(|line| !line.contains("all runs pass"));
@@ -137,7 +137,7 @@ fn a_mesh_that_does_not_fit_is_ended_before_memory_is() {
 
 #[test]
 fn a_name_is_text_in_every_picture_and_table() {
-    let desk = Desk::new("script");
+    let desk = Desk::new("script").verbatim();
     let name = r#"name = "<script>alert(1)</script>\"><img src=x onerror=1>-->]]>""#;
     desk.put("vote.toml", VOTE.replace("name = \"vote\"", name));
     desk.synod(&["sweep", "vote.toml", "--seeds", "0..3"]).exits(0);

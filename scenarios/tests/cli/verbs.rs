@@ -46,7 +46,7 @@ fn the_same_seed_is_the_same_run_and_another_is_not() {
 
 #[test]
 fn a_trace_can_be_narrowed_by_time_node_and_kind() {
-    let desk = Desk::with_vote("trace");
+    let desk = Desk::with_vote("trace").verbatim();
     let trace = |more: &[&str]| {
         let said = desk.verbose(&[&["trace", "vote.toml", "--seed", "1"], more].concat()).exits(0);
         let is_step = |line: &&str| {
@@ -151,7 +151,7 @@ fn explain_tells_what_a_quorum_system_is_worth() {
 
 #[test]
 fn a_sweep_with_chance_failures_has_the_exact_curve_of_its_systems() {
-    let desk = Desk::new("curve");
+    let desk = Desk::new("curve").verbatim();
     let sweep = ["sweep", "validation/quorum-availability", "--seeds", "0..2", "--no-figures"];
     desk.synod(&sweep).exits(0);
     let table = desk.text("results/latest/quorums.csv");
@@ -204,7 +204,7 @@ fn an_export_says_of_which_run_it_is_and_can_be_written_to_a_file() {
 
 #[test]
 fn a_schedule_is_written_as_it_struck_and_strikes_again_in_a_scenario() {
-    let desk = Desk::with_log("schedule");
+    let desk = Desk::with_log("schedule").verbatim();
     let crash = "[[fault]]\nkind = \"crash\"\ntarget = \"random\"\nat = \"1s..2s\"\n\
                  restart_after = \"100ms..300ms\"\nevery = \"500ms..900ms\"\nuntil = \"4s\"\n";
     desk.put("drawn.toml", format!("{LOG}\n{crash}"));
@@ -257,7 +257,7 @@ fn every_built_in_scenario_can_be_explained() {
 
 #[test]
 fn a_report_can_be_drawn_again_and_names_a_broken_table() {
-    let desk = Desk::with_vote("report");
+    let desk = Desk::with_vote("report").verbatim();
     desk.verbose(&["sweep", "vote.toml", "--seeds", "0..20", "--no-figures"]).exits(0);
     assert!(!desk.path("results/latest/points.csv").exists());
     let said = desk.verbose(&["report", "results/latest"]).exits(0);

@@ -151,7 +151,7 @@ fn own_names_keep_their_meaning() {
 
 #[test]
 fn systems_stand_for_their_presets() {
-    let desk = Desk::new("system-names");
+    let desk = Desk::new("system-names").verbatim();
     let overview = desk.synod(&["explain"]).exits(0).out;
     let systems = overview.split("systems").nth(1).and_then(|it| it.split("settings").next());
     let systems: Vec<&str> = systems.expect("systems").split(',').map(str::trim).collect();
@@ -187,7 +187,7 @@ fn estimated_round_trips_are_marked() {
 
 #[test]
 fn a_suggested_command_loads() {
-    let desk = Desk::new("repairs");
+    let desk = Desk::new("repairs").verbatim();
     for (typed, repaired) in [
         ("raft crsh=leadr", "raft crash=leader"),
         ("rafft loss=5 latency=50", "raft loss=5% latency=50ms"),

@@ -112,7 +112,7 @@ fn long_pause_gives_two_holders_if_a_worker_is_free() {
 
 #[test]
 fn first_screen_has_the_executions_and_their_assumptions() {
-    let desk = Desk::new("work_screen");
+    let desk = Desk::new("work_screen").verbatim();
     let line = "lease like=sqs takes=3m..10m lease=180s --no-figures";
     let words = |line: &str| {
         desk.says(line, 0, "PASS").out.split_whitespace().collect::<Vec<_>>().join(" ")
