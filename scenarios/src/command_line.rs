@@ -15,6 +15,7 @@ use sim_core::simulation::Entry;
 
 use self::added::Translated;
 use crate::base::error::Error;
+use crate::base::overwrite::CommandScope;
 use crate::base::registry;
 use crate::base::terminal::Stdout;
 use crate::base::terminal::{Terminal, Volume, wrapped};
@@ -33,6 +34,7 @@ use crate::{cli, command, short_form};
 /// }
 /// ```
 pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
+    let _scope = CommandScope::begin();
     let typed = env::args_os().next().unwrap_or_default();
     let program = Path::new(&typed).file_stem().map(|stem| stem.to_string_lossy().into_owned());
     if let Err(reason) = registry::install(program.as_deref().unwrap_or("synod"), protocols) {
@@ -130,6 +132,7 @@ fn without_topic_of_agents(
 
 /// Does what the command line asks and returns the exit code.
 pub fn run(cli: Cli) -> u8 {
+    let _scope = CommandScope::begin();
     run_with(cli, (&Flags::default(), None), None, &[])
 }
 

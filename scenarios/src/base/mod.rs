@@ -8,6 +8,7 @@ pub mod sources;
 pub(crate) mod typed;
 pub mod setting_names;
 pub mod diagnostic;
+pub(crate) mod overwrite;
 pub mod text_file;
 pub(crate) mod numbers;
 pub(crate) mod values;

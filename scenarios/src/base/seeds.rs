@@ -128,6 +128,7 @@ impl FromStr for Seeds {
             })
         };
         if let Some(path) = text.strip_prefix('@') {
+            crate::base::overwrite::note_input(path.as_ref());
             let mut bytes = Vec::new();
             let read = fs::File::open(path)
                 .and_then(|file| file.take(LARGEST + 1).read_to_end(&mut bytes));

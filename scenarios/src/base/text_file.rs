@@ -7,6 +7,7 @@ use std::io::{BufWriter, Write};
 use std::path::Path;
 
 use crate::base::error::Error;
+use crate::base::overwrite;
 
 /// The largest file that is read, in bytes.
 pub const LARGEST: u64 = 256 << 20;
@@ -36,13 +37,28 @@ pub fn read(path: &Path) -> Result<String, Error> {
     Ok(text(&bytes))
 }
 
-/// Writes a file under another name first, so that a full disk leaves no cut file and keeps an old one.
+/// Writes an output, unless it would replace an input or a server's configuration.
 pub(crate) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
     write_with(path, |file| file.write_all(bytes.as_ref()).map_err(Error::io("write", path)))
 }
 
 /// The same with what `fill` writes, which need not fit into memory.
 pub(crate) fn write_with(
+    path: &Path,
+    fill: impl FnOnce(&mut dyn Write) -> Result<(), Error>,
+) -> Result<(), Error> {
+    overwrite::check(path)?;
+    replace(path, fill)
+}
+
+/// Writes a scenario back that the command has read in order to change it.
+#[cfg(feature = "command-line")]
+pub(crate) fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
+    replace(path, |file| file.write_all(text.as_bytes()).map_err(Error::io("write", path)))
+}
+
+/// Writes a file under another name first, so that a full disk leaves no cut file and keeps an old one.
+fn replace(
     path: &Path,
     fill: impl FnOnce(&mut dyn Write) -> Result<(), Error>,
 ) -> Result<(), Error> {
@@ -60,12 +76,12 @@ pub(crate) fn write_with(
     }
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let part = target.with_added_extension(format!("{}.part", std::process::id()));
-    let replace = |()| {
+    let rename = |()| {
         old.map_or(Ok(()), |it| fs::set_permissions(&part, it.permissions()))
             .and_then(|()| fs::rename(&part, &target))
             .map_err(Error::io("write", path))
     };
-    create(&part).and_then(replace).inspect_err(|_| _ = fs::remove_file(&part))
+    create(&part).and_then(rename).inspect_err(|_| _ = fs::remove_file(&part))
 }
 
 /// The text that these bytes stand for.

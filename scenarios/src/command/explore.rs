@@ -41,6 +41,9 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     over.set.extend(SETTINGS.map(str::to_owned));
     over.set.push(format!("check={}", json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
+    if let Some(out) = &args.out {
+        crate::base::overwrite::check(out)?;
+    }
     super::note_earlier_rules(std::slice::from_ref(&point), terminal);
     let point = timeless(point);
     let left_out = left_out(&point);

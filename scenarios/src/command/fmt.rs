@@ -5,8 +5,10 @@ use std::path::Path;
 use serde_json::json;
 
 use crate::base::error::Error;
+use crate::base::overwrite;
 use crate::base::terminal::Terminal;
 use crate::cli::{FmtArgs, Format};
+use crate::load::catalog;
 use crate::load::defaults::NEWEST;
 use crate::load::expect::{Claim, Share};
 use crate::load::rewrite::shortened;
@@ -21,13 +23,15 @@ pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
 }
 
 pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    // All are looked at first, so that a refusal of `fmt *` has changed nothing.
+    let references = super::test::references(&args.paths, &[])?;
+    for file in &references {
+        require_scenario_file(file)?;
+    }
+
     let (mut code, mut files) = (0, Vec::new());
-    for file in super::test::references(&args.paths, &[])? {
+    for file in references {
         let shown = super::quoted(&file);
-        if !Path::new(&file).is_file() {
-            let message = format!("{shown} is no file");
-            return Err(Error::Usage { message, next: "synod fmt FILE, or a folder".into() });
-        }
         let (read, _) = scenario::load(
             std::slice::from_ref(&file),
             &Overrides::default(),
@@ -50,7 +54,7 @@ pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) ->
             code = 12;
             ("differs", "not in the short form".to_owned())
         } else {
-            crate::base::text_file::write(file.as_ref(), &new.files[0].text)?;
+            crate::base::text_file::rewrite(file.as_ref(), &new.files[0].text)?;
             let kept = format!("; defaults = {defaults} keeps its results");
             ("rewritten", format!("rewritten{}", if defaults < NEWEST { &kept } else { "" }))
         };
@@ -64,6 +68,28 @@ pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) ->
             .document(&json!({ "schema": "synod.fmt/1", "files": files, "exit_code": code }))?;
     }
     Ok(code)
+}
+
+/// A server's configuration and a table of answers load too. But their scenario is made from them, and is not their text.
+fn require_scenario_file(file: &str) -> Result<(), Error> {
+    let (path, shown) = (Path::new(file), super::quoted(file));
+    if !path.is_file() {
+        let message = format!("{shown} is no file");
+        return Err(Error::Usage { message, next: "synod fmt FILE, or a folder".into() });
+    }
+
+    let kind = if overwrite::is_server_file(path) {
+        "a server's configuration"
+    } else if catalog::is_table(path) {
+        "a table of answers"
+    } else {
+        return Ok(());
+    };
+    Err(Error::Usage {
+        message: format!("{shown} is {kind}; fmt rewrites only scenarios, and has changed no file"),
+        next: "the same command without it, or synod fmt FOLDER for the .toml files of a folder"
+            .into(),
+    })
 }
 
 /// What a scenario runs and expects, as it is and under each of its profiles.

@@ -1,12 +1,12 @@
 //! `synod shrink`: finds the smallest scenario that reproduces a failure.
 
-use std::fs;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
 use crate::base::error::Error;
+use crate::base::overwrite::{self, CommandScope};
 use crate::base::terminal::Terminal;
 use crate::cli::{Format, ScenarioArgs, ShrinkArgs};
 use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
@@ -21,10 +21,11 @@ use crate::runs::table::assumptions;
 /// # Errors
 /// When the scenario is wrong, the run does not fail, or the file cannot be written.
 pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    let _scope = CommandScope::begin();
     let Wanted { scenario, point, place, seed } = wanted(args, terminal)?;
     super::repeatable(&point)?;
     if let Some(out) = &args.out {
-        spare(&scenario, out)?;
+        overwrite::check(out)?;
     }
     for stamp in crate::output::caveat::stamps(&point) {
         terminal.note(&stamp);
@@ -120,18 +121,6 @@ fn told(case: &Case, tries: u64) -> String {
         "  {} faults, {} nodes, {} events, seed {}  ({tries} tries)",
         case.strikes, case.nodes, case.events, case.seed
     )
-}
-
-/// That the result would take the place of what it came from.
-fn spare(scenario: &Scenario, out: &Path) -> Result<(), Error> {
-    let own = fs::canonicalize(&scenario.shown);
-    match (own, fs::canonicalize(out)) {
-        (Ok(own), Ok(out)) if own == out => Err(Error::Usage {
-            message: "-o names the scenario itself and would overwrite it".into(),
-            next: "-o shrunk.toml".into(),
-        }),
-        _ => Ok(()),
-    }
 }
 
 /// That there is nothing to shrink.

@@ -54,6 +54,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         }
         report_error(args, &errors, terminal);
     })?;
+    if let Some(path) = &args.junit {
+        crate::base::overwrite::check(path)?;
+    }
     let (plans, details): (Vec<Plan>, Vec<Details>) = planned.into_iter().unzip();
     let interrupted = super::threads::interruption();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
@@ -215,6 +218,12 @@ fn errors_by_file(args: &TestArgs, error: &Error) -> Vec<(String, Error)> {
 /// Writes the JUnit report of a test that ran nothing, with an error for each of these names.
 pub(crate) fn report_error(args: &TestArgs, errors: &[(String, &Error)], terminal: &Terminal) {
     let Some(path) = &args.junit else { return };
+    // The error may have come before all inputs were read, so the file might be one of them.
+    if !is_report_or_free(path) {
+        let shown = super::quoted(&path.to_string_lossy());
+        terminal.warn(&format!("{shown} is no JUnit report, and is not overwritten"));
+        return;
+    }
     let suites: Vec<Suite> =
         errors.iter().map(|(name, error)| Suite::of_error(name, error)).collect();
     let written = junit::report(&suites, &[], !args.xunit)
@@ -222,6 +231,13 @@ pub(crate) fn report_error(args: &TestArgs, errors: &[(String, &Error)], termina
     if let Err(error) = written {
         terminal.warn(&format!("error: {error}"));
     }
+}
+
+/// Whether a path has no file, an empty one, or a JUnit report.
+fn is_report_or_free(path: &Path) -> bool {
+    !path.is_file()
+        || crate::base::text_file::read(path)
+            .is_ok_and(|text| text.is_empty() || text.contains("<testsuite"))
 }
 
 /// The arguments of this command with one scenario in place of its paths, for the cheaper command of an estimate.

@@ -14,6 +14,7 @@ use sim_core::settings::Origin;
 
 use crate::base::diagnostic::{Diagnostic, draw, nearest};
 use crate::base::error::Error;
+use crate::base::overwrite::{self, LARGEST_SCENARIO};
 use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::load::variant::Variant;
@@ -24,13 +25,10 @@ static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
 /// How the trace of a run begins, in a file: no scenario does.
 pub const MAGIC: &str = "synod-trace ";
 
-/// The largest scenario file that is read, in bytes.
-const LARGEST: u64 = 8 << 20;
-
 /// How the name of a scenario ends that a sweep wrote with all its settings.
 pub(crate) const RESOLVED: &str = ".resolved.toml";
 
-/// The same limit for such a file, which also has every point and the contents of the data files.
+/// The limit on the size of such a file, which also has every point and the contents of the data files.
 const LARGEST_RESOLVED: u64 = 1 << 30;
 
 /// Finds a scenario or a data file by what names it, beside a folder.
@@ -103,6 +101,7 @@ pub(crate) const ANSWERS: &str = "answers:";
 fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
     let file = name.strip_prefix(ANSWERS).unwrap_or(name);
     let path = beside.map_or_else(|| PathBuf::from(file), |folder| folder.join(file));
+    overwrite::note_input(&path);
     let text = crate::base::text_file::read(&path)?;
     Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder: None })
 }
@@ -272,6 +271,7 @@ pub(crate) fn is_table(path: impl AsRef<Path>) -> bool {
 
 fn file(path: &Path) -> Result<Found, Error> {
     let shown = shown(path);
+    overwrite::note_input(path);
     // The handle is asked again: between the two questions a file can become something else.
     let file = fs::File::open(path).map_err(Error::io("read", path))?;
     let metadata = file.metadata().map_err(Error::io("read", path))?;
@@ -291,13 +291,9 @@ fn file(path: &Path) -> Result<Found, Error> {
 
 /// The scenario of a system's own configuration; any other file as it is.
 fn as_scenario(bytes: Vec<u8>, shown: &str, path: &Path) -> Result<Vec<u8>, Error> {
-    let Some(system) = super::system_file::system_of(path) else { return Ok(bytes) };
+    let Some(system) = overwrite::system_of(path) else { return Ok(bytes) };
     let text = crate::base::text_file::text(&bytes);
-    // A scenario may have any ending.
-    if text
-        .parse::<toml::Table>()
-        .is_ok_and(|it| it.contains_key("protocol") || it.contains_key("extends"))
-    {
+    if overwrite::is_scenario(&text) {
         return Ok(bytes);
     }
     super::system_file::scenario(system, &text).map(String::into_bytes).map_err(|(line, reason)| {
@@ -308,7 +304,7 @@ fn as_scenario(bytes: Vec<u8>, shown: &str, path: &Path) -> Result<Vec<u8>, Erro
 
 fn read_limited(reader: impl Read, shown: &str, path: &Path) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
-    let largest = if shown.ends_with(RESOLVED) { LARGEST_RESOLVED } else { LARGEST };
+    let largest = if shown.ends_with(RESOLVED) { LARGEST_RESOLVED } else { LARGEST_SCENARIO };
     reader.take(largest + 1).read_to_end(&mut bytes).map_err(Error::io("read", path))?;
     if bytes.len() as u64 > largest {
         let what = format!("this file is larger than {} MiB", largest >> 20);

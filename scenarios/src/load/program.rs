@@ -59,6 +59,9 @@ pub(crate) fn place(reference: &str, beside: Option<&Path>) -> Result<String, Er
     let files = json!(programs::digests(&folder, &_command));
     #[cfg(not(all(unix, feature = "programs")))]
     let files = json!({});
+    for name in files.as_object().into_iter().flat_map(serde_json::Map::keys) {
+        crate::base::overwrite::note_input(&folder.join(name));
+    }
     let keys: Json = json!({ "folder": folder.to_string_lossy(), "files": files });
     toml::to_string(&keys).map_err(|error| Error::Internal(error.to_string()))
 }

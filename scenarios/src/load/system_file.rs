@@ -6,22 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::base::diagnostic::clean;
+use crate::base::overwrite::system_of;
 use crate::formats::configuration::{self, Setting};
 use crate::formats::sheet::Wrong;
 use crate::load::flags;
 
 /// What the last line of such a scenario begins with. The rest of it says which keys were used.
 const NOTE: &str = "# read as ";
-
-/// The system whose files have this ending.
-pub(crate) fn system_of(path: &Path) -> Option<&'static str> {
-    match path.extension()?.to_str()?.to_lowercase().as_str() {
-        "yml" | "yaml" => Some("patroni"),
-        "properties" => Some("kafka"),
-        "conf" => Some("sentinel"),
-        _ => None,
-    }
-}
 
 /// What people should know of a scenario that was made from such a file.
 pub(crate) fn note(shown: &str, scenario: &str) -> Option<String> {

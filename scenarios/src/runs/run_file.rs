@@ -315,6 +315,7 @@ impl RunFile {
         if !regular {
             return Err(damaged("this is not a regular file, so it is not a trace"));
         }
+        crate::base::overwrite::note_input(path);
         let file = File::open(path).map_err(Error::io("open", path))?;
         let mut bytes = Vec::new();
         file.take(LARGEST + 1).read_to_end(&mut bytes).map_err(Error::io("open", path))?;

@@ -50,6 +50,7 @@ mod oracle;
 mod ordinary_input;
 mod outcomes;
 mod outputs;
+mod overwriting;
 mod page;
 mod pages;
 mod placement;

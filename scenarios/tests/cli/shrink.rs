@@ -63,7 +63,7 @@ fn where_there_is_nothing_to_shrink_the_next_command_is_named() {
     assert!(said.err.contains("seed 7 has no failure to shrink"), "{}", said.err);
     assert!(said.err.contains("next: synod sweep vote.toml"), "{}", said.err);
     let said = desk.synod(&["shrink", "vote.toml", "-o", "vote.toml"]).exits(2);
-    assert!(said.err.contains("the scenario itself"), "{}", said.err);
+    assert!(said.err.contains("is an input of this command"), "{}", said.err);
     assert_eq!(desk.text("vote.toml"), crate::driver::VOTE);
 }
 
