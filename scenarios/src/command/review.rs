@@ -10,6 +10,8 @@ mod system;
 mod grid;
 mod screen;
 #[cfg(feature = "charts")]
+mod folder;
+#[cfg(feature = "charts")]
 mod page;
 
 use std::sync::atomic::AtomicBool;

@@ -119,17 +119,53 @@ fn a_write_that_one_site_acknowledges_never_meets_rpo_0() {
     );
 }
 
+/// The command of a page that traces this file, without the name of the program.
+fn trace_command<'a>(page: &'a str, file: &str) -> &'a str {
+    let end = page.find(file).expect("the page names the file") + file.len();
+    &page[page[..end].rfind("trace ").expect("a command")..end]
+}
+
+#[test]
+fn a_later_review_leaves_the_files_of_earlier_ones() {
+    // The folder as the seventh release wrote it.
+    let desk = Desk::unpacked("review-folders", "released/c92268e7.tar.gz").verbatim();
+    let read = |entry: std::io::Result<std::fs::DirEntry>| {
+        let path = entry.unwrap().path();
+        (std::fs::read(&path).unwrap(), path)
+    };
+    let released =
+        Vec::from_iter(std::fs::read_dir(desk.path("results/review")).unwrap().map(read));
+    assert!(!released.is_empty());
+    desk.put("results/review/report.html", "the page of the release");
+
+    let review = |system: &str, note: &str| {
+        desk.says(&format!("review {system} layouts=east:3 failures=node seeds=1"), 0, note);
+        desk.text("results/review/report.html")
+    };
+    let first = review("raft", "kept results/review/report-earlier-1.html");
+    let second = review("multi-paxos", "");
+
+    for (page, system) in [(first, "raft"), (second, "multi-paxos")] {
+        let command = trace_command(&page, "layout-1-node.toml");
+        desk.says(command, 0, system);
+        let own = command["trace ".len()..].replace("layout-1-node.toml", "report.html");
+        assert!(desk.text(&own) == page, "{own}");
+    }
+    for (bytes, path) in released {
+        assert_eq!(std::fs::read(path).unwrap(), bytes);
+    }
+    assert_eq!(desk.text("results/review/report-earlier-1.html"), "the page of the release");
+    assert!(!desk.path("results/review/report-earlier-2.html").exists());
+}
+
 #[test]
 fn the_saved_layout_is_a_test_that_can_fail() {
     let desk = Desk::new("review-saved");
     let line = "review kafka rto<30s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
     desk.says(line, 12, "Only 2 regions + witness meets RTO < 30 s, RPO 0 and write < 70 ms");
     assert!(desk.text("grid.svg").contains("loses all"));
-    assert!(
-        desk.text("results/review/report.html")
-            .contains("synod trace results/review/layout-3-region.toml")
-    );
-    desk.says("trace results/review/layout-3-region.toml", 0, "crash");
+    let page = desk.text("results/review/report.html");
+    desk.says(trace_command(&page, "layout-3-region.toml"), 0, "crash");
 
     desk.says("test ci.toml --junit ci.xml", 0, "");
     assert!(desk.text("ci.xml").contains("failure=region"));

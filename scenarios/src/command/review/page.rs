@@ -7,6 +7,7 @@ use reports::plot::summary::{self, Summary};
 use reports::plot::{Frame, Picture, run};
 use sim_core::outcome::Verdict;
 
+use super::folder::ReviewFolder;
 use super::grid::{Cell, Grid, Loss, Outage, UNDECIDED};
 use super::screen;
 use crate::base::diagnostic::quoted;
@@ -82,7 +83,8 @@ pub(super) fn write(
         return Ok(());
     }
 
-    let dir = args.out.join("review");
+    let folder = ReviewFolder::of(grid, &args.out);
+    let dir = folder.dir();
     let brief = Brief {
         screen: screen::of(grid),
         chart,
@@ -91,7 +93,7 @@ pub(super) fn write(
     };
     let question =
         format!("Which layout of {} survives which failure?", identity(&grid.plan.points[0]));
-    let pictures = brief.draw(&dir, &[])?;
+    let pictures = brief.draw(dir, &[])?;
     let mut page = brief.page(&Story {
         question: &question,
         points: &[],
@@ -107,16 +109,15 @@ pub(super) fn write(
     for (number, (row, scenario)) in (1..).zip(grid.rows.iter().zip(&grid.plan.scenarios)) {
         page.heading(&row.design.layout.name);
         let layout = deployment::picture(&row.points[..1]);
-        show(&mut page, &dir, &format!("layout-{number}"), |frame| layout.picture(frame))?;
+        show(&mut page, dir, &format!("layout-{number}"), |frame| layout.picture(frame))?;
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
             let summary = format!("{}: {}", grid.request.heading(*failure), lines(cell).join(", "));
             let name = format!("layout-{number}-{}", failure.word());
-            page.fold(&summary, |page| worst_run(page, &dir, &name, (scenario, cell)))?;
+            page.fold(&summary, |page| worst_run(page, dir, &name, (scenario, cell)))?;
         }
     }
-    let path = dir.join("report.html");
-    text_file::write(&path, page.finish())?;
+    let path = folder.write_page(&page.finish(), terminal)?;
     terminal.wrote("report", &path)
 }
 
