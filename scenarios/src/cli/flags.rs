@@ -94,7 +94,7 @@ pub(crate) struct FuzzFlags {
     /// Number of the first run; the last line of a search names the one to go on with.
     #[arg(long, default_value_t = 0)]
     pub(crate) seed: u64,
-    /// Search for this long by the clock, e.g. 10m; without --events there is no other limit.
+    /// Search and shrink for this long by the clock, e.g. 10m; without --events there is no other limit.
     #[arg(long, value_name = "TIME")]
     pub(crate) max_time: Option<sim_core::time::Duration>,
     /// Folder for kept cases; default: that of the scenario.

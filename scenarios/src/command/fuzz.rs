@@ -60,6 +60,7 @@ pub(crate) fn fuzz_with(
     let stopped = super::threads::interruption();
     let mut progress = Progress::new(terminal, format, flags.max_time, &stopped);
     let report = pool.install(|| search.run(&mut progress));
+    let is_time_up = progress.is_time_up();
     progress.finish()?;
 
     let words = terminal
@@ -69,14 +70,19 @@ pub(crate) fn fuzz_with(
     if let Some(out) = &flags.out {
         command += &format!(" -o {}", super::quoted(&out.to_string_lossy()));
     }
-    let notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
+    let mut notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
     let code = exit_code(&report, stopped.load(Ordering::Relaxed));
 
     let mut necessity = Necessity::default();
     if let Some(finding @ Finding { kept: Some(kept), .. }) = &report.finding
         && let Some(small) = kept_point(&kept.shrunk)
     {
-        necessity = search.necessity(finding, &small);
+        // It takes a run for each fault, and a case that was not shrunk has many faults and long runs.
+        if is_time_up && !kept.shrunk.is_finished {
+            notes.push(summary::out_of_time(finding));
+        } else {
+            necessity = search.necessity(finding, &small);
+        }
         if format != Format::Json {
             summary::explain(finding, &small, &necessity, terminal)?;
         }

@@ -54,6 +54,10 @@ impl<'a> Progress<'a> {
         self.printed
     }
 
+    pub(super) fn is_time_up(&self) -> bool {
+        self.max_time.is_some_and(|most| self.watch.millis() >= most.as_millis_f64())
+    }
+
     fn rewrite(&self, line: &str) {
         if self.is_live {
             let _ = write!(stderr(), "\r{}\u{1b}[K", self.terminal.fit(line));
@@ -96,10 +100,30 @@ impl Observer for Progress<'_> {
         if self.format != Format::Json {
             self.printed = self.announce(finding);
         }
-        self.terminal.note("shrinking it; Ctrl-C keeps the smallest case so far");
+        if !self.is_time_up() {
+            self.terminal.note("shrinking it; Ctrl-C keeps the smallest case so far");
+        }
     }
 
     fn is_stopped(&self) -> bool {
-        self.stopped.load(Ordering::Relaxed) || self.printed.is_err()
+        self.stopped.load(Ordering::Relaxed) || self.printed.is_err() || self.is_time_up()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::terminal::Volume;
+
+    #[test]
+    fn max_time_stops_the_shrinking() {
+        let (mut terminal, never) = (Terminal::new(Volume::Quiet), AtomicBool::new(false));
+        let year = Duration::from_secs(365 * 86_400);
+        for (max_time, is_stopped) in
+            [(None, false), (Some(year), false), (Some(Duration::ZERO), true)]
+        {
+            let progress = Progress::new(&mut terminal, Format::Human, max_time, &never);
+            assert_eq!(progress.is_stopped(), is_stopped, "{max_time:?}");
+        }
     }
 }

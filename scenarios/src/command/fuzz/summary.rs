@@ -107,6 +107,18 @@ pub(super) fn explain(
     }
 }
 
+/// The note for a finding whose shrinking was ended by `--max-time`.
+pub(super) fn out_of_time(finding: &Finding) -> String {
+    let mut note =
+        "--max-time ended the shrinking, so this is the smallest case so far, and it was \
+                    not tried which faults it needs."
+            .to_owned();
+    if let Some(Ok(file)) = finding.kept.as_ref().map(|kept| &kept.file) {
+        note += &format!(" To go on: {} shrink {}", program(), quoted(&file.to_string_lossy()));
+    }
+    note
+}
+
 /// What the result of a search does not cover. `command` repeats the search.
 pub(super) fn notes(scenario: &Scenario, report: &Report, command: &str) -> Vec<String> {
     let mut notes = report.replayed.notes.clone();
