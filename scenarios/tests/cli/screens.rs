@@ -367,3 +367,11 @@ fn two_axes_make_a_grid_and_given_settings_appear_once() {
         assert!(desk.text(file).contains("latency=7ms"), "{file}");
     }
 }
+
+#[test]
+fn a_mean_among_medians_says_so() {
+    let desk = Desk::new("mean-heading");
+    let line = "cassandra nodes=3 rate=10/s partition=n0 for=1s..5s seeds=0..2 --no-figures --no-extra-runs";
+    let said = desk.says(line, 0, "mean stale reads");
+    assert!(said.out.contains("\n  median "), "{}", said.out);
+}

@@ -239,7 +239,7 @@ fn which_rule_is_right_most_often_is_told_with_its_interval() {
     assert!(said.out.contains("right_ratio (mean)"), "{}", said.out);
     assert!(!said.out.contains("msgs_per_op_ratio (mean)"), "more than 1: {}", said.out);
     let answer = said.out.replace('\n', " ");
-    assert!(answer.contains("  right  ") && answer.contains("rule=unanimity"), "{answer}");
+    assert!(answer.contains("  mean right  ") && answer.contains("rule=unanimity"), "{answer}");
     let cells = |point: &str| -> String {
         let is_row = |line: &&str| line.starts_with("  p") && line.contains(point);
         let line = said.out.lines().find(is_row).expect("a point");

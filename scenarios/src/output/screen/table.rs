@@ -1,7 +1,6 @@
 //! The table of a first screen.
 
 use records::outage::UNAVAILABLE;
-use reports::stats::is_share;
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::Column;
 use sim_core::outcome::Verdict;
@@ -37,19 +36,21 @@ pub(crate) fn heading(column: &Column) -> String {
     label + if column.has_worst { " (worst)" } else { "" }
 }
 
-/// The statistic of the table, for its corner, and the headings of its columns. A mean among medians says so, unless
-/// it is a share, which can only be a mean.
-fn headings<'a>(columns: impl Iterator<Item = &'a Column> + Clone) -> (String, Vec<String>) {
-    let are_means = columns.clone().all(is_mean);
-    let named = |column: &Column| match !are_means
-        && column.is_mean
-        && !is_share(column.metric)
-        && !column.is_total
-    {
-        true => format!("mean {}", heading(column)),
-        false => heading(column),
-    };
-    (if are_means { "mean" } else { "median" }.to_owned(), columns.map(named).collect())
+/// The statistic of the table, for its corner, and the headings of its columns. A mean among medians says so.
+fn headings(table: &Table, is_recorded: bool) -> (String, Vec<String>) {
+    let are_means = table.columns.iter().all(is_mean);
+
+    let mut headings = Vec::new();
+    for (place, column) in table.columns.iter().enumerate() {
+        // Other cells say themselves what they count.
+        let has_figure =
+            table.rows.iter().any(|(_, cells)| matches!(cells[place], Cell::Value { .. }));
+        let is_marked = !are_means && is_mean(column) && !column.is_total && has_figure;
+        headings.push(format!("{}{}", if is_marked { "mean " } else { "" }, heading(column)));
+    }
+
+    let statistic = if are_means { "mean" } else { "median" };
+    (if is_recorded { "questions" } else { statistic }.to_owned(), headings)
 }
 
 pub(crate) fn text(column: &Column, cell: &Cell) -> String {
@@ -171,8 +172,7 @@ fn rows(findings: &Findings<'_>, table: &Table) -> Vec<Vec<String>> {
         head.into_iter().chain(cells).collect::<Vec<_>>()
     };
     let is_recorded = findings.plan.points.iter().all(|point| point.answers.is_some());
-    let (statistic, headings) = headings(table.columns.iter());
-    let corner = if is_recorded { "questions".to_owned() } else { statistic };
+    let (corner, headings) = headings(table, is_recorded);
     let head = std::iter::once(corner).chain((!is_single).then(String::new));
     let mut rows = vec![head.chain(headings).collect()];
     match &table.baseline {
