@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use rayon::prelude::*;
 use serde_json::{Map, json};
+use sim_core::progress::Probe;
 
 use crate::base::error::Error;
 use crate::base::pool::pool;
@@ -115,16 +116,16 @@ fn search(points: &[&Point], seeds: &Seeds, terminal: &Terminal) -> Vec<Result<S
     let set = |at: usize, rate| *trying[at].lock().unwrap_or_else(PoisonError::into_inner) = rate;
 
     let (watch, due) = (Stopwatch::start(), Mutex::new(INTERVAL_S));
-    let status = |shares: &[f64]| {
+    let status = |probes: &[Probe]| {
         let mut due = due.lock().unwrap_or_else(PoisonError::into_inner);
         if watch.seconds() < *due {
             return;
         }
         *due = watch.seconds() + INTERVAL_S;
-        for ((point, rate), share) in points.iter().zip(&trying).zip(shares) {
+        for ((point, rate), probe) in points.iter().zip(&trying).zip(probes) {
             if let Some(rate) = *rate.lock().unwrap_or_else(PoisonError::into_inner) {
-                let name = with_protocol(point, None);
-                terminal.note(&format!("  {name}: trying {rate}/s ({:.0} %)", share * 100.0));
+                let (name, percent) = (with_protocol(point, None), probe.share() * 100.0);
+                terminal.note(&format!("  {name}: trying {rate}/s ({percent:.0} %)"));
             }
         }
     };

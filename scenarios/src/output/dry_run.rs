@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::json;
 use sim_core::progress::Probe;
 
-use super::estimate::{Estimator, Moment, arguments};
+use super::estimate::{Estimator, arguments};
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
@@ -63,9 +63,9 @@ fn estimate(plan: &Plan, shard: Shard, jobs: usize) -> Result<Estimate, Error> {
     estimator.is_pilot = true;
     let estimator = Mutex::new(estimator);
     let estimator = || estimator.lock().unwrap_or_else(PoisonError::into_inner);
-    let moment = |shares: &[f64]| Moment::of(&watch, [made.load(Relaxed), runs], shares);
-    let status = |shares: &[f64]| {
-        let now = moment(shares);
+    let moment = |probes: &[Probe]| estimator().moment(&watch, [made.load(Relaxed), runs], probes);
+    let status = |probes: &[Probe]| {
+        let now = moment(probes);
         if seen.get().is_none() && estimator().is_ready(&now) {
             is_enough.store(seen.set(now).is_ok(), Relaxed);
         }

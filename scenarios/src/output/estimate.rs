@@ -1,11 +1,15 @@
 //! The time and memory that a sweep will take, extrapolated from its first seconds, and a cheaper command.
 
+use std::cell::OnceCell;
+
 use sim_core::fault::When;
+use sim_core::progress::Probe;
 use sim_core::time::Duration;
 
 use crate::base::diagnostic::quoted;
 use crate::base::stopwatch::Stopwatch;
 use crate::load::point::Point;
+use crate::runs::length::events_to_outcome;
 use crate::runs::memory::{Memory, resident_bytes};
 use crate::runs::plan::Plan;
 
@@ -25,6 +29,13 @@ const CHEAP_SECONDS: f64 = 10.0;
 /// The repeats of a run whose determinism is checked.
 const REPEATS: f64 = 2.0;
 
+/// The first events of a node build its tables, so they take far more time and memory than later ones. A run shows its
+/// pace only after so many events for each node.
+const START_UP_EVENTS: u64 = 4;
+
+/// A run that outlasts its predicted events counts as done to this share, and no more.
+const NEARLY_DONE: f64 = 0.8;
+
 /// How far a sweep has come.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
@@ -36,14 +47,6 @@ pub(super) struct Moment {
     pub(super) running: f64,
     pub(super) furthest: f64,
     pub(super) bytes: Option<f64>,
-}
-
-impl Moment {
-    /// The present moment, with the `shares` of the runs under way.
-    pub(super) fn of(watch: &Stopwatch, [made, planned]: [u64; 2], shares: &[f64]) -> Self {
-        let (running, furthest) = (shares.iter().sum(), shares.iter().copied().fold(0.0, f64::max));
-        Self { seconds: watch.seconds(), made, planned, running, furthest, bytes: resident_bytes() }
-    }
 }
 
 /// The warning before a cluster runs that is larger than its protocol is known to fit; none if it needs little.
@@ -132,7 +135,10 @@ impl Lever {
 }
 
 /// Extrapolates a sweep from its first seconds, whether it is run or only tried.
-pub(super) struct Estimator {
+pub(super) struct Estimator<'a> {
+    /// The point of the first runs, and their predicted events once they are needed.
+    first: Option<&'a Point>,
+    predicted_events: OnceCell<Option<f64>>,
     /// The arguments of the command.
     words: Vec<String>,
     points: f64,
@@ -150,11 +156,13 @@ pub(super) struct Estimator {
     is_told: bool,
 }
 
-impl Estimator {
-    pub(super) fn new(points: &[Point], jobs: usize, words: Vec<String>) -> Self {
+impl<'a> Estimator<'a> {
+    pub(super) fn new(points: &'a [Point], jobs: usize, words: Vec<String>) -> Self {
         let levers = Lever::length(points, &words).into_iter().chain(Lever::rate(points)).collect();
-        let (points, jobs) = (points.len() as f64, jobs as f64);
+        let (first, points, jobs) = (points.first(), points.len() as f64, jobs as f64);
         Self {
+            first,
+            predicted_events: OnceCell::new(),
             words,
             points,
             jobs,
@@ -167,9 +175,47 @@ impl Estimator {
         }
     }
 
-    pub(super) fn of_plan(plan: &Plan, jobs: usize, words: Vec<String>) -> Self {
+    pub(super) fn of_plan(plan: &'a Plan, jobs: usize, words: Vec<String>) -> Self {
         let repeats = if plan.verify.0.is_never() { 0.0 } else { REPEATS };
         Self { repeats, ..Self::new(&plan.points, jobs, words) }
+    }
+
+    /// The present moment, with the runs that are under way at these probes.
+    pub(super) fn moment(
+        &self,
+        watch: &Stopwatch,
+        [made, planned]: [u64; 2],
+        probes: &[Probe],
+    ) -> Moment {
+        // A prediction takes some runs, so a sweep that is over soon gets none. It is only for the first point.
+        let is_of_first = made == 0 || self.points == 1.0;
+        let is_needed = made == 0 && watch.seconds() >= SETTLED_SECONDS;
+        if is_needed {
+            self.predicted_events.get_or_init(|| self.first.and_then(events_to_outcome));
+        }
+        let predicted = self.predicted_events.get().copied().flatten().filter(|_| is_of_first);
+
+        let (mut running, mut furthest) = (0.0, 0.0_f64);
+        let nodes = self.first.map_or(0, |point| point.simulation.setup().nodes);
+        for probe in probes {
+            if made == 0 && probe.events() < START_UP_EVENTS * u64::from(nodes) {
+                continue;
+            }
+            let share = match predicted {
+                Some(events) => (probe.events() as f64 / events).min(NEARLY_DONE),
+                None => probe.share(),
+            };
+            running += share;
+            furthest = furthest.max(share);
+        }
+        Moment {
+            seconds: watch.seconds(),
+            made,
+            planned,
+            running,
+            furthest,
+            bytes: resident_bytes(),
+        }
     }
 
     /// The planned runs, with the repeats that the time so far does not account for.
@@ -187,8 +233,8 @@ impl Estimator {
         if now.seconds < 2.0 * self.settled.get_or_insert(*now).seconds {
             return false;
         }
-        // Memory grows fastest before a run begins to pack its old state.
-        let is_small = now.bytes.is_some_and(|bytes| bytes < LARGE_BYTES / 4.0);
+        // Memory grows fastest in the first election, and before a run begins to pack its old state.
+        let is_small = now.bytes.is_some_and(|bytes| bytes < LARGE_BYTES);
         if now.made == 0 && is_small && now.seconds < PACKED_SECONDS {
             self.settled = Some(*now);
             return false;
@@ -284,7 +330,7 @@ mod tests {
     use super::*;
 
     /// For one configuration of a simulated day, on two threads.
-    fn estimator(words: &str) -> Estimator {
+    fn estimator(words: &str) -> Estimator<'static> {
         let new = Estimator::new(&[], 2, words.split(' ').map(str::to_owned).collect());
         Estimator {
             points: 1.0,

@@ -9,8 +9,8 @@ use records::guard::guarded;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
 
+use super::estimate::Estimator;
 pub(crate) use super::estimate::arguments;
-use super::estimate::{Estimator, Moment};
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
@@ -120,21 +120,27 @@ impl<'a> Progress<'a> {
     }
 
     /// What is told of the runs under way. It moves the bar, and gives the estimate of an expensive sweep.
-    pub(crate) fn status(&self, plan: &Plan, jobs: usize) -> impl Fn(&[f64]) + Sync + use<'a> {
+    pub(crate) fn status<'p>(
+        &self,
+        plan: &'p Plan,
+        jobs: usize,
+    ) -> impl Fn(&[Probe]) + Sync + use<'a, 'p> {
         self.status_with(Estimator::of_plan(plan, jobs, arguments()))
     }
 
-    fn status_with(&self, estimator: Estimator) -> impl Fn(&[f64]) + Sync + use<'a> {
+    fn status_with<'p>(&self, estimator: Estimator<'p>) -> impl Fn(&[Probe]) + Sync + use<'a, 'p> {
         let (bar, counts) = (self.bar.clone(), Arc::clone(&self.counts));
         let Self { terminal, watch, total, on_terminal, .. } = *self;
         let estimator = Mutex::new(estimator);
-        move |shares| {
-            let running: f64 = shares.iter().sum();
-            bar.set_position(counts.all().saturating_mul(STEPS) + (running * STEPS as f64) as u64);
+        move |probes| {
+            let mut estimator = estimator.lock().unwrap_or_else(PoisonError::into_inner);
             let runs =
                 [counts.made.load(Ordering::Relaxed), total - counts.kept.load(Ordering::Relaxed)];
-            let moment = Moment::of(&watch, runs, shares);
-            match estimator.lock().unwrap_or_else(PoisonError::into_inner).line(&moment) {
+            let moment = estimator.moment(&watch, runs, probes);
+
+            let running = (moment.running * STEPS as f64) as u64;
+            bar.set_position(counts.all().saturating_mul(STEPS) + running);
+            match estimator.line(&moment) {
                 Some(line) if on_terminal => bar.println(terminal.fit(&line)),
                 Some(line) => terminal.note(&line),
                 None => {}

@@ -9,7 +9,7 @@ use crate::base::stopwatch::Stopwatch;
 use crate::load::point::{Point, build, settings};
 
 /// The smallest cluster that is tried; each further one is twice as large.
-const FIRST_NODES: u32 = 16;
+pub(super) const FIRST_NODES: u32 = 16;
 
 /// No further cluster is tried after this time, and none gets more events.
 const ENOUGH_MS: f64 = 1_000.0;
@@ -43,7 +43,7 @@ pub(crate) fn estimate(point: &Point) -> Option<Memory> {
     let (watch, mut size) = (Stopwatch::start(), FIRST_NODES);
     let mut peaks = Vec::new();
     while size <= nodes / 2 && (peaks.len() < 2 || watch.millis() < ENOUGH_MS) {
-        let events = guarded(smaller(point, size)?.simulation.as_ref(), 0).events;
+        let events = guarded(smaller(point, size, MOST_EVENTS)?.simulation.as_ref(), 0).events;
         // The peak only rises, and each cluster needs more than the one before.
         peaks.push(status_bytes("VmHWM:")? - before);
         size *= 2;
@@ -68,15 +68,17 @@ fn extrapolated([half, last]: [f64; 2], measured: u32, nodes: u32) -> f64 {
 }
 
 /// The same scenario with fewer nodes, and without faults, which may name the others.
-fn smaller(point: &Point, nodes: u32) -> Option<Point> {
+pub(super) fn smaller(point: &Point, nodes: u32, most_events: u64) -> Option<Point> {
     let mut root = point.resolved();
-    if root["workload"]["clients"] == root["protocol"]["nodes"] {
-        root["workload"]["clients"] = json!(nodes);
+    for key in ["clients", "requests"] {
+        if root["workload"][key] == root["protocol"]["nodes"] {
+            root["workload"][key] = json!(nodes);
+        }
     }
     root["protocol"]["nodes"] = json!(nodes);
     root["fault"] = json!([]);
-    let events = root["limits"]["events"].as_u64().unwrap_or(MOST_EVENTS);
-    root["limits"]["events"] = json!(events.min(MOST_EVENTS));
+    let events = root["limits"]["events"].as_u64().unwrap_or(most_events);
+    root["limits"]["events"] = json!(events.min(most_events));
     build(&point.scenario, settings(&root), Vec::new()).ok()
 }
 

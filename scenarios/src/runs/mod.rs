@@ -22,7 +22,11 @@ pub(crate) mod resolved;
 pub mod plan_file;
 #[cfg(feature = "command-line")]
 pub(crate) mod memory;
+#[cfg(feature = "command-line")]
+pub(crate) mod length;
 pub mod run_file;
+#[cfg(feature = "command-line")]
+pub(crate) mod last_failure;
 #[cfg(feature = "command-line")]
 pub mod rerun;
 #[cfg(feature = "command-line")]

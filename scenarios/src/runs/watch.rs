@@ -9,8 +9,8 @@ use sim_core::progress::Probe;
 /// Short runs mostly end within this time, and are then kept.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Is told the share that each thread has made of its run.
-pub(crate) type Status<'a> = &'a (dyn Fn(&[f64]) + Sync);
+/// Is shown the probe of each thread.
+pub(crate) type Status<'a> = &'a (dyn Fn(&[Probe]) + Sync);
 
 /// Calls `work` with a probe for each of `jobs` threads.
 pub(crate) fn watched<T>(
@@ -27,7 +27,7 @@ pub(crate) fn watched<T>(
                 if stopped.load(Ordering::Relaxed) {
                     first.cancel();
                 }
-                status(&probes.iter().map(Probe::share).collect::<Vec<_>>());
+                status(probes);
             }
         };
         // Without the thread the runs go on unwatched.

@@ -108,6 +108,25 @@ fn a_probe_sees_a_run_advance_and_cancels_it() {
     });
 }
 
+#[test]
+fn progress_follows_whichever_ends_the_run() {
+    for end in ["workload.requests = 2000", "limits.events = 50000"] {
+        let text = format!("protocol = 'raft'\nduration = '10h'\nrate = '1000/s'\n{end}");
+        let shares = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
+        let (probe, seen) = (Probe::default(), std::sync::Arc::clone(&shares));
+        // The condition is asked at fixed events, so it sees the same shares in each test.
+        let sampling = probe.clone().ending_if(move |_| {
+            seen.lock().unwrap().push(probe.share());
+            false
+        });
+        sampling.watch(|| simulation(&text).run(0));
+
+        let shares = shares.lock().unwrap();
+        let halfway = shares[shares.len() / 2];
+        assert!((0.3..0.8).contains(&halfway), "{end}: {halfway}");
+    }
+}
+
 /// Starts a command, and sends it a signal once it has given an estimate. Returns the cheaper command, the rest of
 /// stderr and the exit code.
 #[cfg(unix)]

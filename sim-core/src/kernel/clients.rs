@@ -564,6 +564,17 @@ impl Clients {
         })
     }
 
+    /// The share of a limited number of requests that were made and no longer wait; 0 if there is no such limit.
+    pub(crate) fn share_settled(&self) -> f64 {
+        match self.workload.requests {
+            // A single question for each agent says nothing of the work that remains after some have answered.
+            Some(most) if !self.are_given && most > self.workload.clients => {
+                f64::from(self.made.saturating_sub(self.waiting)) / f64::from(most)
+            }
+            _ => 0.0,
+        }
+    }
+
     /// How many requests were made, without those at the end of the run.
     pub(crate) const fn made(&self) -> u32 {
         self.made

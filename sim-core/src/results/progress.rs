@@ -18,6 +18,7 @@ pub struct Probe {
     is_cancelled: Arc<AtomicBool>,
     /// The bits of an `f64`.
     share: Arc<AtomicU64>,
+    events: Arc<AtomicU64>,
     condition: Option<Condition>,
 }
 
@@ -59,12 +60,13 @@ impl Probe {
         Self {
             is_cancelled: Arc::clone(&self.is_cancelled),
             share: Arc::default(),
+            events: Arc::default(),
             condition: None,
         }
     }
 
     /// Returns the same probe, under which a run also ends once `condition` holds. It is asked every few hundred events,
-    /// at the same ones on any machine. The outcome of such a run covers only its beginning.
+    /// always at the same ones. The outcome of such a run covers only its beginning.
     #[must_use]
     pub fn ending_if(
         &self,
@@ -78,6 +80,7 @@ impl Probe {
         let _attached = Attached(ATTACHED.replace(Some(self.clone())));
         let result = work();
         self.share.store(0, Ordering::Relaxed);
+        self.events.store(0, Ordering::Relaxed);
         (!self.is_cancelled.load(Ordering::Relaxed)).then_some(result)
     }
 
@@ -86,9 +89,15 @@ impl Probe {
         self.is_cancelled.store(true, Ordering::Relaxed);
     }
 
-    /// Returns the share of its simulated time that the run under way has covered, from 0 to 1.
+    /// Returns how far the run under way has come, from 0 to 1: the share of its simulated time, of its requests or of
+    /// its limit on events, whichever is used up most.
     pub fn share(&self) -> f64 {
         f64::from_bits(self.share.load(Ordering::Relaxed))
+    }
+
+    /// Returns the events of the run under way so far.
+    pub fn events(&self) -> u64 {
+        self.events.load(Ordering::Relaxed)
     }
 
     /// The probe that watches this thread.
@@ -97,8 +106,8 @@ impl Probe {
     }
 
     /// Notes how far a run has come. Returns whether it goes on.
-    pub(crate) fn report(&self, backlog: Backlog, end: Time) -> bool {
-        let share = backlog.at.as_nanos() as f64 / end.as_nanos().max(1) as f64;
+    pub(crate) fn report(&self, backlog: Backlog, share: f64, events: u64) -> bool {
+        self.events.store(events, Ordering::Relaxed);
         self.share.store(share.min(1.0).to_bits(), Ordering::Relaxed);
         let is_over = self.condition.as_ref().is_some_and(|condition| condition.0(backlog));
         !is_over && !self.is_cancelled.load(Ordering::Relaxed)

@@ -27,13 +27,21 @@ impl World<'_> {
         true
     }
 
+    /// How far the run has come. It ends with whichever is used up first: its time, its requests or its events.
+    fn share_done(&self) -> f64 {
+        let end = self.measured_until.min(self.horizon);
+        let of_time = self.now.as_nanos() as f64 / end.as_nanos().max(1) as f64;
+        let of_events = self.event as f64 / self.setup.limits.events.max(1) as f64;
+        of_time.max(of_events).max(self.clients.share_settled())
+    }
+
     /// Reports to the probe, and returns a limit that is reached, of those that need no look after each event.
     #[cold]
     #[inline(never)]
     fn check_now_and_then(&mut self) -> Option<&'static str> {
         if let Some(probe) = &self.probe {
             self.is_cancelled |=
-                !probe.report(self.ledger.backlog(self.now), self.measured_until.min(self.horizon));
+                !probe.report(self.ledger.backlog(self.now), self.share_done(), self.event);
         }
         if self.is_cancelled || self.event >= self.events_allowed {
             return Some(if self.event >= self.setup.limits.events {
