@@ -28,12 +28,13 @@ use crate::load::arguments::Baselines;
 use crate::load::scenario::Overrides;
 use crate::load::word::Word;
 use crate::load::{catalog, mechanism, systems, use_case};
+use crate::runs::last_failure;
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";
 
-/// The sweep that `trace` looks at if it is given nothing.
-const LAST_SWEEP: &str = "results/latest";
+/// The folder in which `trace` looks if it is given nothing.
+const RESULTS: &str = "results";
 
 /// A command line that was written out.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -107,17 +108,15 @@ fn write_out_with(
         return Ok(None);
     };
 
-    let default_subject = match reading.named {
-        "trace" => Some(LAST_SWEEP),
-        "explain" => Some(crate::command::explain::OVERVIEW),
-        _ => None,
-    };
-    if let Some(subject) = default_subject
-        && reading.places.is_empty()
-        && !words.contains(&"--".into())
-    {
-        let words = [words, &[subject.into()]].concat();
-        return Ok(Some(WrittenOut { words, ..WrittenOut::default() }));
+    if reading.places.is_empty() && !words.contains(&"--".into()) {
+        match reading.named {
+            "trace" => return Ok(Some(with_last_failure(words))),
+            "explain" => {
+                let words = [words, &[crate::command::explain::OVERVIEW.into()]].concat();
+                return Ok(Some(WrittenOut { words, ..WrittenOut::default() }));
+            }
+            _ => {}
+        }
     }
     if !reading.is_short()
         && reading.meanings.is_empty()
@@ -137,6 +136,27 @@ fn write_out_with(
     reading.arguments.typed.arguments = [&overrides.set[..], &overrides.over].concat();
     let words = long_form(&reading, &overrides)?;
     Ok(Some(described(reading, words)))
+}
+
+/// A line of `trace` with the sweep that it means: the last one with a failure, or else the last one.
+fn with_last_failure(words: &[OsString]) -> WrittenOut {
+    // A number, a seed or a name was read off the screen of the last sweep.
+    let is_choice = |word: &OsString| {
+        matches!(word.to_string_lossy().split('=').next(), Some("--run" | "--seed" | "--only"))
+    };
+    let results = Path::new(RESULTS);
+    let earlier =
+        if words.iter().any(is_choice) { None } else { last_failure::before_latest(results) };
+
+    let mut written = WrittenOut { words: words.to_vec(), ..WrittenOut::default() };
+    if let Some(folder) = &earlier {
+        let folder = clean(&folder.to_string_lossy());
+        written
+            .notes
+            .push(format!("note: the last sweep has no failure, so this is from {folder}"));
+    }
+    written.words.push(earlier.unwrap_or_else(|| results.join("latest")).into());
+    written
 }
 
 /// The line with its command, with references for its names, and with options for its arguments.

@@ -55,7 +55,7 @@ const EXAMPLES: &[(&str, &[(&str, &str)])] = &[
         ("compare all mine.toml --fail-on 'outage=p99 +5%'", "stored results against a file"),
     ]),
     ("trace", &[
-        ("trace", "a run of the last sweep"),
+        ("trace", "the last failing run"),
         ("trace raft crash=leader --seed 7", "the story of one run"),
         ("trace raft crash=leader --from 3s --to 4s --node n1", "the events of one node"),
         ("trace raft crash=leader --save run.trace", "keep it for `replay`"),

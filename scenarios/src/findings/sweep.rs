@@ -293,6 +293,13 @@ impl<'a> Findings<'a> {
         self.checks.first().filter(|check| check.answer != Answer::Holds)
     }
 
+    /// The number of the run with the worst value of the limit that is not met, if that is what the sweep lacks.
+    pub(crate) fn worst_run(&self) -> Option<u64> {
+        let check = self.unmet()?;
+        let Claim::Metric { metric, .. } = check.claim else { return None };
+        self.estimate(check.point, metric.name)?.run
+    }
+
     /// The failure to explain: an unexpected one before an expected one, a bug before a fault outside the model.
     pub(crate) fn cause<'f>(&self, failures: &'f [Failure]) -> Option<&'f Failure> {
         failures.iter().rev().max_by_key(|failure| {

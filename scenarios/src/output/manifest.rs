@@ -141,6 +141,12 @@ impl<'a> Manifest<'a> {
             head["answer"] = json!(summary.answer());
             summary.add_to(&mut head);
         }
+        let is_missed = |it: &&Findings<'_>| {
+            it.unmet().is_some_and(|check| matches!(check.answer, Answer::Broken(_)))
+        };
+        if let Some(run) = findings.filter(is_missed).and_then(Findings::worst_run) {
+            head["worst_run"] = json!(run);
+        }
         let scenario = |index: usize| {
             let (scenario, points) =
                 (&plan.scenarios[index], &plan.points[plan.ranges[index].clone()]);

@@ -108,8 +108,8 @@ impl StoredRow {
     }
 }
 
-/// The first run of a sweep that failed, or else its first one; of those with this seed, and of the configurations
-/// with these identities, if any are given.
+/// The first run of a sweep that failed, or else the one that is furthest from a missed limit, or else its first one;
+/// of those with this seed, and of the configurations with these identities, if any are given.
 pub(crate) fn most_telling(
     folder: &Path,
     seed: Option<u64>,
@@ -129,7 +129,7 @@ pub(crate) fn most_telling(
     let mut reader = reports::row::open_table(&path).map_err(|error| refused(error.into()))?;
     let header = reader.headers().map_err(refused)?.clone();
     let columns = ["run_id", "seed", "verdict"].map(|name| header.iter().position(|it| it == name));
-    let mut first = None;
+    let (mut chosen, worst) = (None, super::last_failure::worst_run(folder));
     for record in reader.records() {
         let record = record.map_err(refused)?;
         let [run, own, verdict] =
@@ -142,10 +142,12 @@ pub(crate) fn most_telling(
         if let Some(run) = run.filter(|_| !["pass", "inconclusive"].contains(&verdict)) {
             return Ok(run);
         }
-        first = first.or(run);
+        if run.is_some() && (chosen.is_none() || run == worst) {
+            chosen = run;
+        }
     }
     let message = format!("{} has no such run", path.display());
-    first.ok_or(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() })
+    chosen.ok_or(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() })
 }
 
 /// That `verb` was given the folder of a sweep and no run of it.

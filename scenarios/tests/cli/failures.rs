@@ -148,3 +148,27 @@ fn a_folder_is_shrunk_by_the_number_of_a_run() {
     assert!(said.err.contains("seed 1 has no failure to shrink"), "{}", said.err);
     desk.synod(&["shrink", "latest", "--run", "1", "--seed", "1"]).exits(2);
 }
+
+#[test]
+fn trace_finds_the_last_failure_behind_a_passing_sweep() {
+    let desk = Desk::with_vote("last-failure");
+    let sweep = |scenario: &str, code| {
+        desk.says(&format!("{scenario} --seeds 0..2 --no-figures --no-extra-runs"), code, "");
+    };
+    sweep("vote.toml", 0);
+    assert!(!desk.says("trace", 0, "of vote").err.contains("no failure"));
+
+    sweep("raft crash=all rate=1/s", 11);
+    sweep("voting/two-liars-split", 0);
+    sweep("vote.toml", 0);
+    let said = desk.says("trace", 0, "the last sweep has no failure, so this is from results/");
+    assert!(said.out.starts_with("✗ FAIL: agreement is violated"), "{said:?}");
+
+    // The number of a run is one of the last sweep.
+    desk.says("trace --run 1", 0, "run 1 of vote");
+
+    // Seed 0 keeps this limit.
+    desk.says("raft crash=leader outage<530ms --seeds 0..3", 12, "--run 2");
+    sweep("vote.toml", 0);
+    assert!(desk.says("trace", 0, "run 2 of raft").out.starts_with("✗ FAIL"));
+}

@@ -282,14 +282,10 @@ pub(crate) fn next(
         return trace(failure.run);
     }
     if let Some(check) = findings.unmet() {
-        let worst = match check.claim {
-            Claim::Metric { metric, .. } => findings.estimate(check.point, metric.name),
-            _ => None,
-        };
         return match check.found.remedy {
             Some(Remedy::Seeds(seeds)) => format!("sweep --resume {dir} --seeds 0..{seeds}"),
             Some(Remedy::Horizon(horizon)) => format!("{again} duration={horizon}"),
-            None => trace(worst.and_then(|it| it.run).unwrap_or(check.point as u64)),
+            None => trace(findings.worst_run().unwrap_or(check.point as u64)),
         };
     }
     let horizon = findings.aggregates.iter().filter_map(longer_horizon).max();
