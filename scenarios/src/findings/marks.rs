@@ -45,7 +45,7 @@ fn of_all(folds: &[Aggregate]) -> Option<String> {
     let (points, runs) = (folds.len(), folds.iter().map(|aggregate| aggregate.runs).sum::<u64>());
     let marks = never.join(", ");
     (!never.is_empty())
-        .then(|| format!("  ! coverage points not hit in {runs} runs of {points} points: {marks}"))
+        .then(|| format!("  ! coverage marks not hit in {runs} runs of {points} points: {marks}"))
 }
 
 /// The marks that no run of a point reached, if there are any.
@@ -54,7 +54,7 @@ fn missed(aggregate: &Aggregate) -> Option<String> {
     let never: Vec<&str> = never.map(|(name, _)| *name).collect();
     let runs = aggregate.runs;
     (!never.is_empty())
-        .then(|| format!("coverage points not hit in {runs} runs: {}", never.join(", ")))
+        .then(|| format!("coverage marks not hit in {runs} runs: {}", never.join(", ")))
 }
 
 fn reached(aggregate: &Aggregate) -> Option<String> {
@@ -115,7 +115,7 @@ mod tests {
     fn what_was_never_reached_is_told_apart_from_what_was() {
         let one = aggregate(&[("split_vote", 0, 0), ("stale", 9, 9), ("tie", 3, 5)]);
         let expected = [
-            "  ! p0: coverage points not hit in 9 runs: split_vote",
+            "  ! p0: coverage marks not hit in 9 runs: split_vote",
             "    p0: marks reached, by number of runs (of 9): stale 9, tie 3 (5 times)",
         ];
         assert_eq!(lines(std::slice::from_ref(&one)), expected);
@@ -134,14 +134,14 @@ mod tests {
             aggregate(&[]),
         ];
         let folds = [&tie, &all, &tie, &tie, &none, &tie, &tie].map(Aggregate::clone);
-        assert_eq!(lines(&folds), ["  ! p0, p2–p3, p5–p6: coverage points not hit in 9 runs: tie"]);
+        assert_eq!(lines(&folds), ["  ! p0, p2–p3, p5–p6: coverage marks not hit in 9 runs: tie"]);
     }
 
     #[test]
     fn of_many_points_what_none_of_them_reached_is_told() {
         let mut folds = vec![aggregate(&[("late", 0, 0), ("tie", 0, 0)]); SHOWN];
         folds.push(aggregate(&[("late", 0, 0), ("tie", 1, 1)]));
-        assert_eq!(lines(&folds), ["  ! coverage points not hit in 117 runs of 13 points: late"]);
+        assert_eq!(lines(&folds), ["  ! coverage marks not hit in 117 runs of 13 points: late"]);
         folds.push(aggregate(&[("late", 1, 1)]));
         assert_eq!(lines(&folds), [""; 0]);
     }
