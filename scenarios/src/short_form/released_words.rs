@@ -8,7 +8,7 @@ use std::fs;
 
 use rayon::prelude::*;
 
-use super::{Baselines, vocabulary_of, write_out};
+use super::{Baselines, vocabulary_of, write_out_with};
 use crate::base::typed::Generated;
 use crate::load::{flags, systems};
 
@@ -18,9 +18,14 @@ const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/vocabula
 const VALUES: [&str; 2] = ["2", "100ms"];
 
 /// The path that a word sets, or the kind of the fault that it adds.
-fn key(subject: &str, word: &str, command: &clap::Command) -> Option<String> {
+fn key(
+    subject: &str,
+    word: &str,
+    command: &clap::Command,
+    baselines: &Baselines,
+) -> Option<String> {
     let words = ["synod", "sweep", subject, word].map(OsString::from);
-    let written = write_out(&words, command).ok()??;
+    let written = write_out_with(&words, command, &[], baselines).ok()??;
     match &written.typed.groups.first()?.generated {
         Generated::Path(path) => Some(path.clone()),
         Generated::Table(table) => {
@@ -48,13 +53,17 @@ fn released_words_keep_their_keys() {
     let (rows, command) = (recorded(), crate::cli::command());
     assert!(rows.len() > 300, "only {} rows", rows.len());
 
-    let changed = rows.par_iter().flat_map_iter(|((word, released), subjects)| {
-        let command = &command;
-        subjects.iter().filter_map(move |subject| {
-            let today = key(subject, word, command);
-            let is_same = today.as_ref() == Some(released);
-            (!is_same).then(|| format!("{subject} {word}: {released}, but today {today:?}"))
-        })
+    // Loading the scenario takes longer than reading a word, so all words of a subject share it.
+    let subjects = BTreeSet::from_iter(rows.values().flatten());
+    let changed = subjects.into_par_iter().flat_map_iter(|subject| {
+        let (baselines, mut changed) = (Baselines::default(), Vec::new());
+        for ((word, released), _) in rows.iter().filter(|(_, all)| all.contains(subject)) {
+            let today = key(subject, word, &command, &baselines);
+            if today.as_ref() != Some(released) {
+                changed.push(format!("{subject} {word}: {released}, but today {today:?}"));
+            }
+        }
+        changed
     });
     assert_eq!(changed.collect::<Vec<_>>(), [""; 0]);
 }
@@ -68,7 +77,8 @@ fn record_vocabulary() {
     let protocols = protocols::REGISTRY.iter().map(|entry| format!("protocol:{}", entry.name));
 
     for subject in protocols.chain(systems::names().into_iter().map(str::to_owned)) {
-        let vocabulary = vocabulary_of(&subject, &Baselines::default());
+        let baselines = Baselines::default();
+        let vocabulary = vocabulary_of(&subject, &baselines);
         let mut names = BTreeSet::from_iter(vocabulary.names());
         names.extend(flags::of(&subject).iter().map(|flag| flag.name()));
         let subject = crate::load::catalog::shortest(&subject);
@@ -76,7 +86,7 @@ fn record_vocabulary() {
         for name in names {
             let mut keys = Vec::new();
             for word in VALUES.map(|value| format!("{name}={value}")) {
-                let Some(key) = key(subject, &word, &command) else { continue };
+                let Some(key) = key(subject, &word, &command, &baselines) else { continue };
                 let is_recorded =
                     rows.iter().any(|((known, _), all)| *known == word && all.contains(subject));
                 // A further value gets a row only where it has another meaning.

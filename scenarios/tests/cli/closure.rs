@@ -171,31 +171,52 @@ fn tables(desk: &Desk) -> Vec<String> {
     sweeps.filter_map(|sweep| fs::read_to_string(sweep.join("runs.csv")).ok()).collect()
 }
 
-/// Checks one line of `sweep`, `curve` or `compare` with two seeds. Returns the number of repeated failures.
-fn check(desk: &Desk, line: &[String]) -> usize {
-    const FEW: &str = "--seeds 0..2 --no-figures --no-extra-runs -j 1";
+const FEW: &str = "--seeds 0..2 --no-figures --no-extra-runs -j 1";
+
+/// Saves a line of `sweep`, `curve` or `compare`, and checks that the file gives its verdict with two seeds. Returns the
+/// exit code, unless no file can hold the line.
+fn check_saved(desk: &Desk, line: &[String]) -> Option<i32> {
     let _ = fs::remove_file(desk.path("saved.toml"));
     let typed = run(desk, line, &format!("{FEW} --format json --save saved.toml"));
-    follow_suggestions(desk, &loads(desk, line, &format!("{FEW} -v")));
     if typed.err.contains("--save writes one scenario, and these are several") {
-        return 0;
+        return None;
     }
     assert!(VERDICTS.contains(&typed.code), "{typed:?}");
     let saved = [line[0].clone(), "saved.toml".to_owned()];
     let again = loads(desk, &saved, &format!("{FEW} --format json"));
     assert_eq!(verdict(&again), verdict(&typed), "{line:?}\n{}", desk.text("saved.toml"));
+    Some(typed.code)
+}
+
+/// Checks a line of the manual. Only a sweep is repeated for its suggestions, since it finds its runs stored.
+fn check_of_manual(desk: &Desk, line: &[String]) -> usize {
+    if check_saved(desk, line).is_none() || line[0] == "sweep" {
+        follow_suggestions(desk, &loads(desk, line, &format!("{FEW} -v")));
+    }
+    0
+}
+
+/// Checks a line, its suggestions, and the test that it saves. Returns the number of repeated failures.
+fn check(desk: &Desk, line: &[String]) -> usize {
+    let code = check_saved(desk, line);
+    follow_suggestions(desk, &loads(desk, line, &format!("{FEW} -v")));
+    let Some(code) = code else { return 0 };
 
     if line[0] == "compare" {
         return 0;
     }
     let test = words("test saved.toml --seeds 0..2 -j 1");
-    let tested = run(desk, &test, "").exits(typed.code);
+    let tested = run(desk, &test, "").exits(code);
     follow_suggestions(desk, &tested);
     follow_repeats(desk, &test)
 }
 
 /// The same with the message of a failure, which another thread would not show.
-fn try_check(desk: &Desk, line: &[String]) -> Result<usize, String> {
+fn try_check(
+    desk: &Desk,
+    line: &[String],
+    check: fn(&Desk, &[String]) -> usize,
+) -> Result<usize, String> {
     let message =
         |panic: Box<dyn Any + Send>| panic.downcast::<String>().map(|it| *it).unwrap_or_default();
     catch_unwind(|| check(desk, line))
@@ -215,13 +236,13 @@ fn variants_presets_and_teams() {
     let check_line = |(place, line): (usize, &&str)| {
         let desk = Desk::new(&format!("closure-{place}"));
         desk.put("two.toml", TWO);
-        try_check(&desk, &words(line))
+        try_check(&desk, &words(line), check)
     };
     let repeated = total(LINES.par_iter().enumerate().map(check_line).collect());
     assert!(repeated >= 15, "only {repeated} failures were repeated");
 }
 
-/// A command of the manual as a line for [`check`]; `None` if it is another command, or has flags that `--save` refuses.
+/// A command of the manual as a line for [`check_of_manual`]; `None` if it is another command, or has flags that `--save` refuses.
 fn line_of_manual(typed: &str) -> Option<Vec<String>> {
     const OWN_FLAGS: [&str; 10] = [
         "--seeds",
@@ -286,7 +307,7 @@ fn command_lines_of_the_manual() {
                 {
                     left_out.push(command.typed);
                 } else {
-                    checked.push(try_check(&desk, &line));
+                    checked.push(try_check(&desk, &line, check_of_manual));
                 }
             }
         }

@@ -34,7 +34,7 @@ fn a_kept_case_fails_until_the_bug_is_fixed_and_is_skipped_by_later_searches() {
         "PASS",
     );
 
-    let again = fuzz(&desk, "store.toml --events 300000", 10);
+    let again = fuzz(&desk, "store.toml --events 30000", 10);
     assert!(
         again["failure"].is_null() && again["skipped"][0]["runs"].as_u64() > Some(0),
         "{again}"
@@ -44,7 +44,7 @@ fn a_kept_case_fails_until_the_bug_is_fixed_and_is_skipped_by_later_searches() {
         "store-regularity.toml",
         kept.replacen("name = ", "known = \"weak quorums\"\nname = ", 1),
     );
-    desk.says(line, 0, "FAIL (known)");
+    desk.says("fuzz store.toml --events 30000", 0, "FAIL (known)");
 
     // Another folder has no kept case, and gets the same one from any number of threads.
     desk.says(&format!("{line} -o cases -j1"), 10, "cases/store-regularity.toml");

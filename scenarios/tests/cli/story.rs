@@ -232,7 +232,7 @@ fn every_command_names_the_files_that_it_was_asked_to_write() {
         ("trace voting --seed 0 --export mermaid -o t.md", "t.md"),
         ("trace raft --seed 0 --save t.trace", "t.trace"),
         ("trace voting --seed 0 --record r.md", "r.md"),
-        ("shrink pbft nodes=4 lie=2 --seed 0 -o small.toml", "small.toml"),
+        ("shrink pbft nodes=4 lie=2 --seed 0 --tries 3 -o small.toml", "small.toml"),
     ] {
         let said = desk.synod(&line.split(' ').collect::<Vec<_>>()).exits(0);
         let names = |it: &str| {

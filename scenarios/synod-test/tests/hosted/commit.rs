@@ -7,7 +7,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 
 use self::Step::{Abort, Begin, Commit, Prepare, Vote};
-use crate::{fails, folder, fresh};
+use crate::{fails, folder, fresh, unshrunk};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
@@ -105,7 +105,7 @@ fn an_answer_before_the_sync_is_found_kept_and_fixed() {
 #[test]
 fn participants_block_while_the_coordinator_is_down() {
     let test = |faults| {
-        cluster(fresh(), Version::Fixed).faults(faults).runs(10).eventually(
+        cluster(unshrunk(), Version::Fixed).faults(faults).runs(10).eventually(
             "all decide",
             |seen: &[(u64, Step)]| {
                 seen.iter().filter(|it| it.1 == Prepare).count() * 2 == seen.len()

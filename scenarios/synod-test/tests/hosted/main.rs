@@ -23,6 +23,11 @@ fn fresh() -> Test {
     Test::new().keep_in(folder()).runs(40)
 }
 
+/// The same without shrinking, which takes most of the time of a test that only looks for the cause of its failure.
+fn unshrunk() -> Test {
+    fresh().shrink_for(std::time::Duration::ZERO)
+}
+
 #[track_caller]
 fn fails(test: Test, words: &[&str]) -> String {
     let text = test.try_run().expect_err("a failure").to_string();

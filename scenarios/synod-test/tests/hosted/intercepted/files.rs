@@ -10,7 +10,7 @@ use proptest::test_runner::TestRunner;
 use synod_test::{Test, record};
 
 use super::completes;
-use crate::{fails, folder, fresh};
+use crate::{fails, folder, fresh, unshrunk};
 
 fn rising(test: Test) -> Test {
     test.faults("crash").always("epochs rise", |seen: &[usize]| seen.is_sorted_by(|a, b| a < b))
@@ -19,7 +19,7 @@ fn rising(test: Test) -> Test {
 #[test]
 fn a_replaced_file_needs_its_own_sync_and_that_of_its_directory() {
     let test = |syncs_file: bool, directory: &'static str| {
-        rising(fresh().nodes(1, async move |_| {
+        rising(unshrunk().nodes(1, async move |_| {
             fs::create_dir_all("state")?;
             fs::create_dir_all("other")?;
             let epoch = fs::read("state/epoch").unwrap_or_default().len() + 1;
@@ -52,7 +52,7 @@ fn the_own_module_needs_a_sync_of_the_directory_only_on_request() {
         Ok(())
     };
     rising(fresh().nodes(1, node)).run();
-    fails(rising(fresh().nodes(1, node)).strict_directories(), &["sync of the directory"]);
+    fails(rising(unshrunk().nodes(1, node)).strict_directories(), &["sync of the directory"]);
 }
 
 #[test]
