@@ -1,4 +1,4 @@
-# Runs all checks on each push to main and on each pull request.
+# Runs the first level of checks on each push to main and on each pull request.
 name: ci
 on:
   push:

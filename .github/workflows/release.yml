@@ -11,8 +11,9 @@ jobs:
     runs-on: ubuntu-22.04
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install stable --profile minimal && rustup default stable
-      - run: .ci/release target/packages
+      - run: rustup toolchain install stable && rustup default stable
+      # This job is not root. Without CI, the checks list the programs that they lack, and install none.
+      - run: env -u CI .ci/release target/packages
       - run: gh release create "$GITHUB_REF_NAME" --generate-notes target/packages/*
         env:
           GH_TOKEN: ${{ github.token }}
