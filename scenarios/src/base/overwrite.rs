@@ -1,4 +1,5 @@
-//! The files that no output may replace: a server's configuration, and whatever the running command has read.
+//! The files that no output may replace: a server's configuration, the data of a stored sweep, and whatever the running
+//! command has read.
 //!
 //! Readers [note](note_input) each file of the user, and `text_file::write` asks [`check`] before it replaces anything.
 //! A new option that writes a file is therefore covered without code of its own.
@@ -91,6 +92,41 @@ pub(crate) fn is_server_file(path: &Path) -> bool {
     }
 }
 
+/// The files in which a sweep keeps its runs, beside its scenarios and the folder of its parts.
+const SWEEP_DATA: [&str; 15] = [
+    "manifest.json",
+    "capacity.csv",
+    "decisions.csv",
+    "failures.csv",
+    "faults.csv",
+    "hist.csv",
+    "plan.csv",
+    "points.csv",
+    "quorums.csv",
+    "runs.csv",
+    "series.csv",
+    "service.csv",
+    "throughput.csv",
+    "timeline.csv",
+    "timing.csv",
+];
+
+/// Whether this file holds data of a stored sweep. Many commands read these, each in its own way, so they are known by
+/// their place. The sweep itself writes them through `runs::results`, which does not ask here.
+fn is_sweep_data(file: &Path) -> bool {
+    let is_sweep = |folder: &Path| ["runs.csv", "parts"].iter().any(|it| folder.join(it).exists());
+    let (Some(folder), Some(name)) = (file.parent(), file.file_name()) else { return false };
+
+    if folder.ends_with("parts") {
+        return folder.with_file_name("manifest.json").is_file();
+    }
+    let name = name.to_string_lossy();
+    let is_scenario = name.starts_with("scenario") && name.ends_with(".toml");
+    (is_scenario || SWEEP_DATA.contains(&&*name))
+        && folder.join("manifest.json").is_file()
+        && is_sweep(folder)
+}
+
 /// Refuses a path that no output may replace. A command that works for long calls this once its scenarios are loaded,
 /// so that the refusal does not come after the work.
 pub(crate) fn check(path: &Path) -> Result<(), Error> {
@@ -101,6 +137,8 @@ pub(crate) fn check(path: &Path) -> Result<(), Error> {
         "is a server's configuration"
     } else if is_input && target.is_file() {
         "is an input of this command"
+    } else if is_sweep_data(&target) {
+        "is part of a stored sweep"
     } else {
         return Ok(());
     };

@@ -112,6 +112,38 @@ fn no_option_replaces_an_input() {
 }
 
 #[test]
+fn no_output_replaces_the_data_of_a_sweep() {
+    let desk = desk("overwriting-sweep");
+    for (words, out) in
+        [("raft crash=leader rate=20/s,40/s seeds=1", "log"), ("panel.toml", "vote")]
+    {
+        desk.says(&format!("{words} -o {out}"), 0, "");
+
+        // The page and what it is made from can be made again.
+        let mut files = Vec::new();
+        for folder in [format!("{out}/latest"), format!("{out}/latest/parts")] {
+            for entry in fs::read_dir(desk.path(&folder)).unwrap() {
+                let name = entry.unwrap().file_name().into_string().unwrap();
+                files.push(format!("{folder}/{name}"));
+            }
+        }
+        files.retain(|it| {
+            desk.path(it).is_file() && !it.ends_with("report.html") && !it.ends_with("brief.json")
+        });
+        assert!(files.len() >= 8, "{files:?}");
+
+        for file in files {
+            let before = desk.text(&file);
+            desk.says(&format!("trace {out}/latest --export text -o {file}"), 2, "stored sweep");
+            assert_eq!(desk.text(&file), before);
+        }
+    }
+    for _ in 0..2 {
+        desk.says("trace log/latest --export text -o log/latest/run.txt", 0, "run.txt");
+    }
+}
+
+#[test]
 fn an_earlier_output_is_replaced() {
     let desk = desk("overwriting-own");
     for _ in 0..2 {
