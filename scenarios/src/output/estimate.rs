@@ -396,6 +396,37 @@ mod tests {
         }
     }
 
+    /// The share of its first run that an estimator sees, once that run has made so many events.
+    fn share_seen(estimator: &Estimator<'_>, point: &Point, events: u64) -> (f64, u64) {
+        let probe = Probe::default();
+        let seen = probe.clone();
+        let stopping = probe.ending_if(move |_| seen.events() >= events);
+        let look = || {
+            records::guard::guarded(point.simulation.as_ref(), 0);
+            let probes = std::slice::from_ref(&probe);
+            (estimator.moment(&Stopwatch::start(), [0, 1], probes).furthest, probe.events())
+        };
+        stopping.watch(look).unwrap()
+    }
+
+    #[test]
+    fn a_run_counts_by_its_predicted_events_once_it_has_started_up() {
+        let text = "protocol = 'gossip'\nnodes = 4000";
+        let points = crate::load::scenario::of_text("large", text).unwrap().points;
+        let estimator = Estimator::new(&points, 1, Vec::new());
+        estimator.predicted_events.set(Some(100_000.0)).unwrap();
+
+        let (share, events) = share_seen(&estimator, &points[0], 1_000);
+        assert!(events < 16_000 && share == 0.0, "{share} after {events} events");
+
+        let (share, events) = share_seen(&estimator, &points[0], 20_000);
+        assert!(events >= 20_000 && share == events as f64 / 1e5, "{share} after {events} events");
+
+        let outlasted = Estimator::new(&points, 1, Vec::new());
+        outlasted.predicted_events.set(Some(1_000.0)).unwrap();
+        assert_eq!(share_seen(&outlasted, &points[0], 20_000).0, NEARLY_DONE);
+    }
+
     #[test]
     fn early_growth_of_memory_is_not_extrapolated() {
         let mut estimator = estimator("raft");

@@ -252,3 +252,44 @@ fn add_coverage(Report { tally, replayed, .. }: &Report, screen: &mut Screen) {
         screen.say(" ", &format!("Never checked: {}.", unchecked.join(", ")));
     }
 }
+
+#[cfg(all(test, feature = "mutants"))]
+mod tests {
+    use super::*;
+    use crate::debug::search::{Budget, Corpus, Observer, Request, Search};
+    use crate::load::scenario::of_text;
+
+    /// Its time is up as soon as there is a finding.
+    struct Hurried(bool);
+
+    impl Observer for Hurried {
+        fn found(&mut self, _: &Finding) {
+            self.0 = true;
+        }
+
+        fn is_stopped(&self) -> bool {
+            self.0
+        }
+    }
+
+    #[test]
+    fn a_case_is_kept_when_the_time_is_up() {
+        let folder = std::env::temp_dir().join(format!("synod-hurried-{}", std::process::id()));
+        let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
+        let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(1_000_000));
+        let request = Request { scenario: &scenario, corpus, first: 0, budget, test: None };
+
+        let finding = Search::new(&request).run(&mut Hurried(false)).finding.unwrap();
+        let kept = finding.kept.as_ref().unwrap();
+        let file = kept.file.as_ref().unwrap();
+        let saved = of_text("kept", &std::fs::read_to_string(file).unwrap()).unwrap();
+        std::fs::remove_dir_all(&folder).unwrap();
+
+        assert!(!kept.shrunk.is_finished);
+        let again =
+            records::guard::guarded(saved.points[0].simulation.as_ref(), saved.seeds.get(0));
+        assert_eq!(again.verdict, finding.run.outcome.verdict);
+        let command = format!("shrink {}", quoted(&file.to_string_lossy()));
+        assert!(out_of_time(&finding).ends_with(&command), "{}", out_of_time(&finding));
+    }
+}
