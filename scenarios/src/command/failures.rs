@@ -48,7 +48,7 @@ pub enum Shrinks {
     /// Not at all.
     Never,
     /// As far as it takes no more events than the sweep itself or `FEW_EVENTS`: a bound in events and
-    /// not in seconds gives the same scenario on any machine.
+    /// not in seconds gives the same scenario on a slow machine as on a fast one.
     Briefly,
     /// Until nothing gets smaller.
     Fully,

@@ -1,6 +1,6 @@
 //! Extra runs, with which Synod checks an answer. They are neither stored nor part of a verdict.
 //!
-//! Their bound is in events and is charged batch by batch, so the same runs are made on any machine.
+//! Their bound is in events and is charged batch by batch, so the machine's speed does not decide which runs are made.
 
 use rayon::prelude::*;
 use records::guard::counted;

@@ -8,7 +8,7 @@
 //! 3. It saves the first counterexample and announces it. Shrinking can take long, and must not put a finding at risk.
 //! 4. It shrinks that case, and improves the file as it goes.
 //!
-//! Budgets count events and runs, so the result is the same on any machine and with any number of threads.
+//! Budgets count events and runs, so the result depends neither on the machine's speed nor on the number of threads.
 
 mod dice;
 mod faults;
