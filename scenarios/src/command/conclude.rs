@@ -69,7 +69,7 @@ pub fn conclude(
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
     let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
-    let mut findings = Findings::of(plan, &result.folds, args.no_fail);
+    let mut findings = Findings::of(plan.whole(), &result.folds, args.no_fail);
     findings.caveats.splice(0..0, caveat::of_versions(&plan_file.engines));
     let (summary, code) = (Summary::of(&findings), findings.code);
     let ending = Ending {
@@ -86,7 +86,7 @@ pub fn conclude(
     let held_out = pool(jobs)?.install(|| panels::held_out(&findings));
     let command = screen::command(plan_file, &plan.seeds, terminal.plain_words());
     // An interrupted sweep should end at once.
-    let curves = saturation::curves(plan, &result.folds);
+    let curves = saturation::curves(plan.whole(), &result.folds);
     let wanted = if result.made == plan.runs() && curves.is_empty() {
         terminal.extra_runs()
     } else {
@@ -130,10 +130,10 @@ pub fn conclude(
         if let Some(held_out) = held_out {
             document["held_out"] = json!(held_out);
         }
-        if let Some(agreement) = recorded::agreement(plan) {
+        if let Some(agreement) = recorded::agreement(plan.whole()) {
             document["agreement"] = json!(agreement);
         }
-        let by_samples = pool(jobs)?.install(|| recorded::by_samples(plan));
+        let by_samples = pool(jobs)?.install(|| recorded::by_samples(plan.whole()));
         if !by_samples.is_empty() {
             document["by_samples"] = json!(by_samples);
         }
@@ -284,7 +284,7 @@ fn lines(
     };
     // The first screen omits these after a failure.
     let mut caveats = findings.caveats.clone();
-    let more = caveat::of_faults(plan, &result.folds, true).into_iter();
+    let more = caveat::of_faults(plan.whole(), &result.folds, true).into_iter();
     for it in more.chain(caveat::of_guarantees(&result.folds)).take(SHOWN) {
         if !caveats.contains(&it) {
             caveats.push(it);

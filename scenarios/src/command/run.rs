@@ -55,7 +55,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let mut aggregates = super::gather::folds(&plan, None);
     aggregates[0].add(&outcome, point.simulation.setup());
     super::gather::learn_horizons(&plan, &mut aggregates);
-    let findings = Findings::of_run(&plan, &aggregates);
+    let findings = Findings::of_run(plan.whole(), &aggregates);
     let summary = Summary::of(&findings);
     let (mut budget, mut extra) =
         (Budget::of(terminal.extra_runs(), &plan, outcome.events), Checked::default());

@@ -18,7 +18,7 @@ use crate::base::diagnostic::clean;
 use crate::base::terminal::SHOWN;
 use crate::load::label::Labels;
 use crate::load::point::Point;
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 use crate::runs::results::ENGINE;
 
 /// One caveat. JSON has its name as `kind`, and its fields.
@@ -308,7 +308,7 @@ pub(super) fn unanswered(aggregates: &[Aggregate], labels: &Labels<'_>) -> Optio
 
 /// That a fault stops one kind of request, such as writes, while answers to the others end the outage.
 pub(super) fn long_waits(
-    plan: &Plan,
+    plan: Section<'_>,
     aggregates: &[Aggregate],
     labels: &Labels<'_>,
 ) -> Option<Caveat> {
@@ -331,8 +331,8 @@ pub(super) fn long_waits(
 
 /// Faults that cannot show what they are meant to. A profile of which some faults had an effect counts only
 /// with `in_part`.
-pub(crate) fn of_faults(plan: &Plan, aggregates: &[Aggregate], in_part: bool) -> Vec<Caveat> {
-    let (mut all, labels) = (Vec::new(), std::cell::LazyCell::new(|| Labels::of(&plan.points)));
+pub(crate) fn of_faults(plan: Section<'_>, aggregates: &[Aggregate], in_part: bool) -> Vec<Caveat> {
+    let (mut all, labels) = (Vec::new(), std::cell::LazyCell::new(|| Labels::of(plan.points)));
     for (index, (point, aggregate)) in plan.points.iter().zip(aggregates).enumerate() {
         let faults = &point.simulation.setup().faults;
         let entries: Vec<_> = point.places.iter().zip(faults).zip(&aggregate.bitten).collect();

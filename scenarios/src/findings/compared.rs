@@ -71,7 +71,7 @@ impl Observed {
         }
         let (outside, failed) = findings.classes.outside;
         let overloaded = (0..findings.aggregates.len()).map(|at| findings.is_overloaded(at));
-        let (points, aggregates) = (&findings.plan.points, findings.aggregates);
+        let (points, aggregates) = (findings.plan.points, findings.aggregates);
         let first = (0..points.len())
             .find(|at| findings.is_overloaded(*at))
             .map(|at| (&points[at], &aggregates[at]));

@@ -13,7 +13,7 @@ use super::overload::is_overloaded;
 use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
 use crate::load::question::{expected, is_latency, usual};
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 
 /// One metric at one point.
 #[derive(Clone, Copy, Debug)]
@@ -79,7 +79,7 @@ pub(crate) fn interval(metric: &str, stat: Stat, sample: &[Observation]) -> Opti
 impl Estimate {
     /// The estimate; `None` if no run has a meaningful value.
     pub(crate) fn of(
-        plan: &Plan,
+        plan: Section<'_>,
         aggregates: &[Aggregate],
         point: usize,
         metric: &'static str,
@@ -137,7 +137,7 @@ pub(crate) fn approximate(aggregate: &Aggregate, metric: &str) -> Option<Observa
 }
 
 /// The metrics that a sweep asks for and has measured, the most important first.
-pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str> {
+pub(super) fn metrics(plan: Section<'_>, aggregates: &[Aggregate]) -> Vec<&'static str> {
     let expectations = || plan.scenarios.iter().map(|scenario| &scenario.expectations);
     let mut wanted: Vec<&str> =
         expectations().flat_map(|all| expected(all)).map(|it| it.metric.name).collect();
@@ -145,7 +145,7 @@ pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str
         Claim::Metric { metric, .. } => Some(metric.name),
         _ => None,
     });
-    let usual: Vec<&str> = usual(&plan.points).iter().map(|it| it.metric.name).collect();
+    let usual: Vec<&str> = usual(plan.points).iter().map(|it| it.metric.name).collect();
     let is_special = |name: &&str| of_place(name).is_none() && !name.starts_with("decide_");
     wanted.extend(limited.chain(usual.iter().copied()).filter(is_special));
     let is_faulty_service =
@@ -169,7 +169,7 @@ pub(super) fn metrics(plan: &Plan, aggregates: &[Aggregate]) -> Vec<&'static str
 /// These metrics without those that no limit names and that did not occur: an outage that is only ordinary
 /// latency, or stale reads of which there were none.
 pub(super) fn occurring(
-    plan: &Plan,
+    plan: Section<'_>,
     aggregates: &[Aggregate],
     metrics: &[&'static str],
 ) -> Vec<&'static str> {
@@ -198,7 +198,7 @@ pub(super) fn occurring(
 
 /// The first metric at each point. If it is that of a region, those of the other regions compete with it.
 pub(super) fn leading(
-    plan: &Plan,
+    plan: Section<'_>,
     aggregates: &[Aggregate],
     metrics: &[&'static str],
 ) -> Vec<Estimate> {

@@ -103,7 +103,7 @@ fn breaks_ties(point: &Point) -> bool {
 /// The mean accuracy of the agents of a point, if they are samples.
 fn mean_sample(findings: &Findings<'_>, point: &Point) -> Option<f64> {
     let table = point.answers.as_ref().map(Answers::table).filter(|it| !it.models.is_empty())?;
-    let (seeds, agents) = (&findings.plan.seeds, &point.derived.seats.agents);
+    let (seeds, agents) = (findings.plan.seeds, &point.derived.seats.agents);
     let (mut calls, mut right) = (0, 0);
     for question in (0..seeds.len()).map(|at| seeds.get(at) as usize % table.questions.len()) {
         if table.truths[question].is_some() {
@@ -139,7 +139,7 @@ pub(crate) fn ties(findings: &Findings<'_>) -> Vec<(usize, u64)> {
 
 /// The standing of each point that is a panel of recorded agents.
 pub(crate) fn standings(findings: &Findings<'_>) -> Vec<(usize, Standing)> {
-    let points = &findings.plan.points;
+    let points = findings.plan.points;
     let values = |at: usize, metric: &str| -> Vec<f64> {
         findings.aggregates[at]
             .samples

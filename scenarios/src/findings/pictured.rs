@@ -23,7 +23,7 @@ pub(crate) fn run(
     cause: Option<&Failure>,
     budget: Budget,
 ) -> Option<(String, (Course, Experience))> {
-    let [point] = &findings.plan.points[..] else { return None };
+    let [point] = findings.plan.points else { return None };
     if findings.is_fault_free() || budget.with_bound(MOST_EVENTS).room(budget.usual) == 0 {
         return None;
     }

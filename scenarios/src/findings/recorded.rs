@@ -7,7 +7,7 @@ use rayon::prelude::*;
 use serde::Serialize;
 
 use super::panels::Gain;
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 
 /// The numbers of samples that are counted, beside that of all.
 const SIZES: [usize; 7] = [1, 3, 5, 10, 20, 40, 100];
@@ -34,7 +34,7 @@ pub(crate) struct Sampled {
 }
 
 /// The table of a sweep of one scenario, and the questions that it asks.
-pub(crate) fn asked(plan: &Plan) -> Option<(&AnswerTable, Vec<usize>)> {
+pub(crate) fn asked(plan: Section<'_>) -> Option<(&AnswerTable, Vec<usize>)> {
     let table =
         plan.points.first().filter(|_| plan.scenarios.len() == 1)?.answers.as_ref()?.table();
     let question = |at: u64| (plan.seeds.get(at) % table.questions.len() as u64) as usize;
@@ -47,7 +47,7 @@ pub(crate) fn are_numbers(table: &AnswerTable) -> bool {
 }
 
 /// The agreement of all agents, where there is no truth.
-pub(crate) fn agreement(plan: &Plan) -> Option<Agreement> {
+pub(crate) fn agreement(plan: Section<'_>) -> Option<Agreement> {
     let (table, questions) = asked(plan)?;
     if table.truths.iter().any(Option::is_some) {
         return None;
@@ -113,7 +113,7 @@ fn shares_by_size(answers: &[Option<u32>], truth: u32) -> Vec<f64> {
 }
 
 /// The accuracy of each model by its number of samples; empty unless there are several samples and a truth.
-pub(crate) fn by_samples(plan: &Plan) -> Vec<Sampled> {
+pub(crate) fn by_samples(plan: Section<'_>) -> Vec<Sampled> {
     let Some((table, questions)) = asked(plan) else { return Vec::new() };
     let (mut all, mut first) = (Vec::new(), 0);
     for samples in table.models.chunk_by(|one, next| one == next) {

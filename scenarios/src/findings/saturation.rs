@@ -14,7 +14,7 @@ use crate::load::label::Labels;
 use crate::load::pace::{timeouts, usual_round_trip};
 use crate::load::point::Point;
 use crate::runs::peak::highest_rate;
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 
 /// The latency of a curve. With clients in several regions, a median jumps from one of them to another.
 pub(super) const MEAN_LATENCY: &str = "decide_mean_ms";
@@ -156,12 +156,12 @@ pub(crate) fn limit(point: &Point, aggregate: &Aggregate) -> Option<Limit> {
 }
 
 /// The curves of a sweep; none for any other sweep.
-pub(crate) fn curves(plan: &Plan, aggregates: &[Aggregate]) -> Vec<Curve> {
+pub(crate) fn curves(plan: Section<'_>, aggregates: &[Aggregate]) -> Vec<Curve> {
     let ranges = plan.curves();
     if ranges.is_empty() {
         return Vec::new();
     }
-    let labels = Labels::of(&plan.points).without(RATE);
+    let labels = Labels::of(plan.points).without(RATE);
     let mut curves = Vec::new();
     for range in ranges {
         let (point, low, peak) =

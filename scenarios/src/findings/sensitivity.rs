@@ -124,7 +124,7 @@ impl Sensitivity {
             return None;
         }
         let points = vec![&plan.points[headline.point]];
-        let found = measure((points, &plan.seeds), (headline.metric, headline.is_mean), budget)?;
+        let found = measure((points, plan.seeds), (headline.metric, headline.is_mean), budget)?;
         let whole = Some(headline.middle.value);
         Some(Self { place: findings.labels.at(headline.point), whole, ..found })
     }

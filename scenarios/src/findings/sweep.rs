@@ -18,11 +18,11 @@ use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_det
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::label::Labels;
 use crate::load::point::Point;
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 
 /// The findings of a sweep.
 pub(crate) struct Findings<'a> {
-    pub(crate) plan: &'a Plan,
+    pub(crate) plan: Section<'a>,
     pub(crate) aggregates: &'a [Aggregate],
     pub(crate) labels: Labels<'a>,
     /// The expectations of each scenario, evaluated.
@@ -155,7 +155,7 @@ pub(crate) fn evaluate_run(
 
 impl<'a> Findings<'a> {
     /// Evaluates the runs of a plan, given one aggregate for each point.
-    pub(crate) fn of(plan: &'a Plan, aggregates: &'a [Aggregate], no_fail: bool) -> Self {
+    pub(crate) fn of(plan: Section<'a>, aggregates: &'a [Aggregate], no_fail: bool) -> Self {
         let mut findings = Self::with(plan, aggregates, no_fail, evaluate_in_detail);
         findings.require_events(no_fail);
         findings
@@ -179,18 +179,19 @@ impl<'a> Findings<'a> {
     }
 
     /// The same for a single run.
-    pub(crate) fn of_run(plan: &'a Plan, aggregates: &'a [Aggregate]) -> Self {
+    pub(crate) fn of_run(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
         Self::with(plan, aggregates, false, evaluate_run)
     }
 
     fn with(
-        plan: &'a Plan,
+        plan: Section<'a>,
         aggregates: &'a [Aggregate],
         no_fail: bool,
         evaluate: impl Fn(&Expectation, &[Point], &[&Aggregate]) -> (Evaluation, Vec<Found>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
-        for (scenario, range) in plan.scenarios.iter().zip(&plan.ranges) {
+        for (index, scenario) in plan.scenarios.iter().enumerate() {
+            let range = plan.range(index);
             let own: Vec<&Aggregate> = aggregates[range.clone()].iter().collect();
             let (evaluated, found): (Vec<_>, Vec<_>) = scenario
                 .expectations
@@ -204,7 +205,7 @@ impl<'a> Findings<'a> {
         let mut findings = Self {
             plan,
             aggregates,
-            labels: Labels::of(&plan.points),
+            labels: Labels::of(plan.points),
             checks: checks(plan, &evaluations, &details),
             answers: answers(plan, &evaluations),
             evaluations,
@@ -375,8 +376,8 @@ impl<'a> Findings<'a> {
             all.push(Caveat::LivenessUnchecked);
         }
         all.extend(caveat::not_guaranteed(aggregates));
-        all.extend(caveat::of_settings(&plan.points));
-        all.extend(caveat::of_presets(&plan.points));
+        all.extend(caveat::of_settings(plan.points));
+        all.extend(caveat::of_presets(plan.points));
         if plan.points.iter().zip(aggregates).any(|(point, it)| keeps_up(point, it) == Some(None)) {
             all.push(Caveat::LoadTooShort);
         }
@@ -394,7 +395,7 @@ impl<'a> Findings<'a> {
             all.extend(caveat::of_guarantees(aggregates));
             if plan.points.iter().all(|point| point.answers.is_none()) {
                 all.extend(caveat::of_differences(leading, aggregates));
-                all.extend(caveat::of_samples(&plan.points, aggregates, &self.labels));
+                all.extend(caveat::of_samples(plan.points, aggregates, &self.labels));
             }
         }
         if let Conclusion::LivenessUndecided { property: named } = self.conclusion {
@@ -409,7 +410,7 @@ impl<'a> Findings<'a> {
 }
 
 fn checks<'a>(
-    plan: &'a Plan,
+    plan: Section<'a>,
     evaluations: &[Vec<Evaluation>],
     details: &[Vec<Vec<Found>>],
 ) -> Vec<Check<'a>> {
@@ -424,7 +425,7 @@ fn checks<'a>(
             let deciding =
                 cells.max_by_key(|(_, found)| (found.answer == answer, excess(claim, found)));
             let Some((point, found)) = deciding else { continue };
-            let (point, points) = (plan.ranges[index].start + point, expectation.points.len());
+            let (point, points) = (plan.range(index).start + point, expectation.points.len());
             let check = Check { claim, answer, point, points, found: found.clone() };
             // The one line `outage` stands for several expectations, of which the worst is kept.
             let is_part = at > 0 && scenario.expectations[at - 1].is_part_with(expectation);
@@ -439,9 +440,10 @@ fn checks<'a>(
     all
 }
 
-fn answers(plan: &Plan, evaluations: &[Vec<Evaluation>]) -> Vec<Answer> {
+fn answers(plan: Section<'_>, evaluations: &[Vec<Evaluation>]) -> Vec<Answer> {
     let mut answers = vec![Answer::Holds; plan.points.len()];
-    for (all, range) in evaluations.iter().zip(&plan.ranges) {
+    for (index, all) in evaluations.iter().enumerate() {
+        let range = plan.range(index);
         for cell in all.iter().filter(|it| it.answer != Answer::Holds).flat_map(|it| &it.cells) {
             let known = &mut answers[range.start + cell.point];
             if *known == Answer::Holds || matches!(cell.answer, Answer::Broken(_)) {

@@ -212,7 +212,7 @@ fn baseline(
     (columns, budget): (&[Column], Budget),
     cells: impl Fn((&Point, &Aggregate)) -> Vec<Cell>,
 ) -> Option<Baseline> {
-    let [point] = &findings.plan.points[..] else { return None };
+    let [point] = findings.plan.points else { return None };
     let setup = point.simulation.setup();
     let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never();
     // The table of a vote with a truth has the best agent alone as its baseline.

@@ -13,7 +13,7 @@ use sim_core::outcome::Metrics;
 use crate::load::point::Point;
 use crate::load::question::short;
 use crate::load::scenario::Scenario;
-use crate::runs::plan::Plan;
+use crate::runs::plan::Section;
 
 use crate::base::terminal::SHOWN;
 use crate::load::label::with_protocol;
@@ -38,11 +38,11 @@ fn seconds(point: &Point, fold: &Aggregate) -> Option<[f64; 3]> {
     Some([mean.value, ends[0], ends[1]].map(|share| (1.0 - share) * span))
 }
 
-fn years(plan: &Plan, folds: &[Aggregate]) -> Vec<(usize, Vec<Year>)> {
+fn years(plan: Section<'_>, folds: &[Aggregate]) -> Vec<(usize, Vec<Year>)> {
     let mut all = Vec::new();
     for (index, scenario) in plan.scenarios.iter().enumerate() {
         let (mut years, mut places): (Vec<Year>, BTreeMap<String, usize>) = <_>::default();
-        for at in plan.ranges[index].clone() {
+        for at in plan.range(index) {
             let point = &plan.points[at];
             let found = point.only_fault().and_then(|kind| {
                 let (_, times) = scenario.per_year.iter().find(|(known, _)| *known == kind)?;
@@ -93,7 +93,7 @@ fn minutes([mean, lo, hi]: [f64; 3]) -> String {
 }
 
 /// What a year costs each, and most by which fault.
-pub(crate) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn told(plan: Section<'_>, folds: &[Aggregate]) -> Vec<String> {
     let all = years(plan, folds);
     let each = all.iter().flat_map(|(_, years)| years).map(|year| {
         let most = year.costliest().filter(|_| year.costs.len() > 1);
@@ -105,7 +105,7 @@ pub(crate) fn told(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
 }
 
 /// The minutes of each kind of fault, as a table for each scenario.
-pub(crate) fn tables(plan: &Plan, folds: &[Aggregate]) -> Vec<Vec<Vec<String>>> {
+pub(crate) fn tables(plan: Section<'_>, folds: &[Aggregate]) -> Vec<Vec<Vec<String>>> {
     let mut tables = Vec::new();
     for (index, years) in years(plan, folds) {
         let times: &Scenario = &plan.scenarios[index];

@@ -66,7 +66,7 @@ pub(crate) struct Summary {
 impl Summary {
     pub(crate) fn of(findings: &Findings<'_>) -> Self {
         let (kind, mut mark, mut text) = conclusion(findings);
-        let experience = Experience::of(&findings.plan.points, findings.aggregates);
+        let experience = Experience::of(findings.plan.points, findings.aggregates);
         if mark == Mark::Pass {
             mark = Mark::of_pass(&experience);
             if mark == Mark::Permitted && findings.classes.outside.0 == 0 {
@@ -87,7 +87,7 @@ impl Summary {
             headline: headline(findings),
             figure: json!(findings.headline.map(|estimate| figure(findings, &estimate))),
             caveats: findings.caveats.clone(),
-            dropped: dropped::of_points(&findings.plan.points),
+            dropped: dropped::of_points(findings.plan.points),
         }
     }
 
@@ -114,7 +114,7 @@ impl Summary {
 
 /// The answer of a sweep. The evaluations follow from the other arguments.
 pub fn of_sweep(plan: &Plan, aggregates: &[Aggregate], _: &[Vec<Evaluation>]) -> String {
-    Summary::of(&Findings::of(plan, aggregates, false)).answer()
+    Summary::of(&Findings::of(plan.whole(), aggregates, false)).answer()
 }
 
 /// The name, the mark and the sentence of a conclusion.

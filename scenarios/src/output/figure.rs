@@ -74,7 +74,7 @@ fn of_metric(
     table_chart::fill(
         &mut chart,
         measures,
-        (&super::screen::setup(&plan.points, ", ", plan.seeds.len()), Some(plan)),
+        (&super::screen::setup(&plan.points, ", ", plan.seeds.len()), &plan.points),
     );
     Ok(chart)
 }

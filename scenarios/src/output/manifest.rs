@@ -102,7 +102,7 @@ struct ExpectedAt {
 }
 
 fn expectations(findings: &Findings<'_>, scenario: usize) -> Vec<Expected> {
-    let points = &findings.plan.points[findings.plan.ranges[scenario].clone()];
+    let points = &findings.plan.points[findings.plan.range(scenario)];
     let expected = |(evaluation, details): (&Evaluation, &Vec<Found>)| {
         let expectation = &evaluation.expectation;
         let at = |(cell, found): (&Cell, &Found)| ExpectedAt {
@@ -125,7 +125,7 @@ impl<'a> Manifest<'a> {
     /// The manifest of a sweep.
     pub fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
         let is_evaluated = ending.code.is_some() && !ending.judgements.is_empty();
-        let findings = is_evaluated.then(|| Findings::of(plan, ending.folds, false));
+        let findings = is_evaluated.then(|| Findings::of(plan.whole(), ending.folds, false));
         Self::with(plan, ending, findings.as_ref(), jobs)
     }
 

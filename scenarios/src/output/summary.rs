@@ -22,7 +22,7 @@ use crate::load::label::label;
 use crate::load::question::{asked, is_latency};
 use crate::load::scenario::Scenario;
 pub use crate::renamed::summary::*;
-use crate::runs::plan::Plan;
+use crate::runs::plan::{Plan, Section};
 
 /// How the runs went that were made twice.
 pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
@@ -42,12 +42,15 @@ pub fn stamps(plan: &Plan) -> Vec<String> {
 
 /// The entries of `[[fault]]` that changed nothing in any run of a point.
 pub fn ineffective_faults(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> {
-    of_faults(plan, aggregates, true).iter().map(|it| format!("  {}", caveat::line(it))).collect()
+    of_faults(plan.whole(), aggregates, true)
+        .iter()
+        .map(|it| format!("  {}", caveat::line(it)))
+        .collect()
 }
 
 /// The tables of the points, one for each protocol: each in at most `width` columns.
 pub fn points(plan: &Plan, aggregates: &[Aggregate], width: usize) -> Vec<String> {
-    tables(&Findings::of(plan, aggregates, false), width)
+    tables(&Findings::of(plan.whole(), aggregates, false), width)
 }
 
 pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
@@ -80,19 +83,19 @@ pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
 }
 
 /// What figures about clients rest on: the deadline, and how often they ask.
-fn about_clients(plan: &Plan) -> Vec<String> {
-    let is_about_them = |(scenario, range): (&Scenario, &Range<usize>)| {
-        let asked = asked(&scenario.expectations, &plan.points[range.clone()]);
+fn about_clients(plan: Section<'_>) -> Vec<String> {
+    let is_about_them = |(index, scenario): (usize, &Scenario)| {
+        let asked = asked(&scenario.expectations, &plan.points[plan.range(index)]);
         asked.iter().any(|it| {
             let is_of_place = of_place(it.metric.name).is_some_and(|it| it.what != Place::Latency);
             is_of_place || [Metrics::IN_TIME, Metrics::OUTAGE].contains(&it.metric.name)
         })
     };
-    if !plan.scenarios.iter().zip(&plan.ranges).any(is_about_them) {
+    if !plan.scenarios.iter().enumerate().any(is_about_them) {
         return Vec::new();
     }
     let mut lines: Vec<String> = Vec::new();
-    for point in &plan.points {
+    for point in plan.points {
         let workload = point.simulation.workload();
         let deadline = workload.deadline.unwrap_or(workload.timeout);
         let seen = workload.rate.map_or_else(String::new, |rate| {
@@ -214,7 +217,7 @@ fn reasons(aggregate: &Aggregate) -> String {
 
 /// The expectations, each with the points where it does not hold.
 pub fn expectations(plan: &Plan, evaluations: &[Vec<Evaluation>]) -> Vec<String> {
-    listing(plan, evaluations, &|[scenario, index, cell]| {
+    listing(plan.whole(), evaluations, &|[scenario, index, cell]| {
         evaluations[scenario][index].cells[cell].found.clone()
     })
 }
@@ -229,12 +232,13 @@ pub(crate) fn checks(findings: &Findings<'_>) -> Vec<String> {
 
 /// `found` gives the text of a cell, from its place in `evaluations`.
 fn listing(
-    plan: &Plan,
+    plan: Section<'_>,
     evaluations: &[Vec<Evaluation>],
     found: &dyn Fn([usize; 3]) -> String,
 ) -> Vec<String> {
     let mut lines = Vec::new();
-    for (scenario, (all, range)) in evaluations.iter().zip(&plan.ranges).enumerate() {
+    for (scenario, all) in evaluations.iter().enumerate().take(plan.scenarios.len()) {
+        let range = &plan.range(scenario);
         let name = clean(&plan.scenarios[scenario].name);
         let owner = if plan.scenarios.len() > 1 { format!("{name}: ") } else { String::new() };
         for (index, Evaluation { expectation, cells, answer }) in all.iter().enumerate() {

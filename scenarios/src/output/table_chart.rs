@@ -22,6 +22,7 @@ use crate::findings::sweep::{Conclusion, Findings};
 use crate::findings::table::{Baseline, Table};
 use crate::findings::{ranking, recorded};
 use crate::load::expect::Stat;
+use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// The most configurations of a chart.
@@ -226,14 +227,11 @@ fn without_ellipsis(part: &str) -> String {
 pub(super) fn fill(
     summary: &mut Summary,
     mut measures: Vec<Measure>,
-    (setup, plan): (&str, Option<&Plan>),
+    (setup, points): (&str, &[Point]),
 ) {
     // The names of metrics have those of regions in lower case and without dashes.
-    let regions = || {
-        plan.iter()
-            .flat_map(|plan| &plan.points)
-            .flat_map(|point| point.simulation.setup().network.regions.keys())
-    };
+    let regions =
+        || points.iter().flat_map(|point| point.simulation.setup().network.regions.keys());
     for measure in measures.iter_mut().filter(|measure| of_place(&measure.metric).is_some()) {
         let written = regions()
             .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
@@ -337,7 +335,7 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     let first = &plan.points[0];
     let has_question =
         first.entry.about.is_service || first.is_vote() || !first.sentences.is_empty();
-    let leading = if has_question { None } else { columns::compared(&[&plan.points]) };
+    let leading = if has_question { None } else { columns::compared(&[plan.points]) };
     all.sort_by_key(|it| {
         (!it.is_violation, Some(it.metric.as_str()) != leading, of_place(&it.metric).is_some())
     });
@@ -345,11 +343,11 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     summary.is_about_measures =
         findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
     let all = without_absent(all, &summary.rows);
-    fill(&mut summary, all, (&setup(&plan.points, ", ", plan.seeds.len()), Some(plan)));
+    fill(&mut summary, all, (&setup(plan.points, ", ", plan.seeds.len()), plan.points));
     let title = if plan.points.iter().all(|point| point.answers.is_some()) {
         recorded::agreement(plan).map(chart_title::of_agreement)
     } else if aggregates.len() == 1 && !first.is_vote() {
-        outcome::title(&Experience::of(&plan.points, aggregates))
+        outcome::title(&Experience::of(plan.points, aggregates))
     } else {
         None
     };
@@ -416,7 +414,7 @@ pub(crate) fn of_comparison(
         ),
     };
     summary.is_about_measures = true;
-    fill(&mut summary, all, (&setup, plan));
+    fill(&mut summary, all, (&setup, plan.map_or(&[], |plan| &plan.points)));
     if let Some(unranked) = effect::unequal_totals(compared) {
         summary.subtitle += &format!(" · {unranked}");
     }

@@ -41,19 +41,30 @@ pub struct Plan {
     pub verify: Verify,
 }
 
-impl Plan {
-    /// The scenarios, each with its points again.
-    pub(crate) fn into_scenarios(self) -> Vec<Scenario> {
-        let Self { mut scenarios, ranges, mut points, .. } = self;
-        for (scenario, range) in scenarios.iter_mut().zip(ranges).rev() {
-            scenario.points = points.split_off(range.start);
-        }
-        scenarios
+/// Some neighbouring scenarios of a plan, seen as if they were a plan of their own: their points are numbered from 0.
+#[derive(Clone, Copy)]
+pub(crate) struct Section<'a> {
+    pub(crate) scenarios: &'a [Scenario],
+    pub(crate) points: &'a [Point],
+    pub(crate) seeds: &'a Seeds,
+    /// By the numbers that the points have in the whole plan.
+    ranges: &'a [Range<usize>],
+}
+
+impl Section<'_> {
+    /// The points of one of its scenarios.
+    pub(crate) fn range(self, scenario: usize) -> Range<usize> {
+        let (first, own) = (self.ranges[0].start, &self.ranges[scenario]);
+        own.start - first..own.end - first
+    }
+
+    pub(crate) const fn runs(self) -> u64 {
+        self.seeds.len() * self.points.len() as u64
     }
 
     /// The points of each curve, from the lowest load to the peak.
     #[cfg(feature = "command-line")]
-    pub(crate) fn curves(&self) -> Vec<Range<usize>> {
+    pub(crate) fn curves(self) -> Vec<Range<usize>> {
         let (mut ranges, mut start) = (Vec::new(), 0);
         for points in self.points.chunk_by(|one, next| one.derived.curve == next.derived.curve) {
             if points[0].derived.curve.is_some()
@@ -64,6 +75,40 @@ impl Plan {
             start += points.len();
         }
         ranges
+    }
+}
+
+impl Plan {
+    /// The scenarios, each with its points again.
+    pub(crate) fn into_scenarios(self) -> Vec<Scenario> {
+        let Self { mut scenarios, ranges, mut points, .. } = self;
+        for (scenario, range) in scenarios.iter_mut().zip(ranges).rev() {
+            scenario.points = points.split_off(range.start);
+        }
+        scenarios
+    }
+
+    /// All of it, as a section.
+    pub(crate) fn whole(&self) -> Section<'_> {
+        self.section(0..self.scenarios.len())
+    }
+
+    /// The section with these scenarios.
+    pub(crate) fn section(&self, scenarios: Range<usize>) -> Section<'_> {
+        let ranges = &self.ranges[scenarios.clone()];
+        let points = ranges[0].start..ranges[ranges.len() - 1].end;
+        Section {
+            scenarios: &self.scenarios[scenarios],
+            points: &self.points[points],
+            seeds: &self.seeds,
+            ranges,
+        }
+    }
+
+    /// The points of each curve, from the lowest load to the peak.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn curves(&self) -> Vec<Range<usize>> {
+        self.whole().curves()
     }
 
     /// The plan of these scenarios, under the seeds given or those that they agree on.

@@ -84,7 +84,7 @@ pub(super) fn run(
             sides[side].points[point].1.insert(made.outcome.seed, run_of(&all, made));
             events += made.outcome.events;
         })?;
-        curves = saturation::curves(&all, &aggregates);
+        curves = saturation::curves(all.whole(), &aggregates);
         // Findings are those of a plan, so each side has its own for a moment.
         let (mut points, mut scenarios) = (all.points.into_iter(), Vec::new());
         for (mut scenario, range) in all.scenarios.into_iter().zip(all.ranges) {
@@ -92,7 +92,7 @@ pub(super) fn run(
             let mut own = Plan::new(vec![scenario], seeds.clone())?;
             let side = places[range.start].0;
             gather::learn_horizons(&own, &mut aggregates[range.clone()]);
-            let findings = Findings::of(&own, &aggregates[range], false);
+            let findings = Findings::of(own.whole(), &aggregates[range], false);
             conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
             observed[side] = Some(Observed::of(&findings));
             scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });

@@ -88,7 +88,7 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
 
 /// A vote among agents with opinions has a sentence even if its scenario has none.
 fn templates(findings: &Findings<'_>) -> Vec<Template> {
-    let points = &findings.plan.points;
+    let points = findings.plan.points;
     if findings.plan.scenarios.len() > 1 || points.len() > MOST_POINTS {
         return Vec::new();
     }
@@ -105,7 +105,7 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
                 Part::Text(".".to_owned()),
             ])
         });
-    let of_protocol = match &points[..] {
+    let of_protocol = match points {
         [only] if only.sentences.is_empty() => {
             template::of_protocol(only.entry, || only.resolved())
         }
@@ -323,7 +323,7 @@ fn range(findings: &Findings<'_>, points: &[usize], metric: &'static str) -> Opt
 
 /// The length of the outage in the median run.
 fn outage(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
-    let runs = Runs { points: &findings.plan.points, aggregates: findings.aggregates };
+    let runs = Runs { points: findings.plan.points, aggregates: findings.aggregates };
     if let Some((apart, _)) = runs.apart(points) {
         let length = match apart.outage {
             Observation { censored: true, .. } => "the rest of the run".to_owned(),

@@ -35,7 +35,7 @@ pub(crate) fn with_timeout(limit: Limit, timeout: Option<&str>) -> String {
 
 /// Names the first point at which each protocol meets each limit, and counts the others.
 pub(super) fn sentence(findings: &Findings<'_>) -> Option<String> {
-    let points = &findings.plan.points;
+    let points = findings.plan.points;
     let mut groups: Vec<(usize, Limit, usize)> = Vec::new();
     for (index, (point, aggregate)) in points.iter().zip(findings.aggregates).enumerate() {
         let Some(limit) = limit(point, aggregate) else { continue };

@@ -80,7 +80,7 @@ pub(crate) fn screen(
         screen.add(Block::Table { rows: panels::sample_rows(&by_samples), kept: 2 });
     }
     screen.notes(panels::hints(findings));
-    let points = &findings.plan.points;
+    let points = findings.plan.points;
     screen.assume_by_side(points.iter(), &SideSettings::of_sweep(points));
     (screen, table)
 }
@@ -100,10 +100,10 @@ fn opening(
     budget: Option<Budget>,
 ) -> (Screen, Table) {
     let (mut screen, plan) = (Screen::default(), findings.plan);
-    if let [scenario] = &plan.scenarios[..] {
+    if let [scenario] = plan.scenarios {
         scenario.title.iter().for_each(|title| screen.add(Block::Title(clean(title))));
     }
-    screen.add(Block::Setup(setup(&plan.points, ", ", plan.seeds.len())));
+    screen.add(Block::Setup(setup(plan.points, ", ", plan.seeds.len())));
     let table = table::of(findings, budget);
     let curves = curves(plan, findings.aggregates);
     if !curves.is_empty() {
@@ -113,7 +113,7 @@ fn opening(
         );
         checks(findings, &mut screen);
         screen.gap();
-        saturation::add(&curves, &plan.points, &mut screen);
+        saturation::add(&curves, plan.points, &mut screen);
         return (screen, table);
     }
     let strip = strip::of(findings, cause, budget);
@@ -275,7 +275,9 @@ pub(crate) fn next(
     if plan.points.iter().any(|point| !point.simulation.is_repeatable()) {
         let (point, seed) = cause.map_or((0, 0), |failure| (failure.point, failure.seed));
         let overrides = Overrides { over: Vec::new(), ..overrides.clone() };
-        let words = typed([&plan.scenario_of(point).reference].into_iter(), &overrides);
+        let owner = (0..plan.scenarios.len()).find(|at| plan.range(*at).contains(&point));
+        let scenario = &plan.scenarios[owner.expect("every point belongs to a scenario")];
+        let words = typed([&scenario.reference].into_iter(), &overrides);
         return format!("trace {words} --seed {seed}");
     }
     if let Some(failure) = cause {
