@@ -185,7 +185,7 @@ pub(crate) mod answer {
 
     /// The table of a sweep with a column for each region; empty where there are no regions.
     pub fn regions(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> {
-        crate::output::screen::table::regions(&Findings::of(plan.whole(), aggregates, false))
+        crate::output::screen::table::regions(&Findings::of(plan.whole(), aggregates))
     }
 }
 

@@ -12,7 +12,7 @@ use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
 use crate::findings::saturation;
 use crate::findings::sensitivity::Sensitivity;
-use crate::findings::sweep::Findings;
+use crate::findings::sweep::{Findings, forgiven};
 use crate::findings::{caveat, ignored, recorded};
 use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::load::question::short;
@@ -69,9 +69,9 @@ pub fn conclude(
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
     let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
-    let mut findings = Findings::of(plan.whole(), &result.folds, args.no_fail);
+    let mut findings = Findings::of(plan.whole(), &result.folds);
     findings.caveats.splice(0..0, caveat::of_versions(&plan_file.engines));
-    let (summary, code) = (Summary::of(&findings), findings.code);
+    let (summary, code) = (Summary::of(&findings), forgiven(findings.status.code(), args.no_fail));
     let ending = Ending {
         recipe: plan_file,
         shard: None,

@@ -364,8 +364,9 @@ fn one(
         progress::run_in_memory((plan, arguments), (jobs, interrupted), terminal, &mut take)?;
     let seconds = watch.seconds();
     super::gather::learn_horizons(plan, &mut folds);
-    let findings = Findings::of(plan.whole(), &folds, false);
-    let (wording, evaluated, code) = (Wording::of(&findings), &findings.evaluations, findings.code);
+    let findings = Findings::of(plan.whole(), &folds);
+    let (wording, evaluated, code) =
+        (Wording::of(&findings), &findings.evaluations, findings.status.code());
     if let (Some(folder), Some(tables)) = (folder, tables) {
         tables.finish(&folds)?;
         let ending = Ending {

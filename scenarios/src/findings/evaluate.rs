@@ -19,6 +19,7 @@ use sim_core::time::Duration;
 pub use self::enough::undecidable;
 use self::limits::{metric, rate_would_tell, within, without_recovery};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
+use super::status::Status;
 pub use crate::base::numbers::number;
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::point::Point;
@@ -56,12 +57,16 @@ impl Answer {
         }
     }
 
-    const fn code(self) -> u8 {
+    pub(crate) fn status(self) -> Status {
         match self {
-            Self::Holds => 0,
-            Self::Broken(code) => code,
-            Self::Open => 20,
+            Self::Holds => Status::Pass,
+            Self::Broken(code) => Status::of_code(code).unwrap_or(Status::Missed),
+            Self::Open => Status::Undecided,
         }
+    }
+
+    fn code(self) -> u8 {
+        self.status().code()
     }
 }
 
@@ -133,13 +138,10 @@ impl Found {
     }
 }
 
-/// Exit codes, the worst first.
-const WORST_FIRST: [u8; 8] = [30, 70, 10, 11, 12, 20, 5, 0];
-
 /// The worst of some exit codes.
 pub fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
-    let rank = |code: u8| WORST_FIRST.iter().position(|worse| *worse == code).unwrap_or(0);
-    codes.into_iter().min_by_key(|code| rank(*code)).unwrap_or(0)
+    let status = |code: &u8| Status::of_code(*code).unwrap_or(Status::Nondeterministic);
+    codes.into_iter().min_by_key(|code| std::cmp::Reverse(status(code))).unwrap_or(0)
 }
 
 /// The exit code of judgements; panics and nondeterminism count whatever was expected, unless
@@ -149,25 +151,23 @@ pub fn exit_code<'a>(
     aggregates: impl IntoIterator<Item = &'a Aggregate>,
 ) -> u8 {
     let evaluations: Vec<&Evaluation> = evaluations.into_iter().collect();
-    let expected = |wanted: Verdict| {
-        evaluations.iter().any(|evaluation| {
-            matches!(&evaluation.expectation.claim, Claim::Verdict { verdict, .. } if *verdict == wanted)
-        })
-    };
-    let (mut panicked, mut unstable) = (0, 0);
-    for aggregate in aggregates {
-        panicked += aggregate.count(Verdict::Panicked);
-        unstable += aggregate.count(Verdict::Nondeterministic);
+    let of_runs = aggregates.into_iter().map(|it| breakdown(evaluations.iter().copied(), it));
+    let of_claims = evaluations.iter().map(|evaluation| evaluation.answer.status());
+    of_claims.chain(of_runs).max().map_or(0, Status::code)
+}
+
+/// Whether runs panicked or could not be repeated, unless one of these expectations speaks of that.
+pub(crate) fn breakdown<'a>(
+    evaluations: impl Iterator<Item = &'a Evaluation> + Clone,
+    aggregate: &Aggregate,
+) -> Status {
+    for wanted in [Verdict::Nondeterministic, Verdict::Panicked] {
+        let names_it = |evaluation: &Evaluation| matches!(evaluation.expectation.claim, Claim::Verdict { verdict, .. } if verdict == wanted);
+        if aggregate.count(wanted) > 0 && !evaluations.clone().any(names_it) {
+            return Status::of_verdict(wanted);
+        }
     }
-    let mut codes: Vec<u8> =
-        evaluations.iter().map(|evaluation| evaluation.answer.code()).collect();
-    if panicked > 0 && !expected(Verdict::Panicked) {
-        codes.push(70);
-    }
-    if unstable > 0 && !expected(Verdict::Nondeterministic) {
-        codes.push(30);
-    }
-    worst(codes)
+    Status::Pass
 }
 
 /// Judges an expectation on the points of its scenario, one fold each.
@@ -352,11 +352,9 @@ const fn class_code(class: Class) -> u8 {
 /// The exit code of a run that ends so where it should not.
 pub const fn verdict_code(verdict: Verdict) -> u8 {
     match verdict {
-        Verdict::Pass | Verdict::Unsafe => 10,
-        Verdict::Stalled => 11,
-        Verdict::Inconclusive => 20,
-        Verdict::Panicked => 70,
-        Verdict::Nondeterministic => 30,
+        // A run passes where it should have failed.
+        Verdict::Pass => Status::Unsafe.code(),
+        verdict => Status::of_verdict(verdict).code(),
     }
 }
 

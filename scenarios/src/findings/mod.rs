@@ -1,5 +1,6 @@
 //! What the runs showed, as data. All statistics of a result are computed here.
 
+pub(crate) mod status;
 pub(crate) mod loss;
 pub mod evaluate;
 pub mod evidence;

@@ -12,9 +12,10 @@ use super::failure::Failure;
 use super::harm::has_default;
 use super::judged::properties;
 use super::overload::{is_overloaded, keeps_up};
+use super::status::Status;
 use super::untested::{self, Untested};
 use crate::base::diagnostic::clean;
-use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail, worst};
+use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::label::Labels;
 use crate::load::point::Point;
@@ -31,8 +32,10 @@ pub(crate) struct Findings<'a> {
     pub(crate) details: Vec<Vec<Vec<Found>>>,
     /// Each written expectation at the point that decides it: broken ones first, then open ones.
     pub(crate) checks: Vec<Check<'a>>,
-    /// The worst answer at each point.
-    pub(crate) answers: Vec<Answer>,
+    /// What the expectations say of each point. It is `Pass` wherever they all hold.
+    pub(crate) statuses: Vec<Status>,
+    /// The same of all points together.
+    pub(crate) status: Status,
     pub(crate) conclusion: Conclusion,
     pub(crate) classes: Classes,
     /// The runs that failed, worst verdict first.
@@ -42,8 +45,6 @@ pub(crate) struct Findings<'a> {
     /// The first metric where it is worst; `None` where a failure says all.
     pub(crate) headline: Option<Estimate>,
     pub(crate) caveats: Vec<Caveat>,
-    /// The exit code.
-    pub(crate) code: u8,
 }
 
 /// The answer to the question of a sweep.
@@ -155,38 +156,35 @@ pub(crate) fn evaluate_run(
 
 impl<'a> Findings<'a> {
     /// Evaluates the runs of a plan, given one aggregate for each point.
-    pub(crate) fn of(plan: Section<'a>, aggregates: &'a [Aggregate], no_fail: bool) -> Self {
-        let mut findings = Self::with(plan, aggregates, no_fail, evaluate_in_detail);
-        findings.require_events(no_fail);
+    pub(crate) fn of(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
+        let mut findings = Self::with(plan, aggregates, evaluate_in_detail);
+        findings.require_events();
         findings
     }
 
     /// A pass says nothing of a question whose event never occurred.
-    fn require_events(&mut self, no_fail: bool) {
+    fn require_events(&mut self) {
         for (at, (point, aggregate)) in self.plan.points.iter().zip(self.aggregates).enumerate() {
             let Some(untested) = untested::of(point, aggregate) else { continue };
-            if self.answers[at] == Answer::Holds {
-                self.answers[at] = Answer::Open;
-            }
+            self.statuses[at] = self.statuses[at].max(Status::Undecided);
             if matches!(
                 self.conclusion,
                 Conclusion::Pass | Conclusion::Partial(_) | Conclusion::LivenessUndecided { .. }
             ) {
                 self.conclusion = Conclusion::NotTested(at, untested);
-                self.code = forgiven(worst([self.code, 20]), no_fail);
+                self.status = self.status.max(Status::Undecided);
             }
         }
     }
 
     /// The same for a single run.
     pub(crate) fn of_run(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
-        Self::with(plan, aggregates, false, evaluate_run)
+        Self::with(plan, aggregates, evaluate_run)
     }
 
     fn with(
         plan: Section<'a>,
         aggregates: &'a [Aggregate],
-        no_fail: bool,
         evaluate: impl Fn(&Expectation, &[Point], &[&Aggregate]) -> (Evaluation, Vec<Found>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
@@ -201,13 +199,14 @@ impl<'a> Findings<'a> {
             evaluations.push(evaluated);
             details.push(found);
         }
-        let code = evaluate::exit_code(evaluations.iter().flatten(), aggregates);
+        let statuses = statuses(plan, &evaluations, aggregates);
         let mut findings = Self {
             plan,
             aggregates,
             labels: Labels::of(plan.points),
             checks: checks(plan, &evaluations, &details),
-            answers: answers(plan, &evaluations),
+            status: Status::of_all(statuses.iter().copied()),
+            statuses,
             evaluations,
             details,
             conclusion: Conclusion::Pass,
@@ -216,11 +215,10 @@ impl<'a> Findings<'a> {
             metrics: estimate::metrics(plan, aggregates),
             headline: None,
             caveats: Vec::new(),
-            code: forgiven(code, no_fail),
         };
-        if findings.runs() < plan.runs() {
-            // What an interrupted sweep leaves open is open because it was interrupted.
-            findings.code = if findings.code == 20 { 5 } else { worst([findings.code, 5]) };
+        // What an interrupted sweep leaves open is open because it was interrupted.
+        if findings.runs() < plan.runs() && findings.status <= Status::Undecided {
+            findings.status = Status::Interrupted;
         }
         findings.conclusion = findings.conclude();
         let leading = estimate::leading(
@@ -305,7 +303,7 @@ impl<'a> Findings<'a> {
     pub(crate) fn cause<'f>(&self, failures: &'f [Failure]) -> Option<&'f Failure> {
         failures.iter().rev().max_by_key(|failure| {
             let is_bug = failure.shown.as_ref().is_some_and(|shown| shown.assumptions_held);
-            (self.answers[failure.point] != Answer::Holds, is_bug, failure.verdict)
+            (self.statuses[failure.point] != Status::Pass, is_bug, failure.verdict)
         })
     }
 
@@ -323,7 +321,7 @@ impl<'a> Findings<'a> {
         }
         let is_violated = self.unmet().is_some_and(|check| check.is_broken() && check.is_usual());
         if is_violated && !self.failed.is_empty()
-            || matches!(self.code, 30 | 70) && !self.failed.is_empty()
+            || self.status >= Status::Panicked && !self.failed.is_empty()
         {
             return Conclusion::Fail;
         }
@@ -440,18 +438,29 @@ fn checks<'a>(
     all
 }
 
-fn answers(plan: Section<'_>, evaluations: &[Vec<Evaluation>]) -> Vec<Answer> {
-    let mut answers = vec![Answer::Holds; plan.points.len()];
+fn statuses(
+    plan: Section<'_>,
+    evaluations: &[Vec<Evaluation>],
+    aggregates: &[Aggregate],
+) -> Vec<Status> {
+    let breakdown = |aggregate| evaluate::breakdown(evaluations.iter().flatten(), aggregate);
+    let mut statuses: Vec<Status> = aggregates.iter().map(breakdown).collect();
+
     for (index, all) in evaluations.iter().enumerate() {
-        let range = plan.range(index);
-        for cell in all.iter().filter(|it| it.answer != Answer::Holds).flat_map(|it| &it.cells) {
-            let known = &mut answers[range.start + cell.point];
-            if *known == Answer::Holds || matches!(cell.answer, Answer::Broken(_)) {
-                *known = cell.answer;
+        for Evaluation { expectation, cells, answer } in all {
+            // Some expectations are about all their points together, such as a negative control.
+            let is_joint = expectation.claim.is_control()
+                || cells.iter().all(|cell| cell.answer.status() < answer.status());
+            for cell in cells {
+                // One that holds may have left a few unchecked points to the others.
+                let own =
+                    if is_joint { *answer } else { cell.answer }.status().min(answer.status());
+                let status = &mut statuses[plan.range(index).start + cell.point];
+                *status = own.max(*status);
             }
         }
     }
-    answers
+    statuses
 }
 
 fn failed(aggregates: &[Aggregate]) -> Vec<Failed> {

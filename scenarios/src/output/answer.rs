@@ -18,6 +18,7 @@ use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
 use crate::findings::evaluate::Evaluation;
 use crate::findings::experience::Experience;
+use crate::findings::status::Status;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::untested::Untested;
 use crate::findings::{columns, yearly};
@@ -38,6 +39,8 @@ const NAMED: usize = 4;
 pub(crate) struct Summary {
     /// The conclusion for programs.
     pub(crate) kind: &'static str,
+    /// The same in the terms that all commands share.
+    pub(crate) status: Status,
     /// The conclusion for people.
     pub(crate) mark: Mark,
     /// The conclusion as a sentence.
@@ -74,8 +77,14 @@ impl Summary {
             }
         }
         let guarantees = unsaid_guarantees(findings);
+        let status = match (findings.status, mark) {
+            (Status::Pass, Mark::Undecided) => Status::LivenessUnchecked,
+            (Status::Pass, Mark::Permitted | Mark::Caveat) => Status::Permitted,
+            (status, _) => status,
+        };
         Self {
             kind,
+            status,
             mark,
             undecided: if guarantees.is_some() { findings.classes.undecided() } else { Vec::new() },
             guarantees,
@@ -104,9 +113,10 @@ impl Summary {
         sentences.cloned().collect::<Vec<_>>().join(" ")
     }
 
-    /// Adds `conclusion`, `caveats` and `dropped` to a document.
+    /// Adds `status`, `conclusion`, `caveats` and `dropped` to a document.
     pub(crate) fn add_to(&self, document: &mut Json) {
         document["conclusion"] = json!({ "kind": self.kind, "text": self.text, "headline": self.figure, "outcome": self.outcome });
+        document["status"] = json!(self.status.word());
         document["caveats"] = caveat::json(&self.caveats);
         document["dropped"] = json!(self.dropped);
     }
@@ -114,7 +124,7 @@ impl Summary {
 
 /// The answer of a sweep. The evaluations follow from the other arguments.
 pub fn of_sweep(plan: &Plan, aggregates: &[Aggregate], _: &[Vec<Evaluation>]) -> String {
-    Summary::of(&Findings::of(plan.whole(), aggregates, false)).answer()
+    Summary::of(&Findings::of(plan.whole(), aggregates)).answer()
 }
 
 /// The name, the mark and the sentence of a conclusion.

@@ -125,7 +125,7 @@ impl<'a> Manifest<'a> {
     /// The manifest of a sweep.
     pub fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
         let is_evaluated = ending.code.is_some() && !ending.judgements.is_empty();
-        let findings = is_evaluated.then(|| Findings::of(plan.whole(), ending.folds, false));
+        let findings = is_evaluated.then(|| Findings::of(plan.whole(), ending.folds));
         Self::with(plan, ending, findings.as_ref(), jobs)
     }
 
@@ -254,6 +254,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
         "scenarios": [],
         "points": [],
         "answer": null,
+        "status": null,
         "conclusion": null,
         "caveats": [],
         "dropped": [],

@@ -9,6 +9,7 @@ use crate::base::numbers::{amount, and, capitalised, in_runs};
 use crate::findings::evaluate::Answer;
 use crate::findings::experience::{Experience, Extent, Fact, Outage, Range, Unserved};
 use crate::findings::outage::Apart;
+use crate::findings::status::Status;
 use crate::load::label::Labels;
 
 /// Stands for any metric that is a share.
@@ -33,11 +34,16 @@ impl Mark {
         if experience.harms.is_empty() { Self::Pass } else { Self::Permitted }
     }
 
-    pub(crate) const fn of_answer(answer: Answer) -> Self {
-        match answer {
-            Answer::Holds => Self::Pass,
-            Answer::Open => Self::Undecided,
-            Answer::Broken(_) => Self::Fail,
+    pub(crate) fn of_answer(answer: Answer) -> Self {
+        Self::of_status(answer.status())
+    }
+
+    pub(crate) const fn of_status(status: Status) -> Self {
+        match status {
+            Status::Pass => Self::Pass,
+            Status::Permitted => Self::Permitted,
+            Status::LivenessUnchecked | Status::Interrupted | Status::Undecided => Self::Undecided,
+            _ => Self::Fail,
         }
     }
 

@@ -50,7 +50,7 @@ pub fn ineffective_faults(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> 
 
 /// The tables of the points, one for each protocol: each in at most `width` columns.
 pub fn points(plan: &Plan, aggregates: &[Aggregate], width: usize) -> Vec<String> {
-    tables(&Findings::of(plan.whole(), aggregates, false), width)
+    tables(&Findings::of(plan.whole(), aggregates), width)
 }
 
 pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {

@@ -92,7 +92,7 @@ pub(super) fn run(
             let mut own = Plan::new(vec![scenario], seeds.clone())?;
             let side = places[range.start].0;
             gather::learn_horizons(&own, &mut aggregates[range.clone()]);
-            let findings = Findings::of(own.whole(), &aggregates[range], false);
+            let findings = Findings::of(own.whole(), &aggregates[range]);
             conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
             observed[side] = Some(Observed::of(&findings));
             scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });

@@ -14,6 +14,7 @@ use crate::findings::experience::Unserved::{CutOff, Overloaded};
 use crate::findings::experience::{Experience, Fact, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
+use crate::findings::status::Status;
 use crate::findings::sweep::{Conclusion, Findings, undecided_liveness};
 use crate::load::identity::identity;
 use crate::load::label::Labels;
@@ -156,7 +157,7 @@ pub(crate) fn screen(
     // The verdict of the run stands for the conclusion only where it says the same.
     let is_implied = match findings.conclusion {
         Conclusion::Fail => true,
-        Conclusion::Unmet => findings.code == 12,
+        Conclusion::Unmet => findings.status == Status::Missed,
         Conclusion::Undecided => outcome.verdict == Verdict::Inconclusive,
         _ => false,
     };

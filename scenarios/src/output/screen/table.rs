@@ -12,8 +12,8 @@ use crate::base::numbers::{amount, observed, short};
 use crate::base::terminal::{SHOWN, aligned, columns};
 use crate::findings::budget::Budget;
 use crate::findings::columns::{Cell, is_mean};
-use crate::findings::evaluate::Answer;
 use crate::findings::experience::Experience;
+use crate::findings::status::Status;
 use crate::findings::sweep::Findings;
 pub(crate) use crate::findings::table::ROWS;
 use crate::findings::table::{Baseline, Table};
@@ -109,10 +109,10 @@ pub(crate) fn laid_out(rows: &[Vec<String>], kept: usize) -> Vec<String> {
 
 /// How the runs of a point ended: a mark, and words if the mark does not say it.
 pub(super) fn result(findings: &Findings<'_>, point: usize) -> (Mark, String) {
-    let (aggregate, answer) = (&findings.aggregates[point], findings.answers[point]);
+    let (aggregate, status) = (&findings.aggregates[point], findings.statuses[point]);
     let worst = Verdict::ALL.into_iter().rev().find(|verdict| aggregate.count(*verdict) > 0);
     match worst.unwrap_or(Verdict::Inconclusive) {
-        Verdict::Pass if answer != Answer::Holds => (Mark::of_answer(answer), String::new()),
+        Verdict::Pass if status != Status::Pass => (Mark::of_status(status), String::new()),
         Verdict::Pass if findings.is_overloaded(point) => {
             (Mark::Permitted, "overloaded".to_owned())
         }
@@ -128,7 +128,7 @@ pub(super) fn result(findings: &Findings<'_>, point: usize) -> (Mark, String) {
             (Mark::Undecided, format!("{} unchecked", aggregate.count(Verdict::Inconclusive)))
         }
         verdict => {
-            let mark = if answer == Answer::Holds { Mark::Permitted } else { Mark::Fail };
+            let mark = if status == Status::Pass { Mark::Permitted } else { Mark::Fail };
             (mark, format!("{} {verdict}", aggregate.count(verdict)))
         }
     }
@@ -139,7 +139,7 @@ pub(crate) fn shown(findings: &Findings<'_>, most: usize) -> Vec<usize> {
     let mut points: Vec<usize> = (0..findings.aggregates.len()).collect();
     points.sort_by_key(|&point| {
         let aggregate = &findings.aggregates[point];
-        (findings.answers[point] == Answer::Holds, aggregate.count(Verdict::Pass) == aggregate.runs)
+        (findings.statuses[point] == Status::Pass, aggregate.count(Verdict::Pass) == aggregate.runs)
     });
     points.truncate(most);
     points.sort_unstable();
