@@ -10,15 +10,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use records::aggregate::Aggregate;
 use reports::cell::number_cell;
-use sim_core::outcome::Metrics;
 
 use crate::base::error::Error;
 use crate::base::pool::{both, pool};
 use crate::base::seeds::Seeds;
 use crate::base::terminal::{Terminal, plural};
-use crate::load::expect::Claim;
-use crate::load::point::Point;
-use crate::load::question;
 use crate::output::progress::Progress;
 use crate::runs::capacity;
 use crate::runs::plan::Plan;
@@ -30,11 +26,11 @@ use crate::runs::run_log::{Appender, Kept, Series, compact};
 use crate::runs::sample::{Repeated, Sample};
 use crate::runs::shard::Shard;
 use crate::runs::sweep::{self, Origin, RunResult, Work};
+use crate::study::aggregates;
 
 use super::failures::{Failure, Failures};
 use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
-use crate::base::terminal::SHOWN;
 pub use crate::renamed::gather::*;
 
 /// What is to be gathered, and where.
@@ -166,7 +162,7 @@ pub fn gather(
     let Sink {
         tables, appender, timing, mut folds, failures, kept: before, verified, missing, ..
     } = taking;
-    learn_horizons(plan, &mut folds);
+    aggregates::learn_horizons(plan, &mut folds);
     if job.shard.is_none() && made == runs {
         capacity::find(plan, &mut folds, folder, (job.jobs, stopped))?;
     }
@@ -212,7 +208,8 @@ pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
         })
     };
     pool(jobs)?.install(|| {
-        let (written, folds) = both(scenarios, || folds(plan, recipe.until.as_ref()));
+        let deciding = recipe.until.as_ref().map(|until| until.metric.name);
+        let (written, folds) = both(scenarios, || aggregates::empty(plan, deciding.as_slice()));
         written?;
         let begun = Ending {
             recipe,
@@ -225,62 +222,6 @@ pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
         };
         Manifest::of(plan, &begun, jobs).write(folder).map(|()| folds)
     })
-}
-
-/// The most runs of a sweep whose scenario names no metric that all keep the one it is about: so the
-/// answer has an interval, and a sweep of any length a memory that is bounded.
-const SAMPLED: u64 = 1_000_000;
-
-/// What is to be remembered of each point: with it, the metrics that its scenario expects
-/// something of or is about, and the one that decides when to stop.
-pub(super) fn folds(plan: &Plan, until: Option<&Precision>) -> Vec<Aggregate> {
-    let is_small = plan.runs() <= SAMPLED;
-    let about = |point: &Point| if is_small { question::about(point) } else { Vec::new() };
-    let aggregate = |index: usize| {
-        let expectations = &plan.scenario_of(index).expectations;
-        let wanted = expectations.iter().filter_map(|expectation| match expectation.claim {
-            Claim::Metric { metric, .. } => Some(metric.name),
-            _ => None,
-        });
-        let wanted = wanted.chain(until.map(|until| until.metric.name));
-        let point = &plan.points[index];
-        let wanted = wanted.chain(about(point).into_iter().map(|metric| metric.name));
-        let is_counted = !plan.scenario_of(index).per_year.is_empty();
-        let wanted = wanted.chain(is_counted.then_some(Metrics::IN_TIME));
-        let wanted = wanted.chain(capacity::is_loaded(point).then_some(Metrics::CARRIED));
-        let of_service = [Metrics::CARRIED, Metrics::LATENCY, crate::load::phrase::UNAVAILABLE];
-        let wanted = wanted
-            .chain(of_service.into_iter().filter(|_| is_small && point.entry.about.is_service));
-        let mut wanted: Vec<&str> = wanted.collect();
-        if is_small {
-            wanted.extend(crate::findings::table::needed(point));
-        }
-        if is_small && index < SHOWN {
-            wanted.extend(records::aggregate::headlines(point.entry.metrics));
-        }
-        if wanted.iter().any(|metric| records::outage::is_part(metric)) {
-            wanted.push(records::outage::OUTAGE);
-        }
-        if !expectations.is_empty() && !point.simulation.setup().faults.is_empty() {
-            wanted.push(records::outage::VOTERS[0]);
-        }
-        let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
-        aggregate.service = records::service::Service::of(point.simulation.workload());
-        if index >= SHOWN {
-            // The summary does not get so far, and a histogram for each metric takes the most memory.
-            aggregate.headlines.clear();
-        }
-        aggregate
-    };
-    crate::base::pool::all(0..plan.points.len(), aggregate)
-}
-
-/// Learns how long a horizon the points need whose runs were too short, as far as they are shown.
-pub(super) fn learn_horizons(plan: &Plan, folds: &mut [Aggregate]) {
-    let seed = plan.seeds.get(0);
-    for (fold, point) in folds.iter_mut().zip(&plan.points).take(SHOWN) {
-        fold.learn_horizon(point.simulation.as_ref(), seed);
-    }
 }
 
 /// Takes all runs, or as many as are needed.

@@ -52,9 +52,9 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let plan = Plan::new(vec![scenario], Some(Seeds::Range(0, 1)))?;
     let plan = Plan { seeds: Seeds::List(vec![seed]), ..plan };
     let (scenario, point) = (&plan.scenarios[0], &plan.points[0]);
-    let mut aggregates = super::gather::folds(&plan, None);
+    let mut aggregates = crate::study::aggregates::empty(&plan, &[]);
     aggregates[0].add(&outcome, point.simulation.setup());
-    super::gather::learn_horizons(&plan, &mut aggregates);
+    crate::study::aggregates::learn_horizons(&plan, &mut aggregates);
     let findings = Findings::of_run(plan.whole(), &aggregates);
     let summary = Summary::of(&findings);
     let (mut budget, mut extra) =

@@ -348,7 +348,7 @@ fn one(
         let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
         super::gather::begin(&job, terminal)
     };
-    let mut folds = folder.map_or_else(|| Ok(super::gather::folds(plan, None)), begin)?;
+    let mut folds = folder.map_or_else(|| Ok(crate::study::aggregates::empty(plan, &[])), begin)?;
     let mut tables = folder.map(|folder| Tables::begin(plan, folder)).transpose()?;
     let mut evidence = vec![FailingSeeds::default(); plan.points.len()];
     let watch = Stopwatch::start();
@@ -363,7 +363,7 @@ fn one(
     let made =
         progress::run_in_memory((plan, arguments), (jobs, interrupted), terminal, &mut take)?;
     let seconds = watch.seconds();
-    super::gather::learn_horizons(plan, &mut folds);
+    crate::study::aggregates::learn_horizons(plan, &mut folds);
     let findings = Findings::of(plan.whole(), &folds);
     let (wording, evaluated, code) =
         (Wording::of(&findings), &findings.evaluations, findings.status.code());

@@ -10,7 +10,6 @@ use super::sides::{EXAMPLE, Prepared, folder, keys, meant, metrics};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::cli::{CompareArgs, Format};
-use crate::command::gather;
 use crate::findings::compared::Observed;
 use crate::findings::comparison::{About, Run, Runs, Side};
 use crate::findings::saturation::{self, Curve};
@@ -57,7 +56,7 @@ pub(super) fn run(
                 let points = keys(&plan).into_iter().map(|key| (key, Runs::new())).collect();
                 let about = About::of(&plan);
                 places.extend((0..plan.points.len()).map(|point| (place, point)));
-                aggregates.extend(gather::folds(&plan, None));
+                aggregates.extend(crate::study::aggregates::empty(&plan, &[]));
                 // A chart names a side once.
                 for point in &mut plan.points {
                     point.scenario =
@@ -91,7 +90,7 @@ pub(super) fn run(
             scenario.points = points.by_ref().take(range.len()).collect();
             let mut own = Plan::new(vec![scenario], seeds.clone())?;
             let side = places[range.start].0;
-            gather::learn_horizons(&own, &mut aggregates[range.clone()]);
+            crate::study::aggregates::learn_horizons(&own, &mut aggregates[range.clone()]);
             let findings = Findings::of(own.whole(), &aggregates[range]);
             conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
             observed[side] = Some(Observed::of(&findings));

@@ -1,0 +1,3 @@
+//! Runs and judges groups of configurations.
+
+pub(crate) mod aggregates;
