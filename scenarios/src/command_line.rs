@@ -186,6 +186,9 @@ fn run_with(
             Err(command::merge::cannot_select(&args, &flags.only))
         }
         Command::Merge(args) => command::merge::merge(&args, cli.format, &mut terminal),
+        Command::Test(args) if flags.dry_run => {
+            command::test::estimate(&args, cli.format, &mut terminal)
+        }
         Command::Test(args) => command::test::test(&args, cli.format, &mut terminal),
         Command::Compare(args) => {
             command::compare::compare_with(&args, &flags.compare, cli.format, &mut terminal)

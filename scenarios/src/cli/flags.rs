@@ -19,6 +19,8 @@ pub(crate) struct Flags {
     pub(crate) check: Option<CheckFlags>,
     pub(crate) program_folder: Option<std::path::PathBuf>,
     pub(crate) extra_runs: Option<ExtraRuns>,
+    /// `--dry-run` of the commands in [`ESTIMATORS`].
+    pub(crate) dry_run: bool,
     /// The values of `--only`.
     pub(crate) only: Vec<String>,
     /// Whether `list` has the topic `agents`.
@@ -75,6 +77,19 @@ fn excluding_nodes(command: &Command) -> Vec<clap::Id> {
     command.get_arguments().filter(excludes).map(|it| it.get_id().clone()).collect()
 }
 
+/// The commands whose released arguments lack `--dry-run`.
+const ESTIMATORS: [&str; 2] = ["compare", "test"];
+
+const DRY_RUN: &str = "dry-run";
+
+fn with_dry_run(command: Command) -> Command {
+    if !ESTIMATORS.contains(&command.get_name()) {
+        return command;
+    }
+    let help = "Estimate the time from a few pilot runs; write nothing";
+    command.arg(Arg::new(DRY_RUN).long(DRY_RUN).action(clap::ArgAction::SetTrue).help(help))
+}
+
 /// The commands that check their first screen with extra runs.
 const CHECKERS: [&str; 4] = ["run", "sweep", "merge", "compare"];
 
@@ -111,8 +126,7 @@ pub(crate) struct CompareFlags {
     #[arg(long)]
     #[cfg_attr(feature = "charts", arg(conflicts_with = "chart"))]
     pub(crate) no_figures: bool,
-    /// Estimate the time of the comparison from a few pilot runs; write nothing.
-    #[arg(long)]
+    #[arg(skip)]
     pub(crate) dry_run: bool,
 }
 
@@ -159,6 +173,7 @@ impl Flags {
                 FuzzFlags::augment_args(fuzz.mut_arg("events", |it| it.hide_default_value(true)))
             })
             .mut_subcommand("compare", CompareFlags::augment_args)
+            .mut_subcommands(with_dry_run)
             .mut_subcommand("trace", TraceFlags::augment_args)
             .mut_subcommands(|it| {
                 if VIEWERS.contains(&it.get_name()) { with_named_nodes(it) } else { it }
@@ -188,13 +203,16 @@ impl Flags {
         let viewer = matches.subcommand().filter(|(name, _)| VIEWERS.contains(name));
         let nodes = viewer.and_then(|(_, it)| it.get_many::<String>(NAMED_NODE));
         let only = matches.subcommand().and_then(|(_, it)| it.try_get_many::<String>(ONLY).ok()?);
+        let estimator = matches.subcommand().filter(|(name, _)| ESTIMATORS.contains(name));
+        let dry_run = estimator.is_some_and(|(_, it)| it.get_flag(DRY_RUN));
         Ok(Self {
+            dry_run,
             only: only.into_iter().flatten().cloned().collect(),
             nodes: nodes.into_iter().flatten().cloned().collect(),
             extra_runs,
             lists_agents: false,
             fuzz: fuzz.transpose()?.unwrap_or_default(),
-            compare: compare.transpose()?.unwrap_or_default(),
+            compare: CompareFlags { dry_run, ..compare.transpose()?.unwrap_or_default() },
             trace: trace.transpose()?.unwrap_or_default(),
             check: check.transpose()?,
             program_folder,

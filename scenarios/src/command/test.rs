@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
 use serde_json::json;
 
@@ -15,16 +15,18 @@ use crate::base::terminal::Terminal;
 use crate::cli::{Format, TestArgs};
 use crate::debug::export::mermaid;
 use crate::findings::evaluate::{Answer, worst};
-use crate::findings::evidence::FailingSeeds;
-use crate::findings::sweep::{Findings, forgiven};
+use crate::findings::status::Status;
+use crate::findings::sweep::forgiven;
 use crate::load::catalog;
 use crate::load::scenario::{self, Overrides, selection};
+use crate::output::dry_run::Estimate;
 use crate::output::progress;
 use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, ENGINE, Folder, Lock};
-use crate::runs::sweep;
+use crate::study::Study;
+use crate::study::run::Runner;
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
@@ -57,11 +59,14 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     if let Some(path) = &args.junit {
         crate::base::overwrite::check(path)?;
     }
-    let (plans, details): (Vec<Plan>, Vec<Details>) = planned.into_iter().unzip();
+    let (studies, details): (Vec<Study>, Vec<Details>) =
+        planned.into_iter().map(|(plan, details)| (Study::new(plan), details)).unzip();
+    let plans: Vec<&Plan> = studies.iter().map(|study| &study.plan).collect();
     let interrupted = super::threads::interruption();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
     let mut single = None;
-    for (plan, details) in plans.iter().zip(details) {
+    for (study, details) in studies.iter().zip(details) {
+        let plan = &study.plan;
         let recipe = PlanFile::of(plan, details.overrides, None);
         let sources = details.sources.as_ref().unwrap_or(&sources);
         let folder = args.out.as_ref();
@@ -70,9 +75,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             .transpose()?;
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
-        let job = (plan, arguments_for(plan, args));
-        let (mut suite, wording, screen) =
-            one(job, &recipe, sources, (folder.as_ref(), terminal), jobs, &interrupted)?;
+        let arguments = arguments_for(plan, args);
+        let runner = Runner { jobs, terminal, stopped: &interrupted, arguments };
+        let (mut suite, wording, screen) = one(study, &runner, &recipe, sources, folder.as_ref())?;
         drop(held);
         single = (plans.len() == 1 && details.no_curve.is_none()).then_some(screen);
         if let Some(reason) = details.no_curve {
@@ -97,7 +102,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     if suites.len() < plans.len() {
         let (ran, all) = (suites.len(), plans.len());
         terminal.warn(&format!("interrupted: {ran} of {all} scenarios were started"));
-        code = worst([code, 5]);
+        code = worst([code, Status::Interrupted.code()]);
     }
     let code = forgiven(code, args.no_fail);
     let count = |wanted: fn(Answer) -> bool| suites.iter().filter(|s| wanted(s.answer())).count();
@@ -151,6 +156,27 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     Ok(code)
 }
 
+/// Says what the runs of all scenarios would cost.
+pub(crate) fn estimate(
+    args: &TestArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let (plans, _) = load_all(args, terminal)?;
+
+    let mut each = Vec::new();
+    for plan in plans {
+        let name = crate::base::diagnostic::clean(&plan.scenarios[0].name);
+        let estimate = match curve::open(&plan.points).is_empty() {
+            true => Study::new(plan).estimate(jobs)?,
+            false => Estimate::nothing("not counted: the loads of a curve follow from a search"),
+        };
+        each.push((name, estimate));
+    }
+    Estimate::of_all(each).print(format == Format::Json, terminal).map(|()| 0)
+}
+
 /// What a scenario has beside its plan.
 struct Details {
     /// Those of the command line, with its profile and the peaks of its curves.
@@ -161,12 +187,8 @@ struct Details {
     no_curve: Option<String>,
 }
 
-/// Reads all scenarios, and finds the loads of their curves.
-fn plan_all(
-    args: &TestArgs,
-    jobs: usize,
-    terminal: &Terminal,
-) -> Result<(Vec<(Plan, Details)>, Sources), Error> {
+/// Reads all scenarios.
+fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources), Error> {
     let (references, overrides) = (references(&args.paths, &args.filter)?, args.laid.overrides());
     let (scenarios, sources) =
         scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
@@ -178,7 +200,16 @@ fn plan_all(
         let seeds = args.seeds.clone().or_else(|| args.quick.then(|| scenario.seeds.tenth()));
         plans.push(Plan::new(vec![scenario], seeds)?);
     }
+    Ok((plans, sources))
+}
 
+/// Reads all scenarios, and finds the loads of their curves.
+fn plan_all(
+    args: &TestArgs,
+    jobs: usize,
+    terminal: &Terminal,
+) -> Result<(Vec<(Plan, Details)>, Sources), Error> {
+    let ((plans, sources), overrides) = (load_all(args, terminal)?, args.laid.overrides());
     let mut planned = Vec::new();
     for mut plan in plans {
         let overrides =
@@ -337,51 +368,42 @@ fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
 
 /// Runs one scenario; the results are kept in this folder, or nowhere.
 fn one(
-    (plan, arguments): (&Plan, Vec<String>),
+    study: &Study,
+    runner: &Runner<'_>,
     recipe: &PlanFile,
     sources: &Sources,
-    (folder, terminal): (Option<&Folder>, &Terminal),
-    jobs: usize,
-    interrupted: &AtomicBool,
+    folder: Option<&Folder>,
 ) -> Result<(Suite, Wording, Screen), Error> {
-    let begin = |folder| {
+    let (plan, jobs) = (&study.plan, runner.jobs);
+    if let Some(folder) = folder {
         let job = SweepJob { plan, recipe, folder, shard: None, jobs, others: Vec::new() };
-        super::gather::begin(&job, terminal)
-    };
-    let mut folds = folder.map_or_else(|| Ok(crate::study::aggregates::empty(plan, &[])), begin)?;
-    let mut tables = folder.map(|folder| Tables::begin(plan, folder)).transpose()?;
-    let mut evidence = vec![FailingSeeds::default(); plan.points.len()];
+        super::gather::begin(&job, runner.terminal)?;
+    }
+    let mut tables = (plan, folder.map(|folder| Tables::begin(plan, folder)).transpose()?);
+
     let watch = Stopwatch::start();
-    let mut take = |made: sweep::RunResult| {
-        if let Some(tables) = &mut tables {
-            tables.add(plan, &made)?;
-        }
-        folds[made.point].add(&made.outcome, plan.points[made.point].simulation.setup());
-        evidence[made.point].add(&made.outcome);
-        Ok(())
-    };
-    let made =
-        progress::run_in_memory((plan, arguments), (jobs, interrupted), terminal, &mut take)?;
+    let runs = study.run(runner, &mut tables)?;
     let seconds = watch.seconds();
-    crate::study::aggregates::learn_horizons(plan, &mut folds);
-    let findings = Findings::of(plan.whole(), &folds);
-    let (wording, evaluated, code) =
-        (Wording::of(&findings), &findings.evaluations, findings.status.code());
-    if let (Some(folder), Some(tables)) = (folder, tables) {
-        tables.finish(&folds)?;
+
+    let results = study.judge(&runs);
+    let (findings, folds) = (&results.findings[0], &runs.aggregates[..]);
+    let (wording, evaluated) = (Wording::of(findings), &findings.evaluations);
+    let (made, code) = (findings.runs(), findings.status.code());
+    if let (Some(folder), (_, Some(tables))) = (folder, tables) {
+        tables.finish(folds)?;
         let ending = Ending {
             recipe,
             shard: None,
             adaptive: None,
             made,
-            folds: &folds,
+            folds,
             judgements: evaluated,
             code: Some(code),
         };
-        folder.write_manifest(&json!(Manifest::with(plan, &ending, Some(&findings), jobs)))?;
+        folder.write_manifest(&json!(Manifest::with(plan, &ending, Some(findings), jobs)))?;
         let command = screen::command(recipe, &plan.seeds, None);
         super::conclude::first_screen(
-            &findings,
+            findings,
             &wording.summary,
             (None, None),
             (None, &crate::output::extra_runs::Checked::default()),
@@ -389,7 +411,7 @@ fn one(
         )?;
     }
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
-    let (folds, evidence) = (&folds[..], &evidence[..]);
+    let evidence = &runs.evidence[..];
     let tried = Tried { plan, sources, folds, evidence, judgements, code, seconds };
     let repro = |point: usize, seed: u64| {
         crate::debug::reproduce::trace_command(
@@ -399,20 +421,20 @@ fn one(
             seed,
         )
     };
-    let screen = screen::sweep::of_test(&findings, &wording.summary);
+    let screen = screen::sweep::of_test(findings, &wording.summary);
     Ok((Suite::of(&tried, &repro), wording, screen))
 }
 
 /// Prints the command that shows the worst failure, or else one that looks for more.
 fn next(
     (suites, wordings): (&[Suite], &[Wording]),
-    plans: &[Plan],
+    plans: &[&Plan],
     overrides: &Overrides,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
     let unmet = (0..suites.len()).filter(|at| suites[*at].answer() != Answer::Holds);
     let worst = unmet.min_by_key(|at| suites[*at].answer() == Answer::Open);
-    let plan = &plans[worst.unwrap_or(0)];
+    let plan = plans[worst.unwrap_or(0)];
     let name = super::quoted(&plan.scenarios[0].reference);
     // Other scenarios may have the profile, or some of the selected configurations.
     let mut overrides =
@@ -442,7 +464,7 @@ fn next(
 fn tell_github(
     suites: &[Suite],
     wordings: &[Wording],
-    plans: &[Plan],
+    plans: &[&Plan],
     terminal: &Terminal,
 ) -> Result<(), Error> {
     github::worded_annotations(suites, wordings).iter().for_each(|line| terminal.warn(line));

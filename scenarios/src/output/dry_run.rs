@@ -39,6 +39,23 @@ impl Estimate {
         estimate(plan, shard, jobs)
     }
 
+    /// That of several plans, one after the other.
+    pub(crate) fn of_all(mut each: Vec<(String, Self)>) -> Self {
+        if each.len() == 1 {
+            return each.remove(0).1;
+        }
+        let mut sum = Self { csv_bytes: Some(0), ..Self::default() };
+        for (name, own) in &each {
+            sum.runs += own.runs;
+            sum.seconds += own.seconds;
+            sum.threads = sum.threads.max(own.threads);
+            sum.csv_bytes = sum.csv_bytes.zip(own.csv_bytes).map(|(sum, own)| sum + own);
+            sum.lines.extend(own.lines.iter().map(|line| format!("{name}: {line}")));
+        }
+        sum.lines.push(format!("in all: {} runs · about {:.0} s", sum.runs, sum.seconds));
+        sum
+    }
+
     pub(crate) fn print(&self, as_json: bool, terminal: &mut Terminal) -> Result<(), Error> {
         if !as_json {
             return self.lines.iter().try_for_each(|line| terminal.line(line));

@@ -19,6 +19,7 @@ use crate::base::terminal::plural;
 use crate::findings::evaluate::{Answer, Evaluation, worst};
 use crate::findings::evidence::FailingSeeds;
 use crate::findings::saturation::{self, Curve};
+use crate::findings::status::Status;
 use crate::findings::sweep::Findings;
 use crate::load::identity::identity;
 use crate::load::point::Point;
@@ -329,7 +330,7 @@ impl Suite {
 
     /// Adds a case of the whole scenario that keeps it from passing.
     pub(crate) fn add_undecided(&mut self, claim: &str, found: String) {
-        self.code = worst([self.code, 20]);
+        self.code = worst([self.code, Status::Undecided.code()]);
         self.cases.push(Case {
             claim: claim.to_owned(),
             point: (0, self.name.clone()),
