@@ -422,7 +422,14 @@ fn one(
         )
     };
     let screen = screen::sweep::of_test(findings, &wording.summary);
-    Ok((Suite::of(&tried, &repro), wording, screen))
+    let mut suite = Suite::of(&tried, &repro);
+
+    // JUnit has only the cases, and no expectation speaks of missing runs or of an event that never occurred.
+    if code != 0 && suite.failing().next().is_none() {
+        suite.add_undecided("the runs decide the scenario", wording.summary.text.clone());
+        suite.code = code;
+    }
+    Ok((suite, wording, screen))
 }
 
 /// Prints the command that shows the worst failure, or else one that looks for more.
