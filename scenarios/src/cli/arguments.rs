@@ -334,7 +334,7 @@ pub struct CompareArgs {
     /// Metric to compare instead of the defaults: its mean, or another statistic (failover=p50).
     #[arg(long, value_name = "METRIC[=STAT]")]
     pub metric: Vec<String>,
-    /// Exit with 12 if the whole interval lies beyond a limit, e.g. 'outage=p99 +5%'.
+    /// Pass only if a change stays within a limit, e.g. 'outage=p99 +5%', and the runs of all sides pass.
     #[arg(long, value_name = "METRIC=STAT LIMIT")]
     pub fail_on: Vec<String>,
     #[command(flatten)]

@@ -13,14 +13,15 @@ use crate::cli::{CompareArgs, Format};
 use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
 use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
-use crate::findings::evaluate::worst;
+use crate::findings::gate::Gate;
 use crate::findings::sensitivity::Sensitivity;
+use crate::findings::status::Status;
 use crate::findings::{caveat, ignored};
 use crate::load::expect::Stat;
 use crate::load::grid::SIDES;
 use crate::load::point::inline;
 use crate::load::scenario::Overrides;
-use crate::output::compare::{answer, brief, print};
+use crate::output::compare::{answer, brief, gate, print};
 use crate::output::extra_runs::Checked;
 use crate::output::screen::differences::SideSettings;
 use crate::runs::results::ENGINE;
@@ -31,7 +32,7 @@ mod job;
 mod pictures;
 mod running;
 
-use self::running::Ran;
+use self::running::{Planned, Ran};
 use self::sides::{Prepared, Sides};
 use super::screen;
 
@@ -59,7 +60,9 @@ pub(crate) fn compare_with(
         sides::prepare(args, flags.dry_run, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
     if flags.dry_run {
-        return running::estimate(prepared, args, format, terminal).map(|()| 0);
+        let jobs = super::threads::jobs(args.threads.jobs, terminal);
+        let estimate = Planned::of(prepared)?.estimate(jobs)?;
+        return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
     let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
     let laid = Overrides { set, over: args.over.clone(), profile };
@@ -74,10 +77,9 @@ pub(crate) fn compare_with(
     }
     let labels = prepared[0].labels();
     let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
-    let Ran { sides, plan, events, conclusions, observed, curves } =
-        running::run(prepared, args, terminal)?;
+    let Ran { sides, mut statuses, plan, events, conclusions, observed, curves } =
+        Planned::of(prepared)?.run(args, terminal)?;
     let rows = rows(&sides, &metrics);
-    let limits = rows.iter().flat_map(|row| print::limits(row, &thresholds).map(|it| it.code(row)));
     let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
     let usual: Vec<&str> = metrics.iter().filter(|it| it.is_asked).map(|it| &*it.metric).collect();
@@ -89,8 +91,12 @@ pub(crate) fn compare_with(
             compared.caveats.push(caveat);
         }
     }
-    let is_unsafe = !thresholds.is_empty() && compared.standings.iter().any(|side| side.is_unsafe);
-    let code = worst(limits.chain(is_unsafe.then_some(10)));
+    // An unsafe side is not ranked, even if its scenario expects the violation.
+    for (status, _) in statuses.iter_mut().zip(&compared.standings).filter(|it| it.1.is_unsafe) {
+        *status = Status::Unsafe.max(*status);
+    }
+    let gate = Gate::of(&thresholds, (&sides, statuses), &rows);
+    let code = gate.exit_code();
     let mut extra = None;
     if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())
         && compared.curves.is_empty()
@@ -105,9 +111,7 @@ pub(crate) fn compare_with(
     let (has_extra, extra) = (extra.is_some(), extra.unwrap_or_default());
     let settings = SideSettings::of_comparison(&compared, plan.as_ref());
     let screen_of = |is_whole: bool| {
-        let mut screen = brief::screen((&compared, &conclusions, &extra), plan.as_ref(), is_whole);
-        screen.notes(print::held(&compared, &thresholds));
-        screen
+        brief::screen((&compared, &conclusions, &extra), (plan.as_ref(), &gate), is_whole)
     };
     let mut screen = screen_of(terminal.is_verbose() || terminal.wants_markdown());
     if terminal.is_verbose() {
@@ -140,11 +144,12 @@ pub(crate) fn compare_with(
             "schema": "synod.compare/1",
             "engine": ENGINE,
             "sides": sides.iter().map(|side| &side.label).collect::<Vec<_>>(),
-            "rows": rows.iter().map(|row| print::object(row, &thresholds)).collect::<Vec<_>>(),
+            "rows": rows.iter().map(|row| print::object(row, &gate)).collect::<Vec<_>>(),
             "exit_code": code,
             "page": page,
         });
         answer::add_to(&compared, &conclusions, &mut document);
+        gate::add_to(&gate, &compared, &mut document);
         print::use_released_names(&mut document, &released_names);
         if has_extra {
             extra.add_to(&mut document);
@@ -165,7 +170,9 @@ fn again(args: &CompareArgs, overrides: &Overrides, terminal: &Terminal) -> Stri
     let seeds = args.seeds.as_ref().map(ToString::to_string);
     let options = [("faults", &args.faults), ("by", &args.by), ("seeds", &seeds)];
     let given = options.into_iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));
-    for (name, value) in given.chain(args.metric.iter().map(|metric| ("metric", metric))) {
+    let metrics = args.metric.iter().map(|metric| ("metric", metric));
+    let limits = args.fail_on.iter().map(|limit| ("fail-on", limit));
+    for (name, value) in given.chain(metrics).chain(limits) {
         words += &format!(" --{name} {}", super::quoted(value));
     }
     words + if args.quick { " --quick" } else { "" }

@@ -13,6 +13,7 @@ use reports::stats::{
 use serde_json::Value as Json;
 use sim_core::meaning::Better;
 
+use super::status::Status;
 use crate::base::registry::{self, kind_of_answer};
 use crate::load::expect::Stat;
 use crate::load::point::{Point, at};
@@ -390,28 +391,47 @@ impl Threshold {
         Ok(Self { metric, stat, written, limit, relative })
     }
 
-    /// What a comparison says of it: 12 if the whole interval lies beyond the limit, 20 if that
-    /// cannot be told, else 0.
+    /// What a comparison says of it: 12 if the whole interval lies beyond the limit, 0 if all of it lies within, and
+    /// else 20.
     pub fn code(&self, row: &Row) -> u8 {
-        // The sign alone: -0 has one, too.
-        let falls = self.limit.is_sign_negative();
-        let interval = row.found.as_ref().ok().and_then(|found| {
-            if self.relative {
-                found.relative.map(|relative| relative.1)
-            } else {
-                Some(found.absolute.1)
-            }
-        });
-        let beyond = match interval {
-            Some(Interval { hi: Some(hi), .. }) if falls => hi < self.limit,
-            Some(Interval { lo: Some(lo), .. }) if !falls => lo > self.limit,
-            _ => return 20,
+        self.status(row).code()
+    }
+
+    /// Whether it limits a fall. The sign alone tells: -0 has one, too.
+    pub(crate) const fn is_of_fall(&self) -> bool {
+        self.limit.is_sign_negative()
+    }
+
+    /// The change that it limits, with its interval, and whether these are shares of the first side's value.
+    pub(crate) fn change(&self, found: &Difference) -> ((f64, Interval), bool) {
+        match found.relative.filter(|_| self.relative) {
+            Some(relative) => (relative, true),
+            None => (found.absolute, false),
+        }
+    }
+
+    pub(crate) fn status(&self, row: &Row) -> Status {
+        let Ok(found) = row.found.as_ref() else { return Status::Undecided };
+        let ((_, Interval { lo, hi }), is_relative) = self.change(found);
+        let limit = match (self.relative, is_relative) {
+            // Any share of 0 is 0.
+            (true, false) if found.base == 0.0 => 0.0,
+            (true, false) => return Status::Undecided,
+            _ => self.limit,
         };
-        match beyond {
-            true => 12,
-            // Its times look no worse, but more of them never ended.
-            false if row.pairs.censored_other > row.pairs.censored_base => 20,
-            false => 0,
+
+        let is_beyond = |end: f64| if self.is_of_fall() { end < limit } else { end > limit };
+        let (best, worst) = if self.is_of_fall() { (hi, lo) } else { (lo, hi) };
+        // Its times may look no worse, although more of them never ended.
+        let hides_runs = row.pairs.censored_other > row.pairs.censored_base;
+        if !row.is_comparable {
+            Status::Undecided
+        } else if best.is_some_and(is_beyond) {
+            Status::Missed
+        } else if worst.is_none_or(is_beyond) || hides_runs {
+            Status::Undecided
+        } else {
+            Status::Pass
         }
     }
 }
@@ -566,13 +586,13 @@ mod tests {
     }
 
     #[test]
-    fn a_threshold_fails_only_when_the_whole_interval_is_beyond_it() {
+    fn only_a_whole_interval_decides_a_threshold() {
         let worse = one(side("a", times(0.0)), side("b", times(5.0)));
         let code = |text: &str, row: &Row| Threshold::read(text).expect(text).code(row);
         // The mean goes from about 111 to about 121: by 9 % or 10 ms.
         assert_eq!(code("failover_ms:mean:+5%", &worse), 12);
         assert_eq!(code("failover_ms:mean:+5ms", &worse), 12);
-        assert_eq!(code("failover_ms:mean:+9%", &worse), 0, "the interval straddles it");
+        assert_eq!(code("failover_ms:mean:+9%", &worse), 20, "the interval straddles it");
         assert_eq!(code("failover_ms:mean:+20ms", &worse), 0);
         let better = one(side("a", times(0.0)), side("b", times(-5.0)));
         assert_eq!(code("failover_ms:mean:-5%", &better), 12, "a minus says that less is worse");

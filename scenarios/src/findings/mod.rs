@@ -60,6 +60,8 @@ pub(crate) mod ranking;
 #[cfg(feature = "command-line")]
 pub(crate) mod compared;
 #[cfg(feature = "command-line")]
+pub(crate) mod gate;
+#[cfg(feature = "command-line")]
 pub(crate) mod ignored;
 #[cfg(feature = "command-line")]
 pub(crate) mod defaults;

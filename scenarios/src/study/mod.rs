@@ -7,6 +7,7 @@
 pub(crate) mod aggregates;
 pub(crate) mod run;
 pub(crate) mod result;
+pub(crate) mod stored;
 
 use crate::base::error::Error;
 use crate::output::dry_run::Estimate;

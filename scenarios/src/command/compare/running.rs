@@ -1,31 +1,30 @@
-//! Runs the sides of a comparison that were not read, as one sweep.
+//! The sides of a comparison that were not read, as one study with a scenario for each.
 
-use std::sync::atomic::AtomicBool;
-
-use records::aggregate::Aggregate;
 use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
 use super::sides::{EXAMPLE, Prepared, folder, keys, meant, metrics};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::{CompareArgs, Format};
+use crate::cli::CompareArgs;
 use crate::findings::compared::Observed;
 use crate::findings::comparison::{About, Run, Runs, Side};
 use crate::findings::saturation::{self, Curve};
-use crate::findings::sweep::Findings;
-use crate::load::scenario::Scenario;
+use crate::findings::status::Status;
 use crate::output::answer::Summary;
 use crate::output::compare::sides::Concluded;
 use crate::output::dry_run::Estimate;
-use crate::output::progress;
 use crate::runs::plan::Plan;
-use crate::runs::shard::Shard;
 use crate::runs::sweep::RunResult;
+use crate::runs::tables::Tables;
+use crate::study::Study;
+use crate::study::run::{Observer, Runner};
 
 /// The sides of a comparison with their runs.
 pub(super) struct Ran {
     pub(super) sides: Vec<Side>,
+    /// That of each side's own runs.
+    pub(super) statuses: Vec<Status>,
     /// The plan of the sides that were run, and the events of their runs.
     pub(super) plan: Option<Plan>,
     pub(super) events: u64,
@@ -37,136 +36,154 @@ pub(super) struct Ran {
     pub(super) curves: Vec<Curve>,
 }
 
-/// Makes the runs of the sides that were not read.
-///
-/// # Errors
-/// When the system gives no threads, or sides have no seed in common.
-pub(super) fn run(
-    prepared: Vec<Prepared>,
-    args: &CompareArgs,
-    terminal: &Terminal,
-) -> Result<Ran, Error> {
-    let (mut sides, mut scenarios, mut places, mut seeds) =
-        (Vec::new(), Vec::new(), Vec::new(), None);
-    let (mut aggregates, mut events) = (Vec::new(), 0);
-    for (place, side) in prepared.into_iter().enumerate() {
-        sides.push(match side {
-            Prepared::Read(side, ..) => side,
-            Prepared::Planned(label, mut plan) => {
-                let points = keys(&plan).into_iter().map(|key| (key, Runs::new())).collect();
-                let about = About::of(&plan);
-                places.extend((0..plan.points.len()).map(|point| (place, point)));
-                aggregates.extend(crate::study::aggregates::empty(&plan, &[]));
-                // A chart names a side once.
-                for point in &mut plan.points {
-                    point.scenario =
-                        if label == point.entry.name { String::new() } else { label.clone() };
-                    point.derived.curve.iter_mut().for_each(|name| name.insert_str(0, &label));
+/// The sides before any run is made.
+pub(super) struct Planned {
+    /// Those that are still to be run have no runs, and are undecided.
+    ran: Ran,
+    study: Option<Study>,
+    /// The side of each scenario of the study.
+    places: Vec<usize>,
+}
+
+impl Planned {
+    pub(super) fn of(prepared: Vec<Prepared>) -> Result<Self, Error> {
+        let (mut sides, mut statuses) = (Vec::new(), Vec::new());
+        let (mut scenarios, mut places, mut seeds) = (Vec::new(), Vec::new(), None);
+        for (place, side) in prepared.into_iter().enumerate() {
+            let (label, plan) = match side {
+                Prepared::Read(side, stored) => {
+                    sides.push(side);
+                    statuses.push(stored.status);
+                    continue;
                 }
-                let mut scenario = plan.scenarios.remove(0);
-                (scenario.name, scenario.points, seeds) =
-                    (label.clone(), plan.points, Some(plan.seeds));
-                scenarios.push(scenario);
-                Side { label, metrics: Vec::new(), points, about }
+                Prepared::Planned(label, plan) => (label, plan),
+            };
+            let points = keys(&plan).into_iter().map(|key| (key, Runs::new())).collect();
+            let about = About::of(&plan);
+            seeds = Some(plan.seeds.clone());
+
+            // A chart names a side once.
+            let mut scenario = plan.into_scenarios().remove(0);
+            for point in &mut scenario.points {
+                point.scenario =
+                    if label == point.entry.name { String::new() } else { label.clone() };
+                point.derived.curve.iter_mut().for_each(|name| name.insert_str(0, &label));
             }
-        });
-    }
-    let (mut conclusions, mut observed) = (Vec::new(), vec![None; sides.len()]);
-    let (mut plan, mut curves) = (None, Vec::new());
-    if seeds.is_some() {
-        let all = Plan::new(scenarios, seeds.clone())?;
-        for (side, _) in places.iter().filter(|(_, point)| *point == 0) {
-            sides[*side].metrics = metrics(&all).map(str::to_owned).collect();
+            scenario.name.clone_from(&label);
+            scenarios.push(scenario);
+
+            sides.push(Side { label, metrics: Vec::new(), points, about });
+            statuses.push(Status::Undecided);
+            places.push(place);
         }
-        make((&all, &mut aggregates), args, terminal, &mut |made| {
-            let (side, point) = places[made.point];
-            sides[side].points[point].1.insert(made.outcome.seed, run_of(&all, made));
-            events += made.outcome.events;
-        })?;
-        curves = saturation::curves(all.whole(), &aggregates);
-        // Findings are those of a plan, so each side has its own for a moment.
-        let (mut points, mut scenarios) = (all.points.into_iter(), Vec::new());
-        for (mut scenario, range) in all.scenarios.into_iter().zip(all.ranges) {
-            scenario.points = points.by_ref().take(range.len()).collect();
-            let mut own = Plan::new(vec![scenario], seeds.clone())?;
-            let side = places[range.start].0;
-            crate::study::aggregates::learn_horizons(&own, &mut aggregates[range.clone()]);
-            let findings = Findings::of(own.whole(), &aggregates[range]);
-            conclusions.push(Concluded::of(&sides[side].label, &Summary::of(&findings)));
-            observed[side] = Some(Observed::of(&findings));
-            scenarios.push(Scenario { points: own.points, ..own.scenarios.remove(0) });
+
+        let plan = seeds.map(|seeds| Plan::new(scenarios, Some(seeds))).transpose()?;
+        let ran = Ran {
+            observed: vec![None; sides.len()],
+            sides,
+            statuses,
+            plan: None,
+            events: 0,
+            conclusions: Vec::new(),
+            curves: Vec::new(),
+        };
+        Ok(Self { ran, study: plan.map(Study::new), places })
+    }
+
+    /// What the runs would cost.
+    pub(super) fn estimate(&self, jobs: usize) -> Result<Estimate, Error> {
+        match &self.study {
+            Some(study) => study.estimate(jobs),
+            None => Ok(Estimate::nothing("0 runs: all sides are stored")),
         }
-        plan = Some(Plan::new(scenarios, seeds)?);
     }
-    for reference in meant(args) {
-        conclusions.extend(folder(args, &reference).as_deref().map(Concluded::read));
-    }
-    let base = &sides[0];
-    for other in &sides {
-        for ((_, ours), (_, theirs)) in base.points.iter().zip(&other.points) {
-            if !ours.keys().any(|seed| theirs.contains_key(seed)) {
-                let message = format!("{} and {} have no seed in common", base.label, other.label);
-                return Err(Error::Nothing { message, next: EXAMPLE.into() });
+
+    /// # Errors
+    /// When the system gives no threads, or sides have no seed in common.
+    pub(super) fn run(self, args: &CompareArgs, terminal: &Terminal) -> Result<Ran, Error> {
+        let Self { mut ran, study, places } = self;
+        if let Some(study) = study {
+            ran.add(&study, &places, args, terminal)?;
+            ran.plan = Some(study.plan);
+        }
+        for reference in meant(args) {
+            ran.conclusions.extend(folder(args, &reference).as_deref().map(Concluded::read));
+        }
+
+        let base = &ran.sides[0];
+        for other in &ran.sides {
+            for ((_, ours), (_, theirs)) in base.points.iter().zip(&other.points) {
+                if !ours.keys().any(|seed| theirs.contains_key(seed)) {
+                    let message =
+                        format!("{} and {} have no seed in common", base.label, other.label);
+                    return Err(Error::Nothing { message, next: EXAMPLE.into() });
+                }
             }
         }
+        Ok(ran)
     }
-    Ok(Ran { sides, plan, events, conclusions, observed, curves })
 }
 
-/// Says what the runs of the sides that were not read would cost.
-pub(super) fn estimate(
-    prepared: Vec<Prepared>,
-    args: &CompareArgs,
-    format: Format,
-    terminal: &mut Terminal,
-) -> Result<(), Error> {
-    let (mut scenarios, mut seeds) = (Vec::new(), None);
-    for side in prepared {
-        let Prepared::Planned(name, mut plan) = side else { continue };
-        scenarios.push(Scenario { name, points: plan.points, ..plan.scenarios.remove(0) });
-        seeds = Some(plan.seeds);
-    }
-    if scenarios.is_empty() {
-        return Estimate::nothing("0 runs: all sides are stored")
-            .print(format == Format::Json, terminal);
-    }
-    let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
-    Estimate::of(&Plan::new(scenarios, seeds)?, Shard::WHOLE, jobs)?
-        .print(format == Format::Json, terminal)
-}
+impl Ran {
+    /// Gives the sides at these `places` their runs and their results.
+    fn add(
+        &mut self,
+        study: &Study,
+        places: &[usize],
+        args: &CompareArgs,
+        terminal: &Terminal,
+    ) -> Result<(), Error> {
+        let (plan, jobs) =
+            (&study.plan, crate::command::threads::jobs(args.threads.jobs, terminal));
+        terminal.detail(&format!("{} runs", plan.runs()));
+        for place in places {
+            self.sides[*place].metrics = metrics(plan).map(str::to_owned).collect();
+        }
 
-/// Makes the runs and adds each to the aggregate of its point; for a chart, their tables are kept.
-fn make(
-    (plan, aggregates): (&Plan, &mut [Aggregate]),
-    args: &CompareArgs,
-    terminal: &Terminal,
-    take: &mut (dyn FnMut(&RunResult) + Send),
-) -> Result<(), Error> {
-    let (jobs, never) =
-        (crate::command::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
-    terminal.detail(&format!("{} runs", plan.runs()));
-    let run_all = |take: &mut dyn FnMut(RunResult) -> Result<(), Error>| {
-        progress::run_in_memory((plan, progress::arguments()), (jobs, &never), terminal, take)
-    };
-    let mut take = |made: &RunResult| {
-        aggregates[made.point].add(&made.outcome, plan.points[made.point].simulation.setup());
-        take(made);
-    };
-    #[cfg(feature = "charts")]
-    if args.keep.chart.is_some() {
-        let folder = super::pictures::folder(args, &crate::runs::results::id(plan))?;
-        let mut tables = crate::command::tables::Tables::begin(plan, &folder)?;
-        run_all(&mut |made: RunResult| {
-            take(&made);
-            tables.add(plan, &made)
-        })?;
-        return crate::base::pool::pool(jobs)?.install(|| tables.finish(aggregates));
-    }
-    let mut take = |made: RunResult| {
-        take(&made);
+        // A chart is drawn from the tables of the runs.
+        #[cfg(feature = "charts")]
+        let folder = match args.keep.chart {
+            Some(_) => Some(super::pictures::folder(args, &crate::runs::results::id(plan))?),
+            None => None,
+        };
+        #[cfg(not(feature = "charts"))]
+        let folder = None;
+        let tables = folder.as_ref().map(|folder| Tables::begin(plan, folder)).transpose()?;
+
+        let mut pairing = Pairing { plan, places, sides: &mut self.sides, tables };
+        let runs = study.run(&Runner::new(jobs, terminal), &mut pairing)?;
+        if let Some(tables) = pairing.tables {
+            crate::base::pool::pool(jobs)?.install(|| tables.finish(&runs.aggregates))?;
+        }
+
+        for (findings, &place) in study.judge(&runs).findings.iter().zip(places) {
+            let summary = Summary::of(findings);
+            self.statuses[place] = summary.status;
+            self.conclusions.push(Concluded::of(&self.sides[place].label, &summary));
+            self.observed[place] = Some(Observed::of(findings));
+        }
+        self.curves = saturation::curves(plan.whole(), &runs.aggregates);
+        self.events = runs.events;
         Ok(())
-    };
-    run_all(&mut take).map(drop)
+    }
+}
+
+/// Keeps each run with its side, by its seed.
+struct Pairing<'a> {
+    plan: &'a Plan,
+    places: &'a [usize],
+    sides: &'a mut [Side],
+    tables: Option<Tables<'a>>,
+}
+
+impl Observer for Pairing<'_> {
+    fn see(&mut self, run: &RunResult) -> Result<(), Error> {
+        let scenario = self.plan.ranges.partition_point(|range| range.end <= run.point);
+        let point = run.point - self.plan.ranges[scenario].start;
+        let (_, runs) = &mut self.sides[self.places[scenario]].points[point];
+        runs.insert(run.outcome.seed, run_of(self.plan, run));
+        self.tables.as_mut().map_or(Ok(()), |tables| tables.add(self.plan, run))
+    }
 }
 
 fn run_of(plan: &Plan, made: &RunResult) -> Run {

@@ -17,6 +17,7 @@ use crate::command::{curve, honoured};
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
 use crate::findings::comparison::{About, Run, Runs, Side};
+use crate::findings::status::Status;
 use crate::load::catalog::{self, Prefer};
 use crate::load::curve::SHARES;
 use crate::load::expect::Stat;
@@ -30,15 +31,24 @@ use crate::runs::plan::Plan;
 use crate::runs::plan::{point_of_id, setting_of_column};
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results;
+use crate::study::stored::StoredSweep;
 
 use super::usage;
 
 /// A side before anything is run.
 pub(super) enum Prepared {
-    /// It was read from a folder, with what its scenario asks.
-    Read(Side, Vec<Asked>, Vec<String>),
+    /// It was read from a folder.
+    Read(Side, Stored),
     /// It is to be run, under this name.
     Planned(String, Plan),
+}
+
+/// What a folder says of a side, beside its runs.
+pub(super) struct Stored {
+    /// What its scenario asks.
+    asked: Vec<Asked>,
+    labels: Vec<String>,
+    pub(super) status: Status,
 }
 
 impl Prepared {
@@ -67,7 +77,7 @@ impl Prepared {
     /// The label of each of its points; empty where nothing is swept.
     pub(super) fn labels(&self) -> Vec<String> {
         match self {
-            Self::Read(.., labels) => labels.clone(),
+            Self::Read(_, stored) => stored.labels.clone(),
             Self::Planned(_, plan) => with_shares(plan, crate::load::label::label),
         }
     }
@@ -112,7 +122,7 @@ pub(super) fn asked(sides: &[Prepared]) -> Vec<Asked> {
     };
     for side in sides {
         match side {
-            Prepared::Read(_, own, _) => add(own.clone()),
+            Prepared::Read(_, stored) => add(stored.asked.clone()),
             Prepared::Planned(_, plan) => add(expected(&plan.scenarios[0].expectations)),
         }
     }
@@ -608,6 +618,7 @@ fn read(
             labels.push(label);
         }
     }
+    let sweep = StoredSweep::read(folder);
     let side = |label: String| {
         let own = || runs.points.iter().filter(|it| side_of(it) == label);
         let about = plan.as_ref().and_then(|plan| {
@@ -624,7 +635,9 @@ fn read(
             let places = (0..runs.params.len()).filter(|place| is_shown(*place));
             places.map(|place| setting(point, place)).collect::<Vec<_>>().join(" ")
         };
-        Prepared::Read(side, asked.clone(), own().map(shown).collect())
+        let status = Status::of_all(own().map(|point| sweep.status(point)));
+        let labels = own().map(shown).collect();
+        Prepared::Read(side, Stored { asked: asked.clone(), labels, status })
     };
     Ok(labels.clone().into_iter().map(side).collect())
 }
@@ -667,8 +680,8 @@ pub(super) fn has_limits(prepared: &[Prepared]) -> bool {
         Prepared::Planned(_, plan) => {
             plan.scenarios.iter().any(|it| !expected(&it.expectations).is_empty())
         }
-        Prepared::Read(_, own, _) => {
-            own.iter().any(|it| it.limits != [None; 2] || it.margin.is_some())
+        Prepared::Read(_, stored) => {
+            stored.asked.iter().any(|it| it.limits != [None; 2] || it.margin.is_some())
         }
     })
 }

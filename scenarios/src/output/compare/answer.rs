@@ -37,6 +37,9 @@ fn verdicts(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<Marked> {
     all.extend(failures(compared, Verdict::Stalled).map(|text| (Mark::Fail, text)));
     // Whether runs that checked nothing leave a side undecided is in its conclusion.
     if !conclusions.iter().all(Concluded::is_known) {
+        for verdict in [Verdict::Nondeterministic, Verdict::Panicked] {
+            all.extend(failures(compared, verdict).map(|text| (Mark::Fail, text)));
+        }
         all.extend(failures(compared, Verdict::Inconclusive).map(|text| (Mark::Undecided, text)));
     }
     all.extend(sides::conclusions(compared, conclusions));
@@ -67,6 +70,8 @@ fn failures(compared: &Compared<'_>, verdict: Verdict) -> Option<String> {
     let (opening, verbs) = match verdict {
         Verdict::Unsafe => ("Not ranked: ", ["violates safety", "violate safety"]),
         Verdict::Stalled => ("", ["stalls", "stall"]),
+        Verdict::Panicked => ("", ["panics", "panic"]),
+        Verdict::Nondeterministic => ("", ["is not repeatable", "are not repeatable"]),
         _ => ("UNDECIDED: ", ["was not checked", "were not checked"]),
     };
     let mut clauses = Vec::new();

@@ -1,9 +1,10 @@
 //! The first screen of a comparison: the set-up, the answer, a table and what limits the answer.
 
 use super::sides::{Concluded, caveats};
-use super::{answer, table, unequal};
+use super::{answer, gate, table, unequal};
 use crate::findings::caveat::Caveat;
 use crate::findings::compared::Compared;
+use crate::findings::gate::Gate;
 use crate::output::extra_runs::Checked;
 use crate::output::screen::{Block, Screen, saturation, setup};
 use crate::runs::plan::Plan;
@@ -15,7 +16,7 @@ const WARNINGS: usize = 3;
 /// `-v`, Markdown and the page `is_whole`: it has every column and every warning.
 pub(crate) fn screen(
     (compared, conclusions, extra): (&Compared<'_>, &[Concluded], &Checked),
-    plan: Option<&Plan>,
+    (plan, gate): (Option<&Plan>, &Gate<'_>),
     is_whole: bool,
 ) -> Screen {
     let mut screen = Screen::default();
@@ -23,7 +24,8 @@ pub(crate) fn screen(
         || compared.names.join(" vs "),
         |plan| setup(&plan.points, " vs ", plan.seeds.len()),
     )));
-    for (mark, sentence) in answer::sentences(compared, conclusions) {
+    let sentences = answer::sentences(compared, conclusions);
+    for (mark, sentence) in gate::verdict(gate, compared).into_iter().chain(sentences) {
         screen.say(mark.symbol(), &sentence);
     }
     match plan.filter(|_| !compared.curves.is_empty()) {
@@ -68,5 +70,6 @@ pub(crate) fn screen(
     for warning in warnings {
         screen.say("!", &warning);
     }
+    screen.notes(gate::lines(gate, compared));
     screen
 }

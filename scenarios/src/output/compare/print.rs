@@ -8,21 +8,14 @@ use serde_json::{Value as Json, json};
 
 use crate::base::terminal::{fitted, painted, wrapped};
 use crate::findings::compared::{Compared, rate};
-use crate::findings::comparison::{Meaning, Row, Side, Threshold};
+use crate::findings::comparison::{Meaning, Row, Side};
 use crate::findings::evaluate::number;
+use crate::findings::gate::Gate;
 use crate::runs::results::bytes;
 use sim_core::outcome::Verdict;
 
 use super::difference::largest;
 use super::unequal::details;
-
-/// The thresholds that a row is held to.
-pub(crate) fn limits<'a>(
-    row: &'a Row,
-    thresholds: &'a [Threshold],
-) -> impl Iterator<Item = &'a Threshold> {
-    thresholds.iter().filter(|limit| limit.metric == row.metric && limit.stat == row.stat)
-}
 
 /// The details that `-v` adds, in lines of at most `width` columns.
 pub(crate) fn human(compared: &Compared<'_>, width: usize) -> Vec<String> {
@@ -69,27 +62,6 @@ pub(crate) fn human(compared: &Compared<'_>, width: usize) -> Vec<String> {
         "  ✓ better  ✗ worse  ≠ different  = not distinguishable  ? too few pairs, or unfinished runs",
         "  ",
     ));
-    lines
-}
-
-/// A line for each limit of `--fail-on`.
-pub(crate) fn held(compared: &Compared<'_>, thresholds: &[Threshold]) -> Vec<String> {
-    let rows = compared.rows;
-    let mut lines = Vec::new();
-    for (row, limit) in rows.iter().flat_map(|row| limits(row, thresholds).map(move |it| (row, it)))
-    {
-        let (mark, word) = match limit.code(row) {
-            0 => ("✓", "limit not exceeded"),
-            12 => ("✗", "limit exceeded"),
-            _ => ("?", "inconclusive"),
-        };
-        lines.push(format!(
-            "  {mark} {}  {} {}: {word}",
-            limit.written,
-            row.other,
-            compared.label(row)
-        ));
-    }
     lines
 }
 
@@ -275,8 +247,9 @@ pub(crate) fn use_released_names(document: &mut Json, released_names: &BTreeMap<
 }
 
 /// A row for programs.
-pub(crate) fn object(row: &Row, thresholds: &[Threshold]) -> Json {
+pub(crate) fn object(row: &Row, gate: &Gate<'_>) -> Json {
     let found = row.found.as_ref().ok();
+    let limits = gate.limits.iter().filter(|it| it.row.is_some_and(|own| std::ptr::eq(own, row)));
     let within = |(value, within): (f64, Interval)| json!({ "value": value, "lo": within.lo, "hi": within.hi });
     json!({
         "point": row.point,
@@ -300,8 +273,8 @@ pub(crate) fn object(row: &Row, thresholds: &[Threshold]) -> Json {
         "asked": row.is_asked,
         "comparable": row.is_comparable,
         "refused": row.found.as_ref().err().map(ToString::to_string),
-        "thresholds": limits(row, thresholds)
-            .map(|limit| json!({ "limit": limit.written, "exit_code": limit.code(row) }))
+        "thresholds": limits
+            .map(|held| json!({ "limit": held.threshold.written, "exit_code": held.status.code() }))
             .collect::<Vec<_>>(),
     })
 }

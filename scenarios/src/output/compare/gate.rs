@@ -1,0 +1,129 @@
+//! The verdict of `compare --fail-on`, in words and as JSON.
+
+use reports::stats::Interval;
+use serde_json::{Value as Json, json};
+use sim_core::meaning::Better;
+
+use crate::base::diagnostic::clean;
+use crate::base::numbers::{amount, short};
+use crate::base::registry::meaning;
+use crate::findings::compared::Compared;
+use crate::findings::gate::{Gate, Held};
+use crate::findings::status::Status;
+use crate::output::outcome::Mark;
+
+/// The first sentence of the comparison, which explains its exit code; `None` without limits.
+pub(crate) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> Option<(Mark, String)> {
+    gate.limits.first()?;
+    let status = gate.status();
+    let of_side = gate.sides.iter().rposition(|own| *own == status);
+    let of_limit = gate.limits.iter().find(|held| held.status == status);
+
+    let text = match (of_side, of_limit) {
+        _ if status.passes() => "PASS: no limit of --fail-on is exceeded".to_owned(),
+        (None, Some(held)) => {
+            let (side, limit) = (&compared.names[held.side], clean(&held.threshold.written));
+            match status {
+                Status::Missed => format!("FAIL: {side} exceeds the limit {limit}"),
+                _ => format!(
+                    "UNDECIDED: these runs do not tell whether {side} keeps the limit {limit}"
+                ),
+            }
+        }
+        (side, _) => {
+            let side = &compared.names[side.expect("the status is that of a side or of a limit")];
+            match status {
+                Status::Interrupted => format!("UNDECIDED: runs of {side} are missing"),
+                Status::Undecided => format!("UNDECIDED: the runs of {side} decide nothing"),
+                Status::Missed => format!("FAIL: {side} misses an expectation of its own"),
+                Status::Panicked => format!("FAIL: runs of {side} panicked"),
+                status => format!("FAIL: runs of {side} are {}", status.word()),
+            }
+        }
+    };
+    Some((Mark::of_status(status), text + "."))
+}
+
+/// A line for each limit, side and point.
+pub(crate) fn lines(gate: &Gate<'_>, compared: &Compared<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for held in &gate.limits {
+        let word = match held.status {
+            Status::Pass => "limit not exceeded",
+            Status::Missed => "limit exceeded",
+            _ => "inconclusive",
+        };
+        let place = format!("{} {}", compared.sides[held.side].label, compared.labels[held.point]);
+        let (mark, limit) = (Mark::of_status(held.status).symbol(), clean(&held.threshold.written));
+        lines.push(format!("{mark} {limit}  {}: {word}: {}", place.trim_end(), found(held)));
+    }
+
+    for held in gate.limits.iter().filter(|held| held.side == 1 && held.point == 0) {
+        let sign = match meaning(&held.threshold.metric).better {
+            Better::More if !held.threshold.is_of_fall() => "a fall, write -",
+            Better::Less if held.threshold.is_of_fall() => "a rise, write +",
+            _ => continue,
+        };
+        let limit = clean(&held.threshold.written);
+        lines.push(format!("! {limit} limits only an improvement. To limit {sign}."));
+    }
+    lines
+}
+
+/// What the runs show of a limit.
+fn found(held: &Held<'_>) -> String {
+    let Some(row) = held.row else { return "no seed has a value on both sides".to_owned() };
+    let pairs = &row.pairs;
+    let difference = match &row.found {
+        _ if !row.is_comparable => {
+            return "the metric means something else on each side".to_owned();
+        }
+        Ok(difference) => difference,
+        Err(too_few) if pairs.censored() == 0 && held.lacking == 0 => {
+            return format!("{too_few}; run more seeds");
+        }
+        Err(_) => return "too few seeds have a finished value on both sides".to_owned(),
+    };
+
+    let ((change, Interval { lo, hi }), is_relative) = held.threshold.change(difference);
+    let signed = |value: f64| {
+        let size = match is_relative {
+            true => format!("{} %", short(value.abs() * 100.0)),
+            false => amount(&row.metric, value.abs()),
+        };
+        format!("{}{size}", if value < 0.0 { '-' } else { '+' })
+    };
+    let mut text = signed(change);
+    if let Some((lo, hi)) = lo.zip(hi).filter(|(lo, hi)| lo < hi) {
+        text += &format!(" ({} to {})", signed(lo), signed(hi));
+    }
+
+    if held.status != Status::Undecided {
+        text
+    } else if held.lacking > 0 {
+        format!("{text}, but {} seeds have no value there", held.lacking)
+    } else if pairs.censored_other > pairs.censored_base {
+        format!("{text}, but {} runs did not finish there", pairs.censored_other)
+    } else {
+        format!("{text}; run more seeds")
+    }
+}
+
+/// Adds `status` and `limits` to the document of a comparison.
+pub(crate) fn add_to(gate: &Gate<'_>, compared: &Compared<'_>, document: &mut Json) {
+    let limit = |held: &Held<'_>| {
+        json!({
+            "limit": held.threshold.written,
+            "side": compared.sides[held.side].label,
+            "label": compared.labels[held.point],
+            "status": held.status.word(),
+            "found": found(held),
+        })
+    };
+    document["status"] = json!(gate.status().word());
+    document["limits"] = gate.limits.iter().map(limit).collect();
+    if let Some((_, verdict)) = verdict(gate, compared) {
+        let rest = document["answer"].as_str().unwrap_or_default();
+        document["answer"] = json!(format!("{verdict} {rest}").trim_end());
+    }
+}
