@@ -10,6 +10,7 @@ use sim_core::meaning::{Better, Column, Described, steady};
 
 use super::harm::{has_default, meant};
 use crate::base::registry::meaning;
+use crate::load::limit::HEADINGS;
 use crate::load::phrase::{LONGEST_TAKEOVER, short_name};
 use crate::load::point::Point;
 use crate::load::question::{defaults, plain_words};
@@ -180,14 +181,10 @@ pub(crate) fn has_truth(point: &Point) -> bool {
 pub(crate) fn of_metric(metric: &'static str) -> Column {
     let words = plain_words(metric);
     let is_clear = words.len() <= HEADING && !metric.starts_with("decide_");
-    let label = match metric {
-        "decide_mean_ms" => "mean latency",
-        "decide_p50_ms" => "latency p50",
-        "decide_p99_ms" => "latency p99",
-        "decide_max_ms" => "latency max",
-        "failover_ms" => "first failover",
-        UNAVAILABLE => OUTAGE,
-        CLIENT_OUTAGE => "outage of any client",
+    let heading = HEADINGS.iter().find(|(_, own)| *own == metric && metric.ends_with("_ms"));
+    let label = match (metric, heading) {
+        (UNAVAILABLE, _) => OUTAGE,
+        (_, Some((heading, _))) => heading,
         _ if is_clear => words,
         _ => short_name(metric),
     };

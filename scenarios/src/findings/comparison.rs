@@ -377,10 +377,7 @@ impl Threshold {
         let plain = limit.strip_prefix(['+', '-']).unwrap_or(limit);
         let (amount, relative) = match plain.strip_suffix('%') {
             Some(share) => (share.trim().parse::<f64>().ok().map(|share| share / 100.0), true),
-            None if metric.ends_with("_ms") => {
-                let time = plain.parse::<sim_core::time::Duration>().ok();
-                (time.map(sim_core::time::Duration::as_millis_f64), false)
-            }
+            None if metric.ends_with("_ms") => (crate::load::limit::time(plain).ok(), false),
             None => (plain.parse::<f64>().ok(), false),
         };
         let amount = amount.filter(|amount| amount.is_finite() && *amount >= 0.0);

@@ -9,6 +9,7 @@ pub mod data;
 pub(crate) mod defaults;
 pub(crate) mod form;
 pub(crate) mod phrase;
+pub(crate) mod limit;
 pub(crate) mod rewrite;
 pub mod grid;
 pub(crate) mod places;

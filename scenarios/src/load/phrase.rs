@@ -93,9 +93,11 @@ pub(crate) fn with_colons(text: &str) -> String {
     }
     let (name, rest) = text.split_once('=').unwrap_or((text, ""));
     let mut words: Vec<String> = rest.split_whitespace().map(str::to_owned).collect();
+    let all: Vec<&str> = registry::metrics().iter().map(|(metric, _)| metric.name).collect();
+    let of_heading = |name| super::limit::of_heading(name, &[], &all);
     let metric = match (name.trim(), words.first_mut()) {
         (LATENCY, Some(stat)) => format!("decide_{}_ms", std::mem::replace(stat, "mean".into())),
-        (name, _) => metric(name).unwrap_or(name).to_owned(),
+        (name, _) => metric(name).or_else(|| of_heading(name)).unwrap_or(name).to_owned(),
     };
     words.insert(0, metric);
     words.join(":")
@@ -198,7 +200,7 @@ fn clause(name: &str, text: &str) -> Result<Vec<Json>, String> {
 }
 
 /// The subject of `p99 < 2s` or `1 <= mean <= 2`, and its limits as keys.
-fn comparison(text: &str) -> Option<(&'static str, Json)> {
+pub(super) fn comparison(text: &str) -> Option<(&'static str, Json)> {
     let text = text.replace('≤', "<=").replace('≥', ">=").replace("median", "p50");
     let signs: Vec<&str> = text.matches(['<', '>']).collect();
     let parts: Vec<&str> = text.split(['<', '>']).collect();
@@ -257,6 +259,7 @@ mod tests {
     fn an_option_takes_the_same_words() {
         assert_eq!(with_colons("failover=p99 +5%"), "failover_ms:p99:+5%");
         assert_eq!(with_colons("latency=p99"), "decide_p99_ms:mean");
+        assert_eq!(with_colons("latency_p99=mean +5%"), "decide_p99_ms:mean:+5%");
         assert_eq!(with_colons("outage"), "unavailable_ms");
     }
 

@@ -73,7 +73,7 @@ pub(crate) fn read(
         return false;
     }
     let word = if word == FOREVER[0] && !before.is_empty() { "for=forever" } else { word };
-    if let Some((name, phrase)) = limit(word) {
+    if let Some((name, phrase)) = super::limit::word(word) {
         before.push(Word::Expectation { name, phrase });
         return true;
     }
@@ -168,22 +168,6 @@ fn answers_option(key: &str, value: &str) -> Option<Word> {
         inline(&json!(value))
     };
     Some(Word::Setting { path: format!("{ANSWERS}{key}"), value })
-}
-
-/// The metric and the phrase of a limit on every run, such as `outage<2s`.
-fn limit(word: &str) -> Option<(String, String)> {
-    // An objective is an upper limit, however it is written.
-    if let Some((name, bound)) = word.split_once('=')
-        && [super::phrase::RTO, super::phrase::RPO].contains(&name.to_lowercase().as_str())
-        && !bound.contains(['<', '>', '≤', '≥'])
-    {
-        return Some((name.to_lowercase(), format!("max<={bound}")));
-    }
-    let (name, bound) = word.split_at(word.find(['<', '>'])?);
-    let is_name =
-        !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
-    let statistic = if bound.starts_with('<') { "max" } else { "min" };
-    is_name.then(|| (name.to_lowercase(), format!("{statistic}{bound}")))
 }
 
 /// A list of plain words such as `[n2,n3]` as TOML; any other value as it is.

@@ -32,7 +32,7 @@ fn number(text: &str) -> Option<(&str, &str)> {
 }
 
 /// A time or a range of times. The first end of a range may leave its unit to the second.
-pub(super) fn time(text: &str) -> Option<String> {
+pub(in crate::load) fn time(text: &str) -> Option<String> {
     let Some((low, high)) = ["..", "–", "-"].iter().find_map(|dash| text.split_once(dash)) else {
         let (count, name) = number(text)?;
         return Some(format!("{count}{}", unit(name)?.0));

@@ -11,11 +11,11 @@ use sim_core::places::place_metrics;
 use sim_core::schema::{self, JsonSchema as _, Schema, SchemaGenerator};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
-use sim_core::time::Duration;
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::registry;
 use crate::load::grid::Axis;
+use crate::load::limit;
 use crate::load::point::{Point, at, plain, text};
 
 use super::{Claim, Expectation, Share, Stat};
@@ -201,7 +201,11 @@ pub fn read(
         limit.map(|limit| limit_of_share(&limit)).transpose().map_err(|label| wrong(key, &label))
     };
     let claim = if let Some(metric) = keys.metric {
-        let found = known_metric(&metric, at("metric"), entries, &of_places)?;
+        // The name of a metric goes before a heading of the same words.
+        let found = known_metric(&metric, at("metric"), entries, &of_places).or_else(|error| {
+            let own = spoken_of.iter().map(|index| &points[*index]);
+            of_heading(&metric, own, &of_places).ok_or(error)
+        })?;
         let unit = |limit: Option<Limit>, key: &str| {
             limit
                 .map(|limit| limit_of_metric(&limit, found.name))
@@ -378,6 +382,24 @@ pub(crate) fn known_metric(
     })
 }
 
+/// The metric that the table of these points prints under a name.
+fn of_heading<'a>(
+    name: &str,
+    points: impl Iterator<Item = &'a Point>,
+    of_places: &[&'static Metric],
+) -> Option<&'static Metric> {
+    let mut known = Vec::from_iter(Metrics::COLUMNS.iter().chain(of_places.iter().copied()));
+    let mut columns = Vec::new();
+    for point in points {
+        known.extend(point.entry.metrics);
+        columns.extend_from_slice(point.simulation.columns());
+    }
+
+    let names = Vec::from_iter(known.iter().map(|metric| metric.name));
+    let meant = limit::of_heading(name, &columns, &names)?;
+    known.into_iter().find(|metric| metric.name == meant)
+}
+
 fn verdict(word: &str, origin: Origin) -> Result<Verdict, Diagnostic> {
     let words = Verdict::ALL.map(Verdict::word);
     Verdict::ALL.into_iter().find(|verdict| verdict.word() == word).ok_or_else(|| {
@@ -419,9 +441,7 @@ fn known_mark(name: &str, origin: Origin, entries: &[&Entry]) -> Result<(), Diag
 /// A limit in the unit of the metric's name.
 fn limit_of_metric(limit: &Limit, metric: &str) -> Result<f64, String> {
     match limit {
-        Limit::Text(text) if metric.ends_with("_ms") => {
-            text.parse::<Duration>().map(Duration::as_millis_f64)
-        }
+        Limit::Text(text) if metric.ends_with("_ms") => limit::time(text),
         Limit::Number(_) if metric.ends_with("_ms") => {
             Err("a time needs a unit, such as \"800ms\"".to_owned())
         }
