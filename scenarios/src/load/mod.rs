@@ -51,6 +51,8 @@ pub(crate) mod haste;
 pub(crate) mod unmet;
 mod units;
 pub mod scenario;
+#[cfg(feature = "command-line")]
+pub(crate) mod written;
 pub(crate) mod arguments;
 pub mod quorums;
 pub(crate) mod mechanism;
