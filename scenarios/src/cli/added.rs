@@ -13,7 +13,8 @@ pub(crate) enum Added {
 }
 
 /// The options of a sweep that a review has too.
-const OF_REVIEWS: [&str; 7] = ["seeds", "set", "jobs", "out", "chart", "save", "no_figures"];
+const OF_REVIEWS: [&str; 8] =
+    ["seeds", "set", "jobs", "out", "chart", "save", "no_figures", "dry_run"];
 
 const WORDS_OF_REVIEWS: &str = "A log or store, a system, or its configuration file; then its settings, the limits \
     'rto<30s', rpo=0 and 'write<20ms', and layouts='east:3;east:2,west:2,third:witness'. failures=node,zone,region,cut \
@@ -68,6 +69,7 @@ fn review(sweep: &Command) -> Command {
             "save" => option
                 .help("Write the smallest layout that meets the limits, as a scenario for `test`"),
             "seeds" => option.help("Seeds of each case; default: 0..10"),
+            "dry_run" => option.help("Estimate the time from a few pilot runs; write nothing"),
             _ => option,
         });
     }

@@ -14,18 +14,15 @@ mod folder;
 #[cfg(feature = "charts")]
 mod page;
 
-use std::sync::atomic::AtomicBool;
-
-use records::aggregate::Aggregate;
-
-use self::grid::Grid;
+use self::grid::{Grid, Row};
 pub(crate) use self::request::Request;
 use self::system::System;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::cli::{Format, SweepArgs};
-use crate::output::progress;
+use crate::findings::status::Status;
 use crate::runs::plan::Plan;
+use crate::study::run::Runner;
 
 fn usage(message: String, next: &str) -> Error {
     Error::Usage { message, next: next.to_owned() }
@@ -45,28 +42,16 @@ pub(crate) fn review(
         designs.push(design);
         scenarios.push(scenario);
     }
-    let plan = Plan::new(scenarios, args.seeds.clone())?;
+    let study = grid::study(request, &designs, Plan::new(scenarios, args.seeds.clone())?);
 
-    let mut aggregates = Vec::new();
-    for point in &plan.points {
-        aggregates.push(Aggregate::new(
-            point.simulation.setup(),
-            point.entry.metrics,
-            grid::needed(point),
-        ));
+    let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    if args.dry_run {
+        return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
     }
-    let (jobs, never) = (super::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
-    progress::run_in_memory(
-        (&plan, progress::arguments()),
-        (jobs, &never),
-        terminal,
-        &mut |run| {
-            aggregates[run.point].add(&run.outcome, plan.points[run.point].simulation.setup());
-            Ok(())
-        },
-    )?;
+    let runs = study.run(&Runner::new(jobs, terminal), &mut ())?;
+    let results = study.judge(&runs);
 
-    let grid = Grid::new(request, &designs, &plan, &aggregates);
+    let grid = Grid::new(request, &designs, &study.plan, &results);
     if format == Format::Json {
         terminal.document(&screen::json(&grid))?;
     } else {
@@ -80,7 +65,7 @@ pub(crate) fn review(
             terminal.warn(
                 "no layout passes, so none was saved: try other layouts=, or fewer failures=",
             );
-            return Ok(crate::findings::evaluate::worst([grid.exit_code(), grid::MISSED]));
+            return Ok(grid.rows.iter().map(Row::shown).fold(grid.status(), Status::max).code());
         };
         terminal.note(&format!("chosen   {}", chosen.layout.name));
         super::save::save(
@@ -90,5 +75,5 @@ pub(crate) fn review(
             terminal,
         )?;
     }
-    Ok(grid.exit_code())
+    Ok(grid.status().code())
 }

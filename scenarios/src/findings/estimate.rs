@@ -37,7 +37,7 @@ pub(super) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
 }
 
 /// Why a metric only measures the length of the run at this point, or a default that nobody meant, if it does.
-pub(super) fn meaningless(
+pub(crate) fn meaningless(
     metric: &str,
     point: &Point,
     aggregate: &Aggregate,

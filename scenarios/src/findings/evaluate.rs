@@ -181,9 +181,25 @@ pub(crate) fn evaluate_in_detail(
     points: &[Point],
     aggregates: &[&Aggregate],
 ) -> (Evaluation, Vec<Found>) {
+    evaluate_seeking(expectation, points, aggregates, &[])
+}
+
+/// The same for a command that looks for some verdicts at each point, which are then no failure.
+pub(crate) fn evaluate_seeking(
+    expectation: &Expectation,
+    points: &[Point],
+    aggregates: &[&Aggregate],
+    sought: &[Vec<Verdict>],
+) -> (Evaluation, Vec<Found>) {
     let (mut cells, mut details) = (Vec::new(), Vec::new());
     for &point in &expectation.points {
-        let mut found = at_point(&expectation.claim, aggregates[point]);
+        let mut found = match (&expectation.claim, sought.get(point)) {
+            (Claim::Sound { waived }, Some(sought)) => {
+                let waived = [&waived[..], sought].concat();
+                at_point(&Claim::Sound { waived }, aggregates[point])
+            }
+            (claim, _) => at_point(claim, aggregates[point]),
+        };
         if let Some(settings) = points.get(point) {
             found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
         }

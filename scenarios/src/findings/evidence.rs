@@ -108,6 +108,12 @@ impl FailingSeeds {
         if found.is_empty() { self.first.into_iter().collect() } else { found }
     }
 
+    /// The seed of the run with the greatest value of a metric.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn greatest(&self, metric: &str) -> Option<u64> {
+        self.extremes.get(metric).map(|extremes| extremes.greatest.1)
+    }
+
     /// What a run showed that speaks against a claim, if it broke a property.
     pub fn witness(&self, seed: u64) -> Option<&str> {
         self.witnesses.get(&seed).map(String::as_str)

@@ -157,7 +157,19 @@ pub(crate) fn evaluate_run(
 impl<'a> Findings<'a> {
     /// Evaluates the runs of a plan, given one aggregate for each point.
     pub(crate) fn of(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
-        let mut findings = Self::with(plan, aggregates, evaluate_in_detail);
+        Self::seeking(plan, aggregates, &[])
+    }
+
+    /// The same for a command that looks for some verdicts at each point of one scenario.
+    pub(crate) fn seeking(
+        plan: Section<'a>,
+        aggregates: &'a [Aggregate],
+        sought: &[Vec<Verdict>],
+    ) -> Self {
+        assert!(sought.is_empty() || plan.scenarios.len() == 1, "points are numbered by scenario");
+        let mut findings = Self::with(plan, aggregates, |expectation, points, aggregates| {
+            evaluate::evaluate_seeking(expectation, points, aggregates, sought)
+        });
         findings.require_events();
         findings
     }
@@ -290,6 +302,20 @@ impl<'a> Findings<'a> {
     /// The first check, unless it holds.
     pub(crate) fn unmet(&self) -> Option<&Check<'a>> {
         self.checks.first().filter(|check| check.answer != Answer::Holds)
+    }
+
+    /// The expectation that gives a point its status, with what was found there.
+    pub(crate) fn unmet_at(&self, point: usize) -> Option<(&Claim, &Found)> {
+        let scenario =
+            (0..self.evaluations.len()).find(|at| self.plan.range(*at).contains(&point))?;
+        let own = point - self.plan.range(scenario).start;
+        let mut all = self.evaluations[scenario].iter().zip(&self.details[scenario]);
+        all.find_map(|(Evaluation { expectation, .. }, details)| {
+            let found = &details[expectation.points.binary_search(&own).ok()?];
+            let is_it =
+                found.answer != Answer::Holds && found.answer.status() == self.statuses[point];
+            is_it.then_some((&expectation.claim, found))
+        })
     }
 
     /// The number of the run with the worst value of the limit that is not met, if that is what the sweep lacks.

@@ -6,6 +6,7 @@
 
 pub(crate) mod aggregates;
 pub(crate) mod run;
+pub(crate) mod figure;
 pub(crate) mod result;
 pub(crate) mod stored;
 
@@ -17,13 +18,32 @@ use crate::runs::shard::Shard;
 /// The runs that a command asks for.
 pub(crate) struct Study {
     pub(crate) plan: Plan,
+    /// None if the command reports whole scenarios.
+    pub(crate) groups: Vec<Group>,
     /// The metrics that the command reads, beside those that a sweep would keep.
     pub(crate) metrics: Vec<&'static str>,
 }
 
+/// The configurations behind one cell of a command's table.
+pub(crate) struct Group {
+    /// By their numbers in the plan. A point may be in several groups, if they seek the same.
+    pub(crate) points: Vec<usize>,
+    pub(crate) sought: Sought,
+}
+
+/// What a command wants to find out, and so does not count as a failure. Panics, nondeterminism and runs that were cut
+/// short always count.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Sought {
+    Nothing,
+    /// Whether the service recovers. Without a quorum, a stall is the answer "never", which misses any limit. An outage
+    /// whose end was not seen is no answer.
+    Recovery,
+}
+
 impl Study {
     pub(crate) const fn new(plan: Plan) -> Self {
-        Self { plan, metrics: Vec::new() }
+        Self { plan, groups: Vec::new(), metrics: Vec::new() }
     }
 
     /// What its runs would cost, for `--dry-run`.

@@ -1,21 +1,207 @@
-//! What the runs of a study showed.
+//! What the runs of a study showed: the findings of each scenario, and a status for each group.
 
-use super::Study;
+use records::aggregate::Aggregate;
+use sim_core::outcome::Verdict;
+
+use super::figure::{Figure, Outage};
 use super::run::Runs;
-use crate::findings::sweep::Findings;
+use super::{Sought, Study};
+use crate::findings::evaluate::unjudged::cut_short;
+use crate::findings::evidence::FailingSeeds;
+use crate::findings::experience::Experience;
+use crate::findings::loss::Loss;
+use crate::findings::overload::is_overloaded;
+use crate::findings::status::Status;
+use crate::findings::sweep::{Findings, undecided_liveness};
+use crate::load::expect::{Claim, Stat};
+use crate::load::point::Point;
+use crate::output::check;
 
 pub(crate) struct Results<'a> {
     /// Those of each scenario, as a sweep of it alone would have them.
     pub(crate) findings: Vec<Findings<'a>>,
+    /// In the order of the study's groups.
+    pub(crate) groups: Vec<GroupResult<'a>>,
+}
+
+pub(crate) struct GroupResult<'a> {
+    /// In the order of the group's points.
+    pub(crate) points: Vec<PointResult<'a>>,
+}
+
+impl<'a> GroupResult<'a> {
+    pub(crate) fn status(&self) -> Status {
+        Status::of_all(self.points.iter().map(|point| point.status))
+    }
+
+    /// The first point with the status of the group.
+    pub(crate) fn worst(&self) -> Option<&PointResult<'a>> {
+        self.points.iter().rev().max_by_key(|point| point.status)
+    }
+}
+
+/// The result of one configuration. Its runs are private, so a command cannot judge them in a way of its own.
+pub(crate) struct PointResult<'a> {
+    /// Its number in the plan.
+    pub(crate) number: usize,
+    pub(crate) point: &'a Point,
+    pub(crate) status: Status,
+    /// Why it has that status, unless its figures say so.
+    pub(crate) reason: Option<String>,
+    aggregate: &'a Aggregate,
+    evidence: &'a FailingSeeds,
+}
+
+impl PointResult<'_> {
+    pub(crate) const fn runs(&self) -> u64 {
+        self.aggregate.runs
+    }
+
+    pub(crate) fn figure(&self, metric: &str, stat: Stat) -> Figure {
+        Figure::of(metric, stat, self.point, self.aggregate)
+    }
+
+    /// The seed of the run with the greatest value of a metric, or else of the first run.
+    pub(crate) fn worst_seed(&self, metric: &str) -> u64 {
+        let first = || self.evidence.against(&Claim::Sound { waived: Vec::new() }).first().copied();
+        self.evidence.greatest(metric).or_else(first).unwrap_or_default()
+    }
+
+    pub(crate) fn outage(&self) -> Outage {
+        Outage::of(self.point, self.aggregate)
+    }
+
+    pub(crate) fn loss(&self) -> Loss {
+        Loss::of(self.point, self.aggregate)
+    }
+
+    pub(crate) fn is_overloaded(&self) -> bool {
+        is_overloaded(self.point, self.aggregate)
+    }
+
+    /// Takes the status that the findings of its scenario have for the point `at`, and refines a pass.
+    fn judge(&mut self, findings: &Findings<'_>, at: usize, sought: Sought) {
+        let (point, aggregate) = (self.point, self.aggregate);
+        self.status = findings.statuses[at];
+        if aggregate.runs < findings.plan.seeds.len() && self.status <= Status::Undecided {
+            self.status = Status::Interrupted;
+        }
+        self.reason = self.explain(findings, at);
+
+        if sought == Sought::Recovery {
+            let expectations = &findings.plan.scenarios[0].expectations;
+            let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
+            match self.outage() {
+                Outage::Never(_) if has_limit => self.raise(Status::Missed, None),
+                Outage::Unfinished(_) => {
+                    self.raise(Status::Undecided, Some("the run ended before a recovery"));
+                }
+                _ => {}
+            }
+        }
+
+        // As in a sweep, an overload goes before liveness, and that before other harm.
+        let has_failures = aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled) > 0;
+        if self.is_overloaded() {
+            self.raise(Status::Permitted, Some("overloaded, requests pile up"));
+        } else if has_failures || aggregate.count(Verdict::Pass) == 0 {
+            self.raise(Status::Permitted, None);
+        } else if undecided_liveness(std::slice::from_ref(aggregate)).is_some() {
+            self.raise(Status::LivenessUnchecked, Some("most runs could not check liveness"));
+        } else if !Experience::of_point(point, aggregate).harms.is_empty() {
+            self.raise(Status::Permitted, None);
+        }
+    }
+
+    fn raise(&mut self, status: Status, reason: Option<&str>) {
+        if status > self.status {
+            (self.status, self.reason) = (status, reason.map(str::to_owned));
+        }
+    }
+
+    fn explain(&self, findings: &Findings<'_>, at: usize) -> Option<String> {
+        let (runs, cut) = (self.aggregate.runs, cut_short(self.aggregate));
+        match self.status {
+            Status::Pass | Status::Missed => None,
+            Status::Interrupted => Some("its runs were interrupted".to_owned()),
+            Status::Undecided if cut > 0 => {
+                Some(format!("{cut} of {runs} runs were cut short; raise limits.events"))
+            }
+            Status::Undecided => Some(match findings.unmet_at(at) {
+                Some((Claim::Sound { .. }, found)) => found.note.clone(),
+                Some((claim, found)) => check::sentence(claim, self.point, found),
+                None => "an event that it requires never occurred".to_owned(),
+            }),
+            status => {
+                let verdict =
+                    Verdict::ALL.into_iter().find(|it| Status::of_verdict(*it) == status)?;
+                let verb = if verdict == Verdict::Panicked { "" } else { "are " };
+                Some(format!("{} of {runs} runs {verb}{verdict}", self.aggregate.count(verdict)))
+            }
+        }
+    }
+}
+
+impl Sought {
+    /// The verdicts that are no failure among these runs.
+    fn verdicts(self, point: &Point, aggregate: &Aggregate) -> Vec<Verdict> {
+        let is_stall_sought = match self {
+            Self::Nothing => false,
+            Self::Recovery => matches!(Outage::of(point, aggregate), Outage::Never(_)),
+        };
+
+        let mut verdicts = Vec::new();
+        if is_stall_sought {
+            verdicts.push(Verdict::Stalled);
+            // Where nobody can be answered, there may be nothing left to check.
+            verdicts.extend((cut_short(aggregate) == 0).then_some(Verdict::Inconclusive));
+        }
+        verdicts
+    }
 }
 
 impl Study {
     pub(crate) fn judge<'a>(&'a self, runs: &'a Runs) -> Results<'a> {
-        let mut findings = Vec::new();
-        for (index, range) in self.plan.ranges.iter().enumerate() {
-            let section = self.plan.section(index..index + 1);
-            findings.push(Findings::of(section, &runs.aggregates[range.clone()]));
+        let (plan, aggregates) = (&self.plan, &runs.aggregates);
+        let mut sought = vec![Vec::new(); plan.points.len()];
+        for group in &self.groups {
+            for &at in &group.points {
+                sought[at] = group.sought.verdicts(&plan.points[at], &aggregates[at]);
+            }
         }
-        Results { findings }
+
+        let mut findings = Vec::new();
+        for (index, range) in plan.ranges.iter().enumerate() {
+            let section = plan.section(index..index + 1);
+            findings.push(Findings::seeking(
+                section,
+                &aggregates[range.clone()],
+                &sought[range.clone()],
+            ));
+        }
+
+        let mut groups = Vec::new();
+        for group in &self.groups {
+            let mut points = Vec::new();
+            for &number in &group.points {
+                let mut result = PointResult {
+                    number,
+                    point: &plan.points[number],
+                    status: Status::Undecided,
+                    reason: None,
+                    aggregate: &aggregates[number],
+                    evidence: &runs.evidence[number],
+                };
+                let scenario = plan.ranges.partition_point(|range| range.end <= number);
+                result.judge(
+                    &findings[scenario],
+                    number - plan.ranges[scenario].start,
+                    group.sought,
+                );
+                points.push(result);
+            }
+            groups.push(GroupResult { points });
+        }
+        Results { findings, groups }
     }
 }

@@ -39,6 +39,8 @@ pub(crate) trait Observer {
     }
 }
 
+impl Observer for () {}
+
 /// The tables of a sweep, if the command keeps any.
 impl Observer for (&Plan, Option<Tables<'_>>) {
     fn see(&mut self, run: &RunResult) -> Result<(), Error> {

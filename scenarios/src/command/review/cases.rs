@@ -2,13 +2,14 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
-use sim_core::settings::Origin;
 use sim_core::time::{Duration, DurationRange};
 
 use super::layout::{Layout, Region};
 use super::request::{Failure, Request};
 use crate::load::copies::{self, Copies};
+use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
+use crate::load::written::Written;
 
 /// The label of the cases without a fault.
 pub(super) const NO_FAILURE: &str = "none";
@@ -45,7 +46,12 @@ impl Case {
 }
 
 /// `healthy` is the layout without a fault.
-pub(super) fn of(layout: &Layout, request: &Request, healthy: &Point) -> Vec<Case> {
+pub(super) fn of(
+    layout: &Layout,
+    request: &Request,
+    healthy: &Point,
+    written: &Written,
+) -> Vec<Case> {
     let leader = copies::leader(healthy);
     let home =
         layout.regions.iter().find(|it| it.nodes.contains(&leader)).unwrap_or(&layout.regions[0]);
@@ -58,14 +64,11 @@ pub(super) fn of(layout: &Layout, request: &Request, healthy: &Point) -> Vec<Cas
     );
     choices.sort();
     choices.dedup();
-    let settings = json!({ "workload.client_placement": [home.name] });
-    let baseline = Case {
-        failures: Vec::new(),
-        label: format!("clients in {}", home.name),
-        hit: Vec::new(),
-
-        settings,
+    let (label, settings) = match written.has(PLACEMENT) {
+        true => ("clients as placed".to_owned(), json!({})),
+        false => (format!("clients in {}", home.name), json!({ PLACEMENT: [home.name] })),
     };
+    let baseline = Case { failures: Vec::new(), label, hit: Vec::new(), settings };
     all.extend(with_standbys(baseline, &choices, healthy));
 
     for case in targets(layout, request) {
@@ -73,6 +76,10 @@ pub(super) fn of(layout: &Layout, request: &Request, healthy: &Point) -> Vec<Cas
         for case in with_standbys(case, &choices, healthy) {
             all.extend(with_leading_voters(case, healthy));
         }
+    }
+    let has_times = ["horizon", "workload.until"].iter().any(|path| written.has(path));
+    if has_times || healthy.simulation.controller().is_none() {
+        return all;
     }
     with_times(all, request, healthy)
 }
@@ -89,13 +96,6 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
     let protocol = healthy.resolved()["protocol"].take();
     let time =
         |key: &str| serde_json::from_value::<Duration>(protocol[key].clone()).unwrap_or_default();
-    let is_written =
-        |path: &&str| healthy.document().at(path).is_some_and(|it| it.origin != Origin(0));
-    if healthy.simulation.controller().is_none()
-        || ["horizon", "workload.until"].iter().any(is_written)
-    {
-        return cases;
-    }
 
     // After one period, each heartbeat is in its random phase.
     let first = healthy.simulation.workload().start + START_UP + time("heartbeat") + time("lag");

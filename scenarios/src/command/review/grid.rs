@@ -1,84 +1,72 @@
-//! The worst case of each layout under each failure, and whether it meets the limits.
+//! The groups of a review, and its grid: the worst case of each layout under each failure.
 
-use records::aggregate::Aggregate;
 use records::outage::UNAVAILABLE;
-use sim_core::outcome::{Metrics, Verdict};
+use sim_core::outcome::Metrics;
 
 use super::cases::Case;
 use super::request::Request;
 use super::system::Design;
-use crate::findings::evaluate::{verdict_code, worst};
 pub(super) use crate::findings::loss::Loss;
 use crate::findings::loss::{LOST_SPAN, LOST_WRITES};
-use crate::findings::outage::{LostQuorum, Waits};
+use crate::findings::outage::LostQuorum;
+use crate::findings::status::Status;
+use crate::findings::sweep::Findings;
+use crate::load::expect::Stat;
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
+use crate::study::figure::Figure;
+pub(super) use crate::study::figure::Outage;
+use crate::study::result::{GroupResult, PointResult, Results};
+use crate::study::{Group, Sought, Study};
 
-/// The exit codes of a missed limit, and of a question without an answer.
-pub(super) const MISSED: u8 = 12;
-pub(super) const UNDECIDED: u8 = 20;
-
-/// The metrics that a review reads.
-pub(super) fn needed(point: &Point) -> impl Iterator<Item = &'static str> {
-    crate::findings::table::needed(point).chain([
-        UNAVAILABLE,
-        Metrics::LATENCY,
-        LOST_WRITES,
-        LOST_SPAN,
-    ])
+/// For each layout, a group of the cases without a failure, and then one for each failure.
+pub(super) fn study(request: &Request, designs: &[Design], plan: Plan) -> Study {
+    let mut groups = Vec::new();
+    for (design, range) in designs.iter().zip(&plan.ranges) {
+        let points = |is_among: &dyn Fn(&Case) -> bool| {
+            let cases = design.cases.iter().zip(range.clone());
+            cases.filter(|(case, _)| is_among(case)).map(|(_, at)| at).collect()
+        };
+        let healthy = points(&|case| case.failures.is_empty());
+        groups.push(Group { points: healthy, sought: Sought::Nothing });
+        for failure in &request.failures {
+            let points = points(&|case| case.failures.contains(failure));
+            groups.push(Group { points, sought: Sought::Recovery });
+        }
+    }
+    Study { groups, metrics: vec![LOST_WRITES, LOST_SPAN], ..Study::new(plan) }
 }
 
-/// The longest time without a surviving write, from the best to the worst. Times are in milliseconds.
-#[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
-pub(super) enum Outage {
-    /// No wait was longer than this ordinary latency.
-    None(f64),
-    Of(f64),
-    /// It had lasted so long when its run ended, although there was a quorum.
-    Unfinished(f64),
-    Never,
-}
-
-/// The worst of one case, or of all cases of a failure.
+/// The worst of all cases of a failure. The longest outage and the largest loss may come from different cases.
 pub(super) struct Cell<'a> {
     pub(super) outage: Outage,
     pub(super) loss: Loss,
-    /// An exit code.
-    pub(super) code: u8,
+    pub(super) status: Status,
+    pub(super) is_overloaded: bool,
     /// The case with that outage, and its seed.
     pub(super) case: &'a Case,
-    pub(super) point: &'a Point,
+    pub(super) result: &'a PointResult<'a>,
     pub(super) seed: u64,
-    /// Why it does not recover, or how its runs failed.
+    /// Why it does not recover, or has its status.
     pub(super) reason: Option<String>,
 }
 
 pub(super) struct Row<'a> {
     pub(super) design: &'a Design,
     pub(super) points: &'a [Point],
-    /// The lowest and the highest median latency, over the choices of standbys.
-    pub(super) write: [f64; 2],
-    pub(super) write_code: u8,
+    /// The cases without a failure.
+    pub(super) healthy: &'a GroupResult<'a>,
+    /// Their lowest and their highest median latency, over the choices of standbys; or why one has none.
+    pub(super) write: Result<[f64; 2], &'static str>,
     /// By failure; `None` where that cannot happen.
     pub(super) cells: Vec<Option<Cell<'a>>>,
-}
-
-impl Row<'_> {
-    pub(super) fn code(&self) -> u8 {
-        worst(self.cells.iter().flatten().map(|cell| cell.code).chain([self.write_code]))
-    }
 }
 
 pub(super) struct Grid<'a> {
     pub(super) request: &'a Request,
     pub(super) plan: &'a Plan,
+    pub(super) runs: u64,
     pub(super) rows: Vec<Row<'a>>,
-}
-
-/// The highest value of a metric, and the place of its run.
-fn highest(aggregate: &Aggregate, metric: &str) -> Option<(f64, usize)> {
-    let values = aggregate.samples.get(metric)?.iter().map(|seen| seen.value);
-    values.zip(0..).max_by(|one, other| one.0.total_cmp(&other.0))
 }
 
 /// Why a case never recovers.
@@ -101,75 +89,71 @@ fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
 }
 
 impl<'a> Cell<'a> {
-    fn of_case(
-        (case, point, aggregate): (&'a Case, &'a Point, &Aggregate),
-        request: &Request,
-        plan: &Plan,
-    ) -> Self {
-        let waits = Waits::of(point, aggregate);
-        let sample = aggregate.samples.get(UNAVAILABLE).map_or(&[][..], Vec::as_slice);
-        let (longest, run) = highest(aggregate, UNAVAILABLE).unwrap_or_default();
-        let is_open = (sample.len() as u64) < aggregate.runs
-            || sample.iter().any(|it| it.censored && it.value > waits.ordinary);
-        let (outage, mut reason) = match waits.lost_quorum {
-            Some(lost) => (Outage::Never, Some(shortfall(lost, case, point))),
-            None if is_open => {
-                (Outage::Unfinished(longest), Some("the run ended before a recovery".to_owned()))
+    /// `case_of` gives the case of a point.
+    fn of(
+        group: &'a GroupResult<'a>,
+        case_of: &dyn Fn(&PointResult<'_>) -> &'a Case,
+    ) -> Option<Self> {
+        let mut longest = group.points.first()?;
+        let mut loss = Loss::None;
+        for result in &group.points {
+            if result.outage().is_worse_than(longest.outage()) {
+                longest = result;
             }
-            None if longest <= waits.ordinary => (Outage::None(longest), None),
-            None => (Outage::Of(longest), None),
-        };
+            if result.loss() > loss {
+                loss = result.loss();
+            }
+        }
 
-        let loss = Loss::of(point, aggregate);
-        let mut codes = vec![match outage {
-            Outage::Never => MISSED,
-            _ if request.rto.is_some_and(|limit| !limit.allows(longest)) => MISSED,
-            _ if request.rpo.is_some_and(|limit| !limit.allows(loss.millis())) => MISSED,
-            Outage::Unfinished(_) => UNDECIDED,
-            Outage::None(_) | Outage::Of(_) => 0,
-        }];
-        let estimate = point
-            .derived
-            .system
-            .and_then(|system| system.estimated_recovery(point.simulation.as_ref()));
-        if request.rto.zip(estimate).is_some_and(|(limit, millis)| !limit.allows(millis)) {
-            codes.push(UNDECIDED);
-        }
-        // Without a quorum, a stalled run is what the cell already says.
-        for verdict in
-            Verdict::ALL.into_iter().filter(|it| *it != Verdict::Pass && aggregate.count(*it) > 0)
-        {
-            if outage != Outage::Never
-                || ![Verdict::Stalled, Verdict::Inconclusive].contains(&verdict)
-            {
-                codes.push(verdict_code(verdict));
-                reason = Some(format!(
-                    "{} of {} runs are {}",
-                    aggregate.count(verdict),
-                    aggregate.runs,
-                    verdict.word()
-                ));
-            }
-        }
-        let reason = reason.map(|reason| format!("{reason} (target: {})", case.label));
-        Self {
+        let (outage, case, worst) = (longest.outage(), case_of(longest), group.worst()?);
+        let reason = match (outage, &worst.reason) {
+            (_, Some(reason)) if !worst.status.passes() => Some((reason.clone(), case_of(worst))),
+            (Outage::Never(lost), _) => Some((shortfall(lost, case, longest.point), case)),
+            (_, reason) => reason.clone().map(|reason| (reason, case_of(worst))),
+        };
+        Some(Self {
             outage,
             loss,
-            code: worst(codes),
+            status: worst.status,
+            is_overloaded: group.points.iter().any(PointResult::is_overloaded),
             case,
-            point,
-            seed: plan.seeds.get(run as u64),
-            reason,
-        }
+            result: longest,
+            seed: longest.worst_seed(UNAVAILABLE),
+            reason: reason.map(|(reason, case)| format!("{reason} (target: {})", case.label)),
+        })
     }
 
-    /// The longest outage and the largest loss may come from different cases.
-    fn worse(self, other: Self) -> Self {
-        let loss = if other.loss > self.loss { other.loss } else { self.loss };
-        let code = worst([self.code, other.code]);
-        let (longer, shorter) =
-            if other.outage > self.outage { (other, self) } else { (self, other) };
-        Self { loss, code, reason: longer.reason.or(shorter.reason), ..longer }
+    /// The status that it shows. A layout that never recovers is no choice, although without a limit it is an answer.
+    pub(super) fn shown(&self) -> Status {
+        if matches!(self.outage, Outage::Never(_)) {
+            self.status.max(Status::Missed)
+        } else {
+            self.status
+        }
+    }
+}
+
+fn write_latency(healthy: &GroupResult<'_>) -> Result<[f64; 2], &'static str> {
+    let mut ends = [f64::INFINITY, 0.0];
+    for result in &healthy.points {
+        match result.figure(Metrics::LATENCY, Stat::Max) {
+            Figure::Value { value, .. } => ends = [ends[0].min(value), ends[1].max(value)],
+            Figure::AtLeast(_) => return Err("no answer"),
+            Figure::Missing(reason) => return Err(reason),
+        }
+    }
+    Ok(ends)
+}
+
+impl Row<'_> {
+    /// The worst that any of its cells shows.
+    pub(super) fn shown(&self) -> Status {
+        Status::of_all(self.cells.iter().flatten().map(Cell::shown).chain([self.healthy.status()]))
+    }
+
+    pub(super) fn is_overloaded(&self) -> bool {
+        self.healthy.points.iter().any(PointResult::is_overloaded)
+            || self.cells.iter().flatten().any(|cell| cell.is_overloaded)
     }
 }
 
@@ -178,55 +162,35 @@ impl<'a> Grid<'a> {
         request: &'a Request,
         designs: &'a [Design],
         plan: &'a Plan,
-        aggregates: &[Aggregate],
+        results: &'a Results<'a>,
     ) -> Self {
-        let (mut rows, mut first) = (Vec::new(), 0);
-        for design in designs {
-            let own = first..first + design.cases.len();
-            first = own.end;
-            let cases = || {
-                design
-                    .cases
-                    .iter()
-                    .zip(own.clone())
-                    .map(|(case, at)| (case, &plan.points[at], &aggregates[at]))
-            };
-
-            let mut write = [f64::INFINITY, 0.0];
-            for (.., aggregate) in cases().filter(|(case, ..)| case.failures.is_empty()) {
-                let latency =
-                    highest(aggregate, Metrics::LATENCY).map_or(f64::INFINITY, |(value, _)| value);
-                write = [write[0].min(latency), write[1].max(latency)];
-            }
-            let write_code =
-                if request.write.is_some_and(|limit| !limit.allows(write[1])) { MISSED } else { 0 };
-
-            let mut cells = Vec::new();
-            for failure in &request.failures {
-                let of_column = cases().filter(|(case, ..)| case.failures.contains(failure));
-                cells.push(
-                    of_column.map(|case| Cell::of_case(case, request, plan)).reduce(Cell::worse),
-                );
-            }
-            rows.push(Row { design, points: &plan.points[own], write, write_code, cells });
+        let mut rows = Vec::new();
+        let by_layout = results.groups.chunks(1 + request.failures.len());
+        for ((design, range), groups) in designs.iter().zip(&plan.ranges).zip(by_layout) {
+            let case_of = |result: &PointResult<'_>| &design.cases[result.number - range.start];
+            rows.push(Row {
+                design,
+                points: &plan.points[range.clone()],
+                healthy: &groups[0],
+                write: write_latency(&groups[0]),
+                cells: groups[1..].iter().map(|group| Cell::of(group, &case_of)).collect(),
+            });
         }
-        Self { request, plan, rows }
+        let runs = results.findings.iter().map(Findings::runs).sum();
+        Self { request, plan, runs, rows }
     }
 
-    /// The smallest layout that passes.
+    /// The smallest layout that passes. One that is overloaded is chosen only if all are.
     pub(super) fn chosen(&self) -> Option<&'a Design> {
-        self.rows
-            .iter()
-            .filter(|row| row.code() == 0)
+        let passing = self.rows.iter().filter(|row| row.shown().passes());
+        passing
+            .min_by_key(|row| (row.is_overloaded(), row.design.layout.size()))
             .map(|row| row.design)
-            .min_by_key(|design| design.layout.size())
     }
 
-    pub(super) fn exit_code(&self) -> u8 {
-        // Without a limit, that a layout never recovers is an answer, and no failure.
-        let counts = |code: &u8| *code != MISSED || !self.request.limits().is_empty();
-        let of_cells =
-            self.rows.iter().flat_map(|row| row.cells.iter().flatten()).map(|cell| cell.code);
-        worst(of_cells.chain(self.rows.iter().map(|row| row.write_code)).filter(counts))
+    pub(super) fn status(&self) -> Status {
+        let of_cells = self.rows.iter().flat_map(|row| row.cells.iter().flatten());
+        let healthy = self.rows.iter().map(|row| row.healthy.status());
+        Status::of_all(of_cells.map(|cell| cell.status).chain(healthy))
     }
 }

@@ -8,7 +8,7 @@ use reports::plot::{Frame, Picture, run};
 use sim_core::outcome::Verdict;
 
 use super::folder::ReviewFolder;
-use super::grid::{Cell, Grid, Loss, Outage, UNDECIDED};
+use super::grid::{Cell, Grid, Loss, Outage};
 use super::screen;
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
@@ -17,6 +17,7 @@ use crate::base::{registry, text_file};
 use crate::cli::SweepArgs;
 use crate::debug::course::Recorder;
 use crate::findings::pictured;
+use crate::findings::status::Status;
 use crate::load::identity::identity;
 use crate::load::scenario::{Scenario, resolved_point};
 use crate::output::brief::{Brief, Story};
@@ -24,8 +25,11 @@ use crate::output::{deployment, figure, outcome};
 
 fn lines(cell: &Cell<'_>) -> [String; 2] {
     let [outage, loss] = screen::figures(cell);
-    let outage =
-        if matches!(cell.outage, Outage::None(_)) { "no outage".to_owned() } else { outage };
+    let outage = match cell.outage {
+        Outage::None(_) if !cell.is_overloaded => "no outage".to_owned(),
+        Outage::Never(_) => "no recovery".to_owned(),
+        _ => outage,
+    };
     match cell.loss {
         Loss::None => [outage, "no loss".to_owned()],
         Loss::Lag(_) => [outage, "loses the lag".to_owned()],
@@ -45,21 +49,27 @@ fn chart(grid: &Grid<'_>) -> Summary {
 
     for row in &grid.rows {
         let latency = [screen::latency(row), "median".to_owned()];
-        let mut cells = vec![("write, no failure".to_owned(), latency, row.write_code)];
+        let mut cells = vec![(
+            format!("{}, no failure", screen::measured(grid)),
+            latency,
+            row.healthy.status(),
+        )];
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             cells.extend(
-                cell.as_ref().map(|cell| (grid.request.heading(*failure), lines(cell), cell.code)),
+                cell.as_ref()
+                    .map(|cell| (grid.request.heading(*failure), lines(cell), cell.shown())),
             );
         }
 
-        for (heading, lines, code) in cells {
+        for (heading, lines, status) in cells {
             let mut drawn = summary::Row::default();
             (drawn.series, drawn.tick) = (row.design.layout.name.replace(',', ", "), heading);
             (drawn.id, drawn.label) =
                 (format!("p{}", chart.rows.len()), format!("{}, {}", drawn.series, drawn.tick));
-            let verdict = if code == UNDECIDED { Verdict::Inconclusive.word() } else { "missed" };
+            let verdict =
+                if status <= Status::Undecided { Verdict::Inconclusive.word() } else { "missed" };
             (drawn.cell, drawn.failed) =
-                (Some(lines), (code != 0).then(|| (verdict.to_owned(), 0)));
+                (Some(lines), (status > Status::Permitted).then(|| (verdict.to_owned(), 0)));
             chart.rows.push(drawn);
         }
     }
@@ -141,11 +151,11 @@ fn worst_run(
     name: &str,
     (scenario, cell): (&Scenario, &Cell<'_>),
 ) -> Result<(), Error> {
-    let mut recorder = Recorder::new(cell.point, u64::MAX);
+    let mut recorder = Recorder::new(cell.result.point, u64::MAX);
     if let Ok((result, _)) =
-        records::guard::shielded(|| cell.point.simulation.stream(cell.seed, &mut recorder))
+        records::guard::shielded(|| cell.result.point.simulation.stream(cell.seed, &mut recorder))
     {
-        let (course, experience) = pictured::finish(recorder, cell.point, &result);
+        let (course, experience) = pictured::finish(recorder, cell.result.point, &result);
         let lanes = course.chart(
             &format!("seed {}", cell.seed),
             outcome::title(&experience),
@@ -155,7 +165,7 @@ fn worst_run(
     }
 
     let file = dir.join(format!("{name}.toml"));
-    text_file::write(&file, resolved_point(scenario, cell.point, cell.seed, false))?;
+    text_file::write(&file, resolved_point(scenario, cell.result.point, cell.seed, false))?;
     page.command(&format!("{} trace {}", registry::program(), quoted(&file.to_string_lossy())));
     Ok(())
 }

@@ -9,6 +9,8 @@ use super::usage;
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
 use crate::base::numbers::spoken;
+use crate::load::expect::{as_written, limits};
+use crate::load::limit;
 
 pub(super) const EXAMPLE: &str =
     "synod review etcd 'rto<30s' rpo=0 layouts='east:3;east:2,west:2,third:witness'";
@@ -37,51 +39,11 @@ impl Failure {
     }
 }
 
-/// An upper limit on a time.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Limit {
-    time: Duration,
-    is_strict: bool,
-}
-
-impl Limit {
-    /// Reads `<30s`, `<=30s` or `=30s`.
-    fn read(text: &str) -> Result<Self, String> {
-        let bound = ["<=", "<", "="]
-            .into_iter()
-            .find_map(|sign| Some((sign, text.strip_prefix(sign)?.trim())));
-        let (sign, time) = bound.ok_or("write an upper limit")?;
-        let time = if time == "0" {
-            Duration::ZERO
-        } else {
-            time.parse::<Duration>().map_err(|error| error.to_string())?
-        };
-        if sign == "<" && time.is_zero() {
-            return Err("nothing is below 0: write =0".to_owned());
-        }
-        Ok(Self { time, is_strict: sign == "<" })
-    }
-
-    pub(super) fn allows(self, millis: f64) -> bool {
-        let limit = self.time.as_millis_f64();
-        millis < limit || millis == limit && !self.is_strict
-    }
-
-    /// As a line of `[expect]` has it.
-    pub(super) fn phrase(self, statistic: &str) -> String {
-        format!("{statistic} {} {}", if self.is_strict { "<" } else { "<=" }, self.time)
-    }
-
-    fn words(self, name: &str) -> String {
-        if self.time.is_zero() {
-            return format!("{name} 0");
-        }
-        format!(
-            "{name} {} {}",
-            if self.is_strict { "<" } else { "≤" },
-            spoken(self.time.as_millis_f64())
-        )
-    }
+/// The line of `[expect]` for an upper limit on a time in milliseconds.
+pub(super) fn phrase(statistic: &str, millis: f64) -> String {
+    let (millis, is_strict) = as_written(millis);
+    let time = Duration::from_nanos((millis * 1e6).round() as u64);
+    format!("{statistic} {} {time}", if is_strict { "<" } else { "<=" })
 }
 
 pub(crate) struct Request {
@@ -93,10 +55,11 @@ pub(crate) struct Request {
     pub(super) failures: Vec<Failure>,
     /// How long a region is cut off.
     pub(super) cut: Duration,
-    pub(super) rto: Option<Limit>,
-    pub(super) rpo: Option<Limit>,
+    /// The upper limits, in milliseconds.
+    pub(super) rto: Option<f64>,
+    pub(super) rpo: Option<f64>,
     /// On the median latency without a fault.
-    pub(super) write: Option<Limit>,
+    pub(super) write: Option<f64>,
 }
 
 impl Request {
@@ -135,20 +98,27 @@ impl Request {
 
     /// Returns whether the word is one of its own.
     fn read(&mut self, word: &str) -> Result<bool, String> {
-        let Some(sign) = word.find(['=', '<', '>']) else { return Ok(false) };
-        let (key, rest) = word.split_at(sign);
-        match (key.trim().to_lowercase().as_str(), rest.strip_prefix('=')) {
-            ("rto", _) => self.rto = Some(Limit::read(rest)?),
-            ("rpo", _) => self.rpo = Some(Limit::read(rest)?),
-            ("write" | "latency", None) => self.write = Some(Limit::read(rest)?),
-            ("for", Some(time)) => {
-                self.cut = time
-                    .parse()
-                    .ok()
-                    .filter(|it: &Duration| !it.is_zero())
-                    .ok_or("write a time above 0, such as 60s")?;
+        if let Some((name, phrase)) = limit::word(word) {
+            let own = match name.as_str() {
+                "rto" => &mut self.rto,
+                "rpo" => &mut self.rpo,
+                "write" | "latency" => &mut self.write,
+                _ => return Ok(false),
+            };
+            // Of two limits on one figure, both must hold.
+            let millis = limit::upper_time(&phrase)?;
+            *own = Some(own.map_or(millis, |known| known.min(millis)));
+            return Ok(true);
+        }
+
+        let Some((key, value)) = word.split_once('=') else { return Ok(false) };
+        match (key.trim().to_lowercase().as_str(), value) {
+            ("for", time) => {
+                let millis = limit::time(time).ok().filter(|millis| *millis > 0.0);
+                let millis = millis.ok_or("write a time above 0, such as 60s")?;
+                self.cut = Duration::from_nanos((millis * 1e6).round() as u64);
             }
-            ("layouts" | "layout", Some(texts)) => {
+            ("layouts" | "layout", texts) => {
                 let layouts = self.layouts.get_or_insert_default();
                 for text in texts.trim_end_matches(';').split(';') {
                     let layout = Layout::read(text)?;
@@ -162,7 +132,7 @@ impl Request {
                     layouts.push(layout);
                 }
             }
-            ("failures", Some(names)) => {
+            ("failures", names) => {
                 let names = Vec::from_iter(names.split(',').map(str::trim));
                 self.failures =
                     Failure::ALL.into_iter().filter(|it| names.contains(&it.word())).collect();
@@ -185,6 +155,10 @@ impl Request {
     /// The limits in words.
     pub(super) fn limits(&self) -> Vec<String> {
         let all = [("RTO", self.rto), ("RPO", self.rpo), ("write", self.write)];
-        all.into_iter().filter_map(|(name, limit)| Some(limit?.words(name))).collect()
+        let words = |(name, limit): (&str, Option<f64>)| match limit? {
+            0.0 => Some(format!("{name} 0")),
+            _ => Some(format!("{name}{}", limits([None, limit], spoken))),
+        };
+        all.into_iter().filter_map(words).collect()
     }
 }

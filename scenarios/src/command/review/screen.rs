@@ -2,10 +2,12 @@
 
 use serde_json::{Value as Json, json};
 
-use super::grid::{Cell, Grid, Loss, Outage, Row, UNDECIDED};
+use super::grid::{Cell, Grid, Loss, Outage, Row};
 use super::request::Failure;
 use crate::base::numbers::{and, spoken};
+use crate::findings::status::Status;
 use crate::load::identity::identity;
+use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen};
 use crate::runs::results::ENGINE;
 
@@ -21,21 +23,19 @@ const DECISIVE: [&str; 8] = [
     "disk.kinds",
 ];
 
-const fn mark(code: u8) -> &'static str {
-    match code {
-        0 => "✓",
-        UNDECIDED => "?",
-        _ => "✗",
-    }
+const fn mark(status: Status) -> &'static str {
+    Mark::of_status(status).symbol()
 }
 
 /// The outage and the loss of a cell.
 pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
     let outage = match cell.outage {
+        // Under a growing backlog, every wait is long, and none stands out.
+        Outage::None(_) if cell.is_overloaded => "overloaded".to_owned(),
         Outage::None(_) => "none".to_owned(),
         Outage::Of(millis) => spoken(millis),
         Outage::Unfinished(_) => "no end".to_owned(),
-        Outage::Never => "never".to_owned(),
+        Outage::Never(_) => "never".to_owned(),
     };
     let loss = match cell.loss {
         Loss::None => "0".to_owned(),
@@ -47,8 +47,11 @@ pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
 }
 
 pub(super) fn latency(row: &Row<'_>) -> String {
-    match row
-        .write
+    let ends = match row.write {
+        Ok(ends) => ends,
+        Err(reason) => return reason.to_owned(),
+    };
+    match ends
         .map(|millis| if millis < 1.0 { format!("{millis:.2}") } else { format!("{millis:.0}") })
     {
         [lowest, highest] if lowest == highest => format!("{highest} ms"),
@@ -56,14 +59,30 @@ pub(super) fn latency(row: &Row<'_>) -> String {
     }
 }
 
+/// The heading of that latency.
+pub(super) fn measured(grid: &Grid<'_>) -> &'static str {
+    if grid.rows[0].design.has_reads { "latency" } else { "write" }
+}
+
 /// Which layouts pass.
 pub(super) fn finding(grid: &Grid<'_>) -> String {
-    let named = |code: u8| {
+    let named = |is_wanted: &dyn Fn(&Row<'_>) -> bool| {
         Vec::from_iter(
-            grid.rows.iter().filter(|row| row.code() == code).map(|row| &row.design.layout.name),
+            grid.rows.iter().filter(|row| is_wanted(row)).map(|row| &row.design.layout.name),
         )
     };
-    let (passing, open, limits) = (named(0), named(UNDECIDED), grid.request.limits());
+    let passing = named(&|row| row.shown().passes());
+    let open = named(&|row| row.shown() == Status::Undecided);
+    let limits = grid.request.limits();
+
+    // Runs that fail say more than any limit.
+    let failure = match grid.status() {
+        Status::Nondeterministic => "Runs are not repeatable. ",
+        Status::Panicked => "Runs panicked. ",
+        Status::Unsafe => "Safety is violated. ",
+        Status::Stalled => "Runs stalled although a quorum remained. ",
+        _ => "",
+    };
     let (verb, goal) = if limits.is_empty() {
         ("recover", "from each failure".to_owned())
     } else {
@@ -81,18 +100,28 @@ pub(super) fn finding(grid: &Grid<'_>) -> String {
     let conditions = distinct(
         grid.rows
             .iter()
-            .filter(|row| row.code() == 0)
+            .filter(|row| row.shown().passes())
             .flat_map(|row| row.design.conditions.clone()),
     );
     if !conditions.is_empty() && !limits.is_empty() {
         sentence += &format!(", if {}", and(&conditions));
     }
-    if open.is_empty() { sentence } else { format!("{sentence}; undecided: {}", and(&open)) }
+    if !open.is_empty() {
+        sentence += &format!("; undecided: {}", and(&open));
+    }
+
+    let overloaded = named(&|row| row.is_overloaded());
+    let overload = match overloaded.len() {
+        0 => String::new(),
+        count if count == grid.rows.len() => "Overloaded: requests pile up. ".to_owned(),
+        _ => format!("Overloaded in {}: requests pile up. ", and(&overloaded)),
+    };
+    format!("{failure}{overload}{sentence}")
 }
 
 pub(super) fn setup(grid: &Grid<'_>) -> String {
     let (first, settings) = (&grid.plan.points[0], grid.request.settings.join(" "));
-    let runs = format!("worst of {} runs in {} cases", grid.plan.runs(), grid.plan.points.len());
+    let runs = format!("worst of {} runs in {} cases", grid.runs, grid.plan.points.len());
     let parts = [identity(first), settings, runs];
     Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(" · ")
 }
@@ -134,18 +163,26 @@ pub(super) fn differences(grid: &Grid<'_>) -> Vec<String> {
 fn notes(grid: &Grid<'_>) -> Vec<String> {
     let (mut notes, mut lags) = (Vec::new(), Vec::new());
     for row in &grid.rows {
+        // The first sentence names an overload.
+        let is_told = |status: Status| status == Status::Permitted && row.is_overloaded();
+        let healthy = row.healthy.worst().filter(|worst| !is_told(worst.status));
+        if let Some(reason) = healthy.and_then(|worst| worst.reason.as_ref()) {
+            notes.push(format!("{}, no failure: {reason}.", row.design.layout.name));
+        }
+
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
             let place = format!("{}, {}", row.design.layout.name, grid.request.heading(*failure));
             match cell.loss {
-                Loss::All => continue,
+                Loss::All if cell.shown() == Status::Missed => continue,
                 Loss::Lag(millis) => lags.push(spoken(millis)),
                 Loss::Span { writes, .. } => {
                     notes.push(format!("{place}: up to {writes} acknowledged writes are lost."));
                 }
-                Loss::None => {}
+                Loss::None | Loss::All => {}
             }
-            notes.extend(cell.reason.as_ref().map(|reason| format!("{place}: {reason}.")));
+            let reason = cell.reason.as_ref().filter(|_| !is_told(cell.shown()));
+            notes.extend(reason.map(|reason| format!("{place}: {reason}.")));
         }
     }
     if !lags.is_empty() {
@@ -168,20 +205,22 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
 pub(super) fn of(grid: &Grid<'_>) -> Screen {
     let mut screen = Screen::default();
     screen.add(Block::Setup(setup(grid)));
-    let is_judged = !grid.request.limits().is_empty() || grid.exit_code() != 0;
-    screen
-        .say(if is_judged { mark(grid.exit_code()) } else { "→" }, &format!("{}.", finding(grid)));
+    let (status, is_overloaded) = (grid.status(), grid.rows.iter().any(Row::is_overloaded));
+    let is_judged =
+        !grid.request.limits().is_empty() || status > Status::Permitted || is_overloaded;
+    screen.say(if is_judged { mark(status) } else { "→" }, &format!("{}.", finding(grid)));
 
-    let mut header = vec!["outage, loss".to_owned(), "write".to_owned()];
+    let mut header = vec!["outage, loss".to_owned(), measured(grid).to_owned()];
     header.extend(grid.request.failures.iter().map(|failure| grid.request.heading(*failure)));
     let mut rows = vec![header];
     for row in &grid.rows {
-        let judged =
-            grid.request.write.map(|_| format!("{} ", mark(row.write_code))).unwrap_or_default();
+        let healthy = row.healthy.status();
+        let is_marked = grid.request.write.is_some() || healthy != Status::Pass;
+        let judged = if is_marked { format!("{} ", mark(healthy)) } else { String::new() };
         let mut line = vec![row.design.layout.name.clone(), judged + &latency(row)];
         for cell in &row.cells {
             line.push(cell.as_ref().map_or("–".to_owned(), |cell| {
-                format!("{} {}", mark(cell.code), figures(cell).join(", "))
+                format!("{} {}", mark(cell.shown()), figures(cell).join(", "))
             }));
         }
         rows.push(line);
@@ -211,7 +250,7 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
             let (recovers, rto) = match cell.outage {
                 Outage::None(millis) | Outage::Of(millis) => (Some(true), Some(millis)),
                 Outage::Unfinished(_) => (None, None),
-                Outage::Never => (Some(false), None),
+                Outage::Never(_) => (Some(false), None),
             };
             let (loss, writes) = match cell.loss {
                 Loss::None => ("none", Some(0.0)),
@@ -220,7 +259,8 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 Loss::All => ("all", None),
             };
             failures[failure.word()] = json!({
-                "passes": cell.code == 0,
+                "passes": cell.shown().passes(),
+                "status": cell.shown().word(),
                 "recovers": recovers,
                 "rto_ms": rto,
                 "loss": loss,
@@ -231,16 +271,21 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 "reason": cell.reason,
             });
         }
-        let (name, passes) = (&row.design.layout.name, row.code() == 0);
-        layouts.push(
-            json!({ "name": name, "passes": passes, "write_ms": row.write, "failures": failures }),
-        );
+        layouts.push(json!({
+            "name": row.design.layout.name,
+            "passes": row.shown().passes(),
+            "status": row.shown().word(),
+            "overloaded": row.is_overloaded(),
+            "write_ms": row.write.map_or([None; 2], |ends| ends.map(Some)),
+            "failures": failures,
+        }));
     }
     json!({
         "schema": "synod.review/1",
         "engine": ENGINE,
         "answer": finding(grid),
-        "exit_code": grid.exit_code(),
+        "status": grid.status().word(),
+        "exit_code": grid.status().code(),
         "layouts": layouts,
         "assumed": assumed(grid),
         "caveats": differences(grid),

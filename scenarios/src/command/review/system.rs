@@ -5,7 +5,7 @@ use sim_core::settings::Origin;
 
 use super::cases::{self, Case, NO_FAILURE};
 use super::layout::{Layout, MOST_NODES};
-use super::request::{EXAMPLE, Request};
+use super::request::{EXAMPLE, Request, phrase};
 use super::usage;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
@@ -15,25 +15,38 @@ use crate::load::defaults::schemas;
 use crate::load::layers::key_of;
 use crate::load::point::{Point, inline};
 use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::written::{CommandDefault, Written};
 use crate::load::{places, regions};
 
 const ROUND_TRIP: &str = "network.round_trip";
 
+const BY_LAYOUTS: &str = "layouts= gives the regions and the copies in each";
+
 /// The settings that a review makes itself, and what to write instead.
-const RESERVED: [(&str, &str); 3] = [
-    (
-        "protocol.nodes protocol.copies protocol.members network.regions network.zones network.witness \
-         cassandra.replication_factor riak.n_val cockroachdb.num_replicas kafka.replication.factor \
-         kafka.default.replication.factor",
-        "layouts= gives the regions and the copies in each",
-    ),
-    ("fault append.fault", "failures= chooses among node, zone, region and cut"),
-    ("expect append.expect", "its limits are rto, rpo and write"),
+const RESERVED: [(&str, &str); 5] = [
+    ("network.regions", BY_LAYOUTS),
+    ("network.zones", BY_LAYOUTS),
+    ("network.witness", BY_LAYOUTS),
+    ("fault", "failures= chooses among node, zone, region and cut"),
+    ("expect", "its limits are rto, rpo and write"),
+];
+
+/// The settings that count the copies. A file may have them, and each layout must then agree.
+const COPIES: [&str; 3] = ["protocol.nodes", "protocol.copies", "protocol.members"];
+
+/// The flags of systems that stand for these.
+const FLAGS_OF_COPIES: [&str; 5] = [
+    "cassandra.replication_factor",
+    "riak.n_val",
+    "cockroachdb.num_replicas",
+    "kafka.replication.factor",
+    "kafka.default.replication.factor",
 ];
 
 pub(super) struct System<'a> {
     references: &'a [String],
     overrides: Overrides,
+    pub(super) written: Written,
     /// The protocol or file by itself, since the user's words may need a layout.
     alone: Point,
 }
@@ -46,6 +59,8 @@ pub(super) struct Design {
     pub(super) cases: Vec<Case>,
     /// The defaults of a review that the user left as they are, in words.
     pub(super) assumed: Vec<String>,
+    /// Whether its clients also read, so that its latency is not that of a write.
+    pub(super) has_reads: bool,
     /// What a pass depends on, and the real system does not have by itself.
     pub(super) conditions: Vec<String>,
 }
@@ -61,6 +76,11 @@ fn load(references: &[String], overrides: &Overrides) -> Result<Scenario, Error>
     Ok(scenarios.swap_remove(0))
 }
 
+/// Whether a point has a setting from the user, also by a flag of its system.
+fn is_given(point: &Point, path: &str) -> bool {
+    point.document().at(path).is_some_and(|it| it.origin != Origin(0))
+}
+
 impl<'a> System<'a> {
     pub(super) fn read(args: &'a SweepArgs) -> Result<Self, Error> {
         let mut points = load(&args.scenarios, &Overrides::default())?.points;
@@ -70,9 +90,11 @@ impl<'a> System<'a> {
                 EXAMPLE,
             ));
         }
+        let overrides = args.laid.overrides();
         let system = Self {
             references: &args.scenarios,
-            overrides: args.laid.overrides(),
+            written: Written::read(&args.scenarios[0], &overrides)?,
+            overrides,
             alone: points.swap_remove(0),
         };
 
@@ -83,30 +105,35 @@ impl<'a> System<'a> {
                 EXAMPLE,
             ));
         }
-        for (paths, instead) in RESERVED {
-            let is_set = |path: &&str| {
-                system.is_typed(path) || !path.contains('.') && system.is_written(path)
-            };
-            if let Some(path) = paths.split_whitespace().find(is_set) {
-                let key = path.split_once('.').map_or(path, |(_, key)| key);
-                return Err(usage(format!("a review takes no `{key}`: {instead}"), EXAMPLE));
-            }
+
+        let typed =
+            COPIES.into_iter().chain(FLAGS_OF_COPIES).find(|it| system.written.is_typed(it));
+        let reserved = RESERVED.into_iter().find(|(path, _)| system.written.has(path));
+        if let Some((path, instead)) = typed.map(|path| (path, BY_LAYOUTS)).or(reserved) {
+            let key = path.split_once('.').map_or(path, |(_, key)| key);
+            return Err(usage(format!("a review takes no `{key}`: {instead}"), EXAMPLE));
+        }
+        if let [one, .., other] = system.counts()[..] {
+            let message = format!(
+                "the file has {one} copies on {other} nodes, but a review has a copy on each node"
+            );
+            return Err(usage(message, "leave the number of nodes out of the file"));
         }
         Ok(system)
     }
 
-    fn is_typed(&self, path: &str) -> bool {
-        self.overrides.set.iter().any(|argument| key_of(argument) == path)
+    /// The different numbers of copies or nodes that the system's file has, the lowest first.
+    fn counts(&self) -> Vec<u32> {
+        let count = |path: &str| self.alone.document().at(path)?.read::<u32>().ok();
+        let given = COPIES.into_iter().filter(|path| is_given(&self.alone, path));
+        let mut counts = Vec::from_iter(given.filter_map(count));
+        counts.sort_unstable();
+        counts.dedup();
+        counts
     }
 
-    fn is_written(&self, path: &str) -> bool {
-        self.is_typed(path)
-            || self.alone.document().at(path).is_some_and(|it| it.origin != Origin(0))
-    }
-
-    /// The number of copies, if the system's file has one.
     fn copies(&self) -> Option<u32> {
-        self.is_written("protocol.nodes").then(|| self.alone.simulation.setup().nodes)
+        self.counts().first().copied()
     }
 
     pub(super) fn usual_layouts(&self) -> Vec<Layout> {
@@ -150,13 +177,26 @@ impl<'a> System<'a> {
             overrides: self.overrides.clone(),
             cases: Vec::new(),
             assumed: Vec::new(),
+            has_reads: false,
             conditions: Vec::new(),
         };
         self.place(&mut design, &layout);
         self.assume(&mut design, &layout);
         let healthy = load(self.references, &design.overrides)?;
 
-        design.cases = cases::of(&layout, request, &healthy.points[0]);
+        let point = &healthy.points[0];
+        let is_kafka = point.derived.system.is_some_and(|system| system.name == "kafka");
+        if is_kafka && !is_given(point, "workload.timeout") {
+            design.conditions.push("clients retry quickly".to_owned());
+        }
+        design.has_reads =
+            point.resolved()["workload"]["reads"].as_str().is_some_and(|it| it != "0%");
+        if design.has_reads && request.write.is_some() {
+            let message = "the latency of a write cannot be measured among reads".to_owned();
+            return Err(usage(message, "the same command with reads=0%"));
+        }
+
+        design.cases = cases::of(&layout, request, point, &self.written);
         if design.cases.iter().all(|case| case.failures.is_empty()) {
             return Err(usage(
                 format!("{} has one region, so no cut can test it", layout.name),
@@ -166,10 +206,10 @@ impl<'a> System<'a> {
         design.set("sweep.point", &design.cases.iter().map(Case::point).collect());
 
         let mut expected =
-            Vec::from_iter(request.rto.map(|limit| json!({ "rto": limit.phrase("max") })));
-        expected.extend(request.rpo.map(|limit| json!({ "rpo": limit.phrase("max") })));
+            Vec::from_iter(request.rto.map(|limit| json!({ "rto": phrase("max", limit) })));
+        expected.extend(request.rpo.map(|limit| json!({ "rpo": phrase("max", limit) })));
         expected.extend(request.write.map(
-            |limit| json!({ "where": { "failure": NO_FAILURE }, "latency": limit.phrase("p50") }),
+            |limit| json!({ "where": { "failure": NO_FAILURE }, "latency": phrase("p50", limit) }),
         ));
         if !expected.is_empty() {
             design.set("append.expect", &expected.into());
@@ -187,20 +227,13 @@ impl<'a> System<'a> {
 
     fn place(&self, design: &mut Design, layout: &Layout) {
         // A saved test must notice if its file gets another number.
-        if self.copies() != Some(layout.size()) {
+        if self.copies() != Some(layout.size()) || !is_given(&self.alone, COPIES[0]) {
             design.set("protocol.nodes", &json!(layout.size()));
         }
         for key in ["copies", "members"] {
             if schemas(self.alone.entry).contains_key(key) {
                 design.set(&format!("protocol.{key}"), &json!(layout.size()));
             }
-        }
-        let is_kafka = self.alone.derived.system.is_some_and(|system| system.name == "kafka");
-        if is_kafka
-            && !self.is_written("workload.timeout")
-            && !self.is_typed("kafka.request.timeout.ms")
-        {
-            design.conditions.push("clients retry quickly".to_owned());
         }
         design.assumed.push("a copy on each node".to_owned());
 
@@ -217,31 +250,27 @@ impl<'a> System<'a> {
 
     fn assume(&self, design: &mut Design, layout: &Layout) {
         let with_clients = layout.names(false);
+        let default = CommandDefault::new;
         let mut defaults = vec![
-            ("sweep.seeds", json!("0..10"), ""),
-            ("network.latency", json!("1ms"), "round trips of 2 ms within a region"),
-            ("disk.sync", json!("2ms"), "fsync 2 ms"),
-            ("workload.clients", json!(with_clients.len()), "one client a region"),
-            ("workload.client_placement", json!(with_clients), ""),
+            default("sweep.seeds", json!("0..10"), ""),
+            default("network.latency", json!("1ms"), "round trips of 2 ms within a region"),
+            default("disk.sync", json!("2ms"), "fsync 2 ms"),
+            default("workload.clients", json!(with_clients.len()), "one client a region"),
+            default("workload.client_placement", json!(with_clients), ""),
+            // In a closed loop, no backlog grows during an outage.
+            default("workload.think", json!("100ms"), "100 ms between a client's writes")
+                .unless(&["workload.rate", "workload.operations", "workload.thinking"]),
         ];
         let are_known =
             layout.regions.iter().all(|it| places::find(regions::without_zone(&it.name)).is_some());
         if layout.regions.len() > 1 && !are_known {
-            defaults.insert(2, (ROUND_TRIP, json!("60ms"), "60 ms between regions"));
-        }
-        // In a closed loop, no backlog grows during an outage.
-        if !self.is_written("workload.rate") {
-            defaults.push(("workload.think", json!("100ms"), "100 ms between a client's writes"));
+            defaults.insert(2, default(ROUND_TRIP, json!("60ms"), "60 ms between regions"));
         }
         if self.alone.entry.problem != "log" {
-            defaults.push(("workload.reads", json!("0%"), ""));
+            defaults
+                .push(default("workload.reads", json!("0%"), "").unless(&["workload.operations"]));
         }
 
-        for (path, value, words) in defaults {
-            if !self.is_written(path) {
-                design.set(path, &value);
-                design.assumed.extend((!words.is_empty()).then(|| words.to_owned()));
-            }
-        }
+        design.assumed.extend(self.written.complete(&mut design.overrides, defaults));
     }
 }

@@ -126,3 +126,9 @@ fn rounded_up(time: Duration) -> Duration {
         seconds => Duration::from_secs(seconds),
     }
 }
+
+/// How many runs a limit of the simulator ended before their time.
+pub(crate) fn cut_short(aggregate: &Aggregate) -> u64 {
+    let reasons = ["event_cap", "zeno", "memory", "strikes"];
+    reasons.iter().filter_map(|reason| aggregate.reasons.get(*reason)).sum()
+}
