@@ -209,7 +209,9 @@ fn run_with(
             None => command::check::check(&args, cli.format, &mut terminal),
         },
         #[cfg(feature = "charts")]
-        Command::Frontier(args) => command::frontier::frontier(&args, cli.format, &mut terminal),
+        Command::Frontier(args) => {
+            command::frontier::frontier_with(&args, flags.dry_run, cli.format, &mut terminal)
+        }
         Command::Fmt(args) => command::fmt::fmt_as(&args, cli.format, &mut terminal),
         Command::List(_) if flags.lists_agents => {
             command::list::agents::list(cli.format, &mut terminal)

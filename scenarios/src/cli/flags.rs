@@ -78,7 +78,7 @@ fn excluding_nodes(command: &Command) -> Vec<clap::Id> {
 }
 
 /// The commands whose released arguments lack `--dry-run`.
-const ESTIMATORS: [&str; 2] = ["compare", "test"];
+const ESTIMATORS: [&str; 3] = ["compare", "frontier", "test"];
 
 const DRY_RUN: &str = "dry-run";
 

@@ -1,27 +1,31 @@
 //! `synod frontier`: where safety and liveness break over two settings, under the worst of some attacks.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
-use records::guard::guarded;
 use reports::page::Page;
 use reports::plot::{Frontier, FrontierCell, Worst};
 use reports::row::Runs;
-use reports::stats::Proportion;
-use serde_json::json;
-use sim_core::outcome::{Outcome, Verdict};
+use serde_json::{Value as Json, json};
+use sim_core::checker::Class;
 use sim_core::protocol::Contract;
 
 use super::honoured::{self, Topic};
+use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::{Terminal, wrapped};
-use crate::cli::{Format, FrontierArgs, OverArgs};
-use crate::load::grid;
+use crate::cli::{Format, FrontierArgs};
+use crate::findings::status::Status;
 use crate::load::point::{plain, text};
 use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::written::{CommandDefault, Written};
+use crate::load::{expect, grid};
+use crate::output::outcome::Mark;
+use crate::runs::plan::Plan;
 use crate::runs::results::slug;
+use crate::study::result::{GroupResult, PointResult};
+use crate::study::run::Runner;
+use crate::study::{Group, Sought, Study};
 
 /// Attacks that are tried on liars unless others are named: what a liar says, to whom, and when.
 const ATTACKS: [&str; 9] = [
@@ -37,7 +41,7 @@ const ATTACKS: [&str; 9] = [
 ];
 
 /// What takes the place of the scenario's own faults, sweep and expectations.
-const SETTINGS: [&str; 4] = ["allow_unsafe=true", "sweep.over={}", "sweep.exclude=[]", "expect=[]"];
+const SETTINGS: [&str; 3] = ["sweep.over={}", "sweep.exclude=[]", "expect=[]"];
 
 /// The two settings that count faulty nodes: they are no keys of a scenario.
 const LIARS: &str = "liars";
@@ -49,86 +53,101 @@ struct Axis {
     values: Vec<String>,
 }
 
-/// Runs all combinations of two settings, those next to the theoretical line first.
+/// A cell with its status, and why it has that.
+struct Judged {
+    cell: FrontierCell,
+    /// `None` if its settings are refused.
+    status: Option<Status>,
+    reason: Option<String>,
+}
+
+/// Runs all combinations of two settings.
 ///
 /// # Errors
 /// When the scenario or an axis is wrong, or the results cannot be written.
 pub fn frontier(args: &FrontierArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    frontier_with(args, false, format, terminal)
+}
+
+pub(crate) fn frontier_with(
+    args: &FrontierArgs,
+    is_dry_run: bool,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
     let search = Search::new(args, terminal)?;
-    let stopped = super::threads::interruption();
+    let Planned { cells, study, attacks } = search.plan()?;
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let threads = crate::base::pool::pool(jobs)?;
-    let mut cells: Vec<(FrontierCell, f64)> = Vec::new();
-    for x in 0..search.axes[0].values.len() {
-        for y in 0..search.axes[1].values.len() {
-            cells.push(search.planned(x, y));
-        }
+    if is_dry_run {
+        return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
     }
-    // The sort is stable: cells that are as near stay in their order.
-    cells.sort_by(|one, other| one.1.total_cmp(&other.1));
-    let mut done = Vec::new();
-    let all = cells.len();
-    for (mut cell, _) in cells {
-        if stopped.load(Ordering::Relaxed) {
-            break;
-        }
-        if cell.refused.is_none() {
-            threads.install(|| search.run(&mut cell, &stopped));
-        }
-        done.push(cell);
-        terminal.note(&format!("  {} of {all} cells", done.len()));
+
+    let stopped = super::threads::interruption();
+    let runs = study.run(&Runner { stopped: &stopped, ..Runner::new(jobs, terminal) }, &mut ())?;
+    let results = study.judge(&runs);
+    let mut judged = Vec::new();
+    for (cell, group) in cells.into_iter().zip(&results.groups) {
+        judged.push(search.judged(cell, group, (&study.plan, &attacks)));
     }
-    done.sort_by_key(|cell| (cell.x, cell.y));
+    let status = Status::of_all(judged.iter().filter_map(|it| it.status));
+
     let [x, y] = search.axes.each_ref().map(|axis| {
         (axis.path.rsplit('.').next().unwrap_or(&axis.path).to_owned(), axis.values.clone())
     });
-    let found = Frontier { title: search.name.clone(), x, y, cells: done };
-    let answer = answer(&found, all);
+    let cells = judged.iter().map(|it| it.cell.clone()).collect();
+    let found = Frontier { title: search.name.clone(), x, y, cells };
+    let answer = [verdict(&found, &judged, status), answer(&found)].join(" ");
     let dir = args.out.join(format!("frontier-{}", slug(&search.name)));
     let page = write(&found, &answer, &dir, args)?;
-    let within = |kind: usize| {
-        found.cells.iter().any(|cell| cell.within[kind] && cell.worst[kind].broken.hits > 0)
-    };
-    let code = match (within(0), within(1), found.cells.len() < all) {
-        (true, ..) => 10,
-        (_, true, _) => 11,
-        (.., true) => 5,
-        _ => 0,
-    };
+
     if format == Format::Json {
-        let cell = |cell: &FrontierCell| {
-            let worst = |kind: usize| {
-                let Worst { attack, broken, seed, command } = &cell.worst[kind];
-                json!({
-                    "tolerated": cell.within[kind], "runs": broken.total, "broken": broken.hits,
-                    "attack": attack, "seed": seed, "seed_text": seed.map(|it| it.to_string()),
-                    "command": command,
-                })
-            };
-            json!({
-                &found.x.0: found.x.1[cell.x], &found.y.0: found.y.1[cell.y],
-                "safety": worst(0), "liveness": worst(1), "refused": cell.refused,
-            })
-        };
         terminal.document(&json!({
-            "schema": "synod.frontier/1", "answer": answer, "exit_code": code, "page": page,
-            "cells": found.cells.iter().map(cell).collect::<Vec<_>>(),
+            "schema": "synod.frontier/1", "answer": answer, "status": status.word(),
+            "exit_code": status.code(), "page": page,
+            "cells": judged.iter().map(|it| object(&found, it)).collect::<Vec<_>>(),
         }))?;
-        return Ok(code);
+        return Ok(status.code());
     }
-    wrapped(&answer, "", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
+    let marked = format!("{} {answer}", Mark::of_status(status).symbol());
+    wrapped(&marked, "  ", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
     for (kind, title) in ["safety", "liveness"].into_iter().enumerate() {
         terminal.line("")?;
         table(&found, kind, title).iter().try_for_each(|line| terminal.line(line))?;
     }
     terminal.line("\n  *  more than the protocol is to tolerate; /n runs of the worst attack")?;
     terminal.exact(&format!("  report   {}", page.display()))?;
-    Ok(code)
+    Ok(status.code())
+}
+
+fn object(found: &Frontier, Judged { cell, status, reason }: &Judged) -> Json {
+    let worst = |kind: usize| {
+        let Worst { attack, broken, seed, command } = &cell.worst[kind];
+        json!({
+            "tolerated": cell.within[kind], "runs": broken.total, "broken": broken.hits,
+            "attack": attack, "seed": seed, "seed_text": seed.map(|it| it.to_string()),
+            "command": command,
+        })
+    };
+    json!({
+        &found.x.0: found.x.1[cell.x], &found.y.0: found.y.1[cell.y],
+        "safety": worst(0), "liveness": worst(1), "refused": cell.refused,
+        "status": status.map(Status::word), "reason": reason,
+    })
+}
+
+/// The cells before their runs, and a study with a group for each.
+struct Planned {
+    cells: Vec<FrontierCell>,
+    study: Study,
+    /// The attack of each point; empty without liars.
+    attacks: Vec<String>,
 }
 
 /// What is tried.
 struct Search<'a> {
     args: &'a FrontierArgs,
+    /// The user's settings, above the defaults of a frontier.
+    laid: Overrides,
     name: String,
     axes: [Axis; 2],
     attacks: Vec<String>,
@@ -136,7 +155,18 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(args: &'a FrontierArgs, terminal: &Terminal) -> Result<Self, Error> {
-        let base = load(args, &[])?;
+        let mut laid = args.scenario.over.overrides();
+        let written = Written::read(&args.scenario.scenario, &laid)?;
+        if written.is_typed("expect") {
+            return Err(Error::Usage {
+                message: "a frontier looks for violations, and takes no limit".to_owned(),
+                next: "the same limit in a sweep, as in: synod raft nodes=3,5 crash=1,2 'rto<1s'"
+                    .to_owned(),
+            });
+        }
+        written.complete(&mut laid, vec![CommandDefault::new("allow_unsafe", json!(true), "")]);
+
+        let base = load(args, &laid, &[])?;
         let point = &base.points[0];
         super::note_earlier_rules(std::slice::from_ref(point), terminal);
         let (nodes, contract) = (point.simulation.setup().nodes, point.simulation.contract());
@@ -150,7 +180,18 @@ impl<'a> Search<'a> {
                     Terminal::colours_errors(),
                 ))
             })?;
-            let values = axis.values.iter().map(|value| text(&plain(value))).collect();
+            let values: Vec<String> = axis.values.iter().map(|value| text(&plain(value))).collect();
+            let is_count = [LIARS, CRASHES].contains(&axis.path.as_str());
+            if let Some(wrong) = values.iter().find(|it| is_count && it.parse::<u16>().is_err()) {
+                return Err(Error::Usage {
+                    message: format!(
+                        "`{}` counts nodes, but has the value `{}`",
+                        axis.path,
+                        clean(wrong)
+                    ),
+                    next: format!("--over {}=0..3:1", axis.path),
+                });
+            }
             axes.push(Axis { path: axis.path, values });
         }
         let liars = contract.safety.byzantine > 0;
@@ -185,7 +226,7 @@ impl<'a> Search<'a> {
         let usual = ATTACKS.map(str::to_owned).to_vec();
         let attacks = if args.attack.is_empty() { usual } else { args.attack.clone() };
         let name = format!("{} in {}", crate::load::identity::identity(point), base.name);
-        Ok(Self { args, name, axes, attacks })
+        Ok(Self { args, laid, name, axes, attacks })
     }
 
     /// How many nodes lie and how many crash at a place.
@@ -227,102 +268,130 @@ impl<'a> Search<'a> {
         settings
     }
 
-    /// A cell before its runs, with its distance from the theoretical line.
-    fn planned(&self, x: usize, y: usize) -> (FrontierCell, f64) {
-        let mut cell = FrontierCell { x, y, ..FrontierCell::default() };
-        let settings = self.settings([x, y], self.attacks.first().map_or("mute", String::as_str));
-        let scenario = match load(self.args, &settings) {
-            Ok(scenario) => scenario,
-            Err(error) => {
-                let words = error.to_string();
-                let line = words.lines().next().unwrap_or_default();
-                cell.refused = Some(crate::base::diagnostic::clean(line));
-                return (cell, f64::INFINITY);
+    /// A scenario for each cell and attack, unless the protocol refuses its settings.
+    fn plan(&self) -> Result<Planned, Error> {
+        let (mut cells, mut groups) = (Vec::new(), Vec::new());
+        let (mut scenarios, mut attacks) = (Vec::new(), Vec::new());
+        let mut refusals: Vec<(&String, Error)> = Vec::new();
+        let no_attack = [String::new()];
+
+        let [columns, rows] = self.axes.each_ref().map(|axis| axis.values.len());
+        for (x, y) in (0..columns).flat_map(|x| (0..rows).map(move |y| (x, y))) {
+            let [liars, crashes] = self.faulty([x, y]);
+            let (mut cell, first) =
+                (FrontierCell { x, y, ..FrontierCell::default() }, scenarios.len());
+            for attack in if liars > 0 { &self.attacks[..] } else { &no_attack } {
+                // A protocol may lack what an attack needs.
+                match load(self.args, &self.laid, &self.settings([x, y], attack)) {
+                    Ok(scenario) => {
+                        scenarios.push(Scenario {
+                            name: format!("{x} {y} {}", attacks.len()),
+                            ..scenario
+                        });
+                        attacks.push(attack.clone());
+                    }
+                    Err(error) => {
+                        let words = error.to_string();
+                        cell.refused.get_or_insert(clean(words.lines().next().unwrap_or_default()));
+                        refusals.push((attack, error));
+                    }
+                }
             }
-        };
-        let Contract { safety, liveness, .. } = scenario.points[0].simulation.contract();
-        let [liars, crashes] = self.faulty([x, y]);
-        cell.within = [
-            liars <= safety.byzantine,
-            liars <= liveness.byzantine && liars + crashes <= liveness.faulty,
-        ];
-        // Between what is tolerated and one more.
-        let most = if liars > 0 { safety.byzantine } else { liveness.faulty };
-        let distance = (f64::from(liars + crashes) - f64::from(most) - 0.5).abs();
-        (cell, distance)
+
+            if let Some(scenario) = scenarios.get(first) {
+                let Contract { safety, liveness, .. } = scenario.points[0].simulation.contract();
+                cell.refused = None;
+                cell.within = [
+                    liars <= safety.byzantine,
+                    liars <= liveness.byzantine && liars + crashes <= liveness.faulty,
+                ];
+            }
+            let sought = Sought::Violations { safety: !cell.within[0], liveness: !cell.within[1] };
+            groups.push(Group { points: (first..scenarios.len()).collect(), sought });
+            cells.push(cell);
+        }
+
+        // An attack that was asked for and runs nowhere would pass without having been tried.
+        let is_untried =
+            |attack: &String| self.args.attack.contains(attack) && !attacks.contains(attack);
+        if let Some((_, error)) =
+            refusals.into_iter().find(|(it, _)| scenarios.is_empty() || is_untried(it))
+        {
+            return Err(error);
+        }
+        let plan = Plan::new(scenarios, Some(self.args.seeds.clone()))?;
+        Ok(Planned { cells, study: Study { groups, ..Study::new(plan) }, attacks })
     }
 
-    /// Runs a cell under all attacks, on the threads at hand.
-    fn run(&self, cell: &mut FrontierCell, stopped: &AtomicBool) {
-        let places = [cell.x, cell.y];
-        let none = [String::new()];
-        let attacks = if self.faulty(places)[0] > 0 { &self.attacks[..] } else { &none };
-        let seeds = &self.args.seeds;
-        for attack in attacks {
-            let settings = self.settings(places, attack);
-            // A protocol may lack what an attack needs.
-            let Ok(scenario) = load(self.args, &settings) else { continue };
-            let simulation = scenario.points[0].simulation.as_ref();
-            let run = |at: u64| {
-                let is_on = !stopped.load(Ordering::Relaxed);
-                is_on.then(|| guarded(simulation, seeds.get(at)))
-            };
-            let made: Vec<Outcome> = (0..seeds.len()).into_par_iter().filter_map(run).collect();
-            let is_broken = [
-                |verdict| matches!(verdict, Verdict::Unsafe | Verdict::Panicked),
-                |verdict| verdict == Verdict::Stalled,
-            ];
-            // Of a run that broke safety nothing is known of liveness.
-            let is_judged = [
-                |verdict| verdict != Verdict::Inconclusive,
-                |verdict| matches!(verdict, Verdict::Pass | Verdict::Stalled),
-            ];
-            let kinds = is_broken.into_iter().zip(is_judged);
-            for (worst, (is_broken, is_judged)) in cell.worst.iter_mut().zip(kinds) {
-                let mut broken = made.iter().filter(|outcome| is_broken(outcome.verdict));
-                let seed = broken.clone().next().map(|outcome| outcome.seed);
-                let judged = made.iter().filter(|outcome| is_judged(outcome.verdict));
-                let (hits, total) = (broken.by_ref().count() as u64, judged.count() as u64);
-                if worst.broken.total > 0 && hits * worst.broken.total <= worst.broken.hits * total
-                {
-                    continue;
-                }
-                let mut laid = self.args.scenario.over.overrides();
-                laid.set.extend(settings.iter().cloned());
-                let command = |seed| {
-                    crate::debug::reproduce::trace_command(
-                        &scenario,
-                        &scenario.points[0],
-                        &laid,
-                        seed,
-                    )
-                };
-                *worst = Worst {
-                    attack: attack.clone(),
-                    broken: Proportion { hits, total },
-                    seed,
-                    command: seed.map_or_else(String::new, command),
-                };
-            }
+    /// Enters the worst attack of a cell, for safety and for liveness.
+    fn judged(
+        &self,
+        mut cell: FrontierCell,
+        group: &GroupResult<'_>,
+        (plan, attacks): (&Plan, &[String]),
+    ) -> Judged {
+        // An attack that finds nothing to act on is like one that the protocol refuses, as long as another has an effect.
+        let mut tried = Vec::from_iter(group.points.iter().filter(|result| !result.is_idle()));
+        if tried.is_empty() {
+            tried.extend(&group.points);
+        }
+
+        for (worst, class) in cell.worst.iter_mut().zip([Class::Safety, Class::Liveness]) {
+            let share =
+                |result: &PointResult<'_>| result.violations(class).0.share().unwrap_or(-1.0);
+            let by_share =
+                tried.iter().rev().max_by(|one, other| share(one).total_cmp(&share(other)));
+            let Some(result) = by_share else { continue };
+
+            let (attack, (broken, seed)) = (&attacks[result.number], result.violations(class));
+            let mut laid = self.laid.clone();
+            laid.set.extend(self.settings([cell.x, cell.y], attack));
+            let scenario = &plan.scenarios[result.number];
+            let command =
+                |seed| crate::debug::reproduce::trace_command(scenario, result.point, &laid, seed);
+            let command = seed.map_or_else(String::new, command);
+            *worst = Worst { attack: attack.clone(), broken, seed, command };
+        }
+
+        let worst = tried.into_iter().rev().max_by_key(|result| result.status);
+        Judged {
+            cell,
+            status: worst.map(|it| it.status),
+            reason: worst.and_then(|it| it.reason.clone()),
         }
     }
 }
 
-/// The scenario with these settings, whose first point is run.
-fn load(args: &FrontierArgs, settings: &[String]) -> Result<Scenario, Error> {
-    let OverArgs { set, profile } = args.scenario.over.clone();
-    let set = set.into_iter().chain(SETTINGS.map(str::to_owned)).chain(settings.iter().cloned());
-    let overrides = Overrides { set: set.collect(), over: Vec::new(), profile };
+/// The first point of the scenario with these settings. It expects only that its runs pass.
+fn load(args: &FrontierArgs, laid: &Overrides, settings: &[String]) -> Result<Scenario, Error> {
+    let mut overrides = laid.clone();
+    overrides.set.extend(SETTINGS.map(str::to_owned).into_iter().chain(settings.iter().cloned()));
     let (mut scenarios, _) =
         scenario::load(std::slice::from_ref(&args.scenario.scenario), &overrides, false)?;
     let mut scenario =
         scenarios.pop().ok_or_else(|| Error::Internal("a scenario without points".into()))?;
     scenario.points.truncate(1);
-    Ok(scenario)
+    Ok(Scenario { expectations: expect::sound(&[], 1), known: None, ..scenario })
+}
+
+/// The sentence that explains the status, with the first cell that has it.
+fn verdict(found: &Frontier, judged: &[Judged], status: Status) -> String {
+    let word = match Mark::of_status(status) {
+        Mark::Fail => "FAIL",
+        Mark::Undecided => "UNDECIDED",
+        _ => return "PASS.".to_owned(),
+    };
+    let Some(Judged { cell, reason: Some(reason), .. }) =
+        judged.iter().find(|it| it.status == Some(status))
+    else {
+        return format!("{word}.");
+    };
+    let ((x, columns), (y, rows)) = (&found.x, &found.y);
+    format!("{word} at {x}={} {y}={}: {reason}.", columns[cell.x], rows[cell.y])
 }
 
 /// What was seen, in a few sentences.
-fn answer(found: &Frontier, all: usize) -> String {
+fn answer(found: &Frontier) -> String {
     let of = |kind: usize, what: &str| {
         let cells = || found.cells.iter().filter(|cell| cell.refused.is_none());
         let [inside, outside] = [true, false].map(|within| {
@@ -346,11 +415,15 @@ fn answer(found: &Frontier, all: usize) -> String {
             0 => String::new(),
             cells => format!(" In {cells} cells no run could be checked."),
         };
-        format!("{what}: {inside}, and in {} of {} beyond.{unjudged}", outside.0, outside.1)
+        let outside = match outside {
+            (_, 0) => String::new(),
+            (broken, cells) => format!("; it broke in {broken} of {cells} beyond"),
+        };
+        format!("{what}: {inside}{outside}.{unjudged}")
     };
-    let rest = match all - found.cells.len() {
+    let rest = match found.cells.iter().filter(|cell| cell.refused.is_some()).count() {
         0 => String::new(),
-        rest => format!(" {rest} cells were not run."),
+        rest => format!(" {rest} cells were not run, since their settings are refused."),
     };
     format!("{} {}{rest}", of(0, "Safety"), of(1, "Liveness"))
 }
@@ -411,9 +484,8 @@ fn write(
         skipped: &[],
         runs: &Runs::default(),
         views: &[],
-        method: "Each cell was run under every attack with the same seeds, and shows the worst one. Cells next \
-                 to the line of the protocol's assumptions were run first, and none is filled in from its \
-                 neighbours. The data of the chart have a seed and a command for each cell.",
+        method: "Each cell was run under every attack with the same seeds, and shows the worst one. None is \
+                 filled in from its neighbours. The data of the chart have a seed and a command for each cell.",
         command: &words.join(" "),
     };
     let path = dir.join(super::page::REPORT);

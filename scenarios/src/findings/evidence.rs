@@ -114,6 +114,12 @@ impl FailingSeeds {
         self.extremes.get(metric).map(|extremes| extremes.greatest.1)
     }
 
+    /// The seed of the first run with a verdict.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn first_with(&self, verdict: Verdict) -> Option<u64> {
+        self.verdicts.get(&verdict)?.first().copied()
+    }
+
     /// What a run showed that speaks against a claim, if it broke a property.
     pub fn witness(&self, seed: u64) -> Option<&str> {
         self.witnesses.get(&seed).map(String::as_str)

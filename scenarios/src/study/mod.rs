@@ -39,6 +39,12 @@ pub(crate) enum Sought {
     /// Whether the service recovers. Without a quorum, a stall is the answer "never", which misses any limit. An outage
     /// whose end was not seen is no answer.
     Recovery,
+    /// Where guarantees end: violations of these, beyond what the protocol tolerates.
+    #[cfg(feature = "charts")]
+    Violations {
+        safety: bool,
+        liveness: bool,
+    },
 }
 
 impl Study {

@@ -1,6 +1,8 @@
 //! What the runs of a study showed: the findings of each scenario, and a status for each group.
 
 use records::aggregate::Aggregate;
+use reports::stats::Proportion;
+use sim_core::checker::Class;
 use sim_core::outcome::Verdict;
 
 use super::figure::{Figure, Outage};
@@ -61,9 +63,9 @@ impl PointResult<'_> {
         Figure::of(metric, stat, self.point, self.aggregate)
     }
 
-    /// The seed of the run with the greatest value of a metric, or else of the first run.
+    /// The seed of the run with the greatest value of a metric, or else of one with the worst verdict.
     pub(crate) fn worst_seed(&self, metric: &str) -> u64 {
-        let first = || self.evidence.against(&Claim::Sound { waived: Vec::new() }).first().copied();
+        let first = || Verdict::ALL.into_iter().rev().find_map(|it| self.evidence.first_with(it));
         self.evidence.greatest(metric).or_else(first).unwrap_or_default()
     }
 
@@ -77,6 +79,30 @@ impl PointResult<'_> {
 
     pub(crate) fn is_overloaded(&self) -> bool {
         is_overloaded(self.point, self.aggregate)
+    }
+
+    /// The runs that violate a class of guarantees, among those that could check it, and the seed of the first. A run
+    /// that panicked or cannot be repeated counts against safety.
+    pub(crate) fn violations(&self, class: Class) -> (Proportion, Option<u64>) {
+        let (verdicts, total) = match class {
+            Class::Safety => (
+                &[Verdict::Unsafe, Verdict::Panicked, Verdict::Nondeterministic][..],
+                self.aggregate.rate(Verdict::Unsafe).total,
+            ),
+            Class::Liveness => {
+                (&[Verdict::Stalled][..], self.aggregate.rate(Verdict::Stalled).total)
+            }
+        };
+        let hits = verdicts.iter().map(|verdict| self.aggregate.count(*verdict)).sum();
+        let seed = verdicts.iter().find_map(|verdict| self.evidence.first_with(*verdict));
+        (Proportion { hits, total: total.max(hits) }, seed)
+    }
+
+    /// Whether it is undecided only because its faults had no effect.
+    #[cfg(feature = "charts")]
+    pub(crate) fn is_idle(&self) -> bool {
+        let idle = self.aggregate.reasons.get("vacuous").copied().unwrap_or(0);
+        self.status == Status::Undecided && idle == self.aggregate.count(Verdict::Inconclusive)
     }
 
     /// Takes the status that the findings of its scenario have for the point `at`, and refines a pass.
@@ -145,13 +171,15 @@ impl PointResult<'_> {
 impl Sought {
     /// The verdicts that are no failure among these runs.
     fn verdicts(self, point: &Point, aggregate: &Aggregate) -> Vec<Verdict> {
-        let is_stall_sought = match self {
-            Self::Nothing => false,
-            Self::Recovery => matches!(Outage::of(point, aggregate), Outage::Never(_)),
+        let (safety, liveness) = match self {
+            Self::Nothing => (false, false),
+            Self::Recovery => (false, matches!(Outage::of(point, aggregate), Outage::Never(_))),
+            #[cfg(feature = "charts")]
+            Self::Violations { safety, liveness } => (safety, liveness),
         };
 
-        let mut verdicts = Vec::new();
-        if is_stall_sought {
+        let mut verdicts = Vec::from_iter(safety.then_some(Verdict::Unsafe));
+        if liveness {
             verdicts.push(Verdict::Stalled);
             // Where nobody can be answered, there may be nothing left to check.
             verdicts.extend((cut_short(aggregate) == 0).then_some(Verdict::Inconclusive));
