@@ -52,3 +52,15 @@ pub(crate) fn and(items: &[impl AsRef<str>]) -> String {
         _ => items.concat(),
     }
 }
+
+/// A sampled share with the reach of its interval, and no digit that the sample does not support: `80 ±3 %`.
+#[cfg(feature = "command-line")]
+pub(crate) fn sampled_share(share: f64, [least, most]: [f64; 2]) -> String {
+    let decimals = usize::from((share - least).max(most - share) < 0.01);
+    let steps = if decimals == 0 { 100.0 } else { 1_000.0 };
+    // Only all is 100 %, and only none is 0 %.
+    let middle = (share * steps).round().clamp(1.0, steps - 1.0);
+    let reach = (middle - least * steps).max(most * steps - middle).ceil();
+    let [middle, reach] = [middle, reach].map(|value| value * 100.0 / steps);
+    format!("{middle:.decimals$} ±{reach:.decimals$} %")
+}

@@ -35,7 +35,6 @@ pub(super) fn save(
     seeds: Option<&Seeds>,
     terminal: &Terminal,
 ) -> Result<(), Error> {
-    let shown = super::quoted(&file.to_string_lossy());
     let refuse = |message: String, next: &str| Error::Usage { message, next: next.to_owned() };
     if laid.profile.is_some() || references.iter().any(|it| it == "-") {
         return Err(refuse(
@@ -158,13 +157,19 @@ pub(super) fn save(
             "synod curve SCENARIO --save FILE, for each",
         )
     })?;
+    write_new(file, &text, terminal)
+}
+
+/// Writes a scenario, unless there is a file of that name.
+pub(super) fn write_new(file: &Path, text: &str, terminal: &Terminal) -> Result<(), Error> {
+    let shown = super::quoted(&file.to_string_lossy());
     match fs::File::create_new(file)
         .and_then(|mut it| it.write_all(text.as_bytes()).inspect_err(|_| _ = fs::remove_file(file)))
     {
-        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(refuse(
-            format!("{shown} exists, and is not overwritten"),
-            "--save with another name",
-        )),
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(Error::Usage {
+            message: format!("{shown} exists, and is not overwritten"),
+            next: "--save with another name".to_owned(),
+        }),
         written => written
             .map(|()| terminal.note(&format!("saved    {shown}")))
             .map_err(Error::io("write", file)),

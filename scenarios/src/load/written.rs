@@ -70,6 +70,18 @@ impl Written {
         self.root.at(path).into_iter().chain(of_agents).any(|it| self.is_from(it, &is_users))
     }
 
+    /// The keys of a section that the user wrote.
+    pub(crate) fn keys(&self, section: &str) -> Vec<&str> {
+        let Some(Value::Table(fields)) = self.root.get(section).map(|it| &it.value) else {
+            return Vec::new();
+        };
+        fields
+            .keys()
+            .map(String::as_str)
+            .filter(|key| self.has(&format!("{section}.{key}")))
+            .collect()
+    }
+
     /// Whether the command line has it, and not only a file.
     pub(crate) fn is_typed(&self, path: &str) -> bool {
         self.root.at(path).is_some_and(|it| self.is_from(it, &|source| source.starts_with("--")))

@@ -66,12 +66,14 @@ pub(super) fn bound(runs: u64, each: &str) -> String {
     if runs < 2 {
         return format!("0 of {runs} failed{each}, too few to tell how often");
     }
+    format!("0 of {runs} failed{each}; below {} % with 95 % confidence", unseen_percent(runs))
+}
+
+/// In how many per cent of all runs something may happen that did not in so many, rounded up to two digits.
+pub(crate) fn unseen_percent(runs: u64) -> f64 {
     let most = (1.0 - least_pass_rate(runs)) * 100.0;
     let scale = libm::pow(10.0, 1.0 - libm::log10(most).floor());
-    format!(
-        "0 of {runs} failed{each}; below {} % with 95 % confidence",
-        (most * scale).ceil() / scale
-    )
+    (most * scale).ceil() / scale
 }
 
 /// `at 4 to 6 nodes, not at 7`, if some configurations have failed runs and all runs of others pass.

@@ -2,7 +2,7 @@
 
 use records::aggregate::Aggregate;
 use records::outage::UNAVAILABLE;
-use reports::stats::{CensoredSample, Observation};
+use reports::stats::{ALIKE_NEEDED, CensoredSample, Observation};
 
 use crate::findings::estimate::{interval, meaningless};
 use crate::findings::evaluate::unjudged::cut_short;
@@ -42,8 +42,9 @@ impl Figure {
                 Observation { value: values.sum::<f64>() / sample.len() as f64, censored }
             }
             Stat::Max => Observation { value: values.fold(f64::MIN, f64::max), censored },
+            Stat::Min => Observation { value: values.fold(f64::MAX, f64::min), censored },
             Stat::P50 => CensoredSample::new(sample.iter().copied()).median().expect("a sample"),
-            Stat::Min | Stat::P90 | Stat::P99 => {
+            Stat::P90 | Stat::P99 => {
                 unreachable!("no command shows the {}", stat.word())
             }
         };
@@ -58,6 +59,29 @@ impl Figure {
     pub(crate) const fn value(self) -> Option<f64> {
         if let Self::Value { value, .. } = self { Some(value) } else { None }
     }
+
+    pub(crate) const fn interval(self) -> Option<[f64; 2]> {
+        if let Self::Value { interval, .. } = self { interval } else { None }
+    }
+}
+
+/// The fewest runs on which a ranking may rest.
+pub(crate) const RUNS_TO_RANK: u64 = ALIKE_NEEDED as u64;
+
+/// The places of the highest figure, first, and of all that its uncertainty does not set apart from it.
+pub(crate) fn leaders(figures: &[Figure]) -> Vec<usize> {
+    let mut known = Vec::new();
+    for (place, figure) in figures.iter().enumerate() {
+        if let Figure::Value { value, interval } = *figure {
+            known.push((place, value, interval.unwrap_or([value; 2])));
+        }
+    }
+    let highest = known.iter().copied().rev().max_by(|one, other| one.1.total_cmp(&other.1));
+    let Some((first, _, [least, _])) = highest else { return Vec::new() };
+
+    let others =
+        known.into_iter().filter(|(place, _, [_, most])| *place != first && *most >= least);
+    [first].into_iter().chain(others.map(|(place, ..)| place)).collect()
 }
 
 /// The longest time without a surviving write in any run. Times are in milliseconds.
@@ -96,5 +120,20 @@ impl Outage {
             Self::Never(_) => (3, 0.0),
         };
         rank(self) > rank(other)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_within_the_uncertainty_makes_no_leader() {
+        let share =
+            |value: f64| Figure::Value { value, interval: Some([value - 0.03, value + 0.03]) };
+        let figures = [share(0.70), share(0.80), Figure::Missing("cut short"), share(0.84)];
+        assert_eq!(leaders(&figures), [3, 1]);
+        assert_eq!(leaders(&figures[..3]), [1]);
+        assert_eq!(leaders(&figures[2..3]), [0; 0]);
     }
 }

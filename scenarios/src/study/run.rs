@@ -3,6 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use records::aggregate::Aggregate;
+use reports::stats::Observation;
 use sim_core::outcome::Outcome;
 
 use super::{Study, aggregates};
@@ -36,6 +37,11 @@ impl<'a> Runner<'a> {
 pub(crate) trait Observer {
     fn see(&mut self, _run: &RunResult) -> Result<(), Error> {
         Ok(())
+    }
+
+    /// Measures of the command's own, by name. They become figures like those of any metric.
+    fn measure(&self, _outcome: &Outcome) -> Vec<(&'static str, f64)> {
+        Vec::new()
     }
 }
 
@@ -81,6 +87,10 @@ impl Study {
 
         let mut take = |run: RunResult| {
             runs.add(self, run.point, &run.outcome);
+            for (name, value) in observer.measure(&run.outcome) {
+                let sample = runs.aggregates[run.point].samples.entry(name).or_default();
+                sample.push(Observation { value, censored: false });
+            }
             observer.see(&run)
         };
         let (work, threads) = ((plan, runner.arguments.clone()), (runner.jobs, runner.stopped));

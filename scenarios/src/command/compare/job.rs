@@ -3,27 +3,33 @@
 //! Each coordinator is the mechanism of a use case. All run with the user's team, under the same four conditions.
 
 mod coordinators;
+mod measures;
 mod grid;
 mod team;
-
-use std::sync::atomic::AtomicBool;
+#[cfg(feature = "charts")]
+mod page;
 
 use serde_json::json;
 
-use self::coordinators::{CONDITIONS, Job};
+use self::coordinators::{CONDITIONS, Coordinator, Job};
 use self::grid::Grid;
+use self::measures::Measures;
 use self::team::Team;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::cli::flags::CompareFlags;
 use crate::cli::{CompareArgs, Format};
-use crate::load::layers::key_of;
+use crate::load::mechanism;
+use crate::load::point::settings;
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::use_case::JOBS;
-use crate::output::progress;
+use crate::load::written::Written;
 use crate::runs::plan::Plan;
+use crate::runs::resolved;
 use crate::runs::results::ENGINE;
+use crate::study::run::Runner;
+use crate::study::{Group, Sought, Study};
 
 /// The job that a comparison is about, if it names one and no sides.
 pub(super) fn asked(args: &CompareArgs) -> Option<Job> {
@@ -43,69 +49,101 @@ pub(super) fn compare(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    refuse_other_requests(args, flags)?;
-    let team = Team::read(job, &args.laid.overrides())?;
-
+    let laid = args.laid.overrides();
+    let written = Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
+    refuse_other_requests(args, &written)?;
+    let team = Team::read(job, &laid, &written)?;
     let coordinators = job.coordinators(&team);
-    let mut scenarios = Vec::new();
-    for coordinator in &coordinators {
+    let mut study = study((job, &team, &coordinators), args, &written)?;
+
+    let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
+    if flags.dry_run {
+        return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
+    }
+    if let Some(file) = &args.keep.save {
+        // The file is named after the job, and not after its first cell.
+        let Plan { scenarios, points, seeds, .. } = &mut study.plan;
+        let cell = std::mem::replace(&mut scenarios[0].name, args.sides[0].clone());
+        let text = resolved::file(&scenarios[0], points, seeds);
+        scenarios[0].name = cell;
+        crate::command::save::write_new(file, &text, terminal)?;
+    }
+
+    let mut measures = Measures::new(job, &team);
+    let runs = study.run(&Runner::new(jobs, terminal), &mut measures)?;
+    let results = study.judge(&runs);
+    let grid = Grid::new(&measures, &coordinators, &results);
+
+    let command =
+        format!("{} {}", crate::base::registry::program(), super::again(args, &laid, terminal));
+    if format != Format::Json {
+        grid.screen().show(&command, terminal)?;
+    }
+    let page = match flags.no_figures {
+        #[cfg(feature = "charts")]
+        false => page::write(&grid, (&study.plan, &command), args, terminal)?,
+        _ => None::<std::path::PathBuf>,
+    };
+    if format == Format::Json {
+        let sentences = Vec::from_iter(grid.findings().into_iter().map(|(_, text)| text + "."));
+        terminal.document(&json!({
+            "schema": "synod.compare-job/1",
+            "engine": ENGINE,
+            "job": args.sides[0],
+            "answer": sentences.join(" "),
+            "status": grid.status().word(),
+            "cells": grid.json(),
+            "page": page,
+        }))?;
+    } else {
+        page.iter().try_for_each(|page| terminal.wrote("report", page))?;
+    }
+    // Like any comparison without `--fail-on`, it only reports.
+    Ok(0)
+}
+
+/// A scenario and a group for each coordinator under each condition.
+fn study(
+    (job, team, coordinators): (Job, &Team, &[Coordinator]),
+    args: &CompareArgs,
+    written: &Written,
+) -> Result<Study, Error> {
+    let (mut scenarios, mut groups) = (Vec::new(), Vec::new());
+    for coordinator in coordinators {
         for condition in CONDITIONS {
             let mut overrides = team.overrides.clone();
             overrides.set.extend(coordinator.settings.iter().cloned());
-            overrides.set.push(job.fault(condition, &team));
+            overrides.set.push(job.fault(condition, team));
+            // What a fault beyond its model does to a coordinator is a result, and no failure.
+            overrides.set.push(r#"expect=[{ promises = "kept" }]"#.to_owned());
+
             let mut scenario = load(coordinator.mechanism, &overrides)?;
             scenario.name = format!("{}, {}", coordinator.name, condition.name());
+            let labels = [("coordinator", coordinator.name), ("condition", condition.name())];
+            let point = &mut scenario.points[0];
+            point.params =
+                labels.map(|(key, label)| (key.to_owned(), settings(&json!(label)))).into();
+            // The event that a use case requires belongs to its own fault, which the condition replaces.
+            point.derived.requires.clear();
+
+            groups.push(Group { points: vec![scenarios.len()], sought: Sought::Nothing });
             scenarios.push(scenario);
         }
     }
-    let is_seeded = team.overrides.set.iter().any(|it| key_of(it) == "sweep.seeds");
-    let usual =
-        if is_seeded { scenarios[0].seeds.clone() } else { Seeds::Range(0, job.runs(&team)) };
+
+    let usual = match written.has("sweep.seeds") {
+        true => scenarios[0].seeds.clone(),
+        false => Seeds::Range(0, job.runs(team)),
+    };
     let seeds = args.seeds.clone().unwrap_or(if args.quick { usual.tenth() } else { usual });
-    let plan = Plan::new(scenarios, Some(seeds))?;
-
-    let mut grid = Grid::new(job, &team, &coordinators, &plan);
-    let (jobs, never) =
-        (crate::command::threads::jobs(args.threads.jobs, terminal), AtomicBool::new(false));
-    progress::run_in_memory(
-        (&plan, progress::arguments()),
-        (jobs, &never),
-        terminal,
-        &mut |made| {
-            grid.add(made.point, &made.outcome);
-            Ok(())
-        },
-    )?;
-
-    if format == Format::Json {
-        let mut document =
-            json!({ "schema": "synod.compare-job/1", "engine": ENGINE, "job": args.sides[0] });
-        document["cells"] = grid.json();
-        terminal.document(&document)?;
-    } else {
-        let words = terminal.plain_words().unwrap_or(&args.sides[0]);
-        let command = format!("{} compare {words}", crate::base::registry::program());
-        grid.screen().show(&command, terminal)?;
-    }
-    #[cfg(feature = "charts")]
-    if let Some(file) = &args.keep.chart {
-        use crate::output::figure;
-        let picture = grid.chart().picture("chart", figure::frame(file))?;
-        let nothing = || Error::Nothing {
-            message: "no run has a value for the chart".into(),
-            next: HELP.into(),
-        };
-        figure::save(file, &picture.ok_or_else(nothing)?)?;
-        terminal.wrote("chart", file)?;
-    }
-    Ok(0)
+    Ok(Study { groups, ..Study::new(Plan::new(scenarios, Some(seeds))?) })
 }
 
 const HELP: &str = "synod list agents, for the command of each coordinator";
 
 /// The one configuration of a mechanism with these settings.
 fn load(mechanism: &str, overrides: &Overrides) -> Result<Scenario, Error> {
-    let reference = format!("{}{mechanism}", crate::load::mechanism::PREFIX);
+    let reference = format!("{}{mechanism}", mechanism::PREFIX);
     let (mut scenarios, _) = scenario::load(&[reference], overrides, Terminal::colours_errors())?;
     scenarios.pop().filter(|it| it.points.len() == 1).ok_or_else(|| Error::Usage {
         message: "the coordinators of a job are compared with one value of each setting".into(),
@@ -114,26 +152,15 @@ fn load(mechanism: &str, overrides: &Overrides) -> Result<Scenario, Error> {
 }
 
 /// What only a comparison of named sides can do.
-fn refuse_other_requests(args: &CompareArgs, flags: &CompareFlags) -> Result<(), Error> {
-    let has_key = |key: &str| {
-        args.laid.set.iter().any(|it| key_of(it).trim_start_matches("append.").starts_with(key))
-    };
+fn refuse_other_requests(args: &CompareArgs, written: &Written) -> Result<(), Error> {
+    let times = ["horizon", "workload.until", "workload.step"];
     let requests = [
-        (has_key("fault"), "a fault, since it brings its own"),
-        (has_key("expect") || !args.fail_on.is_empty(), "a limit"),
-        (has_key("protocol.") && !are_of_team(&args.laid.set), "a key of one protocol"),
-        (
-            has_key("horizon")
-                || has_key("duration")
-                || has_key("workload.until")
-                || has_key("workload.step"),
-            "a duration or a step, since it chooses them",
-        ),
+        (written.has("fault"), "a fault, since it brings its own"),
+        (written.has("expect") || !args.fail_on.is_empty(), "a limit"),
+        (written.keys("protocol").iter().any(|key| *key != "nodes"), "a key of one protocol"),
+        (times.iter().any(|path| written.has(path)), "a duration or a step, since it chooses them"),
         (!args.over.is_empty(), "several values of a setting"),
         (!args.metric.is_empty(), "--metric"),
-        (args.keep.save.is_some(), "--save"),
-        (args.out.is_some(), "--out"),
-        (flags.dry_run, "--dry-run"),
     ];
     match requests.into_iter().find(|(is_made, _)| *is_made) {
         Some((_, what)) => Err(Error::Usage {
@@ -142,12 +169,4 @@ fn refuse_other_requests(args: &CompareArgs, flags: &CompareFlags) -> Result<(),
         }),
         None => Ok(()),
     }
-}
-
-/// Whether the only key of a protocol among these settings is the size of the team.
-fn are_of_team(settings: &[String]) -> bool {
-    settings
-        .iter()
-        .map(|it| key_of(it))
-        .all(|key| !key.starts_with("protocol.") || key == "protocol.nodes")
 }

@@ -1,20 +1,21 @@
 //! The correctness, time and cost of each coordinator under each condition, as a table and as a chart.
 
-use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
-use protocols::problem::step::{AGENT_UPDATES, LOST_UPDATES, STARVED_AGENTS};
 use serde_json::{Value as Json, json};
+use sim_core::checker::Class;
 use sim_core::id::NodeId;
-use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use super::coordinators::{CONDITIONS, Condition, Coordinator, Job};
+use super::measures::{self, Measures};
 use super::team::Team;
-use crate::base::diagnostic::{clean, clipped};
-use crate::base::numbers::amount;
-use crate::findings::table::DECIDED_NODES;
-use crate::load::opinions;
+use crate::base::diagnostic::clean;
+use crate::base::numbers::{amount, sampled_share};
+use crate::findings::status::Status;
+use crate::load::expect::Stat;
 use crate::load::tolerance::Tolerance;
+use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen};
-use crate::runs::plan::Plan;
+use crate::study::figure::{Figure, RUNS_TO_RANK, leaders};
+use crate::study::result::{PointResult, Results};
 
 /// The metrics by whose units the three figures of a cell are written.
 const SHARE: &str = "share_ratio";
@@ -23,27 +24,71 @@ const TIME: &str = "time_ms";
 /// The most agents that the set-up line names.
 const NAMED: usize = 6;
 
-/// The runs of one coordinator under one condition.
-#[derive(Clone, Default)]
-struct Cell {
-    runs: u64,
+/// One coordinator under one condition.
+struct Cell<'a> {
+    result: &'a PointResult<'a>,
+    /// Its correctness, its time and its cost.
+    figures: [Figure; 3],
     /// The runs in which honest agents decided differently, or state was corrupted.
     unsafe_runs: u64,
-    /// The decisions or updates, and those that were right or kept.
-    results: f64,
-    correct: f64,
-    /// The time of each decision, or the work time of each run.
-    times: Vec<f64>,
-    cost: f64,
     /// The fewest agents that got no update through in a run. In a single run, that may be chance.
-    starved: Option<f64>,
+    starved: f64,
     /// Whether it has a liar that its protocol has no defence against.
     is_undefended: bool,
 }
 
-impl Cell {
-    fn starved(&self) -> f64 {
-        self.starved.unwrap_or_default()
+impl<'a> Cell<'a> {
+    fn of(result: &'a PointResult<'a>, condition: Condition, (job, team): (Job, &Team)) -> Self {
+        let mean = |name: &str| result.figure(name, Stat::Mean);
+        let tolerates_liars = Tolerance::of(&result.point.simulation.contract()).byzantine > 0;
+        let is_undefended = condition == Condition::Liar && !tolerates_liars;
+        let unsafe_runs = match job {
+            Job::Decision => {
+                (mean(measures::SPLIT).value().unwrap_or(0.0) * result.runs() as f64).round() as u64
+            }
+            Job::SharedState => result.violations(Class::Safety).0.hits,
+        };
+
+        let per_update = |total: Option<f64>| match total.zip(mean(measures::KEPT).value()) {
+            Some((total, kept)) if kept > 0.0 => {
+                Figure::Value { value: total / kept, interval: None }
+            }
+            _ => Figure::Missing("–"),
+        };
+        let figures = match job {
+            _ if !result.status.passes() => [Figure::Missing(result.status.word()); 3],
+            Job::Decision => [
+                mean(measures::CORRECT),
+                result.figure(measures::TIME, Stat::P50),
+                mean(measures::COST),
+            ],
+            // What was counted before a violation, or among forged values, says nothing of the state.
+            Job::SharedState if unsafe_runs > 0 => [Figure::Missing("corrupted"); 3],
+            Job::SharedState if is_undefended => [Figure::Missing("no defence"); 3],
+            Job::SharedState => [
+                mean(measures::CORRECT),
+                per_update(Some(team.work_time().as_millis_f64())),
+                per_update(mean(measures::COST).value()),
+            ],
+        };
+        let starved = result.figure(measures::STARVED, Stat::Min).value().unwrap_or(0.0);
+        Self { result, figures, unsafe_runs, starved, is_undefended }
+    }
+
+    /// The share of its runs in which honest agents decided differently.
+    fn split(&self) -> String {
+        share(self.result.figure(measures::SPLIT, Stat::Mean))
+    }
+}
+
+/// A share with its uncertainty. The legend gives that of none and of all.
+fn share(figure: Figure) -> String {
+    match figure {
+        Figure::Value { value, interval: Some(ends) } if value > 0.0 && value < 1.0 => {
+            sampled_share(value, ends)
+        }
+        Figure::Value { value, .. } | Figure::AtLeast(value) => amount(SHARE, value),
+        Figure::Missing(reason) => reason.to_owned(),
     }
 }
 
@@ -51,104 +96,37 @@ pub(super) struct Grid<'a> {
     job: Job,
     team: &'a Team,
     coordinators: &'a [Coordinator],
-    /// The place and the name of the option that more agents say than any other, if opinions are written.
-    favourite: Option<(usize, String)>,
+    favourite: &'a Option<(usize, String)>,
     /// By coordinator, and then by condition.
-    cells: Vec<Cell>,
-}
-
-fn value(outcome: &Outcome, name: &str) -> Option<f64> {
-    match outcome.measures().find(|(metric, _)| metric.name == name)? {
-        (_, Measure::Value(value)) => Some(value),
-        _ => None,
-    }
-}
-
-fn favourite(team: &Team) -> Option<(usize, String)> {
-    let tally = opinions::tally(&team.point)?;
-    let (name, _) =
-        tally.first().filter(|(_, most)| tally.get(1).is_none_or(|(_, next)| next < most))?;
-    let place = team.point.resolved()["workload"]["options"]
-        .as_array()?
-        .iter()
-        .position(|it| it == name)?;
-    Some((place, clipped(&clean(name), 12)))
+    cells: Vec<Cell<'a>>,
 }
 
 impl<'a> Grid<'a> {
+    /// `results` has a group of one point for each cell.
     pub(super) fn new(
-        job: Job,
-        team: &'a Team,
+        Measures { job, team, favourite }: &'a Measures<'a>,
         coordinators: &'a [Coordinator],
-        plan: &Plan,
+        results: &'a Results<'a>,
     ) -> Self {
         let mut cells = Vec::new();
-        for (point, condition) in plan.points.iter().zip(CONDITIONS.iter().cycle()) {
-            let tolerates_liars = Tolerance::of(&point.simulation.contract()).byzantine > 0;
-            cells.push(Cell {
-                is_undefended: *condition == Condition::Liar && !tolerates_liars,
-                ..Cell::default()
-            });
+        for (group, condition) in results.groups.iter().zip(CONDITIONS.into_iter().cycle()) {
+            cells.push(Cell::of(&group.points[0], condition, (*job, team)));
         }
-        Self { job, team, coordinators, favourite: favourite(team), cells }
+        Self { job: *job, team, coordinators, favourite, cells }
     }
 
-    pub(super) fn add(&mut self, point: usize, outcome: &Outcome) {
-        let cell = &mut self.cells[point];
-        cell.runs += 1;
-        cell.cost += value(outcome, self.team.cost[1]).unwrap_or_default();
-
-        if self.job == Job::SharedState {
-            let updates = value(outcome, AGENT_UPDATES).unwrap_or_default();
-            cell.unsafe_runs += u64::from(outcome.verdict == Verdict::Unsafe);
-            let starved = value(outcome, STARVED_AGENTS).unwrap_or_default();
-            cell.starved = Some(cell.starved.map_or(starved, |fewest| fewest.min(starved)));
-            cell.results += updates;
-            cell.correct += updates * (1.0 - value(outcome, LOST_UPDATES).unwrap_or_default());
-            cell.times.push(self.team.work_time().as_millis_f64());
-            return;
-        }
-
-        // A decision that only a cut-off agent knows of is of no use to the team.
-        let is_known = value(outcome, DECIDED_NODES)
-            .is_some_and(|agents| 2.0 * agents > self.team.size().into());
-        let is_split = outcome.breaches.iter().any(|breach| breach.property == AGREEMENT);
-        let is_wanted = match (&self.favourite, value(outcome, "right_ratio")) {
-            (_, Some(right)) => right > 0.0,
-            (Some((option, _)), None) => value(outcome, DECIDED_OPTION) == Some(*option as f64),
-            (None, None) => true,
-        };
-        cell.unsafe_runs += u64::from(is_split);
-        cell.results += 1.0;
-        cell.correct += f64::from(is_known && !is_split && is_wanted);
-        cell.times.extend(value(outcome, "decision_ms").filter(|_| is_known));
+    pub(super) fn status(&self) -> Status {
+        Status::of_all(self.cells.iter().map(|cell| cell.result.status))
     }
 
-    /// The correctness, the time and the cost of a cell.
-    fn figures(&self, cell: &Cell) -> [Option<f64>; 3] {
-        let share = (cell.results > 0.0).then(|| cell.correct / cell.results);
-        if self.job == Job::Decision {
-            let mut times = cell.times.clone();
-            times.sort_by(f64::total_cmp);
-            return [
-                share,
-                times.get(times.len() / 2).copied(),
-                Some(cell.cost / cell.runs as f64),
-            ];
-        }
-
-        // What was counted before a violation, or among forged values, says nothing of the state.
-        if cell.unsafe_runs > 0 || cell.is_undefended {
-            return [None; 3];
-        }
-        let per_update = |total: f64| (cell.correct > 0.0).then(|| total / cell.correct);
-        [share, per_update(cell.times.iter().sum()), per_update(cell.cost)]
+    fn runs(&self) -> u64 {
+        self.cells[0].result.runs()
     }
 
     /// The names of these three, each with a metric that has its unit.
     fn measures(&self) -> [(String, &'static str); 3] {
         let [_, metric, cost] = self.team.cost;
-        let correct = match (self.job, &self.favourite) {
+        let correct = match (self.job, self.favourite) {
             (Job::SharedState, _) => "updates kept".to_owned(),
             _ if self.team.has_truth() => "right".to_owned(),
             (_, Some((_, option))) => format!("decides {option}"),
@@ -158,61 +136,78 @@ impl<'a> Grid<'a> {
     }
 
     /// A figure of a cell in words. Only the first says why there are none.
-    fn text(&self, cell: &Cell, measure: usize) -> String {
-        match (self.figures(cell)[measure], measure) {
-            (Some(value), 0) if cell.is_undefended => format!("{} !", amount(SHARE, value)),
-            (Some(value), _) => amount(self.measures()[measure].1, value),
-            (None, 0) if cell.unsafe_runs > 0 => "corrupted".to_owned(),
-            (None, 0) if cell.is_undefended => "no defence".to_owned(),
-            (None, _) => "–".to_owned(),
+    fn text(&self, cell: &Cell<'_>, measure: usize) -> String {
+        match (cell.figures[measure], measure) {
+            (figure @ Figure::Value { .. }, 0) if cell.is_undefended => share(figure) + " !",
+            (figure, 0) => share(figure),
+            (Figure::Value { value, .. }, _) => amount(self.measures()[measure].1, value),
+            _ => "–".to_owned(),
         }
     }
 
-    fn rows(&self) -> impl Iterator<Item = (&Coordinator, &[Cell])> {
+    fn rows(&self) -> impl Iterator<Item = (&Coordinator, &[Cell<'a>])> {
         self.coordinators.iter().zip(self.cells.chunks(CONDITIONS.len()))
     }
 
-    /// The coordinators whose lowest correctness under the first so many conditions is the highest, and the lowest
-    /// share among them. One that violates safety, guarantees nothing or shuts agents out is never the best.
-    fn best(&self, conditions: usize) -> (Vec<&'static str>, f64) {
-        let mut worst = Vec::new();
+    /// The coordinators whose lowest correctness under the first so many conditions is the highest, as far as the runs
+    /// can tell, and that of the first. One that violates safety, guarantees nothing or shuts agents out is never the best.
+    fn best(&self, conditions: usize) -> Option<(Vec<&'static str>, Figure)> {
+        let (mut names, mut lowest) = (Vec::new(), Vec::new());
         for (coordinator, cells) in self.rows() {
             let cells = &cells[..conditions];
-            if cells
-                .iter()
-                .all(|cell| cell.unsafe_runs == 0 && !cell.is_undefended && cell.starved() == 0.0)
-            {
-                let shares = cells.iter().map(|cell| self.figures(cell)[0].unwrap_or_default());
-                worst.push((coordinator.name, shares.fold(1.0, f64::min)));
+            if cells.iter().any(|it| it.unsafe_runs > 0 || it.is_undefended || it.starved > 0.0) {
+                continue;
+            }
+            let value = |figure: &Figure| figure.value().unwrap_or(0.0);
+            let shares = cells.iter().map(|cell| cell.figures[0]);
+            let least = shares.min_by(|one, other| value(one).total_cmp(&value(other)))?;
+            if value(&least) > 0.0 {
+                names.push(coordinator.name);
+                lowest.push(least);
             }
         }
 
-        // Within two standard errors, the order is chance.
-        let highest = worst.iter().map(|(_, share)| *share).fold(0.0, f64::max);
-        let noise = 2.0 * (highest * (1.0 - highest) / self.cells[0].results.max(1.0)).sqrt();
-        worst.retain(|(_, share)| *share >= highest - noise);
-        let lowest = worst.iter().map(|(_, share)| *share).fold(highest, f64::min);
-        (worst.into_iter().map(|(name, _)| name).collect(), lowest)
+        let mut places = leaders(&lowest);
+        let highest = lowest[*places.first()?];
+        places.sort_unstable();
+        Some((places.into_iter().map(|place| names[place]).collect(), highest))
     }
 
-    /// Who is best without a fault, and who in its worst case.
-    fn findings(&self) -> [String; 2] {
+    /// Who is best without a fault, and who in its worst case; or why the runs cannot say.
+    pub(super) fn findings(&self) -> Vec<(Mark, String)> {
+        let status = self.status();
+        for (coordinator, cells) in self.rows().filter(|_| !status.passes()) {
+            let mut cells = cells.iter().zip(CONDITIONS);
+            let Some((cell, condition)) = cells.find(|(it, _)| it.result.status == status) else {
+                continue;
+            };
+            let (mark, reason) = (Mark::of_status(status), cell.result.reason.as_deref());
+            let word = if mark == Mark::Fail { "FAIL" } else { "UNDECIDED" };
+            let (name, condition) = (coordinator.name, condition.name());
+            let reason = reason.unwrap_or(status.word());
+            return vec![(mark, format!("{word}: {reason} ({name}, {condition})"))];
+        }
+        if self.runs() < RUNS_TO_RANK {
+            let text = format!(
+                "Too few runs to rank the coordinators: at least {RUNS_TO_RANK} are needed"
+            );
+            return vec![(Mark::Undecided, text)];
+        }
+
         let [(measure, _), ..] = self.measures();
         // No coordinator of shared state has a defence against liars.
         let (conditions, which) = match self.job {
             Job::Decision => (CONDITIONS.len(), "under every fault"),
             Job::SharedState => (CONDITIONS.len() - 1, "with a crash or a partition"),
         };
-        [("without a fault", 1), (which, conditions)].map(|(when, conditions)| {
-            match self.best(conditions) {
-                (_, 0.0) => format!("No coordinator does the job {when}"),
-                (names, share) => {
-                    let bound = if names.len() > 1 && share < 1.0 { "at least " } else { "" };
-                    let (names, share) = (names.join(", "), amount(SHARE, share));
-                    format!("Best {when}: {names} ({measure}: {bound}{share})")
-                }
+        let sentence = |(when, conditions)| match self.best(conditions) {
+            None => format!("No coordinator does the job {when}"),
+            Some((names, highest)) => {
+                let tie = if names.len() > 1 { "; no clear difference" } else { "" };
+                format!("Best {when}: {} ({measure}: {}{tie})", names.join(", "), share(highest))
             }
-        })
+        };
+        [("without a fault", 1), (which, conditions)].map(|it| (Mark::Figures, sentence(it))).into()
     }
 
     fn setup(&self) -> String {
@@ -228,7 +223,7 @@ impl<'a> Grid<'a> {
                 amount(TIME, self.team.work_time().as_millis_f64())
             ),
         };
-        format!("{job} · {size} agents{listed} · {} seeds", self.cells[0].runs)
+        format!("{job} · {size} agents{listed} · {} seeds", self.runs())
     }
 
     /// What the faults are, and what the figures mean.
@@ -244,9 +239,8 @@ impl<'a> Grid<'a> {
                 "Time and cost are the team's for each update that the final value contains."
                     .to_owned(),
             ];
-            for (coordinator, cells) in self.rows().filter(|(_, cells)| cells[0].starved() > 0.0) {
-                let (name, starved, size) =
-                    (coordinator.name, cells[0].starved(), self.team.size());
+            for (coordinator, cells) in self.rows().filter(|(_, cells)| cells[0].starved > 0.0) {
+                let (name, starved, size) = (coordinator.name, cells[0].starved, self.team.size());
                 legend.push(format!(
                     "Under {name}, {starved} of {size} agents get no update through, in any run."
                 ));
@@ -270,7 +264,7 @@ impl<'a> Grid<'a> {
             for (cell, condition) in
                 cells.iter().zip(CONDITIONS).filter(|(cell, _)| cell.unsafe_runs > 0)
             {
-                let share = amount(SHARE, cell.unsafe_runs as f64 / cell.runs as f64);
+                let share = cell.split();
                 let (name, condition) = (coordinator.name, condition.name());
                 legend.push(format!(
                     "Honest agents decide differently in {share} of the runs: {name}, {condition}."
@@ -286,8 +280,8 @@ impl<'a> Grid<'a> {
     pub(super) fn screen(&self) -> Screen {
         let mut screen = Screen::default();
         screen.add(Block::Setup(self.setup()));
-        for finding in self.findings() {
-            screen.say("→", &format!("{finding}."));
+        for (mark, finding) in self.findings() {
+            screen.say(mark.symbol(), &format!("{finding}."));
         }
 
         let header = ["", ""].into_iter().chain(CONDITIONS.map(Condition::name));
@@ -304,28 +298,37 @@ impl<'a> Grid<'a> {
         }
         screen.gap();
         screen.add(Block::Table { rows, kept: 2 + CONDITIONS.len() });
-        screen.notes(self.legend());
+        let runs = self.runs();
+        let sampling = format!(
+            "± is a 95 % confidence interval. 0 % and 100 % describe {runs} runs, and up to {} % of other runs may differ.",
+            crate::output::verdict::unseen_percent(runs)
+        );
+        screen.notes([self.legend(), vec![sampling]].concat());
+        screen.add(Block::Assumed(self.assumed()));
+        screen
+    }
 
+    pub(super) fn assumed(&self) -> Vec<String> {
         let network =
             self.team.point.derived.assumed.iter().filter(|it| it.path == "network.latency");
-        let assumed = self.team.assumed.iter().cloned().chain(network.map(|it| it.words.clone()));
-        screen.add(Block::Assumed(assumed.collect()));
-        screen
+        self.team.assumed.iter().cloned().chain(network.map(|it| it.words.clone())).collect()
     }
 
     pub(super) fn json(&self) -> Json {
         let mut all = Vec::new();
         for (coordinator, cells) in self.rows() {
             for (cell, condition) in cells.iter().zip(CONDITIONS) {
-                let [correct, time, cost] = self.figures(cell);
+                let [correct, time, cost] = cell.figures.map(Figure::value);
                 all.push(json!({
                     "coordinator": coordinator.name,
                     "condition": condition.name(),
-                    "runs": cell.runs,
+                    "status": cell.result.status.word(),
+                    "runs": cell.result.runs(),
                     "unsafe_runs": cell.unsafe_runs,
-                    "starved_agents": cell.starved(),
+                    "starved_agents": cell.starved,
                     "guaranteed": !cell.is_undefended,
                     "correct_ratio": correct,
+                    "correct_interval": cell.figures[0].interval(),
                     "time_ms": time,
                     "cost": cost,
                     "cost_unit": self.team.cost[2],
@@ -340,7 +343,7 @@ impl<'a> Grid<'a> {
         use reports::plot::summary::{Measure, Row, Summary, Value};
 
         let mut chart = Summary::default();
-        let [_, worst] = self.findings();
+        let (_, worst) = self.findings().pop().expect("a sentence");
         (chart.title, chart.by, chart.is_about_measures) = (worst, "coordinator".to_owned(), true);
         chart.subtitle = format!("{} · {}", self.setup(), self.legend()[..2].join(" "));
         for (coordinator, cells) in self.rows() {
@@ -349,7 +352,7 @@ impl<'a> Grid<'a> {
                 (row.tick, row.series) = (coordinator.name.to_owned(), condition.name().to_owned());
                 (row.id, row.label) =
                     (format!("p{}", chart.rows.len()), format!("{}, {}", row.tick, row.series));
-                row.runs = cell.runs;
+                row.runs = cell.result.runs();
                 chart.rows.push(row);
             }
         }
@@ -359,16 +362,16 @@ impl<'a> Grid<'a> {
             (measure.name, measure.metric, measure.is_gain) = (name, metric.to_owned(), place == 0);
             for cell in &self.cells {
                 let mut value = Value::default();
-                (value.value, value.runs) = (self.figures(cell)[place], cell.runs);
+                (value.value, value.runs) = (cell.figures[place].value(), cell.result.runs());
+                value.interval = cell.figures[place].interval().filter(|_| place == 0);
                 value.text = self.text(cell, place).trim_end_matches(" !").to_owned();
                 if place == 0 && self.job == Job::Decision && cell.unsafe_runs > 0 {
-                    let split = amount(SHARE, cell.unsafe_runs as f64 / cell.runs as f64);
-                    value.text += &format!(" (split: {split})");
+                    value.text += &format!(" (split: {})", cell.split());
                 } else if place == 0 && self.job == Job::Decision && cell.is_undefended {
                     value.text += " (no guarantee)";
                 }
-                if place == 0 && value.value.is_some() && cell.starved() > 0.0 {
-                    value.text += &format!(" ({} agents starve)", cell.starved());
+                if place == 0 && value.value.is_some() && cell.starved > 0.0 {
+                    value.text += &format!(" ({} agents starve)", cell.starved);
                 }
                 measure.values.push(value);
             }

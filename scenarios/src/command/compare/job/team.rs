@@ -12,6 +12,7 @@ use crate::base::values::inline;
 use crate::load::point::Point;
 use crate::load::scenario::Overrides;
 use crate::load::use_case::JOBS;
+use crate::load::written::{CommandDefault, Written};
 use crate::output::outcome::template::thinking;
 
 /// Of fewer agents, none is left to outvote a faulty one.
@@ -19,6 +20,17 @@ const FEWEST: u32 = 3;
 
 /// The model calls that an agent has the time for while it shares state.
 const CALLS: u64 = 12;
+
+/// The settings that say what the agents think, for all of them or for each in a team.
+const VIEWS: [&str; 7] = [
+    "workload.truth",
+    "workload.competence",
+    "workload.opinions",
+    "workload.opinion",
+    "workload.impartial",
+    "workload.worth",
+    "workload.ballots",
+];
 
 pub(super) struct Team {
     /// The user's settings, and those that were assumed.
@@ -36,41 +48,35 @@ pub(super) struct Team {
 }
 
 impl Team {
-    pub(super) fn read(job: Job, overrides: &Overrides) -> Result<Self, Error> {
+    pub(super) fn read(job: Job, overrides: &Overrides, written: &Written) -> Result<Self, Error> {
         let (_, mechanism) = JOBS[job as usize];
-        let (mut overrides, mut assumed) = (overrides.clone(), Vec::new());
-        let written = load(mechanism, &overrides)?.points.remove(0);
-        // The file of a team says as much as a key, so only the resolved settings tell what is open.
-        let workload = written.resolved()["workload"].take();
-        let has = |key: &str| workload[key].as_array().is_some_and(|list| !list.is_empty());
-        let has_views = written.derived.assumed.iter().all(|it| it.path != "workload.opinions");
-
-        let agents = written.simulation.setup().nodes;
-        if agents < FEWEST || written.answers.is_some() {
+        let alone = load(mechanism, overrides)?.points.remove(0);
+        let agents = alone.simulation.setup().nodes;
+        if agents < FEWEST || alone.answers.is_some() {
             let message = format!(
                 "coordinators are compared for a described team of at least {FEWEST} agents"
             );
             return Err(Error::Usage { message, next: HELP.into() });
         }
-        // Mechanisms differ in their default teams.
-        if written.document().get("team").is_none() {
-            overrides.set.push(format!("protocol.nodes={agents}"));
+
+        let default = CommandDefault::new;
+        let mut defaults = vec![
+            // Mechanisms differ in their default teams.
+            default("protocol.nodes", json!(agents), "").unless(&["team"]),
+            default("workload.thinking", json!(["10s..30s"]), "a model call takes 10–30 s"),
+            default("workload.tokens", json!([1]), "").unless(&["workload.price"]),
+        ];
+        if job == Job::Decision {
+            let words = "each agent is right in 80 %";
+            defaults
+                .push(default("workload.truth.competence", json!(["80%"]), words).unless(&VIEWS));
         }
-        if !has("thinking") {
-            overrides.set.push(r#"workload.thinking=["10s..30s"]"#.to_owned());
-            assumed.push("a model call takes 10–30 s".to_owned());
-        }
-        if job == Job::Decision && !has_views {
-            overrides.set.push(r#"workload.truth.competence=["80%"]"#.to_owned());
-            assumed.push("each agent is right in 80 %".to_owned());
-        }
-        let cost = match (has("price"), has("tokens")) {
+        let mut overrides = overrides.clone();
+        let assumed = written.complete(&mut overrides, defaults);
+        let cost = match (written.has("workload.price"), written.has("workload.tokens")) {
             (true, _) => ["price", "price_units", "cost"],
             (false, true) => ["tokens", "tokens_count", "tokens"],
-            (false, false) => {
-                overrides.set.push("workload.tokens=[1]".to_owned());
-                ["tokens", "tokens_count", "calls"]
-            }
+            (false, false) => ["tokens", "tokens_count", "calls"],
         };
 
         let point = load(mechanism, &overrides)?.points.remove(0);

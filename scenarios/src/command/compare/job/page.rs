@@ -1,0 +1,74 @@
+//! The chart and the page of a comparison of coordinators.
+
+use std::path::PathBuf;
+
+use sim_core::digest::Digest;
+
+use super::HELP;
+use super::grid::Grid;
+use crate::base::error::Error;
+use crate::base::terminal::Terminal;
+use crate::base::text_file;
+use crate::cli::CompareArgs;
+use crate::command::compare::pictures;
+use crate::output::brief::{Brief, Story};
+use crate::output::figure;
+use crate::output::page::REPORT;
+use crate::runs::plan::Plan;
+use crate::runs::results;
+
+/// Writes the chart if one is asked for, and the page. Returns where the page is.
+pub(super) fn write(
+    grid: &Grid<'_>,
+    (plan, command): (&Plan, &str),
+    args: &CompareArgs,
+    terminal: &mut Terminal,
+) -> Result<Option<PathBuf>, Error> {
+    if let Some(file) = &args.keep.chart {
+        let picture = grid.chart().picture("chart", figure::frame(file))?;
+        let nothing = || Error::Nothing {
+            message: "no run has a value for the chart".into(),
+            next: HELP.into(),
+        };
+        figure::save(file, &picture.ok_or_else(nothing)?)?;
+        terminal.wrote("chart", file)?;
+    }
+
+    // As in any comparison, only a folder that was asked for must take the page.
+    match page(grid, (plan, command), args) {
+        Err(error) if args.out.is_none() => {
+            terminal.note(&format!("no report was written: {error}"));
+            Ok(None)
+        }
+        written => written.map(Some),
+    }
+}
+
+fn page(
+    grid: &Grid<'_>,
+    (plan, command): (&Plan, &str),
+    args: &CompareArgs,
+) -> Result<PathBuf, Error> {
+    let id = Digest::of(&(results::id(plan), plan.seeds.to_string())) >> 32;
+    let folder = pictures::folder(args, &format!("{id:08x}"))?;
+
+    let brief = Brief {
+        screen: grid.screen(),
+        chart: grid.chart(),
+        command: command.to_owned(),
+        ..Brief::default()
+    };
+    let mut page = brief.page(&Story {
+        question: "Which coordinator should this team use?",
+        points: &[],
+        pictures: &brief.draw(folder.dir(), &[])?,
+        caveats: &[],
+        failures: &[],
+    })?;
+    page.heading("What was assumed?");
+    page.list(&grid.assumed());
+
+    let path = folder.dir().join(REPORT);
+    text_file::write(&path, page.finish())?;
+    Ok(path)
+}
