@@ -174,6 +174,36 @@ fn output_computes_no_statistic() {
     }
 }
 
+/// A command that makes or judges runs itself forgets a case, and then passes what it has not tested.
+#[test]
+fn commands_leave_running_and_judging_to_the_study() {
+    let forbidden = [
+        "Aggregate",
+        "Findings::of",
+        "Status::of_verdict",
+        "verdict_code",
+        "guarded",
+        "run_in_memory",
+        "par_iter",
+        "CensoredSample",
+        "metric_mean",
+        "sqrt(",
+    ];
+    let mut count = 0;
+    for (name, source) in sources() {
+        let Some(path) = name.strip_prefix("scenarios/src/command/") else { continue };
+        let command = path.split(['/', '.']).next().expect("a name");
+        if !["test", "compare", "review", "frontier"].contains(&command) {
+            continue;
+        }
+        count += 1;
+        for word in forbidden {
+            assert!(!source.contains(word), "{name} uses `{word}`; that belongs in `study`");
+        }
+    }
+    assert!(count >= 15, "only {count} files of these commands found");
+}
+
 #[test]
 fn crates_depend_in_one_direction() {
     let manifest =
