@@ -4,6 +4,7 @@
 //! interval straddles the limit the answer is "not known", with the number of runs that would tell.
 //! So it is where nothing was judged, with what the runs lacked.
 
+pub(crate) mod blind;
 mod enough;
 mod limits;
 mod objectives;
@@ -202,6 +203,7 @@ pub(crate) fn evaluate_seeking(
         };
         if let Some(settings) = points.get(point) {
             found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
+            found = blind::corrected(found, &expectation.claim, settings, aggregates[point]);
         }
         cells.push(Cell { point, answer: found.answer, found: found.text() });
         details.push(found);

@@ -168,6 +168,12 @@ impl Point {
         metrics.iter().any(|metric| metric.name == records::outage::CLIENT_OUTAGE)
     }
 
+    /// For how long its clients ask.
+    pub(crate) fn period_of_load(&self) -> sim_core::time::Duration {
+        let (load, horizon) = (self.simulation.workload(), self.simulation.setup().horizon);
+        load.until.unwrap_or(horizon).min(horizon).saturating_sub(load.start)
+    }
+
     /// Whether its workers hold a lock, and execute no jobs.
     pub(crate) fn is_lock(&self) -> bool {
         self.entry.problem == "work" && json!(self.simulation.config())["lock"] == true

@@ -75,20 +75,24 @@ pub(crate) fn sentence(expected: &Claim, point: &Point, result: &Found) -> Strin
     } else {
         String::new()
     };
-    format!("{}{link} {}{basis}", claim(expected, point), found(expected, result))
+    let value = found(expected, &Found { note: basis + &result.note, ..result.clone() });
+    format!("{}{link} {value}", claim(expected, point))
 }
 
-/// What an availability is a share of, where that is not what people would assume.
+/// What an availability is a share of.
 fn basis_of_availability(point: &Point) -> String {
     let workload = point.simulation.workload();
     let deadline = workload.deadline.unwrap_or(workload.timeout).as_millis_f64();
-    let mut words = String::new();
     if point.is_lock() {
-        return " of the time".to_owned();
+        return format!(" of {}", spoken(point.simulation.setup().horizon.as_millis_f64()));
     }
-    if workload.rate.is_none() && workload.operations.is_empty() {
-        words += " of the clients' time, in a closed loop";
-    }
+
+    // The same outage is a smaller share of a longer load.
+    let period = spoken(point.period_of_load().as_millis_f64());
+    let mut words = match workload.rate.is_none() && workload.operations.is_empty() {
+        true => format!(" of the clients' time over {period}, in a closed loop"),
+        false => format!(" over {period} of load"),
+    };
     if deadline > 1_000.0 {
         words += &format!(", with a deadline of {}", spoken(deadline));
     }

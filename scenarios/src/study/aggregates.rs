@@ -4,6 +4,7 @@ use records::aggregate::Aggregate;
 use sim_core::outcome::Metrics;
 
 use crate::base::terminal::SHOWN;
+use crate::findings::evaluate::blind::LAST_ANSWER;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
 use crate::load::question;
@@ -46,6 +47,8 @@ pub(crate) fn empty(plan: &Plan, also: &[&'static str]) -> Vec<Aggregate> {
         }
         if !expectations.is_empty() && !point.simulation.setup().faults.is_empty() {
             wanted.push(records::outage::VOTERS[0]);
+            let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
+            wanted.extend((has_limit && point.entry.about.is_service).then_some(LAST_ANSWER));
         }
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
         aggregate.service = records::service::Service::of(point.simulation.workload());

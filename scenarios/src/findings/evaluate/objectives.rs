@@ -35,9 +35,7 @@ pub(super) fn corrected(
         Claim::Metric { metric, min: Some(share), .. }
             if *metric == Described::AVAILABILITY.metric =>
         {
-            let load = point.simulation.workload();
-            (1.0 - share)
-                * load.until.unwrap_or(aggregate.horizon).saturating_sub(load.start).as_millis_f64()
+            (1.0 - share) * point.period_of_load().as_millis_f64()
         }
         _ => return found,
     };
