@@ -16,7 +16,7 @@ use super::status::Status;
 use super::untested::{self, Untested};
 use crate::base::diagnostic::clean;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
-use crate::load::expect::{Claim, Expectation, Share};
+use crate::load::expect::{Claim, Expectation, RPO, Share, Stat};
 use crate::load::label::Labels;
 use crate::load::point::Point;
 use crate::runs::plan::Section;
@@ -302,6 +302,30 @@ impl<'a> Findings<'a> {
     /// The first check, unless it holds.
     pub(crate) fn unmet(&self) -> Option<&Check<'a>> {
         self.checks.first().filter(|check| check.answer != Answer::Holds)
+    }
+
+    /// The independent trials behind a limit on every run that is met. Points share their seeds, so their runs do not add
+    /// up, and a run without a value is no trial.
+    pub(crate) fn trials(&self, check: &Check<'_>) -> Option<u64> {
+        let (Answer::Holds, &Claim::Metric { metric, stat, min, max }) =
+            (check.answer, check.claim)
+        else {
+            return None;
+        };
+        if !matches!((stat, min, max), (Stat::Max, None, Some(_)) | (Stat::Min, Some(_), None)) {
+            return None;
+        }
+
+        let mut fewest = u64::MAX;
+        for (index, scenario) in self.plan.scenarios.iter().enumerate() {
+            let own = scenario.expectations.iter().filter(|it| it.claim == *check.claim);
+            for point in own.flat_map(|expectation| &expectation.points) {
+                let aggregate = &self.aggregates[self.plan.range(index).start + point];
+                let values = aggregate.samples.get(metric.name).map_or(0, Vec::len) as u64;
+                fewest = fewest.min(if *metric == RPO { aggregate.runs } else { values });
+            }
+        }
+        Some(fewest)
     }
 
     /// The expectation that gives a point its status, with what was found there.

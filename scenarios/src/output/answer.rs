@@ -55,6 +55,8 @@ pub(crate) struct Summary {
     pub(crate) harms: Vec<String>,
     /// What the runs checked, and what they say of other seeds.
     pub(crate) runs: Option<String>,
+    /// How often the limits on every run that are met may still be exceeded.
+    pub(crate) exceeded: Option<String>,
     /// The outcome in the words of the scenario, or what its agents decided.
     pub(crate) outcome: Vec<String>,
     /// The sentence with the main figure.
@@ -91,6 +93,7 @@ impl Summary {
             harms: experience.harms.iter().map(|it| sentence(it, &findings.labels) + ".").collect(),
             experience,
             runs: runs(findings),
+            exceeded: exceeded(findings),
             text: text + ".",
             outcome: [template::of(findings), super::panels::sentences(findings)].concat(),
             headline: headline(findings),
@@ -116,6 +119,7 @@ impl Summary {
     /// Adds `status`, `conclusion`, `caveats` and `dropped` to a document.
     pub(crate) fn add_to(&self, document: &mut Json) {
         document["conclusion"] = json!({ "kind": self.kind, "text": self.text, "headline": self.figure, "outcome": self.outcome });
+        document["conclusion"]["limits_exceeded"] = json!(self.exceeded);
         document["status"] = json!(self.status.word());
         document["caveats"] = caveat::json(&self.caveats);
         document["dropped"] = json!(self.dropped);
@@ -232,6 +236,12 @@ fn runs(findings: &Findings<'_>) -> Option<String> {
         sentences.extend((!checked.is_empty()).then(|| format!("Checked: {}", checked.join(", "))));
     }
     (!sentences.is_empty()).then(|| sentences.join(". ") + ".")
+}
+
+fn exceeded(findings: &Findings<'_>) -> Option<String> {
+    let trials = findings.checks.iter().filter_map(|check| findings.trials(check)).min()?;
+    let cases = if findings.is_fault_free() { "such runs" } else { "such failures" };
+    Some(super::verdict::exceeded(trials, cases))
 }
 
 /// A check with what was found, and where.

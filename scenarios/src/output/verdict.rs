@@ -69,6 +69,17 @@ pub(super) fn bound(runs: u64, each: &str) -> String {
     format!("0 of {runs} failed{each}; below {} % with 95 % confidence", unseen_percent(runs))
 }
 
+/// What so many independent runs within a limit say of further `cases`, such as failures.
+pub(crate) fn exceeded(trials: u64, cases: &str) -> String {
+    match trials {
+        0 | 1 => "One run cannot tell how often a limit is exceeded.".to_owned(),
+        _ => format!(
+            "Exceeded in fewer than {} % of {cases}, with 95 % confidence.",
+            unseen_percent(trials)
+        ),
+    }
+}
+
 /// In how many per cent of all runs something may happen that did not in so many, rounded up to two digits.
 pub(crate) fn unseen_percent(runs: u64) -> f64 {
     let most = (1.0 - least_pass_rate(runs)) * 100.0;

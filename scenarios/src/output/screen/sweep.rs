@@ -111,7 +111,7 @@ fn opening(
             summary.mark.symbol(),
             &[summary.harms.clone(), vec![summary.text.clone()]].concat().join(" "),
         );
-        checks(findings, &mut screen);
+        checks(findings, summary, &mut screen);
         screen.gap();
         saturation::add(&curves, plan.points, &mut screen);
         return (screen, table);
@@ -123,7 +123,7 @@ fn opening(
         .chain(table::harm_without_fault(&table, plan.points[0].simulation.harms()))
         .chain(saturation::sentence(findings));
     lead::add(findings, summary, remarks.collect(), &mut screen);
-    checks(findings, &mut screen);
+    checks(findings, summary, &mut screen);
     for rows in yearly::tables(plan, findings.aggregates) {
         screen.gap();
         screen.add(Block::Table { rows, kept: 1 });
@@ -209,7 +209,7 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
 }
 
 /// The limits and other expectations that the conclusion does not name.
-fn checks(findings: &Findings<'_>, screen: &mut Screen) {
+fn checks(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
     let rest = findings.checks.iter().skip(usize::from(findings.unmet().is_some()));
     let all: Vec<&Check<'_>> = rest.filter(|it| !it.is_usual() && !it.claim.is_control()).collect();
     let has_sentences = findings.plan.points.iter().all(|point| !point.sentences.is_empty());
@@ -221,14 +221,22 @@ fn checks(findings: &Findings<'_>, screen: &mut Screen) {
     let (mut held, mut lines) = (Vec::new(), 0);
     for check in all.iter().filter(is_named).take(CHECKS) {
         if check.answer == Answer::Holds {
-            held.push(checked(findings, check));
+            held.push(*check);
         } else {
             screen.say(check.answer.mark(), &checked(findings, check));
             lines += 1;
         }
     }
-    for sentence in held.iter().take(CHECKS - lines) {
-        screen.say(" ", &format!("Limit met: {sentence}"));
+    held.truncate(CHECKS - lines);
+    // The limits on every run come last, since the bound is about these.
+    held.sort_by_key(|check| findings.trials(check).is_some());
+    for check in &held {
+        screen.say(" ", &format!("Limit met: {}", checked(findings, check)));
+    }
+    if let Some(bound) = &summary.exceeded
+        && held.last().is_some_and(|check| findings.trials(check).is_some())
+    {
+        screen.say(" ", bound);
     }
 }
 

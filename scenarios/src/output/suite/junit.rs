@@ -62,6 +62,7 @@ fn write_suites(
         if let Some(summary) = worded.summary() {
             properties
                 .extend([("conclusion", summary.kind.to_owned()), ("answer", summary.answer())]);
+            properties.extend(summary.exceeded.iter().map(|it| ("limits_exceeded", it.clone())));
             properties.extend(summary.caveats.iter().map(|caveat| ("caveat", caveat.to_string())));
             for Dropped { setting, value } in &summary.dropped {
                 properties.push(("dropped", format!("{setting} = {value}")));
