@@ -68,7 +68,8 @@ fn review(sweep: &Command) -> Command {
             }
             "save" => option
                 .help("Write the smallest layout that meets the limits, as a scenario for `test`"),
-            "seeds" => option.help("Seeds of each case; default: 0..10"),
+            "seeds" => option
+                .help("Seeds of each case; default: 0..10, and more where outages vary widely"),
             "dry_run" => option.help("Estimate the time from a few pilot runs; write nothing"),
             _ => option,
         });

@@ -22,6 +22,7 @@ use crate::base::terminal::Terminal;
 use crate::cli::{Format, SweepArgs};
 use crate::findings::status::Status;
 use crate::runs::plan::Plan;
+use crate::study::further::MOST_WORK;
 use crate::study::run::Runner;
 
 fn usage(message: String, next: &str) -> Error {
@@ -45,10 +46,20 @@ pub(crate) fn review(
     let study = grid::study(request, &designs, Plan::new(scenarios, args.seeds.clone())?);
 
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let chooses_seeds = args.seeds.is_none() && !system.written.has("sweep.seeds");
     if args.dry_run {
-        return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
+        let further = format!(
+            "where outages vary widely, further runs take up to {MOST_WORK} times as long again"
+        );
+        let estimate = study.estimate(jobs)?.with_line(chooses_seeds.then_some(further));
+        return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
-    let runs = study.run(&Runner::new(jobs, terminal), &mut ())?;
+
+    let runner = Runner::new(jobs, terminal);
+    let mut runs = study.run(&runner, &mut ())?;
+    if chooses_seeds {
+        study.run_further(&runner, &mut runs)?;
+    }
     let results = study.judge(&runs);
 
     let grid = Grid::new(request, &designs, &study.plan, &results);

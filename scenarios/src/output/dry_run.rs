@@ -39,6 +39,12 @@ impl Estimate {
         estimate(plan, shard, jobs)
     }
 
+    /// The same with one more line for people.
+    pub(crate) fn with_line(mut self, line: Option<String>) -> Self {
+        self.lines.extend(line);
+        self
+    }
+
     /// That of several plans, one after the other.
     pub(crate) fn of_all(mut each: Vec<(String, Self)>) -> Self {
         if each.len() == 1 {

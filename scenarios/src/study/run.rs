@@ -59,15 +59,14 @@ impl Observer for (&Plan, Option<Tables<'_>>) {
 pub(crate) struct Runs {
     pub(crate) aggregates: Vec<Aggregate>,
     pub(crate) evidence: Vec<FailingSeeds>,
-    /// The events of all runs together.
-    pub(crate) events: u64,
+    pub(crate) events: Vec<u64>,
 }
 
 impl Runs {
-    fn add(&mut self, study: &Study, point: usize, outcome: &Outcome) {
+    pub(super) fn add(&mut self, study: &Study, point: usize, outcome: &Outcome) {
         self.aggregates[point].add(outcome, study.plan.points[point].simulation.setup());
         self.evidence[point].add(outcome);
-        self.events += outcome.events;
+        self.events[point] += outcome.events;
     }
 }
 
@@ -82,7 +81,7 @@ impl Study {
         let mut runs = Runs {
             aggregates: aggregates::empty(plan, &self.metrics),
             evidence: vec![FailingSeeds::default(); plan.points.len()],
-            events: 0,
+            events: vec![0; plan.points.len()],
         };
 
         let mut take = |run: RunResult| {

@@ -163,7 +163,7 @@ impl Ran {
             self.observed[place] = Some(Observed::of(findings));
         }
         self.curves = saturation::curves(plan.whole(), &runs.aggregates);
-        self.events = runs.events;
+        self.events = runs.events.iter().sum();
         Ok(())
     }
 }

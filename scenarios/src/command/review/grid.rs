@@ -47,6 +47,8 @@ pub(super) struct Cell<'a> {
     pub(super) case: &'a Case,
     pub(super) result: &'a PointResult<'a>,
     pub(super) seed: u64,
+    /// The runs of the case that has the fewest. Cases share their seeds, so their runs are not independent.
+    pub(super) trials: u64,
     /// Why it does not recover, or has its status.
     pub(super) reason: Option<String>,
 }
@@ -119,6 +121,7 @@ impl<'a> Cell<'a> {
             case,
             result: longest,
             seed: longest.worst_seed(UNAVAILABLE),
+            trials: group.points.iter().map(PointResult::runs).min()?,
             reason: reason.map(|(reason, case)| format!("{reason} (target: {})", case.label)),
         })
     }

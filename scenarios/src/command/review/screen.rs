@@ -9,6 +9,7 @@ use crate::findings::status::Status;
 use crate::load::identity::identity;
 use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen};
+use crate::output::verdict::{exceeded, unseen_percent};
 use crate::runs::results::ENGINE;
 
 /// The assumptions of the points that decide a review.
@@ -199,7 +200,33 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
+    notes.extend(bound(grid));
     notes
+}
+
+/// How often the limits that are met may still be exceeded.
+fn bound(grid: &Grid<'_>) -> Option<String> {
+    grid.request.rto.or(grid.request.rpo)?;
+    let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
+    let met = Vec::from_iter(cells.filter(|cell| cell.shown().passes()));
+
+    let fewest = met.iter().map(|cell| cell.trials).min()?;
+    if fewest < 2 {
+        return Some(exceeded(fewest, ""));
+    }
+    let mut text = format!(
+        "With 95 % confidence, a limit that is met is exceeded in fewer than {} % of the failures of each case ({fewest} seeds).",
+        unseen_percent(fewest)
+    );
+    if let Some(further) =
+        met.iter().map(|cell| cell.result.runs()).filter(|runs| *runs > fewest).min()
+    {
+        text += &format!(
+            " For the worst cases that got {further} seeds, it is {} %.",
+            unseen_percent(further)
+        );
+    }
+    Some(text)
 }
 
 pub(super) fn of(grid: &Grid<'_>) -> Screen {
@@ -268,6 +295,7 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 "lost_writes": writes,
                 "worst_case": cell.case.label,
                 "seed": cell.seed,
+                "runs": cell.result.runs(),
                 "reason": cell.reason,
             });
         }
@@ -287,6 +315,7 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
         "status": grid.status().word(),
         "exit_code": grid.status().code(),
         "layouts": layouts,
+        "limits_exceeded": bound(grid),
         "assumed": assumed(grid),
         "caveats": differences(grid),
     })
