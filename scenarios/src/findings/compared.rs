@@ -240,6 +240,26 @@ impl<'a> Compared<'a> {
         compared
     }
 
+    /// The widest reach of the interval of a share, in the first so many columns.
+    pub(crate) fn reach(&self, columns: usize) -> Option<f64> {
+        let mut all = Vec::new();
+        for measured in self.ranking.columns.iter().take(columns) {
+            let metric = measured.column.metric;
+            for (point, cells) in measured.cells.iter().enumerate() {
+                for (side, cell) in self.sides.iter().zip(cells) {
+                    let runs = side.points[point].1.len() as u64;
+                    all.extend(super::estimate::reach(
+                        metric,
+                        cell,
+                        &sample(side, point, metric),
+                        runs,
+                    ));
+                }
+            }
+        }
+        all.into_iter().reduce(f64::max)
+    }
+
     /// The significant differences in a column.
     pub(crate) fn wins_in(&self, column: usize) -> impl Iterator<Item = &Win> {
         self.wins.iter().filter(move |win| win.column == column)

@@ -2,12 +2,14 @@
 
 use records::aggregate::Aggregate;
 use records::outage::{OUTAGE, UNAVAILABLE};
-use reports::stats::{CensoredSample, Interval, Median, Observation, is_share, metric_mean};
+use reports::stats::{
+    CensoredSample, Interval, Median, Observation, Proportion, is_share, metric_mean,
+};
 use sim_core::meaning::Column;
 use sim_core::outcome::Metrics;
 use sim_core::places::of_place;
 
-use super::columns::{badness, is_all_zero};
+use super::columns::{Cell, badness, is_all_zero};
 use super::outage::is_usually_without_outage;
 use super::overload::is_overloaded;
 use crate::load::expect::{Claim, Stat};
@@ -74,6 +76,26 @@ pub(crate) fn interval(metric: &str, stat: Stat, sample: &[Observation]) -> Opti
         Stat::Min | Stat::Max => return None,
     };
     Some([lo?, hi?])
+}
+
+/// How far the 95 % interval of the shares in a cell reaches to either side; `None` unless its runs differ in a share.
+pub(crate) fn reach(metric: &str, cell: &Cell, sample: &[Observation], runs: u64) -> Option<f64> {
+    let around = |value: f64, [least, most]: [f64; 2]| (value - least).max(most - value);
+    match cell {
+        Cell::Value { middle, .. } if is_share(metric) => {
+            sample.iter().find(|seen| seen.value != sample[0].value)?;
+            Some(around(middle.value, interval(metric, Stat::Mean, sample)?))
+        }
+        Cell::Options(options) => {
+            let of_option = |(_, share): &(String, f64)| {
+                let hits = (share * runs as f64).round() as u64;
+                (hits < runs)
+                    .then(|| around(*share, Proportion { hits, total: runs }.ends().into()))
+            };
+            options.iter().filter_map(of_option).reduce(f64::max)
+        }
+        _ => None,
+    }
 }
 
 impl Estimate {

@@ -17,7 +17,7 @@ use super::budget::{Budget, MOST, variant};
 use super::columns::{
     self, CUT_SHORT, Cell, FIRST_FAILOVER, LONGEST_WAIT, NO_OUTAGE, lacks_worst_failover,
 };
-use super::estimate::{approximate, meaningless};
+use super::estimate::{approximate, meaningless, reach};
 use super::harm::Amount;
 use super::outage::{Apart, Waits, is_usually_without_outage, is_without_outage};
 use super::saturation::MEAN_LATENCY;
@@ -275,6 +275,21 @@ fn name_those_apart(columns: &mut Vec<Column>, findings: &Findings<'_>, points: 
 }
 
 impl Table {
+    /// The widest reach of the interval of a share. Recorded questions are counted, and no sample.
+    pub(crate) fn reach(&self, findings: &Findings<'_>) -> Option<f64> {
+        let mut all = Vec::new();
+        for (at, cells) in
+            self.rows.iter().filter(|(at, _)| findings.plan.points[*at].answers.is_none())
+        {
+            let aggregate = &findings.aggregates[*at];
+            for (column, cell) in self.columns.iter().zip(cells) {
+                let sample = aggregate.samples.get(column.metric).map_or(&[][..], Vec::as_slice);
+                all.extend(reach(column.metric, cell, sample, aggregate.runs));
+            }
+        }
+        all.into_iter().reduce(f64::max)
+    }
+
     /// The table of these points, with the metrics that limits name, and those of single regions if wanted.
     /// It has a baseline only with a budget.
     pub(crate) fn of(

@@ -89,7 +89,7 @@ pub(super) fn add(compared: &Compared<'_>, is_whole: bool, screen: &mut Screen) 
         screen.gap();
         screen.add(Block::Table { rows, kept: 1 });
     }
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(compared.reach(shown).map(table::uncertainty));
     if shown < all.len() {
         let omitted: Vec<String> = all[shown..].iter().map(|it| noun(&it.column)).collect();
         notes.push(format!("With -v: {}.", omitted.join(", ")));

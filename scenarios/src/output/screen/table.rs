@@ -11,6 +11,7 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::{amount, observed, short};
 use crate::base::terminal::{SHOWN, aligned, columns};
 use crate::findings::budget::Budget;
+use crate::findings::caveat::Caveat;
 use crate::findings::columns::{Cell, is_mean};
 use crate::findings::experience::Experience;
 use crate::findings::status::Status;
@@ -273,6 +274,12 @@ pub(super) fn harm_without_fault(table: &Table, harms: &[Harm]) -> Option<String
     (!names.is_empty()).then(|| format!("There are {} without the fault too.", names.join(" and ")))
 }
 
+/// The note under a table with sampled shares, whose widest interval reaches so far.
+pub(crate) fn uncertainty(reach: f64) -> String {
+    let points = if reach < 0.01 { (reach * 1e3).ceil() / 10.0 } else { (reach * 100.0).ceil() };
+    format!("Shares are sampled: ±{points} points at most, with 95 % confidence.")
+}
+
 /// Adds a row for each point, or the rows of a grid, behind which the former are a detail.
 pub(super) fn add(
     findings: &Findings<'_>,
@@ -296,6 +303,10 @@ pub(super) fn add(
         [Block::Gap].into_iter().chain(list).for_each(|block| screen.detail(block));
     } else {
         list.for_each(|block| screen.add(block));
+    }
+    let is_said = findings.caveats.iter().any(|it| matches!(it, Caveat::ImpreciseShares { .. }));
+    if let Some(reach) = table.reach(findings).filter(|_| !is_said) {
+        screen.add(Block::Note(uncertainty(reach)));
     }
     if !by_region.is_empty() {
         screen.gap();
