@@ -13,6 +13,8 @@ pub mod sweep;
 pub mod precision;
 pub mod results;
 #[cfg(feature = "command-line")]
+pub(crate) mod backlog;
+#[cfg(feature = "command-line")]
 pub(crate) mod capacity;
 #[cfg(feature = "command-line")]
 pub(crate) mod peak;
