@@ -86,13 +86,17 @@ impl Observed {
         }
     }
 
-    /// As much of the same as a table of runs shows.
-    fn of_stored(side: &Side, first: Option<&Point>) -> Self {
+    /// As much of the same as a table of runs shows, with the points that its sweep found `overloaded`, if it says so.
+    pub(crate) fn of_stored(side: &Side, overloaded: Option<Vec<bool>>) -> Self {
+        let first = first_point(side);
+        let first = first.as_ref();
         let metrics = Vec::from_iter(side.metrics.iter().map(String::as_str));
         let waits =
             |at| Waits::of_samples(first.filter(|_| at == 0), &metrics, |it| sample(side, at, it));
         Self {
-            overloaded: (0..side.points.len()).map(|at| is_overloaded(side, at)).collect(),
+            overloaded: overloaded.unwrap_or_else(|| {
+                (0..side.points.len()).map(|at| is_overloaded(side, at)).collect()
+            }),
             waits: (0..side.points.len()).map(waits).collect(),
             harms: first.map(|first| stored_harms(side, first)).unwrap_or_default(),
             ..Self::default()
@@ -177,12 +181,12 @@ fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
 }
 
 impl<'a> Compared<'a> {
-    /// `usual` are the metrics that were fixed before the runs, and `observed` has an entry for each side that was run.
+    /// `usual` are the metrics that were fixed before the runs, and `observed` has an entry for each side.
     pub(crate) fn of(
         sides: &'a [Side],
         rows: &'a [Row],
         labels: Vec<String>,
-        (named, usual, observed): (&[&Wanted], &[&str], &[Option<Observed>]),
+        (named, usual, observed): (&[&Wanted], &[&str], &[Observed]),
     ) -> Self {
         let firsts: Vec<Option<Point>> = sides.iter().map(first_point).collect();
         // A side that no fault has reached would win against those that it has.
@@ -202,9 +206,7 @@ impl<'a> Compared<'a> {
             standings.push(Standing {
                 is_unsafe,
                 can_win: !is_unsafe && (is_tested(side) || !sides.iter().any(is_tested)),
-                observed: observed[at]
-                    .clone()
-                    .unwrap_or_else(|| Observed::of_stored(side, firsts[at].as_ref())),
+                observed: observed[at].clone(),
                 guarantees: guarantees.unwrap_or_default(),
             });
         }

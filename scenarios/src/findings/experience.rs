@@ -405,7 +405,7 @@ impl Runs<'_> {
             let rate = workload.rate.filter(|_| point.param("workload.rate").is_none());
             return Some(Unserved::Overloaded {
                 rate,
-                refuses: requests.refused * 40 > requests.answered,
+                refuses: crate::runs::backlog::are_many(requests.refused, requests.answered),
             });
         }
         // Other problems have harms of their own, and need not answer at a node that is faulty.

@@ -8,8 +8,8 @@ use sim_core::outcome::{Metrics, Verdict};
 use crate::base::registry::services;
 use crate::load::pace::work_key;
 use crate::load::point::Point;
-use crate::runs::backlog::keeps_growing;
-use crate::runs::capacity::{is_carried, is_loaded, requests};
+use crate::runs::backlog::{are_many, keeps_growing};
+use crate::runs::capacity::{carries, is_loaded};
 
 /// Whether a point keeps up with its load. `Some(None)` if the load is too short to tell, and `None` if missing
 /// answers may have another cause.
@@ -25,7 +25,7 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
     if point.has_steps() {
         return None;
     }
-    let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
+    aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
     let setup = point.simulation.setup();
     let loses = |kind| matches!(kind, FaultKind::Loss | FaultKind::BurstLoss);
     // Lost messages also make a leader back off, so there only an axis over the rate asks this.
@@ -35,13 +35,13 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
     if aggregate.count(Verdict::Unsafe) > 0 {
         return None;
     }
-    let carried = is_carried(point, sample.iter().copied(), requests(aggregate));
+    let carried = carries(point, aggregate);
     if point.entry.about.is_service && setup.faults.is_empty() && !is_lossy && !has_stalled {
         return Some(carried);
     }
     let has_other_cause = aggregate.exceeded > 0
         || aggregate.unjudged.contains_key("cut_off")
-        || aggregate.requests.refused * 40 > aggregate.requests.answered;
+        || are_many(aggregate.requests.refused, aggregate.requests.answered);
     if carried != Some(false) || has_other_cause {
         return None;
     }

@@ -19,6 +19,7 @@ use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_det
 use crate::load::expect::{Claim, Expectation, RPO, Share, Stat};
 use crate::load::label::Labels;
 use crate::load::point::Point;
+use crate::runs::backlog::are_many;
 use crate::runs::plan::Section;
 
 /// The findings of a sweep.
@@ -411,7 +412,7 @@ impl<'a> Findings<'a> {
         }
         let point = points().find(|point| self.is_overloaded(*point))?;
         let Requests { refused, answered, .. } = self.aggregates[point].requests;
-        if refused * 40 > answered {
+        if are_many(refused, answered) {
             return Some(Unserved::Refused { point, refused, answered });
         }
         Some(Unserved::Overloaded { point })

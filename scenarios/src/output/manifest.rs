@@ -295,6 +295,7 @@ fn about(index: usize, point: &Point, aggregate: &Aggregate) -> Json {
         "identity": crate::load::identity::identity(point),
         "params": params,
         "runs": aggregate.runs,
+        "overloaded": crate::findings::overload::is_overloaded(point, aggregate),
         "verdicts": verdicts,
         "assumptions_exceeded": aggregate.exceeded,
         "broken": broken,

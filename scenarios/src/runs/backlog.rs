@@ -1,6 +1,6 @@
 //! Whether the backlog of requests grows, by the latencies of each part of the load.
 
-use records::aggregate::Aggregate;
+use records::aggregate::{Aggregate, Requests};
 
 use crate::load::point::Point;
 
@@ -31,17 +31,37 @@ impl Part {
 /// Whether the requests of each part wait longer than those before, while answers still come. An outage raises the
 /// latency at most twice, in the part where it begins and in the next: behind it, later requests wait less.
 pub(crate) fn keeps_growing(point: &Point, aggregate: &Aggregate) -> bool {
+    let Some((parts, step)) = parts_of_load(point, aggregate) else { return false };
+    parts.windows(2).all(|pair| pair[1].latency() >= pair[0].latency() + step)
+        && parts[PARTS / 2..].iter().any(|part| part.answers > 0)
+}
+
+/// Whether the last requests wait no longer than those long before, and none is shed. Then no backlog grows, whatever a
+/// count of answers suggests: a batch that ends just behind the load takes several per cent of a short one with it.
+pub(crate) fn is_steady(point: &Point, aggregate: &Aggregate) -> bool {
+    let Requests { answered, unanswered, refused, .. } = aggregate.requests;
+    let Some((parts, step)) = parts_of_load(point, aggregate) else { return false };
+    !are_many(unanswered + refused, answered)
+        && parts[PARTS - 1].latency() < parts[0].latency() + step * (PARTS - 1) as f64
+}
+
+/// Whether so many requests that were shed would make a backlog grow, if they had stayed.
+pub(crate) fn are_many(shed: u64, answered: u64) -> bool {
+    shed as f64 > GROWTH * answered as f64
+}
+
+/// The parts of the load, and the least growth of the latency from one to the next; `None` if one has no request.
+fn parts_of_load(point: &Point, aggregate: &Aggregate) -> Option<([Part; PARTS], f64)> {
     let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
     // The timeline lacks the requests of the last timeout of a run, unless they were answered.
     let due = setup.horizon.saturating_sub(workload.timeout);
     let end = workload.until.unwrap_or(due).min(setup.horizon).as_millis_f64();
     let start = workload.start.as_millis_f64();
     let begin = start + (end - start) / 3.0;
+
     let parts = parts(aggregate, [begin, end]);
     let step = GROWTH * (end - begin) / PARTS as f64;
-    parts.iter().all(|part| part.requests > 0)
-        && parts.windows(2).all(|pair| pair[1].latency() >= pair[0].latency() + step)
-        && parts[PARTS / 2..].iter().any(|part| part.answers > 0)
+    parts.iter().all(|part| part.requests > 0).then_some((parts, step))
 }
 
 /// The parts of the time between two moments, in milliseconds.

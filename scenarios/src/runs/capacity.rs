@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
-use records::aggregate::{Aggregate, Capacity};
+use records::aggregate::{Aggregate, Capacity, Requests};
 use records::guard::guarded;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::{Value as Json, json};
@@ -20,15 +20,13 @@ use crate::load::curve::{RATE, rounded};
 use crate::load::identity::identity;
 use crate::load::pace::usual_round_trip;
 use crate::load::point::{Point, build, settings};
+use crate::runs::backlog;
 use crate::runs::plan::Plan;
 use crate::runs::results::{Folder, bytes};
 
 /// The least share of the requests that is answered in the second half of the load while it is carried. What
 /// is under way at both ends moves it by a few per cent.
 pub(super) const LEAST: f64 = 0.95;
-
-/// From so many requests in the second half of the load on, that share tells.
-const MANY: f64 = 100.0;
 
 /// A shorter load is not steady in its second half: the first answers alone take a few round trips.
 const ROUND_TRIPS: u64 = 10;
@@ -45,24 +43,21 @@ pub(crate) fn is_loaded(point: &Point) -> bool {
     point.param(RATE).is_some() && point.entry.about.is_service && setup.faults.is_empty()
 }
 
-/// Whether a service carries the load of a point; `None` where this was not asked, or cannot be told.
-fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
-    if !is_loaded(point) {
-        return None;
+/// Whether a service carries the load of a point; `None` where that cannot be told.
+pub(crate) fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
+    let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
+    let Requests { answered, unanswered, .. } = aggregate.requests;
+    let requests = (answered + unanswered) as f64 / aggregate.runs as f64;
+    match is_carried(point, sample.iter().copied(), requests) {
+        Some(false) | None if backlog::is_steady(point, aggregate) => Some(true),
+        carried => carried,
     }
-    is_carried(point, aggregate.samples.get(Metrics::CARRIED)?.iter().copied(), requests(aggregate))
-}
-
-/// The mean number of requests of a run.
-pub(crate) fn requests(aggregate: &Aggregate) -> f64 {
-    (aggregate.requests.answered + aggregate.requests.unanswered) as f64
-        / aggregate.runs.max(1) as f64
 }
 
 /// Whether the median run keeps up with a load of so many requests; `None` if it is too short to tell.
 ///
 /// The requests under way at the two ends of the second half differ by chance, at most by about the root of the
-/// number of requests. Among few, only a shortfall of twice that is a backlog.
+/// number of requests. Only a shortfall of twice that is a backlog.
 pub(crate) fn is_carried(
     point: &Point,
     sample: impl Iterator<Item = Observation>,
@@ -75,7 +70,7 @@ pub(crate) fn is_carried(
     let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
     let lasts = workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start);
     let is_long = lasts >= usual_round_trip(&setup.network) * ROUND_TRIPS;
-    (is_long && (late >= MANY || (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0)).then_some(false)
+    (is_long && (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0).then_some(false)
 }
 
 /// The points that differ in their rate alone, the lowest first.
@@ -194,7 +189,11 @@ fn search(
         let made: Option<Vec<Outcome>> =
             seeds(&plan.seeds).into_par_iter().with_max_len(1).map(run).collect();
         let Some(made) = made else { return Ok(None) };
-        match is_carried_in(&between, &made) {
+
+        let setup = between.simulation.setup();
+        let mut aggregate = Aggregate::new(setup, between.entry.metrics, [Metrics::CARRIED]);
+        made.iter().for_each(|outcome| aggregate.add(outcome, setup));
+        match carries(&between, &aggregate) {
             Some(true) => from = rate,
             Some(false) => to = rate,
             None => break,

@@ -50,6 +50,11 @@ impl StoredSweep {
         if is_complete { status } else { status.max(Status::Interrupted) }
     }
 
+    /// Whether requests piled up at a point; earlier releases did not store that.
+    pub(crate) fn is_overloaded(&self, point: &Point) -> Option<bool> {
+        self.manifest["points"][number(point)?]["overloaded"].as_bool()
+    }
+
     /// The worst answer of the expectations at a point, if they were evaluated.
     fn answer(&self, point: &Point) -> Option<Answer> {
         let (mut place, mut scenarios) =

@@ -30,8 +30,8 @@ pub(super) struct Ran {
     pub(super) events: u64,
     /// The conclusion of each side, as a sweep of it would have it, then those of the folders that were read.
     pub(super) conclusions: Vec<Concluded>,
-    /// What the findings of each side add, if it was run.
-    pub(super) observed: Vec<Option<Observed>>,
+    /// What the findings of each side add.
+    pub(super) observed: Vec<Observed>,
     /// The curves of the sides, if they are curves.
     pub(super) curves: Vec<Curve>,
 }
@@ -47,11 +47,12 @@ pub(super) struct Planned {
 
 impl Planned {
     pub(super) fn of(prepared: Vec<Prepared>) -> Result<Self, Error> {
-        let (mut sides, mut statuses) = (Vec::new(), Vec::new());
+        let (mut sides, mut statuses, mut observed) = (Vec::new(), Vec::new(), Vec::new());
         let (mut scenarios, mut places, mut seeds) = (Vec::new(), Vec::new(), None);
         for (place, side) in prepared.into_iter().enumerate() {
             let (label, plan) = match side {
                 Prepared::Read(side, stored) => {
+                    observed.push(Observed::of_stored(&side, stored.overloaded));
                     sides.push(side);
                     statuses.push(stored.status);
                     continue;
@@ -74,12 +75,13 @@ impl Planned {
 
             sides.push(Side { label, metrics: Vec::new(), points, about });
             statuses.push(Status::Undecided);
+            observed.push(Observed::default());
             places.push(place);
         }
 
         let plan = seeds.map(|seeds| Plan::new(scenarios, Some(seeds))).transpose()?;
         let ran = Ran {
-            observed: vec![None; sides.len()],
+            observed,
             sides,
             statuses,
             plan: None,
@@ -160,7 +162,7 @@ impl Ran {
             let summary = Summary::of(findings);
             self.statuses[place] = summary.status;
             self.conclusions.push(Concluded::of(&self.sides[place].label, &summary));
-            self.observed[place] = Some(Observed::of(findings));
+            self.observed[place] = Observed::of(findings);
         }
         self.curves = saturation::curves(plan.whole(), &runs.aggregates);
         self.events = runs.events.iter().sum();

@@ -49,6 +49,8 @@ pub(super) struct Stored {
     asked: Vec<Asked>,
     labels: Vec<String>,
     pub(super) status: Status,
+    /// Whether each point is overloaded, if the folder says so.
+    pub(super) overloaded: Option<Vec<bool>>,
 }
 
 impl Prepared {
@@ -637,7 +639,8 @@ fn read(
         };
         let status = Status::of_all(own().map(|point| sweep.status(point)));
         let labels = own().map(shown).collect();
-        Prepared::Read(side, Stored { asked: asked.clone(), labels, status })
+        let overloaded = own().map(|point| sweep.is_overloaded(point)).collect();
+        Prepared::Read(side, Stored { asked: asked.clone(), labels, status, overloaded })
     };
     Ok(labels.clone().into_iter().map(side).collect())
 }
