@@ -102,6 +102,9 @@ pub struct Measure {
     pub baseline: Option<String>,
     /// The runs, if there is only one row.
     pub histogram: Option<Histogram>,
+    /// The limits that the values are held to, each with its words, such as `limit 45 s`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limits: Vec<(f64, String)>,
 }
 
 /// A cell of the table.
@@ -192,9 +195,16 @@ impl Measure {
             .flat_map(|it| it.value.into_iter().chain(it.interval.into_iter().flatten()))
     }
 
-    /// Whether it has values, and all are 0.
+    /// Whether it has anything to draw.
+    fn has_marks(&self) -> bool {
+        self.extent().next().is_some() || !self.limits.is_empty()
+    }
+
+    /// Whether it has values, all are 0, and no limit asks about them.
     fn is_zero(&self) -> bool {
-        self.extent().next().is_some() && self.extent().all(|value| value == 0.0)
+        self.limits.is_empty()
+            && self.extent().next().is_some()
+            && self.extent().all(|value| value == 0.0)
     }
 
     /// The factor from its values to the numbers on an axis that reaches `most`, and their unit.
@@ -281,7 +291,7 @@ impl Summary {
             return Some(Form { caption: self.caption.clone(), ..grid::form(self, canvas) });
         }
         let has_violation = self.rows.iter().any(Row::is_violated);
-        let has_values = self.measures.iter().any(|measure| measure.extent().next().is_some());
+        let has_values = self.measures.iter().any(Measure::has_marks);
         let is_whole = self.measures.iter().all(|measure| measure.values.len() == self.rows.len());
         if !is_whole || !has_values && !has_violation {
             return None;
@@ -346,9 +356,8 @@ impl Summary {
     /// The measures that have a panel of their own.
     fn plain(&self) -> Vec<&Measure> {
         let hides_zero = !self.left_out().is_empty();
-        let is_drawn = |it: &&Measure| {
-            it.group.is_empty() && it.extent().next().is_some() && !(hides_zero && it.is_zero())
-        };
+        let is_drawn =
+            |it: &&Measure| it.group.is_empty() && it.has_marks() && !(hides_zero && it.is_zero());
         // Where violations are the answer, they must not be one panel among many.
         let has_panel = self.measures.iter().any(|it| it.is_violation);
         let most = if has_panel && !self.is_about_measures { PANELS / 2 } else { PANELS };

@@ -59,6 +59,8 @@ pub(crate) struct Observed {
     pub(crate) violated: Vec<&'static str>,
     /// Whether all failed runs are outside its fault model.
     pub(crate) is_outside: bool,
+    #[cfg(feature = "charts")]
+    limits: Vec<super::limited::Limited>,
 }
 
 impl Observed {
@@ -83,6 +85,8 @@ impl Observed {
             harms: Experience::of(points, aggregates).harms,
             violated,
             is_outside: outside == failed,
+            #[cfg(feature = "charts")]
+            limits: super::limited::of(findings),
         }
     }
 
@@ -260,6 +264,20 @@ impl<'a> Compared<'a> {
             }
         }
         all.into_iter().reduce(f64::max)
+    }
+
+    /// The limits that all sides have, with the points of one side after those of another.
+    #[cfg(feature = "charts")]
+    pub(crate) fn limits(&self) -> Vec<super::limited::Limited> {
+        let mut common = self.standings[0].observed.limits.clone();
+        for standing in &self.standings[1..] {
+            common.retain_mut(|limit| {
+                let own = standing.observed.limits.iter().find(|it| it.claim == limit.claim);
+                limit.points.extend(own.into_iter().flat_map(|it| it.points.iter().cloned()));
+                own.is_some()
+            });
+        }
+        common
     }
 
     /// The significant differences in a column.

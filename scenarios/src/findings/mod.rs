@@ -35,6 +35,8 @@ pub(crate) mod caveat;
 mod tail;
 #[cfg(feature = "command-line")]
 pub(crate) mod sweep;
+#[cfg(feature = "charts")]
+pub(crate) mod limited;
 #[cfg(feature = "command-line")]
 pub(crate) mod harm;
 #[cfg(feature = "command-line")]

@@ -35,7 +35,9 @@ pub(crate) fn of_sweep(file: &Path, plan: &Plan, dir: &Path) -> Result<(), Error
     let whole = &brief.chart;
     let metric = named(file).or_else(|| usual(plan));
     let single = metric.map(|metric| of_metric(whole, metric, plan, dir)).transpose()?;
+    let has_limit = whole.measures.iter().any(|measure| !measure.limits.is_empty());
     if named(file).is_none()
+        && !has_limit
         && let Some(run) = brief.run(dir)?
     {
         keep(file, metric.zip(single.as_ref()), dir)?;

@@ -21,6 +21,8 @@ pub(crate) mod charts;
 #[cfg(feature = "charts")]
 mod chart_title;
 #[cfg(feature = "charts")]
+mod limit_chart;
+#[cfg(feature = "charts")]
 pub(crate) mod table_chart;
 #[cfg(feature = "charts")]
 pub(crate) mod deployment;

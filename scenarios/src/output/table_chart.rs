@@ -3,21 +3,23 @@
 use records::outage::{self, UNAVAILABLE};
 use reports::plot::summary::{Histogram, Measure, Row, Summary, Value};
 use reports::stats::{Observation, is_share};
+use sim_core::harm::Count;
 use sim_core::meaning::{Better, Column};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place};
 use sim_core::time::Duration;
 
 use super::chart_title::{self, OUTCOMES};
-use super::effect;
 use super::outcome::{self, SHARE};
 use super::screen::{setup, table};
+use super::{effect, limit_chart};
 use crate::base::numbers::{amount, observed};
 use crate::base::registry::meaning;
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
 use crate::findings::compared::Compared;
 use crate::findings::estimate::interval;
 use crate::findings::experience::Experience;
+use crate::findings::limited::{self, Limited};
 use crate::findings::sweep::{Conclusion, Findings};
 use crate::findings::table::{Baseline, Table};
 use crate::findings::{ranking, recorded};
@@ -354,7 +356,40 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     if let (Some(title), []) = (title, &findings.failed[..]) {
         summary.title = title;
     }
+
+    let places = Vec::from_iter(points());
+    follow_limits(&mut summary, &limited::of(findings), &places, plan.points);
     summary
+}
+
+/// With limits, a chart is about these. Of its other panels only violations and lost data stay, since an outage alone
+/// would favour the configuration that acknowledges writes and loses them. `places` has the point of each row.
+fn follow_limits(summary: &mut Summary, limits: &[Limited], places: &[usize], points: &[Point]) {
+    let Some(first) = points.first().filter(|_| !limits.is_empty()) else { return };
+    let worst_harm =
+        first.simulation.harms().first().filter(|it| matches!(it.count, Count::Sizes(_)));
+    let loss = worst_harm.and_then(|harm| harm.metric);
+
+    let mut measures = std::mem::take(&mut summary.measures);
+    measures.retain(|it| it.is_violation || Some(it.metric.as_str()) == loss);
+    let own = limits.iter().map(|it| limit_chart::measure(it, &summary.rows, places, first));
+    let violations = measures.iter().filter(|it| it.is_violation).count();
+    measures.splice(violations..violations, own);
+
+    // The statistic of the table is not that of the limits.
+    let setup =
+        summary.subtitle.trim_end_matches(" · median").trim_end_matches(" · mean").to_owned();
+    summary.is_about_measures = true;
+    fill(summary, measures, (&setup, points));
+    let is_unsafe =
+        |row: &Row| row.failed.as_ref().is_some_and(|(it, _)| it == Verdict::Unsafe.word());
+    summary.title = match chart_title::violation(&summary.rows) {
+        Some(violation) if summary.rows.iter().any(is_unsafe) => violation,
+        Some(stall) => {
+            format!("{}. {stall}", limit_chart::title(limits, &summary.rows, places, first))
+        }
+        None => limit_chart::title(limits, &summary.rows, places, first),
+    };
 }
 
 /// The chart of a comparison: of the `named` metrics, or of all columns if there are none.
@@ -427,5 +462,11 @@ pub(crate) fn of_comparison(
     let values =
         (0..ranking.columns.len()).find(|it| is_drawn(*it)).map(|it| effect::values(compared, it));
     summary.title = chart_title::violation(&summary.rows).or(values).unwrap_or_default();
+
+    // The points of the plan are by side.
+    if let Some(plan) = plan.filter(|it| named.is_empty() && it.scenarios.len() == sides.len()) {
+        let places = Vec::from_iter(places.iter().map(|(point, side)| side * labels.len() + point));
+        follow_limits(&mut summary, &compared.limits(), &places, &plan.points);
+    }
     summary
 }

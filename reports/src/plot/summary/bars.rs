@@ -27,6 +27,7 @@ struct Panel<'a> {
     lanes: Vec<Lane<'a>>,
     /// The values of other panels that have the same scale.
     peers: Vec<&'a Value>,
+    limits: &'a [(f64, String)],
 }
 
 pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
@@ -65,7 +66,8 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
         if is_part(&measure) {
             peers.extend(shares.iter().flat_map(|share| &share.values[rows.clone()]));
         }
-        panels.push(Panel { heading, lanes: rows.clone().map(lane).collect(), peers });
+        let lanes = rows.clone().map(lane).collect();
+        panels.push(Panel { heading, lanes, peers, limits: &measure.limits });
     }
     let mut bands = side_by_side(panels, &labels, canvas);
     for group in distinct(grouped.iter().map(|measure| &measure.group)) {
@@ -77,7 +79,8 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
             lanes.push(Lane { label: measure.name.clone(), bars });
         }
         let names: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
-        let panel = Panel { heading: members[0].heading(summary), lanes, peers: Vec::new() };
+        let heading = members[0].heading(summary);
+        let panel = Panel { heading, lanes, peers: Vec::new(), limits: &[] };
         bands.extend(side_by_side(vec![panel], &Labels::of(&names, canvas), canvas));
     }
     if !grouped.is_empty() && rows.len() > 1 {
@@ -129,7 +132,10 @@ fn side_by_side<'a>(mut panels: Vec<Panel<'a>>, labels: &Labels, canvas: f64) ->
         let headings: Vec<Vec<String>> = own.iter().map(wrap).collect();
         let head = headings.iter().map(Vec::len).max().unwrap_or(1) as f64 * LINE + 8.0;
         let (labels, height) = (labels.clone(), pitch * lanes as f64);
-        bands.push(Band::new(head + height + 16.0, move |sheet, top| {
+        // The words of a limit stand below its line.
+        let most_limits = own.iter().map(|panel| panel.limits.len()).max().unwrap_or(0);
+        let foot = 16.0 + most_limits as f64 * LINE;
+        bands.push(Band::new(head + height + foot, move |sheet, top| {
             labels.paint(sheet, top + head, pitch)?;
             for (at, (panel, heading)) in own.iter().zip(&headings).enumerate() {
                 let left = left + at as f64 * width;
@@ -159,8 +165,14 @@ impl Panel<'_> {
             let room = rect.right - rect.left - gap(value) - label::width(&value.text, SMALL);
             room.max(10.0) / reach(value)
         };
-        let scale =
-            values.filter(|it| reach(it) > 0.0).map(fitting).reduce(f64::min).unwrap_or(0.0);
+        // Behind a limit there is room for the text of a bar that ends just before it.
+        let texts = self.lanes.iter().flat_map(|lane| &lane.bars).map(|(_, value)| &value.text);
+        let widest = texts.map(|text| label::width(text, SMALL)).fold(0.0, f64::max);
+        let room = (rect.right - rect.left - widest - 6.0).max(10.0);
+        let limits = self.limits.iter().filter(|(limit, _)| *limit > 0.0);
+        let scales = values.filter(|it| reach(it) > 0.0).map(fitting);
+        let scales = scales.chain(limits.map(|(limit, _)| room / limit));
+        let scale = scales.reduce(f64::min).unwrap_or(0.0);
         let x = |value: f64| rect.left + value.max(0.0) * scale;
         let pitch = (rect.bottom - rect.top) / self.lanes.len() as f64;
         sheet.line(&[(rect.left, rect.top), (rect.right, rect.top)], GRID, 1.0)?;
@@ -188,7 +200,14 @@ impl Panel<'_> {
                         sheet.line(&[(x(end), y - 3.5), (x(end), y + 3.5)], INK, 1.2)?;
                     }
                 }
-                let start = x(reach(value)) + gap(value);
+                let mut start = x(reach(value)) + gap(value);
+                // The line of a limit must not strike the text through.
+                let width = label::width(&value.text, SMALL);
+                for line in self.limits.iter().map(|(limit, _)| x(*limit)) {
+                    if (start..start + width).contains(&line) && line + 5.0 + width <= rect.right {
+                        start = line + 5.0;
+                    }
+                }
                 let text = label::shorten(&value.text, SMALL, rect.right - start + 8.0);
                 let ink = if value.value.is_some() { INK } else { MUTED };
                 sheet.text((start, y), &text, SMALL, ink, Anchor::Start)?;
@@ -196,6 +215,15 @@ impl Panel<'_> {
                 sheet.spot(*colour, [(rect.left, y), (right, y)], &[told]);
             }
         }
-        sheet.line(&[(rect.left, rect.top), (rect.left, rect.bottom)], MUTED, 1.0)
+        sheet.line(&[(rect.left, rect.top), (rect.left, rect.bottom)], MUTED, 1.0)?;
+
+        for (place, (limit, words)) in self.limits.iter().enumerate() {
+            let (line, y) = (x(*limit), rect.bottom + (place as f64 + 0.7) * LINE);
+            sheet.line(&[(line, rect.top), (line, rect.bottom + 3.0)], ALARM, 1.5)?;
+            let width = label::width(words, SMALL);
+            let start = (line - width / 2.0).min(rect.right - width).max(rect.left);
+            sheet.text((start, y), words, SMALL, ALARM, Anchor::Start)?;
+        }
+        Ok(())
     }
 }

@@ -61,7 +61,9 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
     let grouped = summary.measures.iter().filter(|measure| !measure.group.is_empty());
     let occurs = |measure: &&Measure| measure.extent().any(|value| value > 0.0);
     let mut measures: Vec<&Measure> = grouped.filter(occurs).collect();
-    if summary.rows.len() > 1 || measures.len() > 1 {
+    // A limit may be far from all runs, where a histogram has no room for it.
+    let has_limit = summary.measures.iter().any(|measure| !measure.limits.is_empty());
+    if summary.rows.len() > 1 || measures.len() > 1 || has_limit {
         return None;
     }
     measures.extend(summary.plain());

@@ -5,7 +5,7 @@ use crate::plot::curves::Panel;
 use crate::plot::dots::{self, Dot, Height, Style};
 use crate::plot::label;
 use crate::plot::legend::Legend;
-use crate::plot::palette::{INK, SERIES_MAX};
+use crate::plot::palette::{ALARM, INK, SERIES_MAX};
 use crate::plot::scale::{Scale, number};
 use crate::plot::sheet::{Anchor, Drawn, MARGIN, NARROW, Rect, SMALL, Sheet, X_LABELS};
 
@@ -28,7 +28,12 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
     measures.retain(|it| !it.is_zero());
     let is_line =
         |name: &&String| summary.rows.iter().filter(|row| row.series == **name).count() > 1;
+    // A line cannot say that a configuration misses its limit without a value, as one that never recovers does.
+    let has_gap = |it: &&Measure| {
+        !it.limits.is_empty() && it.values.iter().any(|value| value.value.is_none())
+    };
     if places.len() < 3
+        || measures.iter().any(has_gap)
         || series.len() > SERIES_MAX
         || !series.iter().all(is_line)
         || measures.is_empty()
@@ -70,9 +75,11 @@ fn paint(
     (summary, measure): (&Summary, &Measure),
     x: &Scale,
 ) -> Drawn {
-    let most = measure.extent().fold(0.0, f64::max);
+    let limits = measure.limits.iter().map(|(limit, _)| *limit);
+    let most = measure.extent().chain(limits.clone()).fold(0.0, f64::max);
     let (factor, unit) = measure.unit(most);
-    let values = measure.values.iter().filter_map(|it| it.value).map(|value| value * factor);
+    let values = measure.values.iter().filter_map(|it| it.value).chain(limits);
+    let values = values.map(|value| value * factor);
     let y = match Scale::decades(values.clone().chain([most * factor]), 6)
         .filter(|_| is_logarithmic(values))
     {
@@ -89,6 +96,12 @@ fn paint(
     let by = summary.by.replace('_', " ");
     let mut panel =
         Panel::new(sheet, rect, (x, Some(&axis_name(x, &by, &summary.x_unit))), (&y, ""))?;
+    for (limit, words) in &measure.limits {
+        let ends = [x.from(), x.to()].map(|end| (end, limit * factor));
+        panel.line(&ends, ALARM, 1.5, Some((5.0, 3.0)))?;
+        let (left, height) = panel.pixel(ends[0]);
+        sheet.text((left + 6.0, height - 9.0), words, SMALL, ALARM, Anchor::Start)?;
+    }
     for (place, name) in summary.series().into_iter().enumerate() {
         let own = summary.rows.iter().zip(&measure.values).filter(|(row, _)| row.series == *name);
         let mut own: Vec<_> = own.filter_map(|(row, value)| Some((row.x?, value))).collect();
