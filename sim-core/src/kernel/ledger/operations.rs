@@ -85,12 +85,13 @@ impl Operations {
     }
 
     /// A latency that no outage has raised, as a scale for the gaps. Under a lasting fault most operations may be
-    /// slow, so only the fastest one stands in for the time before the faults.
+    /// slow, so only the fastest one stands in for the time before the faults. If none began after the longest outage,
+    /// even that one may have waited for its end.
     pub(super) fn usual_latency(&self) -> Measure {
         let calm = &self.latencies[..self.calm.unwrap_or(self.latencies.len())];
         let latency = if calm.is_empty() {
-            let later = self.latencies.iter().filter(|(started, _)| *started >= self.outage_ended);
-            later.map(|(_, latency)| *latency).min()
+            let has_later = self.latencies.iter().any(|(started, _)| *started >= self.outage_ended);
+            self.latencies.iter().map(|(_, latency)| *latency).min().filter(|_| has_later)
         } else {
             nth_shortest(calm, (calm.len() - 1) / 2)
         };
