@@ -2,12 +2,14 @@
 
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
-use sim_core::time::{Duration, Time};
+use sim_core::time::{Duration, DurationRange, Time};
 
 use super::config::{GiveUp, Renew, Terms};
 use super::message::{Message, Timer};
 use super::{Context, marks};
 use crate::problem::work::{Job, KEEPER, Notice, Token};
+
+const FIRST_TOKEN: Token = 1;
 
 /// An execution in progress.
 #[derive(Clone, Copy, Debug, Hash)]
@@ -144,7 +146,13 @@ impl Worker {
             Job::Task(_) => ctx.set_timer(Timer::Work, takes),
         }
         if let Renew::Every(period) = terms.renew {
-            ctx.repeat_timer_from(Timer::Renew, left_of(period, confirmed, ctx), period);
+            let mut first = left_of(period, confirmed, ctx);
+            // The first holder of a lock stands for one that has held it for long, and is anywhere in its period. With a
+            // fixed phase, a fault at a round time would always come just before a renewal, which is the best case.
+            if job == Job::Lock && token == FIRST_TOKEN {
+                first = ctx.random().between(DurationRange { min: Duration::ZERO, max: first });
+            }
+            ctx.repeat_timer_from(Timer::Renew, first, period);
         }
     }
 
