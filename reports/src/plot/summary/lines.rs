@@ -32,6 +32,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
     let has_gap = |it: &&Measure| {
         !it.limits.is_empty() && it.values.iter().any(|value| value.value.is_none())
     };
+    let has_whiskers = measures.iter().flat_map(|it| &it.values).any(|it| it.interval.is_some());
     if places.len() < 3
         || measures.iter().any(has_gap)
         || series.len() > SERIES_MAX
@@ -65,7 +66,8 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             Ok(())
         }));
     }
-    let caption = "Whiskers: 95 % confidence intervals, where the runs differ.".to_owned();
+    let whiskers = "Whiskers: 95 % confidence intervals, where the runs differ.";
+    let caption = if has_whiskers { whiskers.to_owned() } else { String::new() };
     Some(Form { title: format!("{} by {}", Summary::names(&measures), summary.by), caption, bands })
 }
 
