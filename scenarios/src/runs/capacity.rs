@@ -48,13 +48,17 @@ pub(crate) fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
     let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
     let Requests { answered, unanswered, .. } = aggregate.requests;
     let requests = (answered + unanswered) as f64 / aggregate.runs as f64;
+
+    // Where answers fall short, the latencies show whether that is a backlog.
     match is_carried(point, sample.iter().copied(), requests) {
-        Some(false) | None if backlog::is_steady(point, aggregate) => Some(true),
-        carried => carried,
+        by_count if by_count == Some(true) || !is_long(point) => by_count,
+        _ if backlog::is_steady(point, aggregate) => Some(true),
+        _ if backlog::keeps_growing(point, aggregate) => Some(false),
+        by_count => by_count,
     }
 }
 
-/// Whether the median run keeps up with a load of so many requests; `None` if it is too short to tell.
+/// Whether the answers of the median run keep up with a load of so many requests; `None` if their count cannot tell.
 ///
 /// The requests under way at the two ends of the second half differ by chance, at most by about the root of the
 /// number of requests. Only a shortfall of twice that is a backlog.
@@ -67,10 +71,13 @@ pub(crate) fn is_carried(
     if carried >= LEAST {
         return Some(true);
     }
+    (is_long(point) && (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0).then_some(false)
+}
+
+fn is_long(point: &Point) -> bool {
     let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
     let lasts = workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start);
-    let is_long = lasts >= usual_round_trip(&setup.network) * ROUND_TRIPS;
-    (is_long && (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0).then_some(false)
+    lasts >= usual_round_trip(&setup.network) * ROUND_TRIPS
 }
 
 /// The points that differ in their rate alone, the lowest first.
@@ -176,6 +183,7 @@ fn search(
     (mut from, mut to): (f64, f64),
     stopped: &AtomicBool,
 ) -> Result<Option<Capacity>, Error> {
+    let mut beyond = to;
     while to / from > CLOSE {
         let rate = rounded((from * to).sqrt(), 2);
         if rate <= from || rate >= to {
@@ -195,11 +203,12 @@ fn search(
         made.iter().for_each(|outcome| aggregate.add(outcome, setup));
         match carries(&between, &aggregate) {
             Some(true) => from = rate,
-            Some(false) => to = rate,
-            None => break,
+            Some(false) => (to, beyond) = (rate, rate),
+            // The runs cannot tell, as happens close to the capacity. A lower rate may still be carried.
+            None => to = rate,
         }
     }
-    Ok(Some(Capacity { carried: Some(from), beyond: Some(to) }))
+    Ok(Some(Capacity { carried: Some(from), beyond: Some(beyond) }))
 }
 
 /// The seeds that a search runs at each rate.
