@@ -95,7 +95,7 @@ pub(crate) fn compare_with(
     for (status, _) in statuses.iter_mut().zip(&compared.standings).filter(|it| it.1.is_unsafe) {
         *status = Status::Unsafe.max(*status);
     }
-    let gate = Gate::of(&thresholds, (&sides, statuses), &rows);
+    let gate = Gate::of(&thresholds, (&compared, statuses), &rows);
     let code = gate.exit_code();
     let mut extra = None;
     if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())

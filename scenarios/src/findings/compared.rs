@@ -49,7 +49,7 @@ pub(crate) struct Compared<'a> {
 #[derive(Clone, Default)]
 pub(crate) struct Observed {
     /// Whether each point is overloaded.
-    overloaded: Vec<bool>,
+    pub(super) overloaded: Vec<bool>,
     /// What limits its first overloaded point, and the timeout that keeps expiring there.
     pub(crate) limit: Option<(Limit, Option<String>)>,
     waits: Vec<Waits>,

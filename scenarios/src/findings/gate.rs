@@ -1,8 +1,10 @@
 //! The limits of `compare --fail-on`. Each is judged for every side and point, whether or not anything was measured
 //! there, so none can vanish.
 
+use super::compared::Compared;
 use super::comparison::{Row, Runs, Side, Threshold};
 use super::status::Status;
+use crate::load::question::is_latency;
 
 /// One limit, for one side against the first, at one point.
 pub(crate) struct Held<'a> {
@@ -13,6 +15,8 @@ pub(crate) struct Held<'a> {
     pub(crate) row: Option<&'a Row>,
     /// The seeds that have a value on the first side, and none on this one.
     pub(crate) lacking: usize,
+    /// Whether it limits a latency, and requests pile up on either side.
+    pub(crate) is_overloaded: bool,
     pub(crate) status: Status,
 }
 
@@ -26,10 +30,10 @@ pub(crate) struct Gate<'a> {
 impl<'a> Gate<'a> {
     pub(crate) fn of(
         thresholds: &'a [Threshold],
-        (sides, statuses): (&[Side], Vec<Status>),
+        (compared, statuses): (&Compared<'_>, Vec<Status>),
         rows: &'a [Row],
     ) -> Self {
-        let mut limits = Vec::new();
+        let (sides, mut limits) = (compared.sides, Vec::new());
         for (point, (key, base)) in sides[0].points.iter().enumerate() {
             for (side, other) in sides.iter().enumerate().skip(1) {
                 for threshold in thresholds {
@@ -46,7 +50,22 @@ impl<'a> Gate<'a> {
                     {
                         status = status.max(Status::Undecided);
                     }
-                    limits.push(Held { threshold, side, point, row, lacking, status });
+                    // Under overload, a latency grows with the length of the run, so it may still exceed any limit.
+                    let is_piling = |at: usize| compared.standings[at].observed.overloaded[point];
+                    let is_overloaded =
+                        is_latency(&threshold.metric) && (is_piling(0) || is_piling(side));
+                    if is_overloaded {
+                        status = status.max(Status::Undecided);
+                    }
+                    limits.push(Held {
+                        threshold,
+                        side,
+                        point,
+                        row,
+                        lacking,
+                        is_overloaded,
+                        status,
+                    });
                 }
             }
         }
