@@ -99,7 +99,6 @@ impl PointResult<'_> {
     }
 
     /// Whether it is undecided only because its faults had no effect.
-    #[cfg(feature = "charts")]
     pub(crate) fn is_idle(&self) -> bool {
         let idle = self.aggregate.reasons.get("vacuous").copied().unwrap_or(0);
         self.status == Status::Undecided && idle == self.aggregate.count(Verdict::Inconclusive)

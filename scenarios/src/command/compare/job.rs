@@ -123,6 +123,7 @@ fn study(
             let point = &mut scenario.points[0];
             point.params =
                 labels.map(|(key, label)| (key.to_owned(), settings(&json!(label)))).into();
+            point.understood = vec![None; labels.len()];
             // The event that a use case requires belongs to its own fault, which the condition replaces.
             point.derived.requires.clear();
 

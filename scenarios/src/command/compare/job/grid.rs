@@ -56,6 +56,7 @@ impl<'a> Cell<'a> {
             _ => Figure::Missing("–"),
         };
         let figures = match job {
+            _ if result.is_idle() => [Figure::Missing("no effect"); 3],
             _ if !result.status.passes() => [Figure::Missing(result.status.word()); 3],
             Job::Decision => [
                 mean(measures::CORRECT),
@@ -73,6 +74,12 @@ impl<'a> Cell<'a> {
         };
         let starved = result.figure(measures::STARVED, Stat::Min).value().unwrap_or(0.0);
         Self { result, figures, unsafe_runs, starved, is_undefended }
+    }
+
+    /// Its status, as far as the ranking depends on it. A coordinator without a defence against liars is out of that
+    /// ranking, whether or not this liar got a chance to lie.
+    fn status(&self) -> Status {
+        if self.is_undefended && self.result.is_idle() { Status::Pass } else { self.result.status }
     }
 
     /// The share of its runs in which honest agents decided differently.
@@ -116,7 +123,7 @@ impl<'a> Grid<'a> {
     }
 
     pub(super) fn status(&self) -> Status {
-        Status::of_all(self.cells.iter().map(|cell| cell.result.status))
+        Status::of_all(self.cells.iter().map(Cell::status))
     }
 
     fn runs(&self) -> u64 {
@@ -178,7 +185,7 @@ impl<'a> Grid<'a> {
         let status = self.status();
         for (coordinator, cells) in self.rows().filter(|_| !status.passes()) {
             let mut cells = cells.iter().zip(CONDITIONS);
-            let Some((cell, condition)) = cells.find(|(it, _)| it.result.status == status) else {
+            let Some((cell, condition)) = cells.find(|(it, _)| it.status() == status) else {
                 continue;
             };
             let (mark, reason) = (Mark::of_status(status), cell.result.reason.as_deref());
@@ -236,7 +243,7 @@ impl<'a> Grid<'a> {
                 ),
                 "Under Raft, quorums and gossip the last write wins. The CRDT merges the changes."
                     .to_owned(),
-                "Time and cost are the team's for each update that the final value contains."
+                "An update is kept if the final value contains it. Time and cost are the team's for each such update."
                     .to_owned(),
             ];
             for (coordinator, cells) in self.rows().filter(|(_, cells)| cells[0].starved > 0.0) {
@@ -290,7 +297,8 @@ impl<'a> Grid<'a> {
             for (measure, (name, _)) in self.measures().into_iter().enumerate() {
                 let mut row = vec![
                     if measure == 0 { coordinator.name.to_owned() } else { String::new() },
-                    name,
+                    // With the whole name, the table would not fit into 80 columns.
+                    name.trim_start_matches("updates ").to_owned(),
                 ];
                 row.extend(cells.iter().map(|cell| self.text(cell, measure)));
                 rows.push(row);
