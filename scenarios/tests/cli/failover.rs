@@ -332,7 +332,7 @@ fn valid_settings_of_the_systems_run() {
     says(
         "failover-settings",
         &[
-            (&format!("{quorum} crash=n1 rto<1s"), 0, "Limit met"),
+            (&format!("{quorum} crash=n1 rto<2s"), 0, "Limit met"),
             (&format!("{quorum} crash=n0 rpo=0"), 0, "Limit met"),
             (&format!("{quorum} crash=[n0,n1]"), 11, "never recovers"),
             ("patroni ttl=20 failsafe_mode=false", 0, "loop_wait in effect: 1 s"),

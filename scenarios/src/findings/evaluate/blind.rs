@@ -26,13 +26,19 @@ pub(super) fn corrected(
     aggregate: &Aggregate,
 ) -> Found {
     let Claim::Metric { metric, stat, min, max } = *claim else { return found };
-    if found.answer != Answer::Holds || min.or(max).is_none() {
+    if matches!(found.answer, Answer::Broken(_)) || min.or(max).is_none() {
         return found;
     }
 
     // One run decides a limit on every run, and the majority any other.
     let (cut, runs) = (cut_short(aggregate), aggregate.runs);
-    let reason = if cut > 0 && (matches!(stat, Stat::Min | Stat::Max) || 2 * cut > runs) {
+    let is_cut = cut > 0 && (matches!(stat, Stat::Min | Stat::Max) || 2 * cut > runs);
+    // A limit that is open already keeps its reason, unless that blames the horizon for runs that were cut short.
+    if found.answer == Answer::Open && !(is_cut && found.value.is_some()) {
+        return found;
+    }
+
+    let reason = if is_cut {
         Some(format!("{cut} of {runs} runs were cut short: raise limits.events"))
     } else if has_idle_faults(aggregate) {
         Some("no fault had an effect".to_owned())
@@ -123,7 +129,7 @@ fn unseen_loss(room: f64, point: &Point) -> Option<String> {
         .find(|spec| !matches!(spec.fault, Fault::Crash { .. } | Fault::Restart { .. }))?;
 
     let reads = serde_json::from_value::<Ratio>(point.resolved()["workload"]["reads"].take());
-    if reads.is_ok_and(|reads| reads == Ratio::new(1, 1)) {
+    if reads.is_ok_and(Ratio::is_always) {
         return Some("nothing is written: lower `reads`".to_owned());
     }
     // Clients that ask more often than they retry are as busy as those that wait.
