@@ -104,6 +104,9 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         terminal.warn(&format!("interrupted: {ran} of {all} scenarios were started"));
         code = worst([code, Status::Interrupted.code()]);
     }
+    // The code also counts what no single scenario has: a curve without a peak, and scenarios that did not start.
+    let of_scenarios = wordings.iter().map(|wording| wording.summary.status);
+    let status = Status::of_all(of_scenarios.chain(Status::of_code(code)));
     let code = forgiven(code, args.no_fail);
     let count = |wanted: fn(Answer) -> bool| suites.iter().filter(|s| wanted(s.answer())).count();
     let passed = count(|answer| answer == Answer::Holds);
@@ -122,6 +125,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             "passed": passed,
             "failed": failed,
             "inconclusive": inconclusive,
+            "status": status.word(),
             "exit_code": code,
             "scenarios": suites.iter().zip(&wordings).map(scenario).collect::<Vec<_>>(),
         }))?;
