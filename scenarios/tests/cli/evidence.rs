@@ -1,0 +1,188 @@
+//! A limit is met only if the runs could have missed it, and a sample is not shown as an exact value.
+
+use serde_json::Value as Json;
+
+use crate::driver::Desk;
+
+fn json(desk: &Desk, line: &str) -> Json {
+    let said = desk.says(&format!("{line} --format json"), 0, "schema");
+    serde_json::from_str(&said.out).expect("JSON")
+}
+
+#[test]
+fn a_load_that_cannot_notice_an_outage_leaves_its_limit_undecided() {
+    let desk = Desk::new("evidence-seldom");
+    let question = "raft crash=leader workload.until=100s rto<5s seeds=2";
+    for (seldom, enough) in [("think=60s", "think=100ms"), ("rate=0.05/s", "rate=10/s")] {
+        desk.says(&format!("{question} {seldom}"), 20, &format!("{enough} would decide it"));
+        desk.says(&format!("{question} {enough}"), 0, "Limit met");
+    }
+
+    let review = "review patroni rto<5s layouts=east:3 failures=node seeds=2";
+    desk.says(&format!("{review} think=60s"), 20, "think=100ms would decide it");
+    desk.says(&format!("{review} think=100ms"), 12, "does not meet RTO < 5 s");
+}
+
+#[test]
+fn a_fault_after_the_load_decides_no_limit() {
+    let desk = Desk::new("evidence-late");
+    for limit in ["rto<5s", "availability>99%", "latency_p99<1s"] {
+        let line = format!("raft crash=leader at=20s workload.until=5s {limit} seeds=2");
+        desk.says(&line, 20, "the load ends before the fault at 20 s");
+    }
+}
+
+#[test]
+fn a_load_without_writes_decides_no_limit_on_lost_writes() {
+    let desk = Desk::new("evidence-no-writes");
+    let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo=0 seeds=2";
+    desk.says(&format!("{question} reads=100%"), 20, "nothing is written");
+    desk.says(&format!("{question} think=200s workload.until=400s"), 20, "only every 200 s");
+    desk.says(question, 12, "FAIL");
+}
+
+#[test]
+fn a_limit_on_runs_that_were_cut_short_names_that_cause() {
+    let line = "raft crash=leader limits.events=3000 rto<5s seeds=2";
+    Desk::new("evidence-cut").says(line, 20, "2 of 2 runs were cut short: raise limits.events");
+}
+
+/// A holder that crashes right after a renewal keeps the lock for a whole lease.
+#[test]
+fn a_fault_at_a_fixed_time_meets_a_lease_in_any_phase() {
+    let question = "lease lock=true lease=60s renew=30s crash=leader at=120s seeds=20";
+    let desk = Desk::new("evidence-lease");
+    desk.says(&format!("{question} takeover<50s"), 12, "FAIL");
+    desk.says(&format!("{question} takeover<62s"), 0, "Limit met");
+}
+
+#[test]
+fn an_availability_has_its_period() {
+    let desk = Desk::new("evidence-period");
+    let question = "raft crash=leader availability>50% seeds=2";
+    desk.says(&format!("{question} workload.until=9s"), 0, "over 8 s of load");
+    desk.says(&format!("{question} workload.until=31s"), 0, "over 30 s of load");
+}
+
+/// The upper end of the exact two-sided interval for none of n is 1 − 0.025^(1/n): 5.96 % for 60, and 16.8 % for 20.
+#[test]
+fn a_limit_that_is_met_states_the_bound_of_its_independent_runs() {
+    let desk = Desk::new("evidence-bound");
+    desk.says(
+        "raft crash=leader rto<5s seeds=60",
+        0,
+        "Exceeded in fewer than 6 % of such failures",
+    );
+
+    // Three configurations with the same seeds are not three times as many trials.
+    desk.says("raft crash=n1,n2,n3 rto<5s seeds=20", 0, "fewer than 17 %");
+}
+
+#[test]
+fn a_review_gives_further_seeds_only_to_outages_that_vary() {
+    let desk = Desk::new("evidence-further");
+    let cell = |words: &str| {
+        let line = format!("review {words} layouts=east:3 failures=node");
+        let cell = json(&desk, &line)["layouts"][0]["failures"]["node"].take();
+        (cell["runs"].as_u64().expect("runs"), cell["rto_ms"].as_f64().expect("an outage"))
+    };
+
+    let (chosen, further) = (cell("etcd seeds=10"), cell("etcd"));
+    assert_eq!(chosen.0, 10);
+    assert!(further.0 >= 50 && further.1 >= chosen.1, "{further:?}");
+
+    // Its outage is one session timeout in every run.
+    assert_eq!(cell("kafka").0, 10);
+}
+
+#[test]
+fn sampled_shares_show_their_uncertainty() {
+    let desk = Desk::new("evidence-shares");
+    desk.says("voting agents=5 competence=80% seeds=200", 0, "Shares are sampled: ±");
+
+    // With one of five agents gone, three of the other four are right in 81.92 % of all decisions.
+    let team = "compare decision agents=5 competence=80%";
+    let document = json(&desk, &format!("{team} seeds=200"));
+    let is_it = |it: &&Json| it["coordinator"] == "vote" && it["condition"] == "crash";
+    let cell = document["cells"].as_array().expect("cells").iter().find(is_it).expect("a cell");
+    let [least, most] = [0, 1].map(|end| cell["correct_interval"][end].as_f64().expect("an end"));
+    assert!(least < 0.8192 && 0.8192 < most, "{cell}");
+
+    desk.says(&format!("{team} seeds=200"), 0, "no clear difference");
+    let said = desk.says(&format!("{team} seeds=2"), 0, "Too few runs to rank");
+    assert!(!said.out.contains("Best"), "{}", said.out);
+}
+
+#[test]
+fn a_long_gap_is_an_outage_also_if_it_begins_with_the_run() {
+    let line = "jolteon nodes=10 latency=50ms batch=5000 view_change_timeout=1s crash=[n1,n4,n7] at=0s \
+                rate=10/s workload.until=60s workload.timeout=60s seeds=1";
+    Desk::new("evidence-gap").says(line, 0, "No answers for 21.9 s");
+}
+
+#[test]
+fn only_a_backlog_that_grows_is_an_overload() {
+    let desk = Desk::new("evidence-overload");
+    let said = desk.says("pbft nodes=4 latency=50ms rate=200/s seeds=3", 0, "PASS");
+    assert!(!said.out.to_lowercase().contains("overloaded"), "{}", said.out);
+    desk.says("raft nodes=3 rate=100/s payload=1kB uplink=1Mbit seeds=3", 0, "Overloaded");
+}
+
+#[test]
+fn a_limit_takes_the_heading_of_a_table() {
+    let desk = Desk::new("evidence-headings");
+    desk.says("raft latency_p99<1s messages/op<100 seeds=2", 0, "Limit met: p99 latency < 1 s");
+    desk.says("raft latency_p99<1ms seeds=2", 12, "expected p99 latency < 1 ms");
+    desk.says("review etcd rto<2min layouts=east:3 failures=node seeds=1", 0, "RTO < 120 s");
+}
+
+#[test]
+fn the_defaults_of_a_review_overwrite_no_setting() {
+    let desk = Desk::new("evidence-defaults");
+    let review = "review etcd write<20ms layouts=east:3 failures=node seeds=1";
+    desk.says(review, 0, "meets write < 20 ms");
+    for setting in
+        ["latency=40ms", "--set network.latency=40ms", "--set network={latency=\"40ms\"}"]
+    {
+        desk.says(&format!("{review} {setting}"), 12, "does not meet write < 20 ms");
+    }
+}
+
+#[test]
+fn a_dry_run_of_any_command_estimates_and_writes_nothing() {
+    let desk = Desk::with_log("evidence-dry-run");
+    let lines =
+        ["test log.toml", "compare raft pbft", "review etcd", "frontier raft", "compare decision"];
+    for line in lines {
+        desk.says(&format!("{line} --dry-run"), 0, "runs · pilot");
+    }
+    assert_eq!(std::fs::read_dir(desk.path(".")).expect("the folder").count(), 1);
+}
+
+#[test]
+fn a_comparison_of_coordinators_can_be_saved_and_has_a_page() {
+    let desk = Desk::new("evidence-job").verbatim();
+    let line = "compare decision agents=5 competence=80% seeds=30 --save team.toml";
+    let document = json(&desk, line);
+
+    let page = desk.text(document["page"].as_str().expect("a page"));
+    assert!(page.contains("Best under every fault") && page.contains("<svg"), "{page}");
+    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 16 * 30);
+}
+
+#[test]
+fn a_chart_draws_the_figure_of_a_limit_and_no_costs() {
+    let desk = Desk::new("evidence-chart");
+    let lines = [
+        ("raft crash=leader rto<1s", 0, "RTO &lt; 1 s: met"),
+        ("raft crash=leader election_timeout=200ms..400ms,2s..4s rto<1s", 12, "met with"),
+        ("raft crash=leader nodes=3,5,7 rto<1s", 0, "met in every configuration"),
+        ("compare raft etcd crash=leader rto<1s", 0, "met with raft"),
+    ];
+    for (line, code, title) in lines {
+        desk.says(&format!("{line} seeds=3 --chart it.svg"), code, "it.svg");
+        let svg = desk.text("it.svg");
+        assert!(svg.contains(title) && svg.contains("limit 1 s"), "{line}: {svg}");
+        assert!(!svg.to_lowercase().contains("messages"), "{line}: {svg}");
+    }
+}
