@@ -96,7 +96,10 @@ pub(crate) fn frontier_with(
     });
     let cells = judged.iter().map(|it| it.cell.clone()).collect();
     let found = Frontier { title: search.name.clone(), x, y, cells };
-    let answer = [verdict(&found, &judged, status), answer(&found)].join(" ");
+    let mut answer = [verdict(&found, &judged, status), answer(&found)].join(" ");
+    if search.has_expectations {
+        answer += " The scenario's own expectations were not checked.";
+    }
     let dir = args.out.join(format!("frontier-{}", slug(&search.name)));
     let page = write(&found, &answer, &dir, args)?;
 
@@ -151,6 +154,8 @@ struct Search<'a> {
     name: String,
     axes: [Axis; 2],
     attacks: Vec<String>,
+    /// Whether the user's file has expectations, which a frontier does not check.
+    has_expectations: bool,
 }
 
 impl<'a> Search<'a> {
@@ -164,6 +169,7 @@ impl<'a> Search<'a> {
                     .to_owned(),
             });
         }
+        let has_expectations = written.has("expect");
         written.complete(&mut laid, vec![CommandDefault::new("allow_unsafe", json!(true), "")]);
 
         let base = load(args, &laid, &[])?;
@@ -226,7 +232,7 @@ impl<'a> Search<'a> {
         let usual = ATTACKS.map(str::to_owned).to_vec();
         let attacks = if args.attack.is_empty() { usual } else { args.attack.clone() };
         let name = format!("{} in {}", crate::load::identity::identity(point), base.name);
-        Ok(Self { args, laid, name, axes, attacks })
+        Ok(Self { has_expectations, args, laid, name, axes, attacks })
     }
 
     /// How many nodes lie and how many crash at a place.

@@ -14,6 +14,7 @@ use super::saturation::{Limit, expiring_timeout, limit};
 use super::sweep::Findings;
 use crate::base::registry::kind_of_answer;
 use crate::findings::comparison::{About, Row, Side, Wanted};
+use crate::findings::evaluate::watch::Watch;
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::point::{Point, build, entry, settings};
 use crate::load::question::is_latency;
@@ -50,6 +51,8 @@ pub(crate) struct Compared<'a> {
 pub(crate) struct Observed {
     /// Whether each point is overloaded.
     pub(super) overloaded: Vec<bool>,
+    /// What the clients of each point can notice; empty for the tables of other programs.
+    pub(crate) watches: Vec<Watch>,
     /// What limits its first overloaded point, and the timeout that keeps expiring there.
     pub(crate) limit: Option<(Limit, Option<String>)>,
     waits: Vec<Waits>,
@@ -81,6 +84,7 @@ impl Observed {
             limit: first
                 .and_then(|(point, it)| Some((limit(point, it)?, expiring_timeout(point, it)))),
             overloaded: overloaded.collect(),
+            watches: points.iter().map(Watch::of).collect(),
             waits: points.iter().zip(aggregates).map(|(point, it)| Waits::of(point, it)).collect(),
             harms: Experience::of(points, aggregates).harms,
             violated,
@@ -91,7 +95,11 @@ impl Observed {
     }
 
     /// As much of the same as a table of runs shows, with the points that its sweep found `overloaded`, if it says so.
-    pub(crate) fn of_stored(side: &Side, overloaded: Option<Vec<bool>>) -> Self {
+    pub(crate) fn of_stored(
+        side: &Side,
+        overloaded: Option<Vec<bool>>,
+        watches: Vec<Watch>,
+    ) -> Self {
         let first = first_point(side);
         let first = first.as_ref();
         let metrics = Vec::from_iter(side.metrics.iter().map(String::as_str));
@@ -101,6 +109,7 @@ impl Observed {
             overloaded: overloaded.unwrap_or_else(|| {
                 (0..side.points.len()).map(|at| is_overloaded(side, at)).collect()
             }),
+            watches,
             waits: (0..side.points.len()).map(waits).collect(),
             harms: first.map(|first| stored_harms(side, first)).unwrap_or_default(),
             ..Self::default()

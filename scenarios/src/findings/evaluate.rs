@@ -4,11 +4,12 @@
 //! interval straddles the limit the answer is "not known", with the number of runs that would tell.
 //! So it is where nothing was judged, with what the runs lacked.
 
-pub(crate) mod blind;
+mod blind;
 mod enough;
 mod limits;
 mod objectives;
 pub(crate) mod unjudged;
+pub(crate) mod watch;
 
 use records::aggregate::Aggregate;
 use reports::stats::{Interval, Proportion};

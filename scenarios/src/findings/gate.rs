@@ -1,9 +1,16 @@
 //! The limits of `compare --fail-on`. Each is judged for every side and point, whether or not anything was measured
 //! there, so none can vanish.
 
-use super::compared::Compared;
+use records::outage::{self, OUTAGE};
+use sim_core::meaning::Described;
+use sim_core::outcome::Metrics;
+
+use super::compared::{Compared, Observed};
 use super::comparison::{Row, Runs, Side, Threshold};
+use super::evaluate::watch::{LAST_ANSWER, Watch};
+use super::ranking::sample;
 use super::status::Status;
+use crate::base::numbers::spoken;
 use crate::load::question::is_latency;
 
 /// One limit, for one side against the first, at one point.
@@ -15,8 +22,8 @@ pub(crate) struct Held<'a> {
     pub(crate) row: Option<&'a Row>,
     /// The seeds that have a value on the first side, and none on this one.
     pub(crate) lacking: usize,
-    /// Whether it limits a latency, and requests pile up on either side.
-    pub(crate) is_overloaded: bool,
+    /// Why a change that is within the limit is no evidence.
+    pub(crate) doubt: Option<String>,
     pub(crate) status: Status,
 }
 
@@ -50,22 +57,13 @@ impl<'a> Gate<'a> {
                     {
                         status = status.max(Status::Undecided);
                     }
-                    // Under overload, a latency grows with the length of the run, so it may still exceed any limit.
-                    let is_piling = |at: usize| compared.standings[at].observed.overloaded[point];
-                    let is_overloaded =
-                        is_latency(&threshold.metric) && (is_piling(0) || is_piling(side));
-                    if is_overloaded {
-                        status = status.max(Status::Undecided);
+                    let doubt = row
+                        .filter(|_| status.passes())
+                        .and_then(|it| doubt(compared, it, (side, point)));
+                    if doubt.is_some() {
+                        status = Status::Undecided;
                     }
-                    limits.push(Held {
-                        threshold,
-                        side,
-                        point,
-                        row,
-                        lacking,
-                        is_overloaded,
-                        status,
-                    });
+                    limits.push(Held { threshold, side, point, row, lacking, doubt, status });
                 }
             }
         }
@@ -81,6 +79,45 @@ impl<'a> Gate<'a> {
     pub(crate) fn exit_code(&self) -> u8 {
         if self.limits.is_empty() { 0 } else { self.status().code() }
     }
+}
+
+/// Why the runs of the first side and of this one could not have shown a change of the row's figure.
+fn doubt(compared: &Compared<'_>, row: &Row, (side, point): (usize, usize)) -> Option<String> {
+    let (metric, observed) =
+        (row.metric.as_str(), [0, side].map(|at| &compared.standings[at].observed));
+    if is_latency(metric) && observed.iter().any(|it| it.overloaded[point]) {
+        return Some("requests pile up, so it grows with the length of the run".to_owned());
+    }
+
+    let watch = |(at, observed): (usize, &Observed)| {
+        let answers = sample(&compared.sides[at], point, LAST_ANSWER);
+        Some(observed.watches.get(point)?.clone().until(answers.iter().map(|seen| seen.value)))
+    };
+    let watches = [watch((0, observed[0]))?, watch((side, observed[1]))?];
+    if outage::is_part(metric) || [OUTAGE, Metrics::OUTAGE].contains(&metric) {
+        // What the clients overlook must not be larger than the figures that are compared.
+        let found = row.found.as_ref().ok()?;
+        let figure = found.base + found.absolute.0.max(0.0);
+        return watches.iter().find_map(|watch| watch.misses_an_outage(figure, figure));
+    }
+
+    // A share of the load, or a latency of its slowest part, improves with each second without the fault.
+    let is_diluted =
+        [Described::AVAILABILITY.metric.name, Metrics::IN_TIME, "decide_p99_ms", "decide_mean_ms"]
+            .contains(&metric);
+    if !is_diluted && !is_latency(metric) {
+        return None;
+    }
+    if let Some(reason) = watches.iter().find_map(Watch::ends_before_a_fault) {
+        return Some(reason);
+    }
+    let [before, after] = [watches[0].period_around_faults()?, watches[1].period_around_faults()?];
+    (is_diluted && after > before).then(|| {
+        let [before, after] = [before, after].map(spoken);
+        format!(
+            "the load lasts {after} instead of {before}, which dilutes a fault: set workload.until"
+        )
+    })
 }
 
 /// How many of the seeds that both sides ran have a value on the first one only.

@@ -4,7 +4,7 @@ use records::aggregate::Aggregate;
 use sim_core::outcome::Metrics;
 
 use crate::base::terminal::SHOWN;
-use crate::findings::evaluate::blind::LAST_ANSWER;
+use crate::findings::evaluate::watch::LAST_ANSWER;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
 use crate::load::question;

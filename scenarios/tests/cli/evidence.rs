@@ -33,6 +33,75 @@ fn a_fault_after_the_load_decides_no_limit() {
 }
 
 #[test]
+fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
+    let desk = Desk::new("evidence-part");
+    let cut = "sentinel partition=leader for=45s at=10s rpo=0";
+    let crash = "etcd election-timeout=4000 crash=leader at=59.9s availability>99% rate=20/s";
+    let cases = [
+        (
+            "patroni ttl=70 crash=leader at=5s start=90s rto<25s".to_owned(),
+            "begins after the fault at 5 s",
+        ),
+        (format!("{cut} workload.until=9s"), "ends before the fault at 10 s"),
+        (format!("{cut} duration=20s"), "ends before the fault does, at 55 s"),
+        (format!("{crash} duration=60s"), "ends during the outage"),
+        (format!("{crash} workload.until=60s"), "ends during the outage"),
+        (
+            "review sentinel rpo=0 layouts=a:1,b:1,c:1 failures=cut requests=20".to_owned(),
+            "ends before the fault",
+        ),
+    ];
+    for (line, reason) in cases {
+        desk.says(&format!("{line} seeds=2"), 20, reason);
+    }
+}
+
+#[test]
+fn a_harmless_fault_does_not_stand_for_one_without_effect() {
+    let line = "etcd election-timeout=4000 crash=n4 crash=leader at=0s rto<3s seeds=2";
+    Desk::new("evidence-idle").says(line, 20, "fault 2 had no effect");
+}
+
+#[test]
+fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
+    let desk = Desk::new("evidence-gate");
+    let gate = |line: &str, limit: &str, code: i32, reason: &str| {
+        let words = Vec::from_iter(line.split(' ').chain(["--fail-on", limit]));
+        let said = desk.synod(&words).exits(code).out;
+        assert!(Vec::from_iter(said.split_whitespace()).join(" ").contains(reason), "{said}");
+    };
+    let sides = "compare etcd election-timeout=1000,3000 crash=leader seeds=10";
+    gate(&format!("{sides} think=30s"), "rto=p50 +10%", 20, "ask only every 30 s");
+    gate(&format!("{sides} at=20s requests=50"), "rto=p50 +10%", 20, "ends before the fault");
+    gate(&format!("{sides} rate=20/s"), "rto=p50 +10%", 12, "limit exceeded");
+
+    // The load that Synod chooses grows with the timeout, and hides the longer outage.
+    for (until, code, reason) in
+        [("", 20, "set workload.until"), (" workload.until=30s", 12, "limit exceeded")]
+    {
+        for (folder, timeout) in [("before", 1000), ("after", 3000)] {
+            let sweep = format!(
+                "etcd election-timeout={timeout} crash=leader rate=20/s seeds=10{until} -o {folder}"
+            );
+            desk.says(&sweep, 0, "PASS");
+        }
+        gate("compare before/latest after/latest", "availability=mean -2%", code, reason);
+    }
+}
+
+#[test]
+fn a_pass_says_what_it_does_not_cover() {
+    let desk = Desk::new("evidence-covered");
+    let faults = "stop=leader at=10s for=5s crash=leader at=30s";
+    let line = format!("etcd nodes=3 election-timeout=4000 {faults} failover<3s rate=20/s seeds=2");
+    desk.says(&line, 0, "for the first failover; a later one took");
+
+    desk.put("limit.toml", "protocol = \"raft\"\nexpect.rto = \"max < 1ms\"\n");
+    let line = "frontier limit.toml --over nodes=3 --over crashes=1 --seeds 0..1 -q";
+    desk.says(line, 0, "own expectations were not checked");
+}
+
+#[test]
 fn a_load_without_writes_decides_no_limit_on_lost_writes() {
     let desk = Desk::new("evidence-no-writes");
     let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo=0 seeds=2";

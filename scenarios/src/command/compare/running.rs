@@ -52,7 +52,7 @@ impl Planned {
         for (place, side) in prepared.into_iter().enumerate() {
             let (label, plan) = match side {
                 Prepared::Read(side, stored) => {
-                    observed.push(Observed::of_stored(&side, stored.overloaded));
+                    observed.push(Observed::of_stored(&side, stored.overloaded, stored.watches));
                     sides.push(side);
                     statuses.push(stored.status);
                     continue;

@@ -17,6 +17,7 @@ use crate::command::{curve, honoured};
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
 use crate::findings::comparison::{About, Run, Runs, Side};
+use crate::findings::evaluate::watch::Watch;
 use crate::findings::status::Status;
 use crate::load::catalog::{self, Prefer};
 use crate::load::curve::SHARES;
@@ -51,6 +52,7 @@ pub(super) struct Stored {
     pub(super) status: Status,
     /// Whether each point is overloaded, if the folder says so.
     pub(super) overloaded: Option<Vec<bool>>,
+    pub(super) watches: Vec<Watch>,
 }
 
 impl Prepared {
@@ -640,7 +642,12 @@ fn read(
         let status = Status::of_all(own().map(|point| sweep.status(point)));
         let labels = own().map(shown).collect();
         let overloaded = own().map(|point| sweep.is_overloaded(point)).collect();
-        Prepared::Read(side, Stored { asked: asked.clone(), labels, status, overloaded })
+        let watch = |point: &reports::row::Point| {
+            let at: usize = point.id.strip_prefix('p')?.parse().ok()?;
+            Some(Watch::of(plan.as_ref()?.points.get(at)?))
+        };
+        let watches = own().map(watch).collect::<Option<_>>().unwrap_or_default();
+        Prepared::Read(side, Stored { asked: asked.clone(), labels, status, overloaded, watches })
     };
     Ok(labels.clone().into_iter().map(side).collect())
 }

@@ -1,22 +1,20 @@
 //! Limits that the runs could not have missed. Such a limit is undecided, however good its figure looks.
 
 use records::aggregate::Aggregate;
-use records::outage;
-use sim_core::fault::{Fault, When};
+use records::outage::{self, UNAVAILABLE};
+use reports::stats::Observation;
+use sim_core::fault::Fault;
 use sim_core::meaning::Described;
 use sim_core::outcome::Metrics;
 use sim_core::rng::Ratio;
-use sim_core::time::{Duration, DurationRange};
 
 use super::unjudged::cut_short;
+use super::watch::{LAST_ANSWER, Watch};
 use super::{Answer, Found, has_idle_faults};
 use crate::base::numbers::spoken;
 use crate::load::expect::{Claim, RPO, Stat};
 use crate::load::point::Point;
 use crate::load::question::is_latency;
-
-/// When the last request of a run was answered.
-pub(crate) const LAST_ANSWER: &str = "last_decide_ms";
 
 /// Takes back what the runs `found`, if they meet a limit only for lack of evidence.
 pub(super) fn corrected(
@@ -38,6 +36,8 @@ pub(super) fn corrected(
         return found;
     }
 
+    let watch = || Watch::of(point).until(values(aggregate, LAST_ANSWER).map(|seen| seen.value));
+    let room = |limit: f64| limit - found.value.unwrap_or(0.0);
     let reason = if is_cut {
         Some(format!("{cut} of {runs} runs were cut short: raise limits.events"))
     } else if has_idle_faults(aggregate) {
@@ -45,84 +45,46 @@ pub(super) fn corrected(
     } else if !point.entry.about.is_service {
         None
     } else if *metric == RPO {
-        max.and_then(|limit| unseen_loss(limit - found.value.unwrap_or(0.0), point))
+        max.and_then(|limit| {
+            idle_fault(point, aggregate).or_else(|| unseen_loss(room(limit), point, &watch()))
+        })
     } else if outage::is_part(metric.name) || metric.name == Metrics::OUTAGE {
-        let room = max.map(|limit| (limit, limit - found.value.unwrap_or(0.0)));
-        room.and_then(|room| late_fault(point, aggregate).or_else(|| unseen_outage(room, point)))
+        max.and_then(|limit| {
+            watch().misses_an_outage(limit, room(limit)).or_else(|| idle_fault(point, aggregate))
+        })
     } else if *metric == Described::AVAILABILITY.metric {
         min.and_then(|share| {
-            late_fault(point, aggregate).or_else(|| few_requests(share, point, runs))
+            unseen_unavailability(share, (point, aggregate), &watch())
+                .or_else(|| idle_fault(point, aggregate))
         })
     } else if is_latency(metric.name) {
-        max.and_then(|_| late_fault(point, aggregate).or_else(|| growing_latency(point, aggregate)))
+        max.and_then(|_| {
+            watch().ends_before_a_fault().or_else(|| growing_latency(point, aggregate))
+        })
     } else {
         None
     };
 
     match reason {
         Some(reason) => Found { answer: Answer::Open, note: format!(", but {reason}"), ..found },
-        None => found,
+        None => with_later_failover(found, (metric.name, max), aggregate),
     }
 }
 
-/// That a fault comes only when all requests have been answered.
-fn late_fault(point: &Point, aggregate: &Aggregate) -> Option<String> {
-    let answers = aggregate.samples.get(LAST_ANSWER)?.iter().map(|seen| seen.value);
-    let last = answers.reduce(f64::max)?;
-    let starts = point.simulation.setup().faults.iter().filter_map(|spec| match spec.when {
-        When::At(at) if !matches!(spec.fault, Fault::Restart { .. }) => {
-            Some(at.min.as_millis_f64())
-        }
-        _ => None,
-    });
-
-    let late = starts.filter(|start| *start > last).reduce(f64::min)?;
-    Some(format!("the load ends before the fault at {}: let it last longer", spoken(late)))
+fn values<'a>(aggregate: &'a Aggregate, metric: &str) -> impl Iterator<Item = &'a Observation> {
+    aggregate.samples.get(metric).into_iter().flatten()
 }
 
-/// The usual pause between two requests, in milliseconds, and the setting that it follows from.
-fn pause(point: &Point) -> (f64, &'static str) {
-    let load = point.simulation.workload();
-    if !load.operations.is_empty() {
-        let mut times = Vec::from_iter(load.operations.iter().map(|it| it.at.as_millis_f64()));
-        times.sort_by(f64::total_cmp);
-        return (times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max), "operations");
-    }
-    if let Some(rate) = load.rate {
-        return (rate.interval(1).as_millis_f64(), "rate");
-    }
-
-    // The clients of a closed loop stay nearly in step, so more of them do not shorten the pause.
-    let thinking: Vec<DurationRange> =
-        serde_json::from_value(point.resolved()["workload"]["thinking"].take()).unwrap_or_default();
-    let slowest = thinking.iter().map(|time| time.max).max().unwrap_or(Duration::ZERO);
-    let key = if slowest > load.think { "thinking" } else { "think" };
-    ((slowest + load.think).as_millis_f64(), key)
-}
-
-/// The words for a pause that is too long, with the load that has one of `wanted` milliseconds at most.
-fn too_seldom((millis, key): (f64, &str), wanted: f64) -> String {
-    let round = libm::pow(10.0, libm::log10(wanted.max(1e-3)).floor());
-    let load = match key {
-        "operations" => format!("list an operation every {}", spoken(round)),
-        "rate" => format!("{key}={}/s would decide it", 1e3 / round),
-        _ => {
-            format!("{key}={} would decide it", Duration::from_nanos((round * 1e6).round() as u64))
-        }
-    };
-    format!("clients ask only every {}, so they may miss more: {load}", spoken(millis))
-}
-
-/// An outage is measured from the first request that waits, so the true one may be a pause longer. `room` is what the
-/// measured one leaves below the `limit`.
-fn unseen_outage((limit, room): (f64, f64), point: &Point) -> Option<String> {
-    let pause = pause(point);
-    // A limit of 0 is about the requests that were made, and no load could decide more.
-    (limit > 0.0 && pause.0 > room).then(|| too_seldom(pause, (room / 2.0).min(limit / 10.0)))
+/// That one of several faults had no effect in any run. Those of a profile count together, since it draws among them.
+fn idle_fault(point: &Point, aggregate: &Aggregate) -> Option<String> {
+    let entries = Vec::from_iter(point.places.iter().zip(&aggregate.bitten));
+    let mut written = entries.chunk_by(|(one, _), (other, _)| one == other);
+    let idle = written.find(|faults| faults.iter().all(|(_, runs)| **runs == 0))?;
+    Some(format!("fault {} had no effect", idle[0].0 + 1))
 }
 
 /// What a crash loses follows from the settings. Other faults lose only the writes that clients make meanwhile.
-fn unseen_loss(room: f64, point: &Point) -> Option<String> {
+fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
     let faults = &point.simulation.setup().faults;
     faults
         .iter()
@@ -132,17 +94,52 @@ fn unseen_loss(room: f64, point: &Point) -> Option<String> {
     if reads.is_ok_and(Ratio::is_always) {
         return Some("nothing is written: lower `reads`".to_owned());
     }
+
     // Clients that ask more often than they retry are as busy as those that wait.
     let allowed = room.max(point.simulation.workload().timeout.as_millis_f64());
-    let pause = pause(point);
-    (pause.0 > allowed).then(|| too_seldom(pause, allowed))
+    watch
+        .ends_before_a_fault()
+        .or_else(|| watch.begins_after_a_fault(allowed))
+        .or_else(|| watch.ends_during_a_fault(allowed))
+        .or_else(|| (watch.pause > allowed).then(|| watch.too_seldom(allowed)))
 }
 
-/// That all runs together have too few requests for one of them to meet the time without service that a share allows.
-fn few_requests(share: f64, point: &Point, runs: u64) -> Option<String> {
-    let allowed = (1.0 - share) * point.period_of_load().as_millis_f64() * runs as f64;
-    let pause = pause(point);
-    (share < 1.0 && pause.0 > allowed).then(|| too_seldom(pause, allowed / 10.0))
+/// That the clients may overlook as much time without service as a limit of this `share` allows.
+fn unseen_unavailability(
+    share: f64,
+    (point, aggregate): (&Point, &Aggregate),
+    watch: &Watch,
+) -> Option<String> {
+    let allowed = (1.0 - share) * point.period_of_load().as_millis_f64();
+    let length = |seen: &Observation| if seen.censored { f64::INFINITY } else { seen.value };
+    let outage = values(aggregate, UNAVAILABLE).map(length).fold(0.0, f64::max);
+
+    // A request of any run may meet that time.
+    let in_all_runs = allowed * aggregate.runs as f64;
+    let is_seldom = share < 1.0 && watch.pause > in_all_runs;
+    watch
+        .ends_before_a_fault()
+        .or_else(|| watch.begins_after_a_fault(allowed))
+        .or_else(|| watch.ends_during_an_outage(outage, allowed))
+        .or_else(|| is_seldom.then(|| watch.too_seldom(in_all_runs / 10.0)))
+}
+
+/// `failover` is the first one of a run. If a later one exceeds its limit, the reader must not take it for the worst.
+fn with_later_failover(
+    found: Found,
+    (metric, max): (&str, Option<f64>),
+    aggregate: &Aggregate,
+) -> Found {
+    let [first, longest] = ["failover_ms", "failover_max_ms"];
+    let worst = |metric: &str| values(aggregate, metric).map(|seen| seen.value).fold(0.0, f64::max);
+    if metric != first || max.is_none_or(|limit| worst(longest) <= limit.max(worst(first))) {
+        return found;
+    }
+    let note = format!(
+        " for the first failover; a later one took {}, which `failover_max` limits",
+        spoken(worst(longest))
+    );
+    Found { note, ..found }
 }
 
 /// Under overload, a latency only measures the length of the run.

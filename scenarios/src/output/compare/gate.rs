@@ -100,8 +100,8 @@ fn found(held: &Held<'_>) -> String {
 
     if held.status != Status::Undecided {
         text
-    } else if held.is_overloaded {
-        format!("{text}, but requests pile up, so it grows with the length of the run")
+    } else if let Some(doubt) = &held.doubt {
+        format!("{text}, but {doubt}")
     } else if held.lacking > 0 {
         format!("{text}, but {} seeds have no value there", held.lacking)
     } else if pairs.censored_other > pairs.censored_base {

@@ -123,7 +123,8 @@ impl<'a> Grid<'a> {
     }
 
     pub(super) fn status(&self) -> Status {
-        Status::of_all(self.cells.iter().map(Cell::status))
+        let of_ranking = (self.runs() < RUNS_TO_RANK).then_some(Status::Undecided);
+        Status::of_all(self.cells.iter().map(Cell::status).chain(of_ranking))
     }
 
     fn runs(&self) -> u64 {
