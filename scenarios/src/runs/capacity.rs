@@ -31,6 +31,9 @@ pub(super) const LEAST: f64 = 0.95;
 /// A shorter load is not steady in its second half: the first answers alone take a few round trips.
 const ROUND_TRIPS: u64 = 10;
 
+/// The requests of a trial from which on any shortfall counts.
+const MANY: f64 = 200.0;
+
 /// The search ends when the lowest rate that is too high is so many times the highest that is carried.
 const CLOSE: f64 = 1.1;
 
@@ -232,12 +235,15 @@ pub(super) const fn value(measure: Measure) -> Option<f64> {
     if let Measure::Value(value) = measure { Some(value) } else { None }
 }
 
-/// Whether the median of these runs of a point keeps up with its load; `None` if they cannot tell.
+/// Whether the median of these trials of a point keeps up with its load; `None` if they cannot tell. A trial ends with its
+/// load or earlier, so its latencies cannot settle a doubt. A search for a peak errs low there instead of giving up.
 pub(super) fn is_carried_in(point: &Point, runs: &[Outcome]) -> Option<bool> {
     let requests: f64 = runs.iter().filter_map(|run| value(run.metrics.ops_count)).sum();
     let shares = runs.iter().filter_map(|run| value(run.metrics.carried_ratio));
     let sample = shares.map(|value| Observation { value, censored: false });
-    is_carried(point, sample, requests / runs.len() as f64)
+    let requests = requests / runs.len() as f64;
+    let is_ample = requests >= MANY && is_long(point) && sample.clone().next().is_some();
+    is_carried(point, sample, requests).or(is_ample.then_some(false))
 }
 
 /// The file in the folder of a sweep, so that a search is not made twice.
