@@ -130,6 +130,7 @@ pub(super) fn merge_extended_file(draft: &mut Draft<Context<'_>>) -> Step {
     if let Some(extends) = take(&mut draft.root, "extends") {
         let base = extended_by(&extends, found.folder.as_deref(), sources, chain, find)?;
         chain.notes.extend(replaced_faults(&base, &draft.root, sources));
+        chain.notes.extend(replaced_expectations(&base, &draft.root, sources));
         chain.ended.extend(ended_axes(&base, &draft.root, sources));
         draft.root = merge(base, std::mem::replace(&mut draft.root, Settings::empty()));
     }
@@ -215,6 +216,23 @@ fn replaced_faults(base: &Settings, over: &Settings, sources: &Sources) -> Optio
         };
         let add = "to add to them, write [[append.fault]]";
         format!("{place}: replaces the {faults} inherited from {from}; {add}")
+    })
+}
+
+/// That a file or a profile has expectations in the place of others of the user's, which are then no longer checked.
+pub(super) fn replaced_expectations(
+    base: &Settings,
+    over: &Settings,
+    sources: &Sources,
+) -> Option<String> {
+    let [inherited, own] = [base.field("expect")?, over.field("expect")?];
+    let [from, place] = [inherited, own].map(|field| sources.describe(field.key));
+    let is_built_in = ["catalog:", catalog::PROTOCOL, crate::load::mechanism::PREFIX]
+        .iter()
+        .any(|it| from.starts_with(it));
+    let is_list = matches!(own.settings.value, Value::List(_));
+    (is_list && !is_built_in).then(|| {
+        format!("{place}: replaces the expectations of {from}; to add to them, write append.expect")
     })
 }
 

@@ -112,6 +112,8 @@ pub fn apply_profile(
         return;
     };
     let mut profile = profile.clone();
+    let replaced = super::file::replaced_expectations(root, &profile, sources);
+    sources.notes.extend(replaced);
     sources.stamp(&mut profile, wanted);
     *root = merge(std::mem::replace(root, Settings::empty()), profile);
     form::hand_down(root);
