@@ -89,7 +89,11 @@ pub(crate) fn frontier_with(
     for (cell, group) in cells.into_iter().zip(&results.groups) {
         judged.push(search.judged(cell, group, (&study.plan, &attacks)));
     }
-    let status = Status::of_all(judged.iter().filter_map(|it| it.status));
+    // Beyond the tolerance, a cell that cannot be checked is no failure. But a grid of such cells shows nothing.
+    let is_blank =
+        judged.iter().all(|it| it.cell.worst.iter().all(|worst| worst.broken.total == 0));
+    let statuses = judged.iter().filter_map(|it| it.status);
+    let status = Status::of_all(statuses.chain(is_blank.then_some(Status::Undecided)));
 
     let [x, y] = search.axes.each_ref().map(|axis| {
         (axis.path.rsplit('.').next().unwrap_or(&axis.path).to_owned(), axis.values.clone())
