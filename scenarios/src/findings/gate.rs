@@ -2,7 +2,7 @@
 //! there, so none can vanish.
 
 use records::outage::{self, OUTAGE};
-use sim_core::meaning::Described;
+use sim_core::meaning::{Better, Described};
 use sim_core::outcome::Metrics;
 
 use super::compared::{Compared, Observed};
@@ -11,6 +11,7 @@ use super::evaluate::watch::{LAST_ANSWER, Watch};
 use super::ranking::sample;
 use super::status::Status;
 use crate::base::numbers::spoken;
+use crate::base::registry::meaning;
 use crate::load::question::is_latency;
 
 /// One limit, for one side against the first, at one point.
@@ -57,9 +58,9 @@ impl<'a> Gate<'a> {
                     {
                         status = status.max(Status::Undecided);
                     }
-                    let doubt = row
-                        .filter(|_| status.passes())
-                        .and_then(|it| doubt(compared, it, (side, point)));
+                    let doubt = row.filter(|_| status.passes()).and_then(|it| {
+                        unsigned(threshold).or_else(|| doubt(compared, it, (side, point)))
+                    });
                     if doubt.is_some() {
                         status = Status::Undecided;
                     }
@@ -79,6 +80,14 @@ impl<'a> Gate<'a> {
     pub(crate) fn exit_code(&self) -> u8 {
         if self.limits.is_empty() { 0 } else { self.status().code() }
     }
+}
+
+/// That a limit without a sign was read as one on a rise, which for this metric is no harm.
+fn unsigned(threshold: &Threshold) -> Option<String> {
+    let amount = threshold.written.rsplit([' ', ':']).next()?;
+    let is_doubtful =
+        !amount.starts_with(['+', '-']) && meaning(&threshold.metric).better == Better::More;
+    is_doubtful.then(|| format!("{amount} has no sign: write -{amount} to limit a fall"))
 }
 
 /// Why the runs of the first side and of this one could not have shown a change of the row's figure.
