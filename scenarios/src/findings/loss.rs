@@ -12,6 +12,7 @@ use crate::load::systems::System;
 
 pub(crate) const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
 pub(crate) const LOST_SPAN: &str = Described::LOST_SPAN.metric.name;
+pub(crate) const FAILOVER: &str = "failover_ms";
 
 /// The acknowledged writes that are lost, from the best to the worst.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
@@ -63,6 +64,18 @@ impl Loss {
             };
             is_exposed |= copies.can_be_only_on(&crashed(&takes_data));
 
+            // A primary that is replaced while it is paused or cut off discards its lag too, when it returns.
+            let silenced = match &first.fault {
+                Fault::Pause { target } => std::slice::from_ref(target),
+                Fault::Partition { groups } if groups.len() == 1 => groups,
+                _ => &[],
+            };
+            let silenced = Nodes::of(point, silenced.iter().flat_map(|it| &it.0));
+            is_exposed |= silenced.may_include(leader(point))
+                && copies.can_be_only_on(&silenced)
+                && replaces_primary(point, &copies, first)
+                && fails_over_during(first, aggregate);
+
             // Nodes that return have lost what they had not synced, however little that was in these runs.
             if matches!(first.fault, Fault::Crash { .. })
                 && let Some(window) = unsynced_millis(point, first.fault.exit())
@@ -102,6 +115,14 @@ impl Loss {
 /// Whether a run lost a write. A quorum store's metric would also count the writes that concurrent ones overwrite.
 pub(crate) fn has_occurred(aggregate: &Aggregate) -> bool {
     aggregate.broken.contains_key("no_lost_write")
+}
+
+/// Whether some run had a new primary before this fault ended. Without a quorum of voters there is none, and the nodes
+/// compare their logs once they meet again.
+fn fails_over_during(spec: &FaultSpec, aggregate: &Aggregate) -> bool {
+    let lasts = spec.lasts.map_or(f64::INFINITY, |lasts| lasts.min.as_millis_f64());
+    let mut failovers = aggregate.samples.get(FAILOVER).into_iter().flatten();
+    failovers.any(|seen| !seen.censored && seen.value < lasts)
 }
 
 /// Whether a primary returns from this fault in time to keep its role. Its backups then drop what it has lost.

@@ -49,6 +49,7 @@ pub(crate) fn empty(plan: &Plan, also: &[&'static str]) -> Vec<Aggregate> {
             wanted.push(records::outage::VOTERS[0]);
             let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
             wanted.extend((has_limit && point.entry.about.is_service).then_some(LAST_ANSWER));
+            wanted.extend(point.simulation.controller().map(|_| crate::findings::loss::FAILOVER));
         }
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
         aggregate.service = records::service::Service::of(point.simulation.workload());

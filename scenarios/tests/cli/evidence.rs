@@ -35,7 +35,7 @@ fn a_fault_after_the_load_decides_no_limit() {
 #[test]
 fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
     let desk = Desk::new("evidence-part");
-    let cut = "sentinel partition=leader for=45s at=10s rpo=0";
+    let cut = "sentinel partition=leader for=45s at=10s rpo<3s";
     let crash = "etcd election-timeout=4000 crash=leader at=59.9s availability>99% rate=20/s";
     let cases = [
         (
@@ -47,7 +47,7 @@ fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
         (format!("{crash} duration=60s"), "ends during the outage"),
         (format!("{crash} workload.until=60s"), "ends during the outage"),
         (
-            "review sentinel rpo=0 layouts=a:1,b:1,c:1 failures=cut requests=20".to_owned(),
+            "review sentinel rpo<3s layouts=a:1,b:1,c:1 failures=cut requests=20".to_owned(),
             "ends before the fault",
         ),
     ];
@@ -87,6 +87,12 @@ fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
         }
         gate("compare before/latest after/latest", "availability=mean -2%", code, reason);
     }
+    gate(
+        "compare before/latest after/latest",
+        "availability=mean 2%",
+        20,
+        "write -2% to limit a fall",
+    );
 }
 
 #[test]
@@ -104,10 +110,40 @@ fn a_pass_says_what_it_does_not_cover() {
 #[test]
 fn a_load_without_writes_decides_no_limit_on_lost_writes() {
     let desk = Desk::new("evidence-no-writes");
-    let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo=0 seeds=2";
+    let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo<3s seeds=2";
     desk.says(&format!("{question} reads=100%"), 20, "nothing is written");
     desk.says(&format!("{question} think=200s workload.until=400s"), 20, "only every 200 s");
     desk.says(question, 12, "FAIL");
+
+    let rare = "patroni partition=leader for=60s rpo<5s reads=99% seeds=3";
+    desk.says(rare, 20, "clients write only every 10 s");
+}
+
+#[test]
+fn a_primary_that_is_replaced_during_a_pause_can_lose_its_lag() {
+    let desk = Desk::new("evidence-pause");
+    desk.says("patroni pause=leader for=60s rpo=0 seeds=2", 12, "lag");
+    desk.says("patroni pause=leader for=60s rpo=0 synchronous_mode=on seeds=2", 0, "Limit met");
+    desk.says("patroni pause=leader for=2s rpo=0 seeds=2", 0, "Limit met");
+}
+
+#[test]
+fn no_limit_is_replaced_without_a_word() {
+    let desk = Desk::new("evidence-replaced");
+    let base = "protocol = \"raft\"\nseeds = \"0..2\"\nexpect.latency = \"p50 < 1ms\"\n";
+    desk.put("base.toml", format!("{base}profile.lax.expect.latency = \"p99 < 1s\"\n"));
+    desk.put("other.toml", "extends = \"base.toml\"\n[expect]\nlatency = \"p99 < 1s\"\n");
+    desk.put("both.toml", "extends = \"base.toml\"\n[append.expect]\nlatency = \"p99 < 1s\"\n");
+
+    desk.says("test other.toml", 0, "replaces the expectations of base.toml:3");
+    desk.says("test base.toml --profile lax", 0, "replaces the expectations of base.toml:3");
+    desk.says("test both.toml", 12, "FAIL");
+}
+
+#[test]
+fn a_frontier_without_a_checked_cell_is_undecided() {
+    let line = "frontier raft --over nodes=3,4 --over crashes=2,3 --seeds 0..2 duration=3s";
+    Desk::new("evidence-blank").says(line, 20, "UNDECIDED");
 }
 
 #[test]

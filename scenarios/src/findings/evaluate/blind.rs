@@ -91,7 +91,8 @@ fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
         .find(|spec| !matches!(spec.fault, Fault::Crash { .. } | Fault::Restart { .. }))?;
 
     let reads = serde_json::from_value::<Ratio>(point.resolved()["workload"]["reads"].take());
-    if reads.is_ok_and(Ratio::is_always) {
+    let reads = reads.unwrap_or(Ratio::NEVER);
+    if reads.is_always() {
         return Some("nothing is written: lower `reads`".to_owned());
     }
 
@@ -102,6 +103,12 @@ fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
         .or_else(|| watch.begins_after_a_fault(allowed))
         .or_else(|| watch.ends_during_a_fault(allowed))
         .or_else(|| (watch.pause > allowed).then(|| watch.too_seldom(allowed)))
+        .or_else(|| {
+            let between_writes = watch.pause / (1.0 - reads.as_f64());
+            let words =
+                || format!("clients write only every {}: lower `reads`", spoken(between_writes));
+            (between_writes > allowed).then(words)
+        })
 }
 
 /// That the clients may overlook as much time without service as a limit of this `share` allows.
