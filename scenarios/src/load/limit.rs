@@ -8,7 +8,7 @@ use sim_core::places::{Place, of_place};
 use sim_core::time::Duration;
 
 use super::arguments::units;
-use super::phrase::{self, RPO, RTO};
+use super::phrase::{RPO, RTO};
 
 /// The headings that tables have for these metrics, where no problem declares a column.
 pub(crate) const HEADINGS: [(&str, &str); 7] = [
@@ -82,7 +82,7 @@ pub(crate) fn time(text: &str) -> Result<f64, String> {
 #[cfg(feature = "command-line")]
 pub(crate) fn upper_time(phrase: &str) -> Result<f64, String> {
     let wrong = || "write an upper limit".to_owned();
-    let (_, limits) = phrase::comparison(phrase).ok_or_else(wrong)?;
+    let (_, limits) = super::phrase::comparison(phrase).ok_or_else(wrong)?;
     let (limit, is_strict) = match (limits.get("max"), limits.get("below")) {
         (Some(limit), _) => (limit, false),
         (_, limit) => (limit.ok_or_else(wrong)?, true),
