@@ -44,7 +44,7 @@ fn lines_are_those_of_maelstrom() {
         &desk,
         WIRE,
         &[
-            ("", "echo", "", 0, KEPT),
+            ("", "echo", "rate=5/s", 0, KEPT),
             ("", "unique-ids", "nodes=2 rate=1000/s workload.until=20ms", 0, KEPT),
             ("", "broadcast", "nodes=2 protocol.topology=tree2", 0, KEPT),
             ("no-init-ok", "echo", "", 70, "has not answered `init`"),
@@ -54,7 +54,7 @@ fn lines_are_those_of_maelstrom() {
         &desk,
         "",
         &[
-            ("lenient", "echo", "", 0, KEPT),
+            ("lenient", "echo", "rate=5/s", 0, KEPT),
             ("lenient", "unique-ids", "nodes=2 rate=1000/s workload.until=20ms", 0, KEPT),
             ("", "echo", "", 70, "needs wire = \"maelstrom\""),
         ],
