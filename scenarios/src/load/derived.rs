@@ -439,14 +439,6 @@ impl Derivation<'_> {
                 );
                 named.push(("outcomes", words));
             }
-            "work"
-                if self.read("protocol.lock") == Some(true)
-                    && self.read::<Duration>("protocol.renew").is_none()
-                    && self.read::<Duration>("fault[0].at").is_some() =>
-            {
-                let words = "a fixed time of the fault tries few moments of a lease that is never renewed (at=A..B tries all)";
-                named.push(("phase", words.to_owned()));
-            }
             "rumour" if said("thinking") => {
                 named.push(("start", "the rumour starts after one model call".to_owned()));
             }

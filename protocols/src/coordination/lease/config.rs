@@ -9,10 +9,13 @@ use serde::{Deserialize, Serialize};
 use sim_core::id::{Cluster, NodeId};
 use sim_core::latency::Latency;
 use sim_core::protocol::{ConfigError, Preset};
+use sim_core::rng::Ratio;
 use sim_core::time::{Duration, DurationRange};
 
-use crate::problem::work::KEEPER;
+use crate::problem::work::{Job, KEEPER, Token};
 use crate::support::config_errors::ConfigErrors;
+
+pub(super) const FIRST_TOKEN: Token = 1;
 
 pub(super) const PRESETS: &[Preset] = &[
     Preset {
@@ -259,6 +262,15 @@ impl Terms {
     /// The time after which the holder stops by its own clock.
     pub(super) const fn deadline(self) -> Option<Duration> {
         if let GiveUp::After(time) = self.give_up { Some(time) } else { None }
+    }
+
+    /// How much of a lease has passed when it is granted. The first holder of a lock stands for one that took it at any
+    /// time before the run. Where no renewals give it a phase, the random nonce of its claim does, which both ends know.
+    pub(super) fn age(self, (job, token): (Job, Token), nonce: u32) -> Duration {
+        if (job, token, self.renew) != (Job::Lock, FIRST_TOKEN, Renew::Never) {
+            return Duration::ZERO;
+        }
+        Duration::from_nanos(Ratio::new(nonce.into(), 1 << u32::BITS).of(self.lease.as_nanos()))
     }
 
     /// The key that does not fit the others, and the repair.

@@ -225,7 +225,9 @@ impl Keeper {
     fn extend(&mut self, token: Token, ctx: &mut Context<'_>) {
         self.observed.clear();
         if let Some(lease) = self.leases.get_mut(&token) {
-            lease.until = ctx.elapsed() + ctx.config().terms(lease.holder).lease;
+            let terms = ctx.config().terms(lease.holder);
+            lease.until =
+                ctx.elapsed() + (terms.lease - terms.age((lease.job, token), lease.nonce));
         }
         self.watch_leases(ctx);
     }

@@ -4,12 +4,10 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
 
-use super::config::{GiveUp, Renew, Terms};
+use super::config::{FIRST_TOKEN, GiveUp, Renew, Terms};
 use super::message::{Message, Timer};
 use super::{Context, marks};
 use crate::problem::work::{Job, KEEPER, Notice, Token};
-
-const FIRST_TOKEN: Token = 1;
 
 /// An execution in progress.
 #[derive(Clone, Copy, Debug, Hash)]
@@ -18,6 +16,8 @@ pub(super) struct Holding {
     pub(super) token: Token,
     /// The time, by the worker's clock, from which its lease is known to count.
     confirmed: Time,
+    /// How much of the lease had passed by then.
+    age: Duration,
     /// Whether its last renewal has no answer yet.
     is_renewing: bool,
     /// The steps that it has taken in this execution, by which the monitor tells a step from a mere look.
@@ -77,8 +77,9 @@ impl Worker {
                 if *own == nonce =>
             {
                 let confirmed = start_of_lease(sent, ctx);
+                let age = terms(ctx).age((job, token), nonce);
                 self.begin(
-                    Holding { job, token, confirmed, is_renewing: false, steps: 0 },
+                    Holding { job, token, confirmed, age, is_renewing: false, steps: 0 },
                     takes,
                     ctx,
                 );
@@ -134,7 +135,10 @@ impl Worker {
 
     fn begin(&mut self, held: Holding, takes: Duration, ctx: &mut Context<'_>) {
         let (terms, Holding { job, token, confirmed, .. }) = (terms(ctx), held);
-        if terms.deadline().is_some_and(|time| left_of(time, confirmed, ctx).is_zero()) {
+        if terms
+            .deadline()
+            .is_some_and(|time| left_of(time.saturating_sub(held.age), confirmed, ctx).is_zero())
+        {
             return;
         }
         *self = Self::Holding(held);
@@ -165,7 +169,7 @@ impl Worker {
         if held.is_renewing && ctx.mutant("LS2") {
             return;
         }
-        match left_of(time, held.confirmed, ctx) {
+        match left_of(time.saturating_sub(held.age), held.confirmed, ctx) {
             Duration::ZERO => self.give_up(ctx),
             left => ctx.set_timer(Timer::Deadline, left),
         }
