@@ -1,18 +1,15 @@
 //! The limits of `compare --fail-on`. Each is judged for every side and point, whether or not anything was measured
 //! there, so none can vanish.
 
-use records::outage::{self, OUTAGE};
-use sim_core::meaning::{Better, Described};
-use sim_core::outcome::Metrics;
+use sim_core::meaning::Better;
 
 use super::compared::{Compared, Observed};
 use super::comparison::{Row, Runs, Side, Threshold};
-use super::evaluate::watch::{LAST_ANSWER, Watch};
+use super::evaluate::watch::{LAST_ANSWER, Watch, Watched};
 use super::ranking::sample;
 use super::status::Status;
 use crate::base::numbers::spoken;
 use crate::base::registry::meaning;
-use crate::load::question::is_latency;
 
 /// One limit, for one side against the first, at one point.
 pub(crate) struct Held<'a> {
@@ -94,7 +91,8 @@ fn unsigned(threshold: &Threshold) -> Option<String> {
 fn doubt(compared: &Compared<'_>, row: &Row, (side, point): (usize, usize)) -> Option<String> {
     let (metric, observed) =
         (row.metric.as_str(), [0, side].map(|at| &compared.standings[at].observed));
-    if is_latency(metric) && observed.iter().any(|it| it.overloaded[point]) {
+    let watched = Watched::of(metric);
+    if watched == Watched::Latency && observed.iter().any(|it| it.overloaded[point]) {
         return Some("requests pile up, so it grows with the length of the run".to_owned());
     }
 
@@ -103,7 +101,7 @@ fn doubt(compared: &Compared<'_>, row: &Row, (side, point): (usize, usize)) -> O
         Some(observed.watches.get(point)?.clone().until(answers.iter().map(|seen| seen.value)))
     };
     let watches = [watch((0, observed[0]))?, watch((side, observed[1]))?];
-    if outage::is_part(metric) || [OUTAGE, Metrics::OUTAGE].contains(&metric) {
+    if watched == Watched::Outage {
         // What the clients overlook must not be larger than the figures that are compared.
         let found = row.found.as_ref().ok()?;
         let figure = found.base + found.absolute.0.max(0.0);
@@ -112,9 +110,8 @@ fn doubt(compared: &Compared<'_>, row: &Row, (side, point): (usize, usize)) -> O
 
     // A share of the load, or a latency of its slowest part, improves with each second without the fault.
     let is_diluted =
-        [Described::AVAILABILITY.metric.name, Metrics::IN_TIME, "decide_p99_ms", "decide_mean_ms"]
-            .contains(&metric);
-    if !is_diluted && !is_latency(metric) {
+        watched == Watched::Availability || ["decide_p99_ms", "decide_mean_ms"].contains(&metric);
+    if !is_diluted && watched != Watched::Latency {
         return None;
     }
     if let Some(reason) = watches.iter().find_map(Watch::ends_before_a_fault) {

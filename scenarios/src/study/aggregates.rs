@@ -4,7 +4,7 @@ use records::aggregate::Aggregate;
 use sim_core::outcome::Metrics;
 
 use crate::base::terminal::SHOWN;
-use crate::findings::evaluate::watch::LAST_ANSWER;
+use crate::findings::evaluate::watch::{FIRST_LEADER, LAST_ANSWER};
 use crate::load::expect::Claim;
 use crate::load::point::Point;
 use crate::load::question;
@@ -48,7 +48,9 @@ pub(crate) fn empty(plan: &Plan, also: &[&'static str]) -> Vec<Aggregate> {
         if !expectations.is_empty() && !point.simulation.setup().faults.is_empty() {
             wanted.push(records::outage::VOTERS[0]);
             let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
-            wanted.extend((has_limit && point.entry.about.is_service).then_some(LAST_ANSWER));
+            if has_limit && point.entry.about.is_service {
+                wanted.extend([LAST_ANSWER, FIRST_LEADER]);
+            }
             wanted.extend(point.simulation.controller().map(|_| crate::findings::loss::FAILOVER));
         }
         let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);

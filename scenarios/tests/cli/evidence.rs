@@ -63,6 +63,14 @@ fn a_harmless_fault_does_not_stand_for_one_without_effect() {
 }
 
 #[test]
+fn a_crash_before_the_first_election_tests_no_failover() {
+    let desk = Desk::new("evidence-start");
+    let crash = "crash=n0 at=0s rto<3s seeds=2";
+    desk.says(&format!("etcd election-timeout=4000 {crash}"), 20, "before the first election");
+    desk.says(&format!("abd {crash}"), 0, "Limit met");
+}
+
+#[test]
 fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
     let desk = Desk::new("evidence-gate");
     let gate = |line: &str, limit: &str, code: i32, reason: &str| {
@@ -158,6 +166,10 @@ fn a_fault_at_a_fixed_time_meets_a_lease_in_any_phase() {
     let question = "lease lock=true lease=60s renew=30s crash=leader at=120s seeds=20";
     let desk = Desk::new("evidence-lease");
     desk.says(&format!("{question} takeover<50s"), 12, "FAIL");
+    desk.says(&format!("{question} takeover<62s"), 0, "Limit met");
+
+    let question = "lease lock=true lease=60s renew=never crash=leader at=59s seeds=20";
+    desk.says(&format!("{question} takeover<20s"), 12, "FAIL");
     desk.says(&format!("{question} takeover<62s"), 0, "Limit met");
 }
 

@@ -1,20 +1,17 @@
 //! Limits that the runs could not have missed. Such a limit is undecided, however good its figure looks.
 
 use records::aggregate::Aggregate;
-use records::outage::{self, UNAVAILABLE};
+use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
-use sim_core::fault::Fault;
-use sim_core::meaning::Described;
-use sim_core::outcome::Metrics;
+use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::rng::Ratio;
 
 use super::unjudged::cut_short;
-use super::watch::{LAST_ANSWER, Watch};
+use super::watch::{FIRST_LEADER, LAST_ANSWER, Watch, Watched};
 use super::{Answer, Found, has_idle_faults};
 use crate::base::numbers::spoken;
-use crate::load::expect::{Claim, RPO, Stat};
+use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
-use crate::load::question::is_latency;
 
 /// Takes back what the runs `found`, if they meet a limit only for lack of evidence.
 pub(super) fn corrected(
@@ -44,25 +41,26 @@ pub(super) fn corrected(
         Some("no fault had an effect".to_owned())
     } else if !point.entry.about.is_service {
         None
-    } else if *metric == RPO {
-        max.and_then(|limit| {
-            idle_fault(point, aggregate).or_else(|| unseen_loss(room(limit), point, &watch()))
-        })
-    } else if outage::is_part(metric.name) || metric.name == Metrics::OUTAGE {
-        max.and_then(|limit| {
-            watch().misses_an_outage(limit, room(limit)).or_else(|| idle_fault(point, aggregate))
-        })
-    } else if *metric == Described::AVAILABILITY.metric {
-        min.and_then(|share| {
-            unseen_unavailability(share, (point, aggregate), &watch())
-                .or_else(|| idle_fault(point, aggregate))
-        })
-    } else if is_latency(metric.name) {
-        max.and_then(|_| {
-            watch().ends_before_a_fault().or_else(|| growing_latency(point, aggregate))
-        })
     } else {
-        None
+        match Watched::of(metric.name) {
+            Watched::Loss => max.and_then(|limit| {
+                idle_fault(point, aggregate).or_else(|| unseen_loss(room(limit), point, &watch()))
+            }),
+            Watched::Outage => max.and_then(|limit| {
+                let missed = watch().misses_an_outage(limit, room(limit));
+                missed
+                    .or_else(|| idle_fault(point, aggregate))
+                    .or_else(|| crash_before_start(point, aggregate))
+            }),
+            Watched::Availability => min.and_then(|share| {
+                unseen_unavailability(share, (point, aggregate), &watch())
+                    .or_else(|| idle_fault(point, aggregate))
+            }),
+            Watched::Latency => max.and_then(|_| {
+                watch().ends_before_a_fault().or_else(|| growing_latency(point, aggregate))
+            }),
+            Watched::Other => None,
+        }
     };
 
     match reason {
@@ -81,6 +79,20 @@ fn idle_fault(point: &Point, aggregate: &Aggregate) -> Option<String> {
     let mut written = entries.chunk_by(|(one, _), (other, _)| one == other);
     let idle = written.find(|faults| faults.iter().all(|(_, runs)| **runs == 0))?;
     Some(format!("fault {} had no effect", idle[0].0 + 1))
+}
+
+/// That the only faults are crashes before the first election. The wait for that election is start-up and no outage, so
+/// a failover of any length would pass.
+fn crash_before_start(point: &Point, aggregate: &Aggregate) -> Option<String> {
+    let faults = &point.simulation.setup().faults;
+    let is_early_crash = |spec: &FaultSpec| {
+        let is_once = spec.every.is_none() && spec.rate.is_none();
+        is_once
+            && matches!((&spec.fault, spec.when), (Fault::Crash { .. }, When::At(at)) if at.max.is_zero())
+    };
+    let has_leader = values(aggregate, FIRST_LEADER).any(|seen| !seen.censored);
+    (has_leader && !faults.is_empty() && faults.iter().all(is_early_crash))
+        .then(|| "a crash at 0 s comes before the first election: leave out `at`".to_owned())
 }
 
 /// What a crash loses follows from the settings. Other faults lose only the writes that clients make meanwhile.

@@ -2,14 +2,48 @@
 //!
 //! Each method returns the reason why they may miss something, with what would show it.
 
+use records::outage::{self, OUTAGE};
 use sim_core::fault::{Fault, When};
+use sim_core::meaning::Described;
+use sim_core::outcome::Metrics;
 use sim_core::time::{Duration, DurationRange};
 
 use crate::base::numbers::spoken;
+use crate::load::expect::RPO;
 use crate::load::point::Point;
+use crate::load::question::is_latency;
 
 /// When the last request of a run was answered.
 pub(crate) const LAST_ANSWER: &str = "last_decide_ms";
+
+/// When a run first had a leader.
+pub(crate) const FIRST_LEADER: &str = "first_leader_ms";
+
+/// What the clients must be able to notice for a metric to be evidence.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Watched {
+    Loss,
+    Outage,
+    Availability,
+    Latency,
+    Other,
+}
+
+impl Watched {
+    pub(crate) fn of(metric: &str) -> Self {
+        if metric == RPO.name {
+            Self::Loss
+        } else if outage::is_part(metric) || [OUTAGE, Metrics::OUTAGE].contains(&metric) {
+            Self::Outage
+        } else if [Described::AVAILABILITY.metric.name, Metrics::IN_TIME].contains(&metric) {
+            Self::Availability
+        } else if is_latency(metric) {
+            Self::Latency
+        } else {
+            Self::Other
+        }
+    }
+}
 
 /// All times are in milliseconds.
 #[derive(Clone, Debug)]
