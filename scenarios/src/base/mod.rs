@@ -12,6 +12,7 @@ pub(crate) mod overwrite;
 pub mod text_file;
 pub(crate) mod numbers;
 pub(crate) mod values;
+pub(crate) mod assumed;
 pub mod seeds;
 pub mod document;
 pub(crate) mod wrapping;

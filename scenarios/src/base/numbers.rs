@@ -1,7 +1,7 @@
 //! Numbers and words as people read them. The formats that the page shares are in `records::numbers`.
 
 pub use records::numbers::*;
-use sim_core::time::DurationRange;
+use sim_core::time::{Duration, DurationRange};
 
 /// A range of times for people: `150–300 ms`.
 pub(crate) fn spoken_range(range: DurationRange) -> String {
@@ -63,4 +63,9 @@ pub(crate) fn sampled_share(share: f64, [least, most]: [f64; 2]) -> String {
     let reach = (middle - least * steps).max(most * steps - middle).ceil();
     let [middle, reach] = [middle, reach].map(|value| value * 100.0 / steps);
     format!("{middle:.decimals$} ±{reach:.decimals$} %")
+}
+
+/// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
+pub(crate) fn times(time: Duration, factor: u64) -> Duration {
+    Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
 }

@@ -22,10 +22,10 @@ use crate::debug::export::history::{Form, history};
 use crate::debug::export::past::causal_past;
 use crate::debug::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
 use crate::debug::reproduce::TracedRun;
-use crate::load::names::Names;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::run_file::{Chain, RunFile};
+use crate::team::names::Names;
 
 /// The view with the nodes that `--node` names. Refuses those that the run does not have. Clients on the network are
 /// nodes too, with the numbers after those of the cluster.

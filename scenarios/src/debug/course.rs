@@ -147,7 +147,7 @@ pub(crate) struct Course {
     /// How much later its first fault began than those of the pooled runs, in milliseconds.
     #[cfg(feature = "charts")]
     pub(crate) fault_delay: f64,
-    names: crate::load::names::Names,
+    names: crate::team::names::Names,
 }
 
 impl Course {

@@ -17,8 +17,8 @@ use super::columns::{RIGHT, UNDECIDED};
 use super::harm::has_default;
 use super::sweep::Findings;
 use crate::base::document::{entry_mut, splice, take};
-use crate::load::draft::panel::{PANEL, RULE};
 use crate::load::point::{Point, build, settings};
+use crate::team::panel::{PANEL, RULE};
 
 /// Up to so many agents, all panels are counted; it is also the largest panel that is chosen.
 const EXHAUSTIVE: usize = 10;
@@ -272,7 +272,7 @@ fn choose(table: &AnswerTable, questions: &[usize]) -> Vec<Vec<usize>> {
 fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
     let mut document = point.document().into_owned();
     take(&mut document, "fault");
-    for (section, key) in crate::load::draft::panel::OF_SEVERAL
+    for (section, key) in crate::team::panel::OF_SEVERAL
         .iter()
         .flat_map(|(it, keys)| keys.iter().map(move |key| (it, key)))
     {

@@ -11,7 +11,6 @@ mod benchmark;
 use protocols::problem::decision::{Answers, THEN};
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
-use sim_core::call_failures::CallFailures;
 use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::MAX_NODES;
@@ -19,36 +18,20 @@ use sim_core::setup::{NetworkSpec, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
+pub(crate) use crate::base::assumed::{Assumed, DEFAULT};
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{items, splice, text_of};
-use crate::base::numbers::{spoken, spoken_range};
+use crate::base::numbers::{spoken, spoken_range, times};
 use crate::load::data::settings_at;
 use crate::load::places::{self, PLACES};
 use crate::load::systems::System;
 use crate::load::variant;
 use crate::load::{form, pace, regions};
+use crate::team::OPINIONS;
+use crate::team::calls::{slowest_call, with_retries};
+use crate::team::panel::Seats;
 
 pub(crate) use timing::Timing;
-
-/// A setting that the scenario left open.
-#[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Assumed {
-    pub(crate) path: String,
-    /// How the answer names it; empty if only `explain` shows it.
-    pub(crate) words: String,
-    /// What it follows from.
-    pub(crate) reason: &'static str,
-}
-
-/// The reason of a value that was only named, and not derived.
-pub(crate) const DEFAULT: &str = "default";
-
-impl Assumed {
-    #[cfg(feature = "command-line")]
-    pub(crate) fn is_default(&self) -> bool {
-        self.reason == DEFAULT
-    }
-}
 
 /// All that was derived for one point.
 #[derive(Clone, Debug, Default)]
@@ -65,7 +48,7 @@ pub(crate) struct Derived {
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
     /// The names of its nodes.
-    pub(crate) names: crate::load::names::Names,
+    pub(crate) names: crate::team::names::Names,
     /// What the user gave instead. All points of a scenario share it.
     pub(crate) given: std::sync::Arc<Vec<crate::load::given::Given>>,
     /// The sections that the user wrote, and the keys of `[workload]` and `[sweep]`.
@@ -84,35 +67,12 @@ pub(crate) struct Derived {
     pub(crate) earlier: Vec<[String; 3]>,
 }
 
-/// Who votes on recorded answers; empty without them.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Seats {
-    /// By node: its agent in the table.
-    pub(crate) agents: Vec<usize>,
-    /// By node: the answer that replaces the recorded ones.
-    pub(crate) always: Vec<Option<u32>>,
-    pub(crate) is_cascade: bool,
-    pub(crate) has_grades: bool,
-}
-
 /// Numbers of nodes for a scenario that names none; the first that its protocol accepts is taken.
 const SIZES: [u32; 13] = [5, 4, 3, 2, 6, 7, 8, 9, 10, 11, 12, 13, 1];
 
 /// When the overlay of Plumtree stands. A rumour that starts before measures the joining of the nodes.
 const OVERLAY_STANDS: Duration = Duration::from_secs(5);
 
-/// The keys of a workload that say what agents think or answer.
-pub(crate) const OPINIONS: [&str; 9] = [
-    "opinions",
-    "truth",
-    "impartial",
-    "worth",
-    "deviants",
-    "conduct",
-    "answers",
-    "always",
-    "ballots",
-];
 /// The problems in which an agent makes a single request.
 const ASKED_ONCE: [&str; 3] = ["decision", "bargain", "rumour"];
 /// The reason of values that follow from nothing in the scenario.
@@ -167,37 +127,10 @@ pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
     }
 }
 
-/// A multiple that stays within what a scenario can say, so that sums of a few do not overflow.
-fn times(time: Duration, factor: u64) -> Duration {
-    Duration::from_nanos(time.as_nanos().saturating_mul(factor)).min(Duration::LONGEST)
-}
-
-/// The longest time of a model call that a document sets, with the usual number of retries; zero if it sets none.
-pub(crate) fn slowest_call(root: &Settings) -> Duration {
-    with_retries(slowest_attempt(root), root)
-}
-
 /// Whether the agents of a document read before they think and write.
 pub(crate) fn has_steps(root: &Settings) -> bool {
     let step = root.at("workload.step").and_then(|it| it.read::<String>().ok());
     step.is_some_and(|step| step != "request")
-}
-
-/// How long a call can take that takes `attempt` if it succeeds at once.
-fn with_retries(attempt: Duration, root: &Settings) -> Duration {
-    if ["workload.call_errors", "workload.call_hangs"].iter().all(|path| root.at(path).is_none()) {
-        return attempt;
-    }
-    let timeout =
-        root.at("workload.call_timeout").and_then(|it| it.read().ok()).unwrap_or_default();
-    let retries = root.at("workload.call_retries").and_then(|it| it.read().ok());
-    times(attempt.max(timeout), u64::from(retries.unwrap_or(CallFailures::RETRIES)) + 1)
-}
-
-/// The longest time of a model call that succeeds at once.
-pub(crate) fn slowest_attempt(root: &Settings) -> Duration {
-    let all = root.at("workload.thinking").and_then(|it| it.read::<Vec<DurationRange>>().ok());
-    all.into_iter().flatten().map(|range| range.max).max().unwrap_or_default()
 }
 
 /// The usual number of nodes of a protocol with default settings.

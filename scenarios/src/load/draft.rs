@@ -6,13 +6,10 @@
 pub(crate) mod file;
 pub(crate) mod scenario;
 pub(crate) mod point;
-pub(crate) mod panel;
 mod voters;
-pub(crate) mod roles;
 pub(crate) mod sites;
-mod calls;
 mod mechanism;
-pub(crate) mod team;
+mod team;
 pub(crate) mod example;
 pub(crate) mod compared;
 mod repair;
@@ -42,11 +39,11 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
     scenario::merge_profile,
     scenario::merge_command_line,
     example::drop_example,
-    team::replace_size,
+    scenario::replace_size,
     scenario::restore_earlier_default_scenario,
     scenario::expand_each_region,
     scenario::expand_limits,
-    panel::read_answers,
+    scenario::read_answers,
 ];
 
 /// The passes over each point, which has the values of its axes.
@@ -61,12 +58,7 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     mechanism::complete_team,
     point::expand_faults,
     compared::match_sides,
-    team::seat_team,
-    example::fit_example,
-    calls::describe_calls,
-    mechanism::fit_to_calls,
-    roles::assign_roles,
-    panel::seat_panel,
+    team::give_team,
     voters::read_voters,
     point::apply_preset,
     point::apply_protocol_defaults,

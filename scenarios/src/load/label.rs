@@ -15,10 +15,10 @@ use crate::base::document::{items, text_of};
 use crate::base::setting_names::{LISTS, first_step, is_reserved, short_setting};
 use crate::base::values::{plain, text};
 use crate::load::defaults::schemas;
-use crate::load::draft::panel;
 use crate::load::form;
 use crate::load::identity::{identity, names_preset};
 use crate::load::point::Point;
+use crate::team::panel;
 
 /// The most characters of one value.
 const LONGEST_VALUE: usize = 32;
@@ -56,7 +56,7 @@ fn is_in_identity(point: &Point, path: &str) -> bool {
 
 fn settings(point: &Point, is_named: impl Fn(&str) -> bool) -> Vec<String> {
     let is_ignored = |path: &str| {
-        point.is_alone() && panel::needs_several(path)
+        point.is_alone() && super::panels::needs_several(path)
             || point.derived.seats.is_cascade && path == panel::RULE
     };
     let is_named = |path: &str| is_named(path) && !is_ignored(path);

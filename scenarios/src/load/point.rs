@@ -31,8 +31,8 @@ use crate::load::data::DRAWN;
 pub use crate::load::defaults::DEFAULTS;
 use crate::load::defaults::{Change, Defaults};
 use crate::load::derived::Derived;
+use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
-use crate::load::draft::{Draft, panel};
 use crate::load::grid::{Axis, combination};
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::need;
@@ -42,6 +42,7 @@ use crate::load::template::{self, Template};
 use crate::load::tolerance::Tolerance;
 use crate::load::variant;
 use crate::load::{form, presets, regions};
+use crate::team::panel;
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -212,13 +213,13 @@ impl Point {
     }
 
     /// The names of its nodes: those of its team, or of the recorded agents on its panel.
-    pub(crate) fn names(&self) -> crate::load::names::Names {
+    pub(crate) fn names(&self) -> crate::team::names::Names {
         let Some(answers) = &self.answers else {
             return self.derived.names.clone().and(self.simulation.controller());
         };
         let name = |agent: &usize| crate::base::diagnostic::clean(&answers.table().agents[*agent]);
         let agents: Vec<String> = self.derived.seats.agents.iter().map(name).collect();
-        crate::load::names::Names::of(&agents, self.entry)
+        crate::team::names::Names::of(&agents, self.entry)
     }
 
     /// The nodes that have a voter of its controller beside them.

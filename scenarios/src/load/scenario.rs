@@ -28,17 +28,17 @@ use crate::load::curve;
 use crate::load::defaults::edition;
 use crate::load::derived::Timing;
 use crate::load::draft::example::{ADAPT, TEMPLATE};
-use crate::load::draft::panel;
 use crate::load::draft::scenario::{Context, prepare};
-use crate::load::draft::team::TEAM;
 use crate::load::dropped::Dropped;
 use crate::load::exclude;
 use crate::load::expect::{self, Expectation};
 use crate::load::grid::{self, Axis};
 use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
+use crate::load::panels;
 use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
 use crate::load::{form, identity, mechanism, phrase};
+use crate::team::TEAM;
 use sim_core::edition::Edition;
 
 use listed::Listing;
@@ -394,7 +394,7 @@ fn read(
             Err(more) => errors.extend(more),
         }
     }
-    panel::add_axes(&root, &mut axes);
+    panels::add_axes(&root, &mut axes);
     let sweeps = |path: &str| axes.iter().find(|axis| axis.path == path);
     if let (Some(_), Some(axis)) = (sweeps("protocol.nodes"), sweeps(grid::TOLERATES)) {
         let title = "`tolerates` and `protocol.nodes` both set the number of nodes";

@@ -439,7 +439,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "additionalProperties": { "type": "object" },
         },
     });
-    let agent = generator.subschema_for::<crate::load::draft::team::Agent>().to_value();
+    let agent = generator.subschema_for::<crate::team::Agent>().to_value();
     keys["team"] = json!({
         "description": "The agents: their names, a table for each, or a file with [[agent]] tables.",
         "anyOf": [{ "type": "string" }, { "type": "array", "items": { "anyOf": [{ "type": "string" }, agent] } }],

@@ -10,11 +10,11 @@ use sim_core::time::Duration;
 
 use crate::base::document::items;
 use crate::load::defaults::{Defaults, NEWEST};
-use crate::load::draft::team::is_open;
 use crate::load::grid::Axis;
 use crate::load::need::{NEEDS, Need, PACE_NEEDS, SECTIONS};
 use crate::load::point::Point;
 use crate::load::schema;
+use crate::team::is_open;
 
 /// The schemas of those keys of a protocol and its workload that have a need, each with its section.
 pub(crate) fn keys_with_needs(entry: &Entry) -> Vec<(&'static str, String, Json)> {

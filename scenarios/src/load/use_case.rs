@@ -4,11 +4,11 @@ use crate::base::diagnostic::clean;
 use crate::base::setting_names::first_step;
 use crate::base::values::{argument, plain, text};
 use crate::load::catalog::is_built_in;
-use crate::load::derived::OPINIONS;
 use crate::load::mechanism;
 use crate::load::scenario::Scenario;
 use crate::load::vocabulary::AGENTS;
 use crate::load::word::Word;
+use crate::team::OPINIONS;
 
 /// The jobs for which `compare` puts coordinators side by side, each with a mechanism that has all keys of its teams.
 pub(crate) const JOBS: [(&str, &str); 2] =

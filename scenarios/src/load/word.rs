@@ -14,13 +14,13 @@ use crate::base::setting_names::KEYS;
 use crate::base::setting_names::{first_step, short_setting, stored};
 use crate::base::typed::Generated;
 use crate::formats::answers::LISTS;
-use crate::load::draft::panel::PANEL;
-use crate::load::draft::team::TEAM;
 use crate::load::flags;
 use crate::load::form::{LIE, TIMES, is_fault_key, kind, main_key};
 use crate::load::point::{Point, inline, text};
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
+use crate::team::TEAM;
+use crate::team::panel::PANEL;
 
 /// The values of `for` that take the default end from a fault. The first is also a word of its own.
 const FOREVER: [&str; 2] = ["permanently", "forever"];

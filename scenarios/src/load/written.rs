@@ -15,11 +15,11 @@ use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::base::values::inline;
 use crate::load::draft::scenario::{Context, prepare};
-use crate::load::draft::team::TEAM;
 use crate::load::layers::{Chain, LayerError, extended};
 use crate::load::scenario::Overrides;
 use crate::load::variant::Variant;
 use crate::load::{catalog, mechanism};
+use crate::team::TEAM;
 
 /// A setting that a command makes unless the user does.
 pub(crate) struct CommandDefault {

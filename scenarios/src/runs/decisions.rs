@@ -5,11 +5,11 @@ use reports::cell::{number_cell, text_cell};
 use sim_core::outcome::{Measure, Outcome};
 
 use crate::base::diagnostic::{clean, clipped};
-use crate::load::derived::Seats;
-use crate::load::draft::panel::MEDIAN;
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
 use crate::runs::results::lines;
+use crate::team::panel::MEDIAN;
+use crate::team::panel::Seats;
 
 pub(crate) const FILE: &str = "decisions.csv";
 

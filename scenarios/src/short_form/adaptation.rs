@@ -12,7 +12,6 @@ use crate::base::error::Error;
 use crate::load::arguments::baselines::load;
 use crate::load::arguments::{Inherited, STRATEGY, Subject};
 use crate::load::catalog::PROTOCOL;
-use crate::load::derived::OPINIONS;
 use crate::load::draft::compared::COMPARED;
 use crate::load::draft::example::words::{self as adapted, Adaptation};
 use crate::load::layers::key_of;
@@ -20,6 +19,7 @@ use crate::load::point::{self, inline};
 use crate::load::scenario::{Overrides, Scenario};
 use crate::load::word::Word;
 use crate::load::{mechanism, use_case};
+use crate::team::OPINIONS;
 
 fn is_built_in(reference: &str) -> bool {
     reference != "-" && !Path::new(reference).is_file()

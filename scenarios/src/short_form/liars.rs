@@ -4,11 +4,11 @@ use sim_core::simulation::Entry;
 
 use crate::load::arguments::baselines::load;
 use crate::load::catalog::is_built_in;
-use crate::load::draft::roles::RELAYS;
-use crate::load::draft::team::TEAM;
 use crate::load::opinions;
 use crate::load::scenario::Scenario;
 use crate::load::word::Word;
+use crate::team::TEAM;
+use crate::team::roles::RELAYS;
 
 const OPINIONS: &str = "workload.opinions";
 

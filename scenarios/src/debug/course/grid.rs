@@ -6,7 +6,7 @@ use std::ops::Range;
 use reports::lanes::{Lane, Span, State};
 
 use super::period::Period;
-use crate::load::names::Names;
+use crate::team::names::Names;
 
 /// A window of time in nanoseconds, in equal cells.
 #[derive(Clone, Copy, Debug)]

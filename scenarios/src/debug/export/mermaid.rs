@@ -11,7 +11,7 @@ use crate::base::error::Error;
 use crate::debug::export::TraceSelection;
 use crate::debug::export::message::{Fate, Message};
 use crate::debug::export::witness::story;
-use crate::load::names::Names;
+use crate::team::names::Names;
 
 /// Mermaid refuses longer texts (`maxTextSize` in its configuration).
 pub const MOST_CHARACTERS: usize = 50_000;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sim_core::trace::{Step, StepKind};
 
 use crate::debug::export::TraceSelection;
-use crate::load::names::Names;
+use crate::team::names::Names;
 
 /// The length of a slice, in nanoseconds.
 const SLICE: u64 = 1_000;

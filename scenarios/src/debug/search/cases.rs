@@ -416,7 +416,7 @@ impl<'a> Base<'a> {
                     .extend(keys.map(|(key, value)| (format!("protocol.{key}"), value.clone())));
             }
             if self.point.entry.problem == "decision"
-                && !crate::load::derived::OPINIONS
+                && !crate::team::OPINIONS
                     .iter()
                     .any(|key| (self.is_set)(&format!("workload.{key}")))
             {

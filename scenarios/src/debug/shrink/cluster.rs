@@ -9,7 +9,7 @@ use sim_core::time::Duration;
 use super::document::{Step, below, with};
 use super::schedule::{aimed, entries};
 use super::{Allow, Shrinker};
-use crate::load::names::services;
+use crate::team::names::services;
 
 /// The most requests that are counted out one by one.
 const COUNTED: u64 = 24;

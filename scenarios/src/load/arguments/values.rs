@@ -4,12 +4,12 @@ use serde_json::{Value as Json, json};
 
 use super::units;
 use crate::base::setting_names::short_setting;
-use crate::load::draft::panel::PANEL;
 use crate::load::form;
-use crate::load::names;
 use crate::load::point::{Point, inline};
 use crate::load::vocabulary::{AGENTS, Vocabulary};
 use crate::load::word::{NONE, Word, agent_names};
+use crate::team::names;
+use crate::team::panel::PANEL;
 
 /// The keys of a fault that name nodes.
 const TARGETS: [&str; 4] = ["target", "from", "to", "groups"];

@@ -1,24 +1,21 @@
-//! The passes that give a [mechanism](crate::load::mechanism) what the user left open: a plain team, and the agents
-//! and the duration of its fault.
+//! The pass that gives a [mechanism](crate::load::mechanism) what the user left open: a plain team, and the agents
+//! of its fault.
 
 use serde_json::json;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
-use sim_core::time::Duration;
 
-use super::team::{BY_AGENT, TEAM, give_all_a_turn, is_open, options_for};
 use super::{Draft, Step, point};
 use crate::base::diagnostic::Diagnostic;
-use crate::base::document::{entry_mut, items, items_mut, take_at, text_of};
+use crate::base::document::{entry_mut, items, take_at, text_of};
 use crate::base::registry::services;
 use crate::base::values::{section, settings_at};
 use crate::formats::answers::equality::normalized;
-use crate::load::derived::slowest_call;
 use crate::load::grid::TOLERATES;
 use crate::load::mechanism::{KEY, Mechanism};
+use crate::team::{BY_AGENT, NODES, TEAM, is_open, options_for};
 
 const AGAINST: &str = "adversary.against";
-const NODES: &str = "protocol.nodes";
 const OPINIONS: &str = "workload.opinions";
 const OPTIONS: &str = "workload.options";
 
@@ -31,9 +28,6 @@ const SHORTEST_TEAM: usize = 3;
 /// The targets that stand for a role: fewer than a third of the agents, and one that is no service.
 const LIARS: &str = "f liars";
 const AN_AGENT: &str = "an agent";
-
-/// The duration of a fault during which each agent takes some steps: so many model calls, and at least so long.
-const FEW_STEPS: (&str, u64, Duration) = ("a few steps", 3, Duration::from_secs(2));
 
 /// The keys of a workload that say what agents think, other than by an opinion.
 const OTHER_VIEWS: [&str; 5] = ["truth", "impartial", "worth", "answers", "ballots"];
@@ -52,27 +46,6 @@ pub(super) fn complete_team(draft: &mut Draft<point::Context>) -> Step {
     }
     choose_targets(draft, agents, has_opinions);
     draft.context.derived.requires = mechanism.requires;
-    Ok(())
-}
-
-/// Runs once the team's model calls are known.
-pub(super) fn fit_to_calls(draft: &mut Draft<point::Context>) -> Step {
-    let Some(entry) = draft.context.entry.filter(|_| draft.root.get(KEY).is_some()) else {
-        return Ok(());
-    };
-    if let Some(nodes) = draft.root.at(NODES).and_then(|it| it.read::<u16>().ok()) {
-        give_all_a_turn(&mut draft.root, entry, nodes.into());
-    }
-
-    let (word, calls, shortest) = FEW_STEPS;
-    let lasts = (slowest_call(&draft.root) * calls).clamp(shortest, Duration::LONGEST);
-    for fault in entry_mut(&mut draft.root, "fault").map(items_mut).unwrap_or_default() {
-        for key in ["for", "restart_after"] {
-            if let Some(time) = entry_mut(fault, key).filter(|it| text_of(it) == Some(word)) {
-                *time = settings_at(&json!(lasts), time.origin);
-            }
-        }
-    }
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use sim_core::simulation::Entry;
 use super::file::{append, unify_names};
 use super::{Draft, LayerError, SCENARIO, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{merge, splice};
+use crate::base::document::{at_mut, entry_mut, merge, splice, take};
 use crate::base::registry;
 use crate::base::setting_names::stored;
 use crate::base::sources::Sources;
@@ -18,6 +18,8 @@ use crate::load::defaults::NEWEST;
 use crate::load::derived::usual_nodes;
 use crate::load::dropped::Dropped;
 use crate::load::{data, form, phrase, program};
+use crate::team::panel::{PANEL, answers};
+use crate::team::{NODES, TEAM};
 
 /// What the passes over a scenario know.
 pub(crate) struct Context<'a> {
@@ -55,6 +57,36 @@ pub(super) fn merge_command_line(draft: &mut Draft<Context<'_>>) -> Step {
         apply_set(&mut draft.root, argument, sources, &mut draft.errors);
     }
     Ok(data::read_later(&mut draft.root, None, find, sources)?)
+}
+
+/// A team replaces the number of nodes that another file has, or an axis over it.
+pub(super) fn replace_size(draft: &mut Draft<Context<'_>>) -> Step {
+    let Some(team) = draft.root.get(TEAM) else { return Ok(()) };
+    let source = |it: &Settings| Some(draft.context.sources.find(it.origin)?.0.name.clone());
+    let of_nodes = draft.root.at(NODES).and_then(source);
+    let is_inherited = of_nodes != source(team) && of_nodes.is_none_or(|it| !it.starts_with("--"));
+    if is_inherited && let Some(protocol) = entry_mut(&mut draft.root, "protocol") {
+        take(protocol, "nodes");
+    }
+    if let Some(axes) = at_mut(&mut draft.root, "sweep.over") {
+        take(axes, NODES);
+    }
+    Ok(())
+}
+
+/// Reads the answers. Each question is one seed.
+pub(super) fn read_answers(draft: &mut Draft<Context<'_>>) -> Step {
+    data::answers::read(&mut draft.root, draft.context.sources).map_err(|error| vec![error])?;
+    if let Some(answers) = answers(&draft.root) {
+        draft.set_default("sweep.seeds", &json!(format!("0..{}", answers.table().questions.len())));
+        // One agent needs no row for each rule, but the sweeps that a release stored have them.
+        if let ([only], false) =
+            (&answers.table().agents[..], draft.context.sources.has_released_answers)
+        {
+            draft.set_default(PANEL, &json!([only]));
+        }
+    }
+    Ok(())
 }
 
 /// Fills in what the name of a protocol stood for before these settings were derived.

@@ -11,11 +11,11 @@ use crate::base::document::splice;
 use crate::base::pool::{all, in_order};
 use crate::base::sources::Sources;
 use crate::load::curve;
-use crate::load::draft::panel;
 use crate::load::draw::Draw;
 use crate::load::exclude::Exclusion;
 use crate::load::grid::{self, Axis};
 use crate::load::layers::unify_names;
+use crate::load::panels;
 use crate::load::point::{self, Document, Point, Swept, plain};
 
 /// How often settings are drawn for each point that is wanted.
@@ -93,7 +93,7 @@ impl Grid<'_> {
             self.exclusions.iter().map(|it| it.covers(&document, &params)).collect();
         let mut values = self.axes.iter().zip(grid::combination(self.axes, index));
         let is_repeated = values.any(|(axis, value)| {
-            !std::ptr::eq(value, &axis.values[0]) && panel::ignores(&document, &axis.path)
+            !std::ptr::eq(value, &axis.values[0]) && panels::ignores(&document, &axis.path)
         });
         if covered.contains(&true) || is_repeated {
             return Combination { points, covered, wrong };

@@ -24,10 +24,10 @@ use crate::findings::panels::Gain;
 use crate::findings::sweep::Findings;
 use crate::findings::table::{DECIDED_NODES, WELFARE, cell};
 use crate::findings::untested;
-use crate::load::derived::OPINIONS;
 use crate::load::opinions;
 use crate::load::point::Point;
 use crate::load::template::{self, Part, Template};
+use crate::team::OPINIONS;
 
 /// The most times that one sentence is said.
 const MOST: usize = 8;

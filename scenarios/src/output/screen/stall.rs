@@ -5,7 +5,7 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
 use crate::debug::export::stall::{Stall, Traffic, Waiting};
-use crate::load::names::Names;
+use crate::team::names::Names;
 
 /// The most kinds of message that are listed as repeated, and as lost.
 const KINDS: usize = 5;

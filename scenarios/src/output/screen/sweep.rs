@@ -21,14 +21,14 @@ use crate::findings::panels::HeldOut;
 use crate::findings::sweep::{Check, Conclusion, Findings};
 use crate::findings::table::Table;
 use crate::findings::{recorded, yearly};
-use crate::load::draft::roles::KEPT_BALLOTS;
-use crate::load::draft::team::UNWEIGHTED;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
 use crate::load::scenario::Overrides;
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
+use crate::team::UNWEIGHTED;
+use crate::team::roles::KEPT_BALLOTS;
 
 /// The most expectations that get a line.
 const CHECKS: usize = 3;

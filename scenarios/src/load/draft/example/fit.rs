@@ -2,15 +2,16 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
+use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
 use super::{ADAPT, Part, TEMPLATE, has_own, inherited};
+use crate::base::assumed::Assumed;
 use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, take_at, text_of};
 use crate::base::values::{plain, settings_at};
-use crate::load::derived::slowest_call;
-use crate::load::draft::team::{BY_AGENT, is_open, options_for};
-use crate::load::draft::{Draft, Step, point};
 use crate::load::dropped::Dropped;
+use crate::team::calls::slowest_call;
+use crate::team::{BY_AGENT, is_open, options_for};
 
 /// The model calls that an agent makes during the load of an example, at least.
 const CALLS: u64 = 6;
@@ -21,16 +22,17 @@ const USUAL_END: Duration = Duration::from_secs(3);
 /// The most requests of an example that remain if each takes a model call.
 const MOST_CALLS: u64 = 20;
 
-pub(in crate::load::draft) fn fit_example(draft: &mut Draft<point::Context>) -> Step {
-    draft.context.derived.is_example = draft.root.get(TEMPLATE).is_some();
+/// Returns what still acts of the example.
+pub(in crate::load::draft) fn fit_example(
+    root: &mut Settings,
+    entry: &Entry,
+    dropped: &mut Vec<Dropped>,
+) -> Vec<Assumed> {
     // Without the key, a document that is read again is not fitted twice.
-    let (Some(parts), Some(entry)) = (take(&mut draft.root, ADAPT), draft.context.entry) else {
-        return Ok(());
-    };
-    let Some(template) = take(&mut draft.root, TEMPLATE) else { return Ok(()) };
+    let Some(parts) = take(root, ADAPT) else { return Vec::new() };
+    let Some(template) = take(root, TEMPLATE) else { return Vec::new() };
     let parts: Vec<Part> = parts.settings.read().unwrap_or_default();
-    let derived = &mut draft.context.derived;
-    let mut case = Case(&mut draft.root, &mut derived.dropped);
+    let mut case = Case(root, dropped);
     if parts.contains(&Part::Times) {
         case.fit_duration();
         match entry.problem {
@@ -51,8 +53,7 @@ pub(in crate::load::draft) fn fit_example(draft: &mut Draft<point::Context>) -> 
         case.fit_views();
         case.fit_size();
     }
-    derived.inherited = inherited::of(&draft.root, entry);
-    Ok(())
+    inherited::of(root, entry)
 }
 
 /// The document of a point, in which the example's values have no place, and what was removed from it.

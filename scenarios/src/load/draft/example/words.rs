@@ -9,15 +9,15 @@ use super::{ADAPT, EXAMPLE, Part};
 use crate::base::document::items;
 use crate::base::setting_names::first_step;
 use crate::base::values::{inline, plain};
-use crate::load::derived::OPINIONS;
-use crate::load::draft::team::{BY_AGENT, TEAM};
 use crate::load::form::kind_of;
 use crate::load::grid::TOLERATES;
 use crate::load::layers::key_of;
-use crate::load::names::services;
 use crate::load::scenario::Scenario;
 use crate::load::use_case::{changes, has_size};
 use crate::load::word::{Word, agent_names};
+use crate::team::OPINIONS;
+use crate::team::names::services;
+use crate::team::{BY_AGENT, TEAM};
 
 /// Whether a command line asks for an example to be adapted: by `example` or `adapt`, or as a test.
 pub(crate) fn is_asked(meant: &[Word], flags: &[String], is_test: bool) -> bool {

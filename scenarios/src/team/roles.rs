@@ -1,4 +1,4 @@
-//! The pass for the roles that agents have because of their place in the team. It resolves the words for them, and
+//! The roles that agents have because of their place in the team. This resolves the words for them, and
 //! names their holders in `assumed`: nowhere else may the order of a team matter.
 
 use serde_json::json;
@@ -7,47 +7,43 @@ use sim_core::settings::{Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::team::{TEAM, is_open};
-use super::{Draft, Step, point};
+use super::{Case, TEAM, is_open};
 use crate::base::diagnostic::clean;
 use crate::base::document::{at_mut, items, text_of};
 use crate::base::numbers::and;
 use crate::base::values::settings_at;
-use crate::load::{form, mechanism};
 
 /// The most agents that are named as the holders of one role.
 const NAMED: usize = 8;
 
-pub(super) fn assign_roles(draft: &mut Draft<point::Context>) -> Step {
-    let Some(entry) = draft.context.entry else { return Ok(()) };
-    let is_use_case = draft.root.get(mechanism::KEY).is_some();
+pub(super) fn assign_roles(case: &mut Case<'_>) {
+    let entry = case.entry;
+    let is_use_case = case.is_use_case;
     if entry.problem == "decision" {
-        name_kept_ballots(draft);
+        name_kept_ballots(case);
     }
 
     // Without a size, these words are refused where they are read.
     let Some(nodes) =
-        draft.root.at("protocol.nodes").and_then(|it| it.read::<u16>().ok()).map(u32::from)
+        case.root.at("protocol.nodes").and_then(|it| it.read::<u16>().ok()).map(u32::from)
     else {
-        return Ok(());
+        return;
     };
     match entry.name {
         "voting" => {
-            resolve_vetoes(draft, nodes);
-            resolve_halves(draft, nodes);
+            resolve_vetoes(case, nodes);
+            resolve_halves(case, nodes);
         }
-        "consensus-builder" if is_use_case || draft.root.get(TEAM).is_some() => {
-            name_experts(draft, nodes);
+        "consensus-builder" if is_use_case || case.root.get(TEAM).is_some() => {
+            name_experts(case, nodes);
         }
-        "secure-messaging" if is_use_case => choose_attack(draft, entry, nodes),
+        "secure-messaging" if is_use_case => choose_attack(case, entry, nodes),
         _ => {}
     }
-    Ok(())
 }
 
-fn named(draft: &Draft<point::Context>, nodes: impl Iterator<Item = u32>) -> String {
-    let mut names: Vec<String> =
-        nodes.map(|node| draft.context.derived.names.of_node(NodeId(node))).collect();
+fn named(case: &Case<'_>, nodes: impl Iterator<Item = u32>) -> String {
+    let mut names: Vec<String> = nodes.map(|node| case.names.of_node(NodeId(node))).collect();
     if names.len() > NAMED {
         let others = names.split_off(NAMED - 1).len();
         names.push(format!("{others} others"));
@@ -57,8 +53,7 @@ fn named(draft: &Draft<point::Context>, nodes: impl Iterator<Item = u32>) -> Str
 
 fn liars(root: &Settings) -> impl Iterator<Item = &Settings> {
     let is_lie = |fault: &&Settings| {
-        let kind = fault.get("kind").and_then(text_of).and_then(form::kind);
-        kind.is_some_and(|it| it.kind == sim_core::fault::FaultKind::Corrupt)
+        fault.get("kind").and_then(text_of) == Some(sim_core::fault::FaultKind::Corrupt.name())
     };
     root.get("fault").map(items).unwrap_or_default().iter().filter(is_lie)
 }
@@ -71,22 +66,22 @@ pub(crate) const KEPT_BALLOTS: &str =
     "a liar casts its written opinion; with strategy=equivocate it does not";
 
 /// A liar whose attack spares its own ballot must not be mistaken for one that does its worst.
-fn name_kept_ballots(draft: &mut Draft<point::Context>) {
+fn name_kept_ballots(case: &mut Case<'_>) {
     let spares_ballot = |fault: &Settings| {
         // A strategy on a fault overrides all of `[adversary]`.
-        let attack = draft.root.get("adversary").filter(|_| fault.get("strategy").is_none());
+        let attack = case.root.get("adversary").filter(|_| fault.get("strategy").is_none());
         let kinds = attack.unwrap_or(fault).get("messages").map(items).unwrap_or_default();
         !kinds.is_empty() && kinds.iter().filter_map(text_of).all(|kind| RELAYS.contains(&kind))
     };
-    if !is_open(&draft.root, "workload.opinions") && liars(&draft.root).any(spares_ballot) {
-        draft.remark("fault", KEPT_BALLOTS.to_owned());
+    if !is_open(case.root, "workload.opinions") && liars(case.root).any(spares_ballot) {
+        case.remark("fault", KEPT_BALLOTS.to_owned());
     }
 }
 
 /// `all` and `last` among the holders of a veto.
-fn resolve_vetoes(draft: &mut Draft<point::Context>, nodes: u32) {
+fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
     const PATH: &str = "protocol.voters.veto";
-    let Some(veto) = at_mut(&mut draft.root, PATH) else { return };
+    let Some(veto) = at_mut(case.root, PATH) else { return };
     let first = match items(veto) {
         [only] if text_of(only) == Some("all") => 0,
         [only] if text_of(only) == Some("last") => nodes.saturating_sub(1),
@@ -94,19 +89,16 @@ fn resolve_vetoes(draft: &mut Draft<point::Context>, nodes: u32) {
     };
     *veto = settings_at(&(first..nodes).collect(), veto.origin);
     if first > 0 {
-        draft.remark(
-            PATH,
-            format!("{} has the veto, as the last agent", named(draft, first..nodes)),
-        );
+        case.remark(PATH, format!("{} has the veto, as the last agent", named(case, first..nodes)));
     }
 }
 
 /// `first half` and `second half` in a quorum.
-fn resolve_halves(draft: &mut Draft<point::Context>, nodes: u32) {
+fn resolve_halves(case: &mut Case<'_>, nodes: u32) {
     const PATH: &str = "protocol.quorum";
     let middle = nodes.div_ceil(2);
     for (half, members) in [("first half", 0..middle), ("second half", middle..nodes)] {
-        if let Some(Value::Text(quorum)) = at_mut(&mut draft.root, PATH).map(|it| &mut it.value)
+        if let Some(Value::Text(quorum)) = at_mut(case.root, PATH).map(|it| &mut it.value)
             && quorum.contains(half)
         {
             let listed: Vec<String> =
@@ -117,21 +109,21 @@ fn resolve_halves(draft: &mut Draft<point::Context>, nodes: u32) {
             } else {
                 ""
             };
-            draft.remark(PATH, format!("{half}: {}{advice}", named(draft, members)));
+            case.remark(PATH, format!("{half}: {}{advice}", named(case, members)));
         }
     }
 }
 
 /// The first facilitator, and the agents that judge by each criterion.
-fn name_experts(draft: &mut Draft<point::Context>, nodes: u32) {
-    draft.remark("protocol.facilitator", format!("{} facilitates first", named(draft, 0..1)));
+fn name_experts(case: &mut Case<'_>, nodes: u32) {
+    case.remark("protocol.facilitator", format!("{} facilitates first", named(case, 0..1)));
 
-    let criteria = draft.root.at("protocol.criteria").map(items).unwrap_or_default().to_vec();
+    let criteria = case.root.at("protocol.criteria").map(items).unwrap_or_default().to_vec();
     for (place, criterion) in criteria.iter().enumerate().filter(|_| criteria.len() > 1) {
         let name = clean(criterion.get("name").and_then(text_of).unwrap_or_default());
-        let experts = named(draft, (place as u32..nodes).step_by(criteria.len()));
+        let experts = named(case, (place as u32..nodes).step_by(criteria.len()));
         let experts = if experts.is_empty() { "nobody".to_owned() } else { experts };
-        draft.remark(
+        case.remark(
             &format!("protocol.criteria[{place}]"),
             format!("{name} is judged by {experts}"),
         );
@@ -139,13 +131,13 @@ fn name_experts(draft: &mut Draft<point::Context>, nodes: u32) {
 }
 
 /// Only the broker can forge messages in transit, and only the keeper can cut the log.
-fn choose_attack(draft: &mut Draft<point::Context>, entry: &Entry, nodes: u32) {
-    let Some(target) = liars(&draft.root).find_map(|fault| fault.get("target")) else { return };
+fn choose_attack(case: &mut Case<'_>, entry: &Entry, nodes: u32) {
+    let Some(target) = liars(case.root).find_map(|fault| fault.get("target")) else { return };
     let first = text_of(items(target).first().unwrap_or(target)).unwrap_or_default();
     let node =
         if first == "last" { Ok(NodeId(nodes.saturating_sub(1))) } else { first.parse::<NodeId>() };
 
-    let [_, services] = crate::load::names::services(entry);
+    let [_, services] = super::names::services(entry);
     let node_number = node.ok().map(|node| node.0);
     let from_end = node_number.and_then(|node| nodes.checked_sub(node + 1));
     let attack = match from_end.and_then(|place| services.iter().rev().nth(place as usize)) {
@@ -154,20 +146,20 @@ fn choose_attack(draft: &mut Draft<point::Context>, entry: &Entry, nodes: u32) {
         Some(_) => "policy-edit",
         None => "overreach",
     };
-    draft.assume("protocol.attack", &json!(attack), &format!("attack={attack}"));
+    case.assume("protocol.attack", &json!(attack), &format!("attack={attack}"));
 
-    let needs_key = draft
+    let needs_key = case
         .root
         .at("protocol.attack")
         .and_then(text_of)
         .is_some_and(|it| ["stolen-key", "framing"].contains(&it));
     if let Some(thief) = from_end.and(node_number).filter(|_| needs_key) {
-        plan_theft(draft, thief);
+        plan_theft(case, thief);
     }
 }
 
 /// The attacker steals the key of another agent, and keeps using it for longer than it is valid.
-fn plan_theft(draft: &mut Draft<point::Context>, thief: u32) {
+fn plan_theft(case: &mut Case<'_>, thief: u32) {
     /// The default number of attempts then covers four times the validity.
     const ATTEMPTS_WHILE_VALID: u64 = 50;
 
@@ -176,13 +168,13 @@ fn plan_theft(draft: &mut Draft<point::Context>, thief: u32) {
         json!({ "victim": victim, "thief": thief, "at": "1s", "noticed": Duration::LONGEST });
     let words = format!(
         "the key of {} is stolen after 1 s, and nobody notices",
-        named(draft, victim..victim + 1)
+        named(case, victim..victim + 1)
     );
-    draft.assume("protocol.theft", &theft, &words);
+    case.assume("protocol.theft", &theft, &words);
     if let Some(validity) =
-        draft.root.at("protocol.validity").and_then(|it| it.read::<Duration>().ok())
+        case.root.at("protocol.validity").and_then(|it| it.read::<Duration>().ok())
     {
         let pause = Duration::from_nanos((validity.as_nanos() / ATTEMPTS_WHILE_VALID).max(1));
-        draft.set_default("protocol.attack_every", &json!(pause));
+        case.set_default("protocol.attack_every", &json!(pause));
     }
 }

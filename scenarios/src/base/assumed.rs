@@ -1,0 +1,21 @@
+//! What Synod filled in for the user, so that an answer can name it.
+
+/// A setting that the scenario left open.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Assumed {
+    pub(crate) path: String,
+    /// How the answer names it; empty if only `explain` shows it.
+    pub(crate) words: String,
+    /// What it follows from.
+    pub(crate) reason: &'static str,
+}
+
+/// The reason of a value that was only named, and not derived.
+pub(crate) const DEFAULT: &str = "default";
+
+impl Assumed {
+    #[cfg(feature = "command-line")]
+    pub(crate) fn is_default(&self) -> bool {
+        self.reason == DEFAULT
+    }
+}

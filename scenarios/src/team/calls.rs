@@ -1,0 +1,190 @@
+//! Agents that call a model: their step, and the timeouts that follow from their calls.
+
+use serde_json::json;
+use sim_core::call_failures::CallFailures;
+use sim_core::settings::{Origin, Settings};
+use sim_core::simulation::Entry;
+use sim_core::time::{Duration, DurationRange};
+
+use super::give::give_all_a_turn;
+use super::{Case, NODES};
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::{entry_mut, items_mut, text_of};
+use crate::base::numbers::{spoken, times};
+use crate::base::values::settings_at;
+
+const STEP: &str = "workload.step";
+const CALL_RETRIES: &str = "workload.call_retries";
+const CALL_TIMEOUT: &str = "workload.call_timeout";
+
+/// The step that is a single request.
+const REQUEST: &str = "request";
+
+/// The problems whose agents can read before they write.
+const WITH_STEPS: [&str; 3] = ["kv", "register", "replicated_data"];
+
+/// The keys of a workload that describe single requests, and so exclude a step.
+const OF_REQUESTS: [&str; 7] =
+    ["rate", "operations", "reads", "alternate", "writers", "compare_and_sets", "read_levels"];
+
+/// A default timeout is so many times what it waits for.
+const MARGIN: u64 = 3;
+
+/// The duration of a fault during which each agent takes some steps: so many model calls, and at least so long.
+const FEW_STEPS: (&str, u64, Duration) = ("a few steps", 3, Duration::from_secs(2));
+
+/// The longest time of a model call that a document sets, with the usual number of retries; zero if it sets none.
+pub(crate) fn slowest_call(root: &Settings) -> Duration {
+    with_retries(slowest_attempt(root), root)
+}
+
+/// How long a call can take that takes `attempt` if it succeeds at once.
+pub(crate) fn with_retries(attempt: Duration, root: &Settings) -> Duration {
+    if ["workload.call_errors", "workload.call_hangs"].iter().all(|path| root.at(path).is_none()) {
+        return attempt;
+    }
+    let timeout =
+        root.at("workload.call_timeout").and_then(|it| it.read().ok()).unwrap_or_default();
+    let retries = root.at("workload.call_retries").and_then(|it| it.read().ok());
+    times(attempt.max(timeout), u64::from(retries.unwrap_or(CallFailures::RETRIES)) + 1)
+}
+
+/// The longest time of a model call that succeeds at once.
+pub(crate) fn slowest_attempt(root: &Settings) -> Duration {
+    let all = root.at("workload.thinking").and_then(|it| it.read::<Vec<DurationRange>>().ok());
+    all.into_iter().flatten().map(|range| range.max).max().unwrap_or_default()
+}
+
+/// Gives every agent of a use case a turn, and its fault the time of some steps.
+pub(super) fn fit_use_case(case: &mut Case<'_>) {
+    if let Some(nodes) = case.root.at(NODES).and_then(|it| it.read::<u16>().ok()) {
+        give_all_a_turn(case.root, case.entry, nodes.into());
+    }
+
+    let (word, calls, shortest) = FEW_STEPS;
+    let lasts = (slowest_call(case.root) * calls).clamp(shortest, Duration::LONGEST);
+    for fault in entry_mut(case.root, "fault").map(items_mut).unwrap_or_default() {
+        for key in ["for", "restart_after"] {
+            if let Some(time) = entry_mut(fault, key).filter(|it| text_of(it) == Some(word)) {
+                *time = settings_at(&json!(lasts), time.origin);
+            }
+        }
+    }
+}
+
+pub(super) fn describe_calls(case: &mut Case<'_>) {
+    let entry = case.entry;
+    limit_calls(case);
+    if entry.problem != "decision" && case.root.at(CALL_RETRIES).is_some() {
+        let label = "remove this: other calls are repeated until they succeed";
+        refuse(case, CALL_RETRIES, "only a voter can give up on a call".to_owned(), label);
+    }
+    if WITH_STEPS.contains(&entry.problem) {
+        choose_step(case, entry);
+    }
+}
+
+fn assume_timeout(case: &mut Case<'_>, (path, what): (&str, &str), awaited: Duration) {
+    let timeout = (awaited * MARGIN).clamp(Duration::from_secs(1), Duration::LONGEST);
+    case.assume(
+        path,
+        &json!(timeout),
+        &format!("{what} after {}", spoken(timeout.as_millis_f64())),
+    );
+}
+
+fn refuse(case: &mut Case<'_>, path: &str, title: String, label: &str) {
+    let origin = case.root.at(path).map_or(Origin(0), |it| it.origin);
+    case.errors.push(Diagnostic::new("E0302", title, origin).label(label));
+}
+
+fn limit_calls(case: &mut Case<'_>) {
+    let slowest = slowest_attempt(case.root);
+    let failure = ["workload.call_errors", "workload.call_hangs"]
+        .into_iter()
+        .find(|it| case.root.at(it).is_some());
+    let has_calls = ["thinking", "answers"]
+        .iter()
+        .any(|key| case.root.at(&format!("workload.{key}")).is_some());
+    if let Some(path) = failure.filter(|_| !has_calls) {
+        refuse(
+            case,
+            path,
+            "a call that fails needs its time".to_owned(),
+            "add a time such as thinking=10s",
+        );
+    }
+
+    if case.root.at("workload.call_hangs").is_some() {
+        assume_timeout(case, (CALL_TIMEOUT, "calls time out"), slowest);
+    }
+    let timeout: Option<Duration> = case.root.at(CALL_TIMEOUT).and_then(|it| it.read().ok());
+    if timeout.is_some_and(|timeout| timeout < slowest) {
+        let title = format!(
+            "`call_timeout` is less than the slowest call, {}",
+            spoken(slowest.as_millis_f64())
+        );
+        let label = "`thinking` is the time of the calls that end; give the share of the others as call_hangs=5%";
+        refuse(case, CALL_TIMEOUT, title, label);
+    }
+}
+
+/// Whether a store keeps concurrent writes side by side, as a quorum store does unless a setting says otherwise.
+fn keeps_siblings(root: &Settings, entry: &Entry) -> bool {
+    let versions = root.at("protocol.versions").and_then(text_of);
+    let is_plain = entry.name == "quorum-store" && root.at("protocol.like").is_none();
+    versions.map_or(is_plain, |versions| versions == "vector")
+}
+
+fn choose_step(case: &mut Case<'_>, entry: &Entry) {
+    // A stored run has all its settings, also those that its step does not use.
+    if case.root.get("corrections").is_some() {
+        return;
+    }
+    let mut paths = OF_REQUESTS.iter().map(|key| format!("workload.{key}"));
+    let described = paths.find(|path| case.root.at(path).is_some());
+    let thinks = !slowest_call(case.root).is_zero();
+
+    // Under earlier defaults, agents ask at a rate.
+    let is_loop = case.derives;
+    if thinks && described.is_none() && is_loop {
+        if case.is_example {
+            case.set_default(STEP, &json!(REQUEST));
+        } else if keeps_siblings(case.root, entry) {
+            // No write is lost there. An agent that reads right after its own write would only hide the stale reads.
+            let words =
+                "concurrent writes are all kept; with versions=wall-clock the last one wins";
+            case.assume(STEP, &json!(REQUEST), words);
+        } else {
+            case.assume(STEP, &json!("read-write"), "each step reads, thinks and writes");
+        }
+    }
+    let Some(step) =
+        case.root.at(STEP).and_then(text_of).filter(|it| *it != REQUEST).map(str::to_owned)
+    else {
+        return;
+    };
+
+    if let Some(path) = described {
+        let title = format!("`{path}` describes single requests, but agents work in steps");
+        return refuse(case, &path, title, "remove this, or write step=request");
+    }
+    if !thinks {
+        return refuse(
+            case,
+            STEP,
+            "a step needs a model call".to_owned(),
+            "add a time such as thinking=10s",
+        );
+    }
+    if !is_loop {
+        // Each request of a step needs the answer to the one before.
+        case.set_default("workload.think", &json!("1ms"));
+    }
+    if entry.problem != "replicated_data" {
+        case.assume("workload.keys", &json!(1), "one shared value");
+    }
+    if step == "lock" {
+        assume_timeout(case, ("workload.lock_timeout", "a lock expires"), slowest_call(case.root));
+    }
+}

@@ -1,0 +1,62 @@
+//! The settings of one configuration, while they get their team.
+
+use protocols::problem::decision::Answers;
+use serde_json::Value as Json;
+use sim_core::settings::{Origin, Settings};
+use sim_core::simulation::Entry;
+
+use super::names::Names;
+use super::panel::Seats;
+use crate::base::assumed::Assumed;
+use crate::base::diagnostic::Diagnostic;
+use crate::base::document::splice;
+use crate::base::values::settings_at;
+
+pub(crate) struct Case<'a> {
+    pub(crate) root: &'a mut Settings,
+    pub(crate) entry: &'static Entry,
+    pub(crate) regions: Vec<String>,
+    /// Whether it is the mechanism of a use case, or its built-in example.
+    pub(crate) is_use_case: bool,
+    pub(crate) is_example: bool,
+    /// Whether open settings follow from the others. Saved cases and earlier files have fixed defaults.
+    pub(crate) derives: bool,
+
+    // What the loader keeps of it.
+    pub(crate) errors: &'a mut Vec<Diagnostic>,
+    pub(crate) assumed: &'a mut Vec<Assumed>,
+    pub(crate) names: &'a mut Names,
+    pub(crate) seats: &'a mut Seats,
+    pub(crate) answers: &'a mut Option<Answers>,
+}
+
+impl Case<'_> {
+    pub(super) fn set(&mut self, path: &str, value: &Json, origin: Origin) {
+        // A section that is no table is reported where it is read.
+        let _ = splice(self.root, path, origin, settings_at(value, origin));
+    }
+
+    /// Sets a value unless the scenario has one.
+    pub(super) fn set_default(&mut self, path: &str, value: &Json) {
+        if self.root.at(path).is_none() {
+            self.set(path, value, Origin(0));
+        }
+    }
+
+    /// The same, and names it in these words.
+    pub(super) fn assume(&mut self, path: &str, value: &Json, words: &str) {
+        if self.root.at(path).is_none() {
+            self.set(path, value, Origin(0));
+            self.remark(path, words.to_owned());
+        }
+    }
+
+    /// Names what was assumed about a setting.
+    pub(super) fn remark(&mut self, path: &str, words: String) {
+        self.assumed.push(Assumed { path: path.to_owned(), words, reason: "assumed" });
+    }
+
+    pub(super) fn stop_at_errors(&mut self) -> Result<(), Vec<Diagnostic>> {
+        if self.errors.is_empty() { Ok(()) } else { Err(std::mem::take(self.errors)) }
+    }
+}

@@ -1,0 +1,69 @@
+//! A team of agents, and what it means for the settings of a protocol.
+
+pub(crate) mod names;
+mod case;
+pub(crate) mod panel;
+mod nodes;
+mod give;
+pub(crate) mod calls;
+pub(crate) mod roles;
+
+use sim_core::settings::{Origin, Settings};
+
+pub(crate) use self::case::Case;
+#[cfg(feature = "command-line")]
+pub(crate) use self::give::UNWEIGHTED;
+pub(crate) use self::give::{Agent, options_for};
+use crate::base::diagnostic::Diagnostic;
+
+pub(crate) const TEAM: &str = "team";
+pub(crate) const NODES: &str = "protocol.nodes";
+const WEIGHTS: &str = "protocol.voters.weights";
+
+/// The lists with an entry for each agent.
+pub(crate) const BY_AGENT: [&str; 9] = [
+    "workload.opinions",
+    "workload.worth",
+    "workload.truth.competence",
+    "workload.thinking",
+    "workload.tokens",
+    "workload.price",
+    "workload.call_errors",
+    "workload.call_hangs",
+    WEIGHTS,
+];
+
+/// The keys of a workload that say what agents think or answer.
+pub(crate) const OPINIONS: [&str; 9] = [
+    "opinions",
+    "truth",
+    "impartial",
+    "worth",
+    "deviants",
+    "conduct",
+    "answers",
+    "always",
+    "ballots",
+];
+
+/// Whether a setting is missing, or belongs to the example of a template.
+pub(crate) fn is_open(root: &Settings, path: &str) -> bool {
+    root.at(path).is_none_or(|it| it.origin == Origin(0))
+}
+
+/// Gives the team of a case to its protocol.
+///
+/// `fit_example` adapts a built-in example. It needs the agents' lists, and what it leaves decides their calls and roles.
+pub(crate) fn give(
+    case: &mut Case<'_>,
+    fit_example: impl FnOnce(&mut Settings),
+) -> Result<(), Vec<Diagnostic>> {
+    give::seat_team(case)?;
+    fit_example(case.root);
+    calls::describe_calls(case);
+    if case.is_use_case {
+        calls::fit_use_case(case);
+    }
+    roles::assign_roles(case);
+    panel::seat_panel(case)
+}
