@@ -121,8 +121,12 @@ impl Course {
         periods.iter().fold(0.0, |sum, [from, to]| sum + to.since(*from).as_millis_f64())
     }
 
-    fn takeovers(&self, end: Time) -> Vec<Measure> {
-        holders::takeovers(&self.executions, self.first_result.is_none() && !self.is_closed, end)
+    fn takeovers(&self, job: Job, end: Time) -> Vec<Measure> {
+        holders::takeovers(
+            &self.executions,
+            [job == Job::Lock, self.first_result.is_none() && !self.is_closed],
+            end,
+        )
     }
 
     fn wasted(&self, end: Time) -> f64 {
@@ -323,7 +327,7 @@ impl Gauge<Submit, Notice> for Executions {
             mean(executed.map(|it| Measure::Value(it.wasted(end)))),
             overlap,
             mean(unfailed().map(wait)),
-            mean(all().flat_map(|it| it.takeovers(end))),
+            mean(self.jobs.iter().flat_map(|(job, it)| it.takeovers(*job, end))),
             self.tokens().map_or(Measure::None, |tokens| quotient(tokens as f64, begun)),
             mean(tasks().filter(|it| !it.has_failed).map(result)),
             of_tasks(|it| it.results.into()),
@@ -332,7 +336,7 @@ impl Gauge<Submit, Notice> for Executions {
             self.spare.measure(),
             self.costs.price.as_ref().map_or(Measure::None, |_| quotient(self.price, begun)),
             self.costs.price.as_ref().map_or(Measure::None, |_| Measure::Value(self.price)),
-            longest(all().flat_map(|it| it.takeovers(end))),
+            longest(self.jobs.iter().flat_map(|(job, it)| it.takeovers(*job, end))),
         ];
         Reading { measures, points: Vec::new() }
     }

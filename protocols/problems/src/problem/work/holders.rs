@@ -96,13 +96,21 @@ pub(super) fn overlaps(executions: &[Execution], end: Time) -> Vec<[Time; 2]> {
 }
 
 /// The times from the loss of a job's holder to its next execution. `is_wanted` says that it still needs one at the end.
-pub(super) fn takeovers(executions: &[Execution], is_wanted: bool, end: Time) -> Vec<Measure> {
+///
+/// An earlier execution of a task may still complete it. A former holder of a lock is no substitute for the present one,
+/// even if it never learns of its loss.
+pub(super) fn takeovers(
+    executions: &[Execution],
+    [is_lock, is_wanted]: [bool; 2],
+    end: Time,
+) -> Vec<Measure> {
     let (mut times, mut held) = (Vec::new(), None);
     for execution in executions {
         if let Some(until) = held.filter(|until| *until <= execution.began) {
             times.push(Measure::Value(execution.began.since(until).as_millis_f64()));
         }
-        held = held.max(Some(execution.held_until(end)));
+        let until = Some(execution.held_until(end));
+        held = if is_lock { until } else { held.max(until) };
     }
     if let Some(until) = held.filter(|until| is_wanted && *until < end) {
         times.push(Measure::Censored(end.since(until).as_millis_f64()));
