@@ -85,7 +85,7 @@ pub struct Config {
     /// Time after which an offer or a result is sent again; default: a quarter of the lease.
     #[schemars(extend("x-above-zero" = "1s"))]
     pub retransmit: Option<Duration>,
-    /// Other values of `lease`, `renew` and `give_up_after` for single workers, as in `workers.n1.lease`.
+    /// Other values of `lease`, `renew`, `give_up_after` and `takes` for single workers, as in `workers.n1.lease`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub workers: BTreeMap<NodeId, Overrides>,
     /// Time between a candidate's looks at a lock. It takes over once it has seen no renewal for a whole lease. Default:
@@ -128,6 +128,9 @@ pub struct Overrides {
     /// When it stops without a confirmed renewal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub give_up_after: Option<GiveUp>,
+    /// Duration of its work on a job, drawn for each attempt, in place of the general `takes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub takes: Option<DurationRange>,
 }
 
 /// Which writes are accepted.
@@ -311,6 +314,12 @@ impl Config {
     /// The time between the looks of candidates, if there is a lock that they poll.
     pub(super) fn polling(&self) -> Option<DurationRange> {
         if self.lock { self.poll } else { None }
+    }
+
+    /// The longest time that a worker may need for a job of this size, which is when the job is due.
+    pub(super) fn longest_work(&self, size: u64) -> Duration {
+        let own = self.workers.values().filter_map(|worker| Some(worker.takes?.max));
+        own.fold(self.takes.sample(size), Duration::max).min(Duration::LONGEST)
     }
 
     pub(super) fn terms(&self, worker: NodeId) -> Terms {

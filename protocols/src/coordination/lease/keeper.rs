@@ -140,7 +140,7 @@ impl Keeper {
         if !self.jobs.contains_key(&job) {
             let takes = ctx.config().takes.sample(submit.size).min(Duration::LONGEST);
             self.record(Record::Queued(job, takes), ctx);
-            ctx.indicate(Notice::Queued { job, takes });
+            ctx.indicate(Notice::Queued { job, takes: ctx.config().longest_work(submit.size) });
             self.offer(ctx);
         }
         ctx.answer(op, Notice::Accepted(job));

@@ -147,7 +147,11 @@ impl Worker {
         ctx.announce(ProtocolEvent::Leader { term: token });
         match job {
             Job::Lock => ctx.send(KEEPER, Message::Write(token)),
-            Job::Task(_) => ctx.set_timer(Timer::Work, takes),
+            Job::Task(_) => {
+                let own = ctx.config().workers.get(&ctx.me()).and_then(|worker| worker.takes);
+                let takes = own.map_or(takes, |range| ctx.random().between(range));
+                ctx.set_timer(Timer::Work, takes);
+            }
         }
         if let Renew::Every(period) = terms.renew {
             let mut first = left_of(period, confirmed, ctx);
