@@ -395,7 +395,9 @@ impl Problem for Kv {
         for client in (0..count).map(ClientId) {
             let writer = asking(&writes, client, keys.clone());
             clients.push(match step {
-                Step::CompareAndSet | Step::Lock => Guarded::around(writer, client, locks.clone()),
+                Step::CompareAndSet | Step::Lock | Step::Append => {
+                    Guarded::around(writer, client, step, locks.clone())
+                }
                 Step::ReadWrite | Step::Request => {
                     ReadThenWrite::around(writer, |write: &Request| Request::Get {
                         key: write.key(),

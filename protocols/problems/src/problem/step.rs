@@ -35,6 +35,9 @@ pub(super) enum Step {
     CompareAndSet,
     /// It holds a lock in the store from before its read until after its write.
     Lock,
+    /// It appends its change to the value that is there after the call, with a compare-and-set. A conflict costs no
+    /// further call.
+    Append,
 }
 
 /// The keys of `[workload]` for steps.
@@ -42,7 +45,7 @@ pub(super) enum Step {
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Steps {
     /// What an agent does around each model call. A scenario with `thinking` assumes `read-write`, unless it describes
-    /// the requests itself. Only a key–value store has `compare-and-set` and `lock`.
+    /// the requests itself. Only a key–value store has `compare-and-set`, `lock` and `append`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     step: Option<Step>,
@@ -65,7 +68,7 @@ impl Steps {
     pub(super) fn error_without_compare(extras: &Extras) -> Option<(&'static str, String)> {
         let reason = "this step needs a compare-and-set, which only key–value stores such as raft-kv have: \
                       write step = \"read-write\"";
-        matches!(Self::of(extras), Some(Step::CompareAndSet | Step::Lock))
+        matches!(Self::of(extras), Some(Step::CompareAndSet | Step::Lock | Step::Append))
             .then(|| ("step", reason.to_owned()))
     }
 }

@@ -12,6 +12,7 @@ use sim_core::problem::Client;
 use sim_core::rng::ChaCha;
 use sim_core::time::{Duration, Time};
 
+use super::super::step::Step;
 use super::{Indication, Kv, Request, Response, Value};
 
 /// A waiting agent looks at the lock so many times within its timeout.
@@ -48,6 +49,8 @@ enum Stage {
     /// With the value that the lock had.
     Acquire(Option<Value>),
     Read,
+    /// The read of the value to which it appends the change that it has thought of.
+    Reread,
     /// With the value that it read.
     Write(Option<Value>),
     Release,
@@ -57,6 +60,7 @@ enum Stage {
 pub(super) struct Guarded {
     /// Draws the key of each step.
     writer: Box<dyn Client<Kv>>,
+    step: Step,
     locks: Option<Locks>,
     /// The name of its last request.
     last: OpId,
@@ -74,11 +78,13 @@ impl Guarded {
     pub(super) fn around(
         writer: Box<dyn Client<Kv>>,
         client: ClientId,
+        step: Step,
         locks: Option<Locks>,
     ) -> Box<dyn Client<Kv>> {
         let (last, stage) = (OpId { client, sequence: 0 }, Stage::Begin);
         Box::new(Self {
             writer,
+            step,
             locks,
             last,
             requests: 0,
@@ -136,7 +142,7 @@ impl Client<Kv> for Guarded {
         match self.stage {
             Stage::Begin | Stage::Poll => Request::Get { key: lock },
             Stage::Acquire(expected) => Request::CompareAndSet { key: lock, expected },
-            Stage::Read => Request::Get { key },
+            Stage::Read | Stage::Reread => Request::Get { key },
             Stage::Write(_) => Request::Put { key },
             Stage::Release => {
                 locks.releases.lock().expect("a run has one thread").insert(Value(self.last));
@@ -154,17 +160,27 @@ impl Client<Kv> for Guarded {
     }
 
     fn pause_without_call(&mut self, now: Time, _: bool) -> Option<Duration> {
+        let appends = self.step == Step::Append;
         let (stage, pause) = match (self.answer.take(), self.locks.clone()) {
             // The request failed, or the agent was down. A lock that it held is left to expire.
             (None, _) => (Stage::Begin, Duration::ZERO),
-            (Some(Response::Value(value)), _) if self.stage == Stage::Read => {
+            (Some(Response::Value(_)), _) if appends && self.stage == Stage::Read => {
+                (Stage::Reread, Duration::ZERO)
+            }
+            (Some(Response::Swapped(false)), _) if appends => (Stage::Reread, Duration::ZERO),
+            (Some(Response::Value(value)), _)
+                if matches!(self.stage, Stage::Read | Stage::Reread) =>
+            {
                 (Stage::Write(value), Duration::ZERO)
             }
             (Some(answer), Some(locks)) => self.after_answer(&locks, answer, now),
             (Some(Response::Swapped(false)), None) => (Stage::Read, Duration::ZERO),
             (Some(_), None) => (Stage::Begin, Duration::ZERO),
         };
+
+        let calls_model =
+            self.stage == Stage::Read && matches!(stage, Stage::Write(_) | Stage::Reread);
         self.stage = stage;
-        (!matches!(stage, Stage::Write(_))).then_some(pause)
+        (!calls_model).then_some(pause)
     }
 }

@@ -36,7 +36,7 @@ pub(in crate::problem) const METRICS: [Described; 5] = [
         "attempts_per_update_ratio",
         Less,
         "attempts per update",
-        "writes that agents attempted, each after a model call that succeeded, divided by those that were acknowledged",
+        "writes that agents attempted, divided by those that were acknowledged",
     ),
     amount(
         STARVED_AGENTS,
