@@ -21,8 +21,18 @@ use super::{Case, Choice, Conclusion, Load, Propose};
 
 /// The measurements, in the order of [`Worth::measures`].
 const ALL: &[Described] = &[
-    amount("right_ratio", More, "right decisions", "1 if the correct option was decided, else 0"),
-    amount("wrong_ratio", Less, "wrong decisions", "1 if a wrong option was decided, else 0"),
+    amount(
+        "right_ratio",
+        More,
+        "right decisions",
+        "1 if the correct option was decided and no other, else 0",
+    ),
+    amount(
+        "wrong_ratio",
+        Less,
+        "wrong decisions",
+        "1 if a wrong option was decided and no other, else 0",
+    ),
     amount(
         "sybils_count",
         LOAD,
@@ -309,11 +319,11 @@ impl Worth {
         let beats_all = |one: &Choice| all().all(|other| other == *one || self.beats(*one, other));
         let condorcet_winner =
             if self.edition >= Edition::V4 { all().find(beats_all) } else { None };
+        // A split is neither right nor wrong, whichever agent was the first to decide.
+        let common = self.outcome().filter(|_| self.decisions().all(|it| Some(it) == decided));
         vec![
-            measure(self.panel.truth.map(|truth| share(self.outcome() == Some(truth)))),
-            measure(
-                self.panel.truth.map(|truth| share(self.outcome().is_some_and(|it| it != truth))),
-            ),
+            measure(self.panel.truth.map(|truth| share(common == Some(truth)))),
+            measure(self.panel.truth.map(|truth| share(common.is_some_and(|it| it != truth)))),
             measure(Some(sybils as f64)),
             measure(truth.map(|_| right_opinions / self.case.agents.len() as f64)),
             of_decided(&|decided| {
