@@ -393,7 +393,8 @@ impl Problem for Decision {
         key: Key,
         extras: &Extras,
     ) -> Cow<'a, Load> {
-        let drawn = extras.settings::<ExtraLoad>().drawn(load, cluster, key, extras.seed());
+        let extra: ExtraLoad = extras.settings();
+        let drawn = extra.drawn(load, cluster, key, extras.seed());
         let mut drawn = drawn.map_or(Cow::Borrowed(load), Cow::Owned);
         for (node, failures) in calls::of_opinions(cluster, extras).into_iter().enumerate() {
             if failures.is_given_up {
@@ -402,6 +403,15 @@ impl Problem for Decision {
                 let agent = &mut case.agents[node];
                 (agent.thinks, agent.says) = (agent.thinks.withheld(), agent.says.withheld());
             }
+        }
+
+        let liars = extra.misleading.clone();
+        if !liars.is_empty() {
+            drawn
+                .to_mut()
+                .case
+                .get_or_insert_with(|| Case::draw(load, cluster, key))
+                .mislead(&liars);
         }
         drawn
     }

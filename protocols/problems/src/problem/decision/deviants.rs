@@ -2,9 +2,10 @@
 //!
 //! So a sweep can ask what each rule makes of more and more of them, with one number to turn.
 
-use super::Load;
 use super::agents::by_node;
 use super::behavior::AgentBehavior;
+use super::{Case, Choice, Load, Opinion, WORTH_MAX};
+use crate::algorithms::election::OPTIONS_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::id::{Cluster, NodeId};
@@ -29,6 +30,41 @@ impl Load {
         });
         let listed = || by_node(&self.conduct, node).copied().unwrap_or_default();
         deviant.map_or_else(listed, |deviants| deviants.conduct)
+    }
+}
+
+impl Case {
+    /// Lets these agents vote for the wrong option with the most support. Where no option is correct, they vote against
+    /// the favourite of the others.
+    ///
+    /// An agent that only inverts its own opinion helps the team whenever it is mistaken.
+    pub(super) fn mislead(&mut self, liars: &[NodeId]) {
+        let options = self.agents[0].says.favourite().of();
+        let mut support = vec![0_u32; options.into()];
+        for (node, agent) in (0..).map(NodeId).zip(&self.agents) {
+            if !liars.contains(&node) && !agent.says.abstains() {
+                support[agent.says.favourite().index()] += 1;
+            }
+        }
+
+        let leader = |except: Option<Choice>| {
+            let others = Choice::all(options).filter(|option| Some(*option) != except);
+            others.min_by_key(|option| std::cmp::Reverse(support[option.index()]))
+        };
+        let right = self.truth.or_else(|| leader(None)).expect("a vote has an option");
+        let Some(wrong) = leader(Some(right)) else { return };
+
+        let says = if usize::from(options) <= OPTIONS_MAX {
+            let mut worth = vec![1; options.into()];
+            (worth[wrong.index()], worth[right.index()]) = (WORTH_MAX, 0);
+            Opinion::valuing(&worth)
+        } else {
+            Opinion::plain(wrong)
+        };
+        for liar in liars {
+            let agent = &mut self.agents[liar.index()];
+            (agent.conduct, agent.says) = (AgentBehavior::Lying, says);
+        }
     }
 }
 

@@ -47,6 +47,11 @@ pub(super) struct ExtraLoad {
     /// starts over.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     price: Vec<f64>,
+    /// Agents with the conduct `lying` that know the correct option, and all vote for the wrong one that most others
+    /// say. A Byzantine agent with `strategy = "wrong"` is stored as one of these.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) misleading: Vec<NodeId>,
 }
 
 /// How much less a grade is worth to an agent for each step away from its own.
@@ -92,7 +97,16 @@ fn repeated<T: Copy>(list: &[T], cluster: Cluster, question: Option<&Question<'_
 
 impl ExtraLoad {
     pub(super) const KEYS: &[&str] = &[
-        "default", "answers", "panel", "cascade", "grades", "always", "thinking", "tokens", "price",
+        "default",
+        "answers",
+        "panel",
+        "cascade",
+        "grades",
+        "always",
+        "thinking",
+        "tokens",
+        "price",
+        "misleading",
     ];
 
     /// Whether agents take the time of a model call, stated or recorded.
@@ -303,6 +317,12 @@ impl ExtraLoad {
                 let options = listed(table.map_or(&load.options, |table| &table.texts));
                 return Some((key, format!("`{name}` is none of the options: {options}")));
             }
+        }
+        if let Some(stray) = self.misleading.iter().find(|node| !cluster.contains(**node)) {
+            return Some((
+                "misleading",
+                format!("misleading names {stray}, but there are only {} agents", cluster.n),
+            ));
         }
         let lengths = [
             ("thinking", self.thinking.len()),
