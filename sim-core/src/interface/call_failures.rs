@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::values::extras::ExtraKeys;
-use crate::values::rng::{Random as _, Ratio, Stream, Streams};
+use crate::values::rng::{Draw, Key, Random as _, Ratio, Stream, Streams};
 use crate::values::time::{Duration, DurationRange};
 
 /// The branch of the load's random stream that belongs to failures.
@@ -32,7 +32,7 @@ pub struct CallFailures {
     /// Number of times that a voter repeats the call for its opinion before it abstains; default: 2. Other calls are
     /// repeated until they succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs or rate_limit or rate_limits or provider_down"))]
     call_retries: Option<u32>,
 }
 
@@ -79,7 +79,29 @@ impl CallFailures {
 
     /// The failures of the call from which a voter has its opinion.
     pub fn before_opinion(&self, call: CallId, thinking: Option<DurationRange>) -> Failures {
-        self.draw(call, thinking, u64::from(self.call_retries.unwrap_or(Self::RETRIES)) + 1)
+        self.draw(call, thinking, self.attempts_of_voter())
+    }
+
+    /// How often a voter tries the call for its opinion.
+    pub fn attempts_of_voter(&self) -> u64 {
+        u64::from(self.call_retries.unwrap_or(Self::RETRIES)) + 1
+    }
+
+    /// The fates of the attempts of a call that reach its model.
+    pub(crate) fn fates(&self, call: CallId, thinking: Option<DurationRange>) -> Fates {
+        let own = |list: &[Ratio]| {
+            list.get(call.agent % list.len().max(1)).copied().unwrap_or(Ratio::NEVER)
+        };
+        let thinking = thinking.unwrap_or(DurationRange::exactly(Duration::ZERO));
+        let key = Streams::new(call.seed).key(Stream::Load).branch(BRANCH);
+        Fates {
+            errors: own(&self.call_errors),
+            hangs: own(&self.call_hangs),
+            thinking,
+            timeout: self.call_timeout.unwrap_or(thinking.max),
+            key,
+            draw: key.branch(call.agent as u64).member(call.number),
+        }
     }
 
     /// The result depends on the call alone. Whoever waits for a call and whoever charges for it therefore agree, and
@@ -89,27 +111,38 @@ impl CallFailures {
         if self.agents() == 0 {
             return failures;
         }
-        let own = |list: &[Ratio]| {
-            list.get(call.agent % list.len().max(1)).copied().unwrap_or(Ratio::NEVER)
-        };
-        let (errors, hangs) = (own(&self.call_errors), own(&self.call_hangs));
-        let thinking = thinking.unwrap_or(DurationRange::exactly(Duration::ZERO));
-        let key = Streams::new(call.seed).key(Stream::Load).branch(BRANCH);
-        let mut draw = key.branch(call.agent as u64).member(call.number);
 
+        let mut fates = self.fates(call, thinking);
         while failures.count < attempts {
-            // Every attempt takes the same draws, so that its fate does not depend on its time.
-            let (is_hanging, is_error, takes) =
-                (draw.chance(hangs), draw.chance(errors), draw.next_u64());
-            let time = match (is_hanging, is_error) {
-                (true, _) => self.call_timeout.unwrap_or(thinking.max),
-                (false, true) => key.member(takes).between(thinking),
-                (false, false) => return failures,
-            };
+            let (succeeds, time) = fates.draw();
+            if succeeds {
+                return failures;
+            }
             failures.count += 1;
             failures.time = failures.time.saturating_add(time).min(Duration::LONGEST);
         }
         Failures { is_given_up: true, ..failures }
+    }
+}
+
+/// Draws what becomes of each attempt of one call.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fates {
+    errors: Ratio,
+    hangs: Ratio,
+    thinking: DurationRange,
+    timeout: Duration,
+    key: Key,
+    draw: Draw,
+}
+
+impl Fates {
+    /// Whether the next attempt succeeds, and how long it takes.
+    pub(crate) fn draw(&mut self) -> (bool, Duration) {
+        // Every attempt takes the same draws, so that its fate does not depend on its time.
+        let (is_hanging, is_error) = (self.draw.chance(self.hangs), self.draw.chance(self.errors));
+        let takes = self.key.member(self.draw.next_u64()).between(self.thinking);
+        if is_hanging { (false, self.timeout) } else { (!is_error, takes) }
     }
 }
 

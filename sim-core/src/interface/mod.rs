@@ -7,6 +7,7 @@ pub mod message;
 pub mod workload;
 pub mod placement;
 pub mod call_failures;
+pub mod providers;
 pub mod giving_up;
 pub mod model_calls;
 pub mod benchmark;

@@ -1,5 +1,6 @@
 //! Clients of a run: next requests, pending operations and timeouts.
 
+mod attempts;
 mod calls;
 mod measuring;
 mod recorded;
@@ -12,6 +13,7 @@ use self::calls::Calls;
 use crate::checking::service::outages::Fate;
 use crate::interface::call_failures::CallFailures;
 use crate::interface::model_calls::ModelCalls;
+use crate::interface::providers::Providers;
 use crate::interface::workload::{Arrivals, Asks, ClientsAt, Followers, Retry, Workload};
 use crate::kernel::client_places::{ClientPlaces, Place};
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
@@ -272,7 +274,11 @@ impl Clients {
         self.thinking = thinking;
     }
 
-    pub(crate) fn call_models(&mut self, settings: (ModelCalls, CallFailures), seed: u64) {
+    pub(crate) fn call_models(
+        &mut self,
+        settings: (ModelCalls, CallFailures, Providers),
+        seed: u64,
+    ) {
         self.calls = Calls::new(settings, seed, self.callers.len(), self.start());
     }
 
@@ -341,6 +347,12 @@ impl Clients {
         }
         if without_call.is_some() {
             return self.next_closed(client, self.start(), without_call);
+        }
+        let start = self.start();
+        if self.is_closed_loop()
+            && self.calls.as_mut().is_some_and(|calls| calls.begin(client, start))
+        {
+            return Some(start);
         }
         let own = self.thinking.get(client.0 as usize).copied().or(self.call_time(client));
         let thinks = |range| self.callers[client.0 as usize].arrivals.between(range);
@@ -737,6 +749,9 @@ impl Clients {
 
         if let Some(calls) = &mut self.calls {
             calls.turn_began = now;
+            if calls.begin(client, now.checked_add(self.workload.think)?) {
+                return (!self.is_exhausted(now)).then_some(now);
+            }
         }
         let mut pause = self.workload.think;
         if let Some(range) = self.call_time(client) {

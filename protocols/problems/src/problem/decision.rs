@@ -20,7 +20,7 @@ mod record;
 pub use agents::{Agent, Case, Truth};
 pub use answers::{AnswerTable, Answers, THEN, folded};
 pub use behavior::AgentBehavior;
-pub use calls::time_of_round;
+pub use calls::{time_of_round, time_of_round_at};
 pub use commander::COMMANDER;
 pub use deviants::Deviants;
 pub use gauge::OPTION_INDEX;
@@ -39,6 +39,7 @@ use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput, Span};
+use sim_core::providers::Providers;
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Draw, Key, Random, Ratio};
 use sim_core::time::DurationRange;
@@ -377,7 +378,7 @@ impl Problem for Decision {
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<ExtraLoad>(ExtraLoad::KEYS));
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS];
 
     fn load_error_with(
         load: &Load,
@@ -396,8 +397,11 @@ impl Problem for Decision {
         let extra: ExtraLoad = extras.settings();
         let drawn = extra.drawn(load, cluster, key, extras.seed());
         let mut drawn = drawn.map_or(Cow::Borrowed(load), Cow::Owned);
-        for (node, failures) in calls::of_opinions(cluster, extras).into_iter().enumerate() {
-            if failures.is_given_up {
+
+        let calls = calls::Calls::of(cluster, extras);
+        let first = if calls.are_plain() { Vec::new() } else { calls.of_round(0, None) };
+        for (node, call) in first.into_iter().enumerate() {
+            if !call.is_answered {
                 let case =
                     drawn.to_mut().case.get_or_insert_with(|| Case::draw(load, cluster, key));
                 let agent = &mut case.agents[node];
@@ -405,7 +409,8 @@ impl Problem for Decision {
             }
         }
 
-        let liars = extra.misleading.clone();
+        let mut liars = extra.misleading;
+        liars.retain(|liar| calls.asked_after(*liar).is_some());
         if !liars.is_empty() {
             drawn
                 .to_mut()
@@ -417,7 +422,7 @@ impl Problem for Decision {
     }
 
     fn thinking(cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-        calls::time_of_opinions(cluster, extras)
+        calls::Calls::of(cluster, extras).times()
     }
 
     fn columns(load: &Load, extras: &Extras) -> &'static [Column] {
@@ -438,7 +443,7 @@ impl Problem for Decision {
 
     fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
         let mut panel = extras.settings::<ExtraLoad>().panel(load, cluster, extras.seed());
-        panel.attempts = calls::Attempts::of(cluster, extras);
+        panel.calls = calls::Calls::of(cluster, extras);
         Some(Box::new(gauge::Worth::of(load, extras.edition(), panel)))
     }
 

@@ -34,6 +34,7 @@ use sim_core::meaning::{About, Column, Meaning, meanings, metrics};
 use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{PackedVec, Packing};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
+use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{GivenOperation, Workload};
@@ -280,8 +281,14 @@ impl Problem for Kv {
     ];
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
     const REFUSAL_IS_RESULT: bool = true;
-    const MORE_KEYS: &'static [ExtraKeys] =
-        &[Benchmark::KEYS, Skew::KEYS, GivingUp::KEYS, CallFailures::KEYS, Steps::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[
+        Benchmark::KEYS,
+        Skew::KEYS,
+        GivingUp::KEYS,
+        CallFailures::KEYS,
+        Providers::KEYS,
+        Steps::KEYS,
+    ];
     const METRICS: &'static [Metric] = &metrics::<{ gauge::ALL.len() }>(gauge::ALL);
     const MEANINGS: &'static [Meaning] = &meanings::<{ gauge::ALL.len() }>(gauge::ALL);
     const HARMS: &'static [Harm] = &[

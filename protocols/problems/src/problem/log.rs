@@ -23,6 +23,7 @@ use sim_core::meaning::{About, Column, Described, Meaning, meanings, metrics, st
 use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
+use sim_core::providers::Providers;
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
 use sim_core::workload::{Rate, Retry, Workload};
@@ -131,7 +132,7 @@ impl Problem for Log {
         Column::OF_LEADERS[1],
     ];
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Benchmark::KEYS, CallFailures::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[Benchmark::KEYS, CallFailures::KEYS, Providers::KEYS];
     const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
     const MEANINGS: &'static [Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
     const HARMS: &'static [Harm] = &[

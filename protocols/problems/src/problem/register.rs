@@ -36,6 +36,7 @@ use sim_core::id::{ClientId, Cluster, NodeId, NodeSet};
 use sim_core::meaning::{About, Column, Meaning};
 use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
+use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{Arrivals, GivenOperation, Workload};
@@ -510,8 +511,14 @@ impl Problem for Register {
     }
 
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] =
-        &[Benchmark::KEYS, Skew::KEYS, GivingUp::KEYS, CallFailures::KEYS, Steps::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[
+        Benchmark::KEYS,
+        Skew::KEYS,
+        GivingUp::KEYS,
+        CallFailures::KEYS,
+        Providers::KEYS,
+        Steps::KEYS,
+    ];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

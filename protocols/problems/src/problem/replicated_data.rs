@@ -42,6 +42,7 @@ use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
 use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, ReportInput, Span};
+use sim_core::providers::Providers;
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -460,7 +461,7 @@ impl Problem for ReplicatedData {
     }
 
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Steps::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS, Steps::KEYS];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

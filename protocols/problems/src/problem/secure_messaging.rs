@@ -29,6 +29,7 @@ use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::{About, Column, Meaning};
 use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
+use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::{Duration, Time};
 use sim_core::workload::{Rate, Workload};
@@ -414,7 +415,7 @@ impl Problem for SecureMessaging {
         TERMINATION,
     ];
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

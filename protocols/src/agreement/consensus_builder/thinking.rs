@@ -8,7 +8,7 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
 
 use super::{Config, ConsensusBuilder, Timer};
-use crate::problem::decision::time_of_round;
+use crate::problem::decision::time_of_round_at;
 
 /// A model call about the minutes of so many rounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
@@ -20,7 +20,7 @@ pub(super) struct ModelCall {
 
 /// The time of the call that follows so many rounds.
 fn call_time(rounds: usize, ctx: &Context<'_, ConsensusBuilder>) -> Option<DurationRange> {
-    time_of_round(ctx.me(), rounds as u64 + 1, ctx.cluster(), ctx.extras())
+    time_of_round_at(ctx.elapsed(), (ctx.me(), rounds as u64 + 1), ctx.cluster(), ctx.extras())
 }
 
 impl ConsensusBuilder {

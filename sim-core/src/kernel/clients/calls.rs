@@ -1,7 +1,9 @@
 //! The model calls of a run: which agent makes the next request of a client, and what all calls have cost.
 
+use super::attempts::Attempts;
 use crate::interface::call_failures::{CallFailures, CallId, Failures};
 use crate::interface::model_calls::ModelCalls;
+use crate::interface::providers::{Providers, Traffic};
 use crate::values::id::ClientId;
 use crate::values::map::SortedMap;
 use crate::values::time::{Duration, DurationRange, Time};
@@ -10,6 +12,8 @@ use crate::values::time::{Duration, DurationRange, Time};
 pub(crate) struct Calls {
     settings: ModelCalls,
     failures: CallFailures,
+    /// `None` if no call depends on another, so that its whole time is known when it begins.
+    attempts: Option<Box<Attempts>>,
     seed: u64,
     /// By agent: its calls that succeeded. Only counted if some can fail.
     made: SortedMap<usize, u64>,
@@ -23,7 +27,7 @@ pub(crate) struct Calls {
     /// When the latest turn began, and the first of those that were missed in a row.
     pub(super) turn_began: Time,
     stopped_since: Option<Time>,
-    /// The longest time for which all work waited for agents that were down.
+    /// The longest time for which all work waited for agents that were down, or for their providers.
     pub(crate) longest_stop: Option<Duration>,
 }
 
@@ -34,13 +38,16 @@ fn of_agent<T: Copy>(list: &[T], agent: usize) -> Option<T> {
 impl Calls {
     /// `None` if clients call no model.
     pub(super) fn new(
-        (settings, failures): (ModelCalls, CallFailures),
+        (settings, failures, providers): (ModelCalls, CallFailures, Providers),
         seed: u64,
         clients: usize,
         start: Time,
     ) -> Option<Self> {
         (settings.agents() > 0).then(|| Self {
-            failed: (failures.agents() > 0).then_some(0),
+            failed: (failures.agents() > 0 || providers.apply()).then_some(0),
+            attempts: providers.apply().then(|| {
+                Box::new(Attempts::new(Traffic::new(providers, failures.clone(), seed), clients))
+            }),
             failures,
             seed,
             made: SortedMap::new(),
@@ -67,6 +74,24 @@ impl Calls {
     pub(super) fn time_of_failures(&self, client: ClientId) -> Duration {
         let agent = self.agent(client);
         self.failures(agent, self.next_number(agent)).time
+    }
+
+    /// Begins a call whose attempts are made one by one; `false` if calls are not made so.
+    pub(super) fn begin(&mut self, client: ClientId, earliest_request: Time) -> bool {
+        let agent = self.agent(client);
+        let number = self.next_number(agent);
+        let Some(attempts) = &mut self.attempts else { return false };
+        let call = attempts.traffic.call(agent, number, self.settings.time_of(agent));
+        attempts.begin(client, call, earliest_request);
+        true
+    }
+
+    /// Makes the next attempt of such a call, and returns when the client is due again.
+    pub(crate) fn attempt(&mut self, client: ClientId, now: Time, is_absent: bool) -> Option<Time> {
+        let progress = self.attempts.as_mut()?.next(client, now, is_absent)?;
+        self.failed = self.failed.map(|count| count + u64::from(progress.is_refused));
+        self.longest_stop = self.longest_stop.max(progress.stop);
+        Some(progress.due)
     }
 
     fn next_number(&self, agent: usize) -> u64 {

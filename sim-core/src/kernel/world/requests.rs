@@ -24,7 +24,16 @@ impl World<'_> {
             }
             return;
         }
-        if self.clients.is_absent(client, &self.up) {
+        let is_absent = self.clients.is_absent(client, &self.up);
+        if let Some(calls) = &mut self.clients.calls
+            && let Some(next) = calls.attempt(client, self.now, is_absent)
+        {
+            if !self.clients.is_exhausted(next) {
+                self.later(next, Occurrence::Due { client });
+            }
+            return;
+        }
+        if is_absent {
             let without_call = self.pause_without_call(client, None);
             if let Some(next) = self.clients.skip_turn(client, self.now, without_call) {
                 self.later(next, Occurrence::Due { client });

@@ -1,48 +1,170 @@
-//! The model calls of voters that fail: the first one, from which an agent has its opinion, and those of later rounds.
+//! The model calls of voters: the first one, from which an agent has its opinion, and those of later rounds.
+//!
+//! They follow from the settings and the seed alone, so the agent that waits for a call and the gauge that charges for it
+//! agree without sharing any state.
 
 use sim_core::call_failures::{CallFailures, CallId, Failures};
 use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId};
-use sim_core::time::DurationRange;
+use sim_core::providers::{CallResult, Providers, Traffic};
+use sim_core::time::{Duration, DurationRange, Time};
 
 use super::panel::ExtraLoad;
 
-/// By node: the time of one call that succeeds; empty if calls take no time.
-fn thinking(cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-    extras.settings::<ExtraLoad>().thinking(cluster, extras.seed())
+const INSTANT: DurationRange = DurationRange::exactly(Duration::ZERO);
+
+/// The call of a later round is repeated until it succeeds. After so many attempts, its provider counts as gone.
+const ATTEMPTS_OF_LATER_ROUNDS: u64 = 100;
+
+/// One call of one agent.
+#[derive(Clone, Copy)]
+pub(super) struct Call {
+    /// From the start of its round until the agent has an answer, or gives up.
+    pub(super) time: DurationRange,
+    pub(super) is_answered: bool,
+    /// The attempts that are charged.
+    pub(super) paid: u64,
+    pub(super) failed: u64,
 }
 
-/// The time of a call with its failures.
-fn with_failures(call: DurationRange, failures: Failures) -> DurationRange {
-    if failures.is_given_up {
-        return DurationRange::exactly(failures.time);
-    }
-    DurationRange {
-        min: call.min.saturating_add(failures.time),
-        max: call.max.saturating_add(failures.time),
+impl Call {
+    /// That of an agent which is not asked.
+    const NONE: Self = Self { time: INSTANT, is_answered: false, paid: 0, failed: 0 };
+
+    fn after(delay: Duration, failures: Failures, thinking: DurationRange) -> Self {
+        let is_answered = !failures.is_given_up;
+        let (before, last) =
+            (delay.saturating_add(failures.time), if is_answered { thinking } else { INSTANT });
+        let time = DurationRange {
+            min: last.min.saturating_add(before),
+            max: last.max.saturating_add(before),
+        };
+        Self {
+            time,
+            is_answered,
+            paid: failures.count + u64::from(is_answered),
+            failed: failures.count,
+        }
     }
 }
 
-/// By node: the failures of its first call; empty if no call can fail.
-pub(super) fn of_opinions(cluster: Cluster, extras: &Extras) -> Vec<Failures> {
-    let settings: CallFailures = extras.settings();
-    if settings.agents() == 0 {
-        return Vec::new();
-    }
-    let (seed, times) = (extras.seed(), thinking(cluster, extras));
-    let of_agent = |agent: usize| {
-        settings.before_opinion(CallId { seed, agent, number: 0 }, times.get(agent).copied())
-    };
-    (0..cluster.n as usize).map(of_agent).collect()
+/// The calls of one run.
+#[derive(Default)]
+pub(super) struct Calls {
+    failures: CallFailures,
+    providers: Providers,
+    seed: u64,
+    agents: u32,
+    /// By node: the time of one attempt that succeeds; empty if calls take no time.
+    thinking: Vec<DurationRange>,
+    /// The agents that are asked one after the other, and the time between them; empty if all are asked at once.
+    turns: (Vec<NodeId>, Duration),
 }
 
-/// By node: the time until it has an opinion, or gives up; empty if calls take no time.
-pub(super) fn time_of_opinions(cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-    let mut times = thinking(cluster, extras);
-    for (time, failures) in times.iter_mut().zip(of_opinions(cluster, extras)) {
-        *time = with_failures(*time, failures);
+impl Calls {
+    pub(super) fn of(cluster: Cluster, extras: &Extras) -> Self {
+        let extra: ExtraLoad = extras.settings();
+        Self {
+            failures: extras.settings(),
+            providers: extras.settings(),
+            seed: extras.seed(),
+            agents: cluster.n,
+            thinking: extra.thinking(cluster, extras.seed()),
+            turns: (extra.ask, extra.ask_next_after.unwrap_or_default()),
+        }
     }
-    times
+
+    pub(super) fn can_fail(&self) -> bool {
+        self.failures.agents() > 0 || self.providers.apply()
+    }
+
+    /// Whether each agent has its opinion after one attempt.
+    pub(super) fn are_plain(&self) -> bool {
+        !self.can_fail() && self.turns.0.is_empty()
+    }
+
+    /// How long after the question an agent is asked; `None` if it never is.
+    pub(super) fn asked_after(&self, node: NodeId) -> Option<Duration> {
+        let (order, pause) = &self.turns;
+        let turn = if order.is_empty() { 0 } else { order.iter().position(|it| *it == node)? };
+        Some(
+            Duration::from_nanos(pause.as_nanos().saturating_mul(turn as u64))
+                .min(Duration::LONGEST),
+        )
+    }
+
+    /// By node: the time until it has an opinion, or gives up; empty if calls take no time.
+    pub(super) fn times(&self) -> Vec<DurationRange> {
+        if self.thinking.is_empty() && self.turns.0.is_empty() && !self.providers.apply() {
+            return Vec::new();
+        }
+        self.of_round(0, None).iter().map(|call| call.time).collect()
+    }
+
+    /// The delay and the thinking time of an agent's call after so many rounds.
+    fn plan(&self, node: NodeId, rounds: u64) -> Option<(Duration, DurationRange)> {
+        let delay = self.asked_after(node)?;
+        let thinking = self.thinking.get(node.index()).copied().unwrap_or(INSTANT);
+        Some((if rounds == 0 { delay } else { Duration::ZERO }, thinking))
+    }
+
+    /// By node: its call after so many rounds. Unless its `start` is given, a round begins when the one before has all
+    /// its answers.
+    pub(super) fn of_round(&self, rounds: u64, start: Option<Time>) -> Vec<Call> {
+        let nodes = || (0..self.agents).map(NodeId);
+        if !self.providers.apply() {
+            return nodes().map(|node| self.independent(node, rounds)).collect();
+        }
+
+        // The earlier rounds have used up a part of the rate limits.
+        let mut traffic = Traffic::new(self.providers.clone(), self.failures.clone(), self.seed);
+        let (mut begins, mut results) = (Time::ZERO, Vec::<CallResult>::new());
+        for number in 0..=rounds {
+            let answers = results.iter().filter(|it| it.is_answered).map(|it| it.ends);
+            begins = start.filter(|_| number == rounds).unwrap_or(answers.fold(begins, Time::max));
+
+            let plan = |node| self.plan(node, number).map(|(delay, time)| (begins + delay, time));
+            let attempts = if number == 0 {
+                self.failures.attempts_of_voter()
+            } else {
+                ATTEMPTS_OF_LATER_ROUNDS
+            };
+            results = traffic.round(number, &Vec::from_iter(nodes().map(plan)), attempts);
+        }
+
+        let mut calls = Vec::new();
+        for result in results {
+            calls.push(Call {
+                time: DurationRange::exactly(result.ends.max(begins).since(begins)),
+                is_answered: result.is_answered,
+                paid: result.failed - result.refused + u64::from(result.is_answered),
+                failed: result.failed,
+            });
+        }
+        calls
+    }
+
+    /// A call that depends on no other.
+    fn independent(&self, node: NodeId, rounds: u64) -> Call {
+        let Some((delay, thinking)) = self.plan(node, rounds) else { return Call::NONE };
+        let call = CallId { seed: self.seed, agent: node.index(), number: rounds };
+        let failures = if rounds == 0 {
+            self.failures.before_opinion(call, Some(thinking))
+        } else {
+            self.failures.before_success(call, Some(thinking))
+        };
+        Call::after(delay, failures, thinking)
+    }
+
+    fn time_of(&self, node: NodeId, round: u64, start: Option<Time>) -> Option<DurationRange> {
+        self.thinking.get(node.index())?;
+        let rounds = round.saturating_sub(1);
+        if !self.providers.apply() {
+            return Some(self.independent(node, rounds).time);
+        }
+        let call = self.of_round(rounds, start)[node.index()];
+        Some(if call.is_answered { call.time } else { DurationRange::exactly(Duration::LONGEST) })
+    }
 }
 
 /// The time that an agent thinks about a later round, counted from 1; `None` if calls take no time.
@@ -52,43 +174,15 @@ pub fn time_of_round(
     cluster: Cluster,
     extras: &Extras,
 ) -> Option<DurationRange> {
-    let time = thinking(cluster, extras).get(node.index()).copied()?;
-    let call = CallId { seed: extras.seed(), agent: node.index(), number: round.saturating_sub(1) };
-    Some(with_failures(time, extras.settings::<CallFailures>().before_success(call, Some(time))))
+    Calls::of(cluster, extras).time_of(node, round, None)
 }
 
-/// Counts the attempts of the calls of a run.
-#[derive(Default)]
-pub(super) struct Attempts {
-    settings: CallFailures,
-    seed: u64,
-    /// By node; empty if no call can fail.
-    first: Vec<Failures>,
-}
-
-impl Attempts {
-    pub(super) fn of(cluster: Cluster, extras: &Extras) -> Self {
-        Self {
-            settings: extras.settings(),
-            seed: extras.seed(),
-            first: of_opinions(cluster, extras),
-        }
-    }
-
-    /// The agents whose calls can fail.
-    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
-        (0..self.first.len() as u32).map(NodeId)
-    }
-
-    /// How many calls of an agent succeeded and how many failed, if it also thought about these later rounds.
-    pub(super) fn of_agent(&self, node: NodeId, rounds: impl Iterator<Item = u64>) -> (u64, u64) {
-        let first = self.first.get(node.index()).copied().unwrap_or_default();
-        let (mut succeeded, mut failed) = (u64::from(!first.is_given_up), first.count);
-        for round in rounds {
-            let call = CallId { seed: self.seed, agent: node.index(), number: round - 1 };
-            succeeded += 1;
-            failed += self.settings.before_success(call, None).count;
-        }
-        (succeeded, failed)
-    }
+/// The same for a round that begins `now`, which matters if a provider can refuse calls.
+pub fn time_of_round_at(
+    now: Time,
+    (node, round): (NodeId, u64),
+    cluster: Cluster,
+    extras: &Extras,
+) -> Option<DurationRange> {
+    Calls::of(cluster, extras).time_of(node, round, Some(now))
 }

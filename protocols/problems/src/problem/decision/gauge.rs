@@ -10,7 +10,7 @@ use sim_core::id::{NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::meaning::Better::{Less, More, Neither};
 use sim_core::meaning::{Described, Meaning, meanings, metrics};
-use sim_core::time::Time;
+use sim_core::time::{Duration, Time};
 
 use super::super::measures::{LOAD, amount, measure, point};
 use super::agents::Agent;
@@ -199,36 +199,55 @@ impl Worth {
         Some(Choice::new(place as u8, self.case.agents.first()?.thinks.favourite().of()))
     }
 
-    /// How often a node's agent called its model. The first call is made when the question is put, and is paid
-    /// for even if its answer comes too late.
-    fn calls(&self, node: u32) -> u64 {
-        let (succeeded, failed) = self.attempts(NodeId(node));
-        succeeded + failed
+    /// When the first correct agent decided, counted from the question.
+    fn decision_time(&self) -> Option<Duration> {
+        let (.., at) = self.decided.iter().find(|(node, ..)| !self.corrupt.contains(*node))?;
+        Some(at.since(self.start))
     }
 
-    /// How many of these calls succeeded, and how many failed.
-    fn attempts(&self, node: NodeId) -> (u64, u64) {
-        self.panel.attempts.of_agent(node, self.rounds.get(&node).into_iter().flatten().copied())
+    /// The attempts that each node pays for, and the number of all that failed. A call is paid for once its agent is
+    /// asked, even if the answer comes too late.
+    fn attempts(&self) -> (Vec<u64>, u64) {
+        let Panel { calls, tokens, prices, .. } = &self.panel;
+        let (mut paid, mut failed) = (vec![0; tokens.len().max(prices.len())], 0);
+        if paid.is_empty() && !calls.can_fail() {
+            return (paid, failed);
+        }
+
+        let decided = self.decision_time();
+        let later = self.rounds.values().flatten().copied();
+        for round in BTreeSet::from_iter(later.chain([1])) {
+            for (node, call) in (0..).map(NodeId).zip(calls.of_round(round - 1, None)) {
+                let is_made = if round == 1 {
+                    decided.is_none_or(|time| calls.asked_after(node) <= Some(time))
+                } else {
+                    self.rounds.get(&node).is_some_and(|rounds| rounds.contains(&round))
+                };
+                if !is_made {
+                    continue;
+                }
+                failed += call.failed;
+                if let Some(sum) = paid.get_mut(node.index()) {
+                    *sum += call.paid;
+                }
+            }
+        }
+        (paid, failed)
     }
 
     /// The metrics that came with the fourth edition, from the decided option on.
     fn of_outcome(&self) -> [Option<f64>; 6] {
         let share = |hit: bool| if hit { 1.0 } else { 0.0 };
-        let first = self.decided.iter().find(|(node, ..)| !self.corrupt.contains(*node));
+        let (first, (paid, failed)) = (self.decision_time(), self.attempts());
         let best = self.panel.best.and_then(|node| self.case.agents.get(node.index()));
-        let prices =
-            (0..).zip(&self.panel.prices).map(|(node, price)| price * self.calls(node) as f64);
+        let prices = self.panel.prices.iter().zip(paid).map(|(price, calls)| price * calls as f64);
         [
             self.outcome().map(f64::from),
             Some(share(first.is_none())),
-            first.map(|(.., at)| at.since(self.start).as_millis_f64()),
+            first.map(Duration::as_millis_f64),
             best.zip(self.case.truth).map(|(agent, truth)| share(agent.opinion() == Some(truth))),
             prices.reduce(|sum, price| sum + price),
-            self.panel
-                .attempts
-                .nodes()
-                .map(|node| self.attempts(node).1 as f64)
-                .reduce(|sum, failed| sum + failed),
+            self.panel.calls.can_fail().then_some(failed as f64),
         ]
     }
 
@@ -365,9 +384,9 @@ impl Gauge<Propose, Conclusion> for Worth {
     }
 
     fn tokens(&self) -> Option<u64> {
-        let each = (0..).zip(&self.panel.tokens);
-        each.map(|(node, tokens)| tokens.saturating_mul(self.calls(node)))
-            .reduce(u64::saturating_add)
+        let (paid, _) = self.attempts();
+        let each = self.panel.tokens.iter().zip(paid);
+        each.map(|(tokens, calls)| tokens.saturating_mul(calls)).reduce(u64::saturating_add)
     }
 
     fn conclude(&mut self, _end: &End) -> Reading {

@@ -52,6 +52,15 @@ pub(super) struct ExtraLoad {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) misleading: Vec<NodeId>,
+    /// Agents that are asked one after the other, for as long as nothing is decided. The others abstain and cost nothing.
+    /// By default all are asked at once.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) ask: Vec<NodeId>,
+    /// Time after which the next of these agents is asked; default: at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "ask"))]
+    pub(super) ask_next_after: Option<Duration>,
 }
 
 /// How much less a grade is worth to an agent for each step away from its own.
@@ -86,7 +95,7 @@ pub(super) struct Panel {
     /// By node: what one call costs; empty where nobody counts.
     pub(super) tokens: Vec<u64>,
     pub(super) prices: Vec<f64>,
-    pub(super) attempts: super::calls::Attempts,
+    pub(super) calls: super::calls::Calls,
 }
 
 /// The entry of each node in a list that starts over. With recorded answers it is a list by their agents.
@@ -107,6 +116,8 @@ impl ExtraLoad {
         "tokens",
         "price",
         "misleading",
+        "ask",
+        "ask_next_after",
     ];
 
     /// Whether agents take the time of a model call, stated or recorded.
@@ -318,11 +329,13 @@ impl ExtraLoad {
                 return Some((key, format!("`{name}` is none of the options: {options}")));
             }
         }
-        if let Some(stray) = self.misleading.iter().find(|node| !cluster.contains(**node)) {
-            return Some((
-                "misleading",
-                format!("misleading names {stray}, but there are only {} agents", cluster.n),
-            ));
+        for (key, nodes) in [("misleading", &self.misleading), ("ask", &self.ask)] {
+            if let Some(stray) = nodes.iter().find(|node| !cluster.contains(**node)) {
+                return Some((
+                    key,
+                    format!("{key} names {stray}, but there are only {} agents", cluster.n),
+                ));
+            }
         }
         let lengths = [
             ("thinking", self.thinking.len()),
