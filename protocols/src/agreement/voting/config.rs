@@ -319,6 +319,8 @@ impl Config {
             return match is_possible {
                 false => Some((format!("quorum must be between 1 and {n}, not {quorum}"), false)),
                 true if quorum > n / 2 => None,
+                // The first answer decides. Only the collector counts, so there is only one first.
+                true if quorum == 1 && self.form == Form::Collector => None,
                 true => Some((
                     format!(
                         "quorum is {quorum} of {n}, so two choices can win: write at least {safe}, name the option that it counts with approval=OPTION, or name fewer voters in `roster`"
