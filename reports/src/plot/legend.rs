@@ -34,9 +34,20 @@ impl Legend {
 
     /// The same for bars, which follow each other in the order of the names.
     pub(super) fn paint_bars(&self, sheet: &Sheet<'_>, top: f64) -> Drawn {
-        for ((name, (x, y)), colour) in self.0.iter().zip(SERIES) {
-            let sample = Rect::within((*x, top + y - 6.0), (SAMPLE, 12.0), 0.0);
-            sheet.fill(&sample.outline()[..4], colour, 0.8)?;
+        self.paint_fills(sheet, (0.0, top), &SERIES.map(|colour| (colour, 0.8)))
+    }
+
+    /// The same with a colour and an opacity for each name, moved to the right by `indent`.
+    pub(super) fn paint_fills(
+        &self,
+        sheet: &Sheet<'_>,
+        (indent, top): (f64, f64),
+        fills: &[(RGBColor, f64)],
+    ) -> Drawn {
+        for ((name, (x, y)), &(colour, opacity)) in self.0.iter().zip(fills) {
+            let x = indent + x;
+            let sample = Rect::within((x, top + y - 6.0), (SAMPLE, 12.0), 0.0);
+            sheet.fill(&sample.outline()[..4], colour, opacity)?;
             sheet.text((x + SAMPLE + 6.0, top + y), name, SMALL, INK, Anchor::Start)?;
         }
         Ok(())

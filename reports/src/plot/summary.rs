@@ -8,6 +8,7 @@ mod grid;
 mod histograms;
 mod lines;
 mod scatter;
+mod stacked;
 
 use plotters::style::RGBColor;
 use records::numbers::{amount, unit};
@@ -105,6 +106,10 @@ pub struct Measure {
     /// The limits that the values are held to, each with its words, such as `limit 45 s`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<(f64, String)>,
+    /// The names of up to four parts of a stacked bar, in the order good, bad, neutral, worst; empty for an
+    /// ordinary measure. A chart stacks only the first measure that has parts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<String>,
 }
 
 /// A cell of the table.
@@ -123,6 +128,10 @@ pub struct Value {
     pub runs: u64,
     /// Those of them whose value is only a lower bound.
     pub censored_runs: u64,
+    /// The share of each of [`Measure::parts`], which sum to 1; empty if the row has no figures. Text, value
+    /// and interval are those of the first part.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<f64>,
 }
 
 /// Draws a part of a chart below this height.
@@ -202,7 +211,9 @@ impl Measure {
 
     /// Whether it has values, all are 0, and no limit asks about them.
     fn is_zero(&self) -> bool {
-        self.limits.is_empty()
+        // A stacked bar whose first part is 0 still shows the other parts.
+        self.parts.is_empty()
+            && self.limits.is_empty()
             && self.extent().next().is_some()
             && self.extent().all(|value| value == 0.0)
     }
@@ -220,6 +231,13 @@ impl Measure {
 
     fn text(&self, value: f64) -> String {
         amount(&self.metric, value)
+    }
+
+    /// Its value in a row as text, or all its parts.
+    fn description(&self, row: usize) -> String {
+        let value = &self.values[row];
+        let parts = stacked::descriptions(self, value);
+        if parts.is_empty() { format!("{} {}", self.name, value.text) } else { parts.join(", ") }
     }
 }
 
@@ -301,8 +319,8 @@ impl Summary {
             return Some(grid::form(self, canvas));
         }
         let has_panel = self.measures.iter().any(|measure| measure.is_violation);
-        let mut form = scatter::form(self, canvas)
-            .filter(|_| !has_panel)
+        let mut form = stacked::form(self, canvas)
+            .or_else(|| scatter::form(self, canvas).filter(|_| !has_panel))
             .or_else(|| lines::form(self, canvas))
             .or_else(|| histograms::form(self, canvas))
             .unwrap_or_else(|| bars::form(self, canvas));
@@ -402,8 +420,7 @@ impl Summary {
         const TOLD: usize = 8;
         let row = |(at, row): (usize, &Row)| {
             let [verdict, count] = row.verdict();
-            let values =
-                self.measures.iter().map(|it| format!(", {} {}", it.name, it.values[at].text));
+            let values = self.measures.iter().map(|it| format!(", {}", it.description(at)));
             format!("{}: {verdict} in {count} runs{}.", row.label, values.collect::<String>())
         };
         self.rows.iter().enumerate().take(TOLD).map(row).collect::<Vec<_>>().join(" ")
@@ -415,7 +432,6 @@ impl Summary {
         for measure in &self.measures {
             let panel = if self.measures.len() > 1 { measure.name.as_str() } else { "" };
             for (row, value) in self.rows.iter().zip(&measure.values) {
-                let x = row.x.map_or_else(|| Cell::text(&row.tick), Cell::number);
                 let [lo, hi] = [0, 1].map(|end| value.interval.map(|ends| ends[end]));
                 // As everywhere, a lower bound is the lower end of an interval, and no value.
                 let numbers = if value.is_censored {
@@ -423,11 +439,18 @@ impl Summary {
                 } else {
                     [value.value, lo, hi]
                 };
-                let names = [row.id.as_str(), panel, &row.series].map(Cell::text);
-                let counts = [value.runs, value.censored_runs].map(Cell::count);
-                csv.row(
-                    names.into_iter().chain([x]).chain(counts).chain(numbers.map(Cell::number)),
-                );
+                let mut write = |panel: &str, numbers: [Option<f64>; 3]| {
+                    let x = row.x.map_or_else(|| Cell::text(&row.tick), Cell::number);
+                    let names = [row.id.as_str(), panel, &row.series].map(Cell::text);
+                    let counts = [value.runs, value.censored_runs].map(Cell::count);
+                    csv.row(
+                        names.into_iter().chain([x]).chain(counts).chain(numbers.map(Cell::number)),
+                    );
+                };
+                write(measure.parts.first().map_or(panel, String::as_str), numbers);
+                for (place, part) in measure.parts.iter().enumerate().skip(1) {
+                    write(part, [value.parts.get(place).copied(), None, None]);
+                }
             }
         }
         csv.finish()

@@ -3,6 +3,7 @@
 //! The fixtures are small enough to check by hand and hostile where names are free.
 
 mod fixtures;
+mod stacked;
 
 use super::*;
 use crate::row::{FaultRow, HistRow, Point, TimelineRow};

@@ -22,7 +22,7 @@ struct Lane<'a> {
 }
 
 /// A heading, and lanes on one scale.
-struct Panel<'a> {
+pub(super) struct Panel<'a> {
     heading: String,
     lanes: Vec<Lane<'a>>,
     /// The values of other panels that have the same scale.
@@ -115,7 +115,11 @@ fn fitting(labels: &Labels, canvas: f64) -> usize {
 }
 
 /// Panels with the same lanes, in as many bands as they take.
-fn side_by_side<'a>(mut panels: Vec<Panel<'a>>, labels: &Labels, canvas: f64) -> Vec<Band<'a>> {
+pub(super) fn side_by_side<'a>(
+    mut panels: Vec<Panel<'a>>,
+    labels: &Labels,
+    canvas: f64,
+) -> Vec<Band<'a>> {
     let Some(first) = panels.first() else { return Vec::new() };
     let (bars, lanes) = (first.lanes[0].bars.len(), first.lanes.len());
     // Few bars are thicker, so that the chart fills a slide.
@@ -155,8 +159,22 @@ fn reach(value: &Value) -> f64 {
     value.interval.map_or(0.0, |[_, hi]| hi).max(value.value.unwrap_or(0.0))
 }
 
-impl Panel<'_> {
-    fn paint(&self, sheet: &Sheet<'_>, rect: Rect, thickness: f64) -> Drawn {
+impl<'a> Panel<'a> {
+    /// A bar for each of the rows with these names, all in one colour.
+    pub(super) fn uniform(
+        heading: String,
+        measure: &'a Measure,
+        names: &[String],
+        colour: RGBColor,
+    ) -> Self {
+        let mut lanes = Vec::new();
+        for (name, value) in names.iter().zip(&measure.values) {
+            lanes.push(Lane { label: name.clone(), bars: vec![(colour, value)] });
+        }
+        Self { heading, lanes, peers: Vec::new(), limits: &measure.limits }
+    }
+
+    pub(super) fn paint(&self, sheet: &Sheet<'_>, rect: Rect, thickness: f64) -> Drawn {
         let gap = |value: &Value| if value.is_censored { 15.0 } else { 5.0 };
         // The largest scale at which every text has room behind its bar.
         let values = self.lanes.iter().flat_map(|lane| &lane.bars).map(|(_, value)| *value);

@@ -1,5 +1,6 @@
 //! The labels to the left of bars. Where rows differ in several settings, each setting has a column.
 
+use super::Row;
 use crate::plot::label;
 use crate::plot::palette::{INK, MUTED};
 use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, SMALL, Sheet};
@@ -59,6 +60,26 @@ impl Labels {
         let width = (longest + 1.0).min(room);
         let cells = names.iter().map(|name| label::wrap(name, TEXT, width, 3)).collect();
         Self(vec![Column { heading: String::new(), width, cells }])
+    }
+
+    /// A column that names each tick once, and one for the series; `None` if they do not fit.
+    pub(super) fn by_tick(rows: &[Row], canvas: f64) -> Option<Self> {
+        if rows.iter().any(|row| row.tick.is_empty() || row.series.is_empty()) {
+            return None;
+        }
+        let (mut ticks, mut series) = (Vec::new(), Vec::new());
+        for (at, row) in rows.iter().enumerate() {
+            let is_repeated = at > 0 && rows[at - 1].tick == row.tick;
+            ticks.push(if is_repeated { Vec::new() } else { vec![label::clean(&row.tick)] });
+            series.push(vec![label::clean(&row.series)]);
+        }
+        let column = |cells: Vec<Vec<String>>| {
+            let widths = cells.iter().flatten().map(|line| label::width(line, TEXT));
+            let width = widths.fold(0.0, f64::max);
+            Column { heading: String::new(), width, cells }
+        };
+        let labels = Self(vec![column(ticks), column(series)]);
+        (labels.right() <= 0.45 * canvas).then_some(labels)
     }
 
     /// Where the bars can begin.
