@@ -11,6 +11,7 @@ mod kinds;
 mod layout;
 mod join;
 mod file;
+mod accuracy;
 mod model_names;
 
 use std::collections::BTreeSet;
@@ -26,6 +27,14 @@ use self::file::File;
 use self::join::Join;
 use self::options::{IN_ORDER, word};
 use super::input::{Input, at, listed};
+
+/// The table that needs no mapping, as a refusal shows it.
+pub(crate) const PLAIN_TABLE: &str = "\
+a plain table needs no mapping; its answers and truths have the same form:
+  question,agent,answer,truth
+  q1,small,B,A
+  q1,large,A,A
+docs/reference/agents.md shows how to convert a file with jq or pandas";
 
 type Inputs<'a> = [(&'a str, Input<'a>)];
 
@@ -47,8 +56,10 @@ pub(crate) fn read(
         _ => format!("{} files", inputs.len()),
     };
     let table = join.table().map_err(|reason| at(&all, (0, reason)))?;
-    if join.has_unrelated_answers && options.agents.is_empty() && !options.is_as_released {
-        refuse_guessed_voters(&files).map_err(|reason| at(&all, (0, reason)))?;
+    let refuse = |reason: String| at(&all, (0, reason));
+    accuracy::check_right_values(&files, &options.right).map_err(refuse)?;
+    if options.correct.is_none() && !options.is_as_released {
+        accuracy::check(&files, &table, join.has_unrelated_answers).map_err(refuse)?;
     }
     let mut notes = inputs[0].1.notes(&all);
     if inputs.iter().any(|(_, input)| input.notes(&all) != notes) {
@@ -56,19 +67,6 @@ pub(crate) fn read(
     }
     notes.extend(join.notes.into_iter().map(|note| at(&all, (0, note))));
     Ok((table, notes))
-}
-
-/// Columns that vote only because nothing speaks against them, and are never right, hold something else.
-fn refuse_guessed_voters(files: &[File<'_>]) -> Result<(), String> {
-    let voices = || files.iter().flat_map(|file| &file.layout.voices);
-    if voices().any(|voice| voice.agent.is_none()) {
-        return Ok(());
-    }
-    Err(format!(
-        "no column is known to hold answers: no value of {} equals the truth. If these are answers, name them with \
-         answers.agents=NAME,NAME",
-        listed(voices().map(|voice| &voice.answer.name))
-    ))
 }
 
 /// Whether one file is a data set that calls its truth `answer`, and the others have the predictions of models.
@@ -267,6 +265,26 @@ mod tests {
             let document = format!("{{\"version\": 1, \"results\": {list}}}");
             for text in [csv(long, separator), csv(wide, separator), lines, list, document] {
                 prop_assert_eq!(&answers(&text), &expected, "{}", text);
+            }
+        }
+
+        // Each value of `extra` meets each truth equally often, so it has only the type of an answer.
+        #[test]
+        fn an_independent_column_never_votes(choices in 2..5_usize, rounds in 2..6_usize, first in 0..2_usize) {
+            let mut text = "id,extra,gold,large\n".to_owned();
+            for row in 0..choices * choices * rounds {
+                let (truth, extra) = (row % choices, first + row / choices % choices);
+                text += &format!("q{row},{extra},{truth},{truth}\n");
+            }
+            let refusal = table(&text).err().unwrap_or_default();
+            prop_assert!(refusal.contains("add answers.agents=large or"), "{}", refusal);
+        }
+
+        #[test]
+        fn answers_by_question_are_never_agents(by_question in prop::collection::btree_map("q[0-9]{1,3}", "[A-D]", 2..12)) {
+            for document in [json!(by_question), json!({ "a": by_question, "b": by_question })] {
+                let refusal = table(&document.to_string()).err().unwrap_or_default();
+                prop_assert!(refusal.contains("may be questions or agents"), "{}", refusal);
             }
         }
 

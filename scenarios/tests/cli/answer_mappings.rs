@@ -3,8 +3,10 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::driver::Desk;
+use crate::driver::{Desk, require};
 use crate::outputs::flat;
+use crate::page::Page;
+use crate::pages::root;
 
 fn paths(files: &str) -> Vec<String> {
     files
@@ -205,4 +207,107 @@ fn columns_that_have_nothing_to_do_with_the_truth_do_not_vote() {
     let rows = "q1,Paris,WebSurfer,planner\nq2,Rome,planner,planner\nq3,Oslo,Coder,Coder\n";
     desk.put("log.csv", format!("question,ground_truth,blamed,fixer\n{rows}"));
     desk.says("log.csv", 3, "answers.agents=NAME,NAME");
+}
+
+/// Checks that a command is refused with this reason and the plain table.
+#[track_caller]
+fn refused(desk: &Desk, line: &str, reason: &str) {
+    let error = desk.says(line, 3, reason).err;
+    assert!(error.contains("question,agent,answer,truth"), "{error}");
+}
+
+#[test]
+fn the_type_of_a_column_does_not_make_it_an_agent() {
+    let desk = Desk::new("mappings-types");
+    let rows = |answers: [&str; 3]| {
+        let row = |at: usize| format!("q{at},{},{},{}\n", at / 3, at % 3, answers[at % 3]);
+        Vec::from_iter((0..9).map(row)).concat()
+    };
+    let (numbers, texts) = (rows(["0", "1", "2"]), rows(["red", "green", "blue"]));
+
+    desk.put("numbers.csv", format!("id,template,label,large\n{numbers}"));
+    refused(&desk, "numbers.csv", "add answers.agents=large or answers.agents=template,large");
+    desk.says("numbers.csv answers.agents=large --no-figures", 0, "");
+    assert_eq!(scores(&stored(&desk)), "large 9 of 9");
+
+    // The truth is the index of a choice, and the answer is its text.
+    for head in ["id,template,label,large", "question,template,truth,large"] {
+        desk.put("indexed.csv", format!("{head}\n{texts}"));
+        refused(&desk, "indexed.csv", "`large` may hold answers in another form");
+        refused(&desk, "indexed.csv answers.agents=large", "index of a choice, convert the file");
+    }
+
+    desk.put("plain.csv", format!("question,weak,truth,large\n{numbers}"));
+    desk.says("plain.csv --no-figures", 0, "not clearly better than chance: `weak`");
+    assert_eq!(scores(&stored(&desk)), "weak 3, large 9 of 9");
+}
+
+#[test]
+fn an_ambiguous_axis_is_refused() {
+    let desk = Desk::new("mappings-axes");
+    desk.put("m1.json", r#"{"q1": "A", "q2": "B"}"#);
+    desk.put("m2.json", r#"{"q1": "A", "q2": "C"}"#);
+    desk.put("by-model.json", r#"{"m1": {"q1": "A", "q2": "B"}, "m2": {"q1": "A", "q2": "C"}}"#);
+    desk.put("by-model.csv", "model,q1,q2\nm1,A,B\nm2,A,C\n");
+    for files in ["m1.json", "m1.json m2.json", "by-model.json", "by-model.csv"] {
+        refused(&desk, files, "may be questions or agents");
+    }
+
+    desk.put("bare.csv", "a,b,c\nA,A,B\nB,B,B\n");
+    desk.put("keyed.json", r#"{"x": {"pred": "A", "gold": "A"}, "y": {"pred": "B", "gold": "A"}}"#);
+    for (file, mapping) in
+        [("bare.csv", "answers.question=order"), ("keyed.json", "answers.question=question")]
+    {
+        refused(&desk, file, mapping);
+        desk.says(&format!("{file} {mapping} --no-figures"), 0, "2 questions");
+    }
+}
+
+#[test]
+fn grades_in_words_need_a_mapping() {
+    let desk = Desk::new("mappings-grades");
+    let rows = "1,7,It is 7,Correct Answer\n2,8,8,Correct Answer\n3,9,It is 5,Incorrect Answer\n4,6,Unknown,Refusal\n";
+    desk.put("m.csv", format!("question,gold_answer,model_answer,label\n{rows}"));
+    let (column, value) = ("answers.correct=label", "answers.right=Correct Answer");
+    for truth in ["answers.truth=gold_answer", "answers.truth=label"] {
+        refused(&desk, &format!("m.csv {truth}"), &format!("add {column} '{value}'"));
+        desk.synod(&["m.csv", truth, column, value, "--no-figures"]).exits(0);
+        assert_eq!(scores(&stored(&desk)), "m 2 of 4");
+    }
+    refused(&desk, "m.csv answers.correct=label", "answers.right=VALUE");
+    refused(&desk, "m.csv answers.correct=label answers.right=Corect", "must be a value of");
+    desk.says("m.csv answers.truth=gold_answer answers.correct=none --no-figures", 0, "");
+    assert_eq!(scores(&stored(&desk)), "m 1 of 4");
+
+    desk.put(
+        "german.csv",
+        "id,model,gold,pred,urteil\n1,m,7,Es ist 7,richtig\n2,m,8,Es ist 5,falsch\n",
+    );
+    refused(&desk, "german.csv", "columns not used: `urteil`");
+    desk.says("german.csv answers.correct=urteil answers.right=richtig --no-figures", 0, "");
+    assert_eq!(scores(&stored(&desk)), "m 1 of 2");
+
+    // Grades that give the same accuracy leave nothing to settle.
+    desk.put("same.csv", "id,gold,pred,result\n1,7,7,correct\n2,8,5,incorrect\n");
+    refused(&desk, "same.csv", "add answers.answer=pred");
+    desk.says("same.csv answers.answer=pred --no-figures", 0, "2 questions");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn the_manual_converts_a_nested_file() {
+    require("jq");
+    let desk = Desk::new("mappings-converted");
+    for block in Page::read(&root(), "docs/reference/agents.md").blocks() {
+        if let Some(title @ ("nested.json" | "plain.jq")) = block.title.as_deref() {
+            desk.put(title, &block.text);
+        }
+    }
+    refused(&desk, "nested.json", "convert");
+
+    let mut jq = std::process::Command::new("jq");
+    jq.args(["-c", "-f", "plain.jq", "nested.json"]).current_dir(desk.path(""));
+    desk.put("plain.jsonl", jq.output().expect("jq").stdout);
+    desk.says("plain.jsonl --no-figures", 0, "");
+    assert_eq!(scores(&stored(&desk)), "small 1, large 2 of 2");
 }

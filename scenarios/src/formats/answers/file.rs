@@ -24,6 +24,8 @@ pub(super) struct File<'a> {
     pub(super) layout: Layout,
     /// The mark after which its texts state their answers.
     after: Option<String>,
+    /// The verdicts that mean a right answer, if the user named them.
+    right: Vec<String>,
     /// Whether a truth such as `N/A` is an empty cell.
     has_missing_marks: bool,
 }
@@ -70,7 +72,14 @@ impl<'a> File<'a> {
                 &format!("`{mark}` is read as no truth; 'answers.failed=[]' makes it an answer"),
             );
         }
-        Ok(Self { source, harness, layout, after: options.after, has_missing_marks })
+        Ok(Self {
+            source,
+            harness,
+            layout,
+            after: options.after,
+            right: options.right,
+            has_missing_marks,
+        })
     }
 
     fn cell(&self, row: usize, column: Option<&Column>) -> Cow<'_, str> {
@@ -126,10 +135,17 @@ impl<'a> File<'a> {
     fn verdict(&self, row: usize, voice: &Voice) -> Result<Option<bool>, String> {
         let Some(column) = &voice.correct else { return Ok(None) };
         let score = self.source.cell(row, column);
-        if verdict(&score).is_none() && !score.is_empty() && !is_missing(&score) {
+        if score.is_empty() || is_missing(&score) {
+            return Ok(None);
+        }
+        if !self.right.is_empty() {
+            return Ok(Some(self.right.iter().any(|right| right.eq_ignore_ascii_case(&score))));
+        }
+        if verdict(&score).is_none() {
             let (name, score) = (&column.name, clipped(&score, 40));
             return Err(format!(
-                "the score `{name}` is `{score}`, but must say right or wrong, as 1 and 0 do"
+                "the score `{name}` is `{score}`, but must say right or wrong, as 1 and 0 do: name the values that \
+                 mean right with answers.right=VALUE,VALUE"
             ));
         }
         Ok(verdict(&score))

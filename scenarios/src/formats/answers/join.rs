@@ -30,6 +30,12 @@ const SHOWN: usize = 3;
 /// The truth of questions that have only a scorer's verdicts.
 pub(crate) const ACCEPTED: &str = "(accepted)";
 
+/// Whether a text is a usual mark of a failed call.
+pub(super) fn is_failure(text: &str) -> bool {
+    let text = text.to_lowercase();
+    FAILED.contains(&text.as_str()) || text.starts_with("error:")
+}
+
 /// Names in the order in which they first come.
 #[derive(Default)]
 struct Names {
@@ -248,9 +254,7 @@ impl<'a> Join<'a> {
         let is_failed = |(place, text): (u32, &String)| match &self.options.failed {
             Some(marks) => marks.iter().any(|mark| key(mark).0 == key(text).0),
             None if self.options.is_as_released || truths.contains(&place) => false,
-            None => {
-                FAILED.contains(&&*text.to_lowercase()) || text.to_lowercase().starts_with("error:")
-            }
+            None => is_failure(text),
         };
         let is_failed: Vec<bool> = (0..).zip(&self.texts.all).map(is_failed).collect();
         let (mut marks, mut count) = (BTreeSet::new(), 0);

@@ -1,8 +1,10 @@
-//! Which columns hold answers, by their values: those of the kind of the truth, or else those that agree with each other.
+//! Which columns hold answers, by their values. The type of the values can rule a column out, but only agreement
+//! with the truth, or with another column if there is no truth, confirms it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::equality::{after, is_missing, loose_key_and_spelling};
+use super::equality::{after, loose_key_and_spelling};
+use super::join::is_failure;
 use super::options::{Options, word};
 use super::source::{Column, Shape, Source};
 
@@ -17,7 +19,7 @@ const PROSE: usize = 60;
 
 /// A sample of the cells of a column.
 struct Values {
-    /// The key of each cell; `None` for an empty one.
+    /// The key of each cell; `None` for an empty one or a failed call.
     keys: Vec<Option<String>>,
     distinct: BTreeSet<String>,
     /// The same of its last word, where a longer answer states its result.
@@ -37,13 +39,16 @@ impl Values {
         let cell = |row| after(&source.cell(row, column), options.after.as_deref()).to_owned();
         let cells: Vec<String> = rows.clone().map(cell).collect();
         let key = |cell: &str| {
-            (!cell.is_empty() && !is_missing(cell)).then(|| loose_key_and_spelling(cell).0)
+            let number = source.with_decimal_point(cell);
+            let cell = number.as_deref().unwrap_or(cell);
+            (!cell.is_empty() && !is_failure(cell)).then(|| loose_key_and_spelling(cell).0)
         };
         let keys: Vec<Option<String>> = cells.iter().map(|cell| key(cell)).collect();
         let counts_from = |first: usize| {
             rows.clone().zip(&cells).all(|(row, it)| *it == (first + row).to_string())
         };
-        let characters: usize = cells.iter().map(|cell| cell.chars().count()).sum();
+        let answers = cells.iter().filter(|cell| !is_failure(cell));
+        let characters: usize = answers.map(|cell| cell.chars().count()).sum();
         Self {
             distinct: keys.iter().flatten().cloned().collect(),
             endings: cells.iter().map(|cell| key(cell.split_whitespace().last()?)).collect(),
@@ -82,6 +87,30 @@ impl Values {
         self.matches(&other.keys) * MANY >= self.filled().min(other.filled()).max(MANY)
     }
 
+    /// Whether it equals `other` clearly more often than it would with its rows shuffled.
+    fn beats_chance(&self, other: &Self) -> bool {
+        let mut compared = Vec::new();
+        let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
+        for pair in self.keys.iter().zip(&other.keys) {
+            if let (Some(own), Some(theirs)) = pair {
+                compared.push(own);
+                *counts.entry(theirs).or_default() += 1;
+            }
+        }
+        let matches = self.matches(&other.keys);
+        if matches == compared.len() {
+            return matches > 0;
+        }
+
+        let rows = compared.len() as f64;
+        let equal_pairs: usize = compared.iter().filter_map(|own| counts.get(own)).sum();
+        let expected = equal_pairs as f64 / rows;
+        let deviation = (expected * (1.0 - expected / rows)).sqrt();
+        // In a short file, even a good agent cannot lead by three standard deviations.
+        let margin = if compared.len() < MANY { 2.0 } else { 3.0 };
+        matches > 1 && matches as f64 > expected + margin * deviation
+    }
+
     /// Whether its values are of the kind of these answers, even if they are all wrong.
     fn is_like(&self, answers: &Self) -> bool {
         let is_known = |key: &&String| answers.distinct.contains(*key);
@@ -109,7 +138,18 @@ impl Values {
     }
 }
 
-/// The candidates that hold answers.
+/// What the values say of the columns that may vote.
+#[derive(Default)]
+pub(super) struct Voters {
+    /// The columns whose values have the type of answers.
+    pub(super) columns: Vec<Column>,
+    /// The names of those among them that only this type speaks for.
+    pub(super) unconfirmed: Vec<String>,
+    /// The names of the other columns that could hold answers in another form.
+    pub(super) rivals: Vec<String>,
+}
+
+/// Classifies the candidates by their values.
 ///
 /// # Errors
 /// The words that choose among several groups of columns, if the values do not.
@@ -118,44 +158,65 @@ pub(super) fn voters(
     options: &Options,
     candidates: Vec<Column>,
     truth: Option<&Column>,
-) -> Result<Vec<Column>, String> {
+) -> Result<Voters, String> {
     let values = |column: &Column| Values::of(source, column, options);
-    let mut all: Vec<(Values, Column)> =
-        candidates.into_iter().map(|it| (values(&it), it)).collect();
+    let all: Vec<Values> = candidates.iter().map(values).collect();
     let truth = truth.map(values).filter(|truth| truth.filled() > 0);
-    if source.len() < FEWEST {
-        let longest = PROSE.max(3 * truth.map_or(0, |truth| truth.length));
-        all.retain(|(own, _)| own.length <= longest);
-    } else if let Some(truth) = truth {
-        all.retain(|(own, _)| own.is_like(&truth));
-    } else {
-        all.retain(|(own, _)| own.length <= PROSE);
-        let groups = groups(&Vec::from_iter(all.iter().map(|(own, _)| own)));
+    let is_short = source.len() < FEWEST;
+    let longest = PROSE.max(3 * truth.as_ref().map_or(0, |truth| truth.length));
+
+    let mut alike: Vec<usize> = (0..all.len()).collect();
+    match &truth {
+        Some(truth) if source.len() > 1 => alike.retain(|at| all[*at].is_like(truth)),
+        _ => alike.retain(|at| all[*at].length <= longest),
+    }
+    if truth.is_none() && !is_short && alike.len() > 1 {
         let named = |group: &Vec<usize>| {
-            let names: Vec<&str> = group.iter().map(|at| all[*at].1.name.as_str()).collect();
+            let names: Vec<&str> = group.iter().map(|at| candidates[*at].name.as_str()).collect();
             word("agents", &names.join(","))
         };
-        match &groups[..] {
-            [] if all.len() > 1 => all.clear(),
-            [] => {}
+        match &groups(&all, &alike)[..] {
+            [] => alike.clear(),
             [group] => {
-                let answers = &all[group[0]].0;
-                let votes = |at: &usize| {
-                    group.contains(at) || answers.has_labels() && all[*at].0.is_like(answers)
-                };
-                return Ok((0..all.len()).filter(votes).map(|at| all[at].1.clone()).collect());
+                let answers = &all[group[0]];
+                alike.retain(|at| {
+                    group.contains(at) || answers.has_labels() && all[*at].is_like(answers)
+                });
             }
-            _ => return Err(Vec::from_iter(groups.iter().map(named)).join(" or ")),
+            several => return Err(Vec::from_iter(several.iter().map(named)).join(" or ")),
         }
     }
-    Ok(all.into_iter().map(|(_, column)| column).collect())
+
+    let mut voters = Voters::default();
+    for (at, (own, column)) in all.iter().zip(candidates).enumerate() {
+        if !alike.contains(&at) {
+            // Neither a row number nor a constant depends on the question.
+            if is_short || !own.is_index && own.distinct.len() > 1 {
+                voters.rivals.push(column.name);
+            }
+            continue;
+        }
+        let is_confirmed = match &truth {
+            Some(_) if source.len() == 1 => true,
+            Some(truth) if is_short => !own.distinct.is_disjoint(&truth.distinct),
+            Some(truth) => own.beats_chance(truth),
+            None if is_short || alike.len() == 1 => true,
+            None => alike.iter().any(|other| *other != at && own.beats_chance(&all[*other])),
+        };
+        if !is_confirmed {
+            voters.unconfirmed.push(column.name.clone());
+        }
+        voters.columns.push(column);
+    }
+    Ok(voters)
 }
 
 /// The sets of two or more columns that agree with each other, those with the shortest values first.
-fn groups(all: &[&Values]) -> Vec<Vec<usize>> {
+fn groups(all: &[Values], among: &[usize]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
-    for (at, own) in all.iter().enumerate() {
-        let is_related = |group: &mut Vec<usize>| group.iter().any(|it| own.agrees_with(all[*it]));
+    for &at in among {
+        let is_related =
+            |group: &mut Vec<usize>| group.iter().any(|it| all[at].agrees_with(&all[*it]));
         let joined = groups.extract_if(.., is_related).flatten().chain([at]).collect();
         groups.push(joined);
     }

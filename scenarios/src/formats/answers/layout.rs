@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::kinds;
-use super::options::{IN_ORDER, Options, word};
+use super::kinds::{self, Voters};
+use super::options::{IN_ORDER, NO_COLUMN, Options, word};
 use super::source::{Column, Shape, Source};
 use super::voices::{AMOUNTS, ANSWER, Voice, is_called, suggestion, verdict};
 use crate::formats::input::{Input, listed, words};
@@ -16,7 +16,7 @@ const AGENT: &str = "agent model model_name judge rater annotator grader";
 /// Those of these that grade. The score of a model is no answer, but that of a judge is.
 const JUDGE: &str = "judge rater annotator grader";
 const GRADE: &str = "answer score rating winner preference choice vote decision";
-const CORRECT: &str = "correct is_correct passed";
+pub(super) const CORRECT: &str = "correct is_correct passed";
 pub(super) const TRUTH: &str = "truth ground_truth groundtruth gt gt_answer gold gold_answer gold_label correct_answer true_answer \
     expected expected_answer expected_output answer_key target reference label";
 const SAMPLE: &str = "sample sample_index epoch trial attempt repeat repetition run seed";
@@ -42,6 +42,8 @@ pub(super) struct Layout {
     pub(super) agent: Option<Column>,
     pub(super) voices: Vec<Voice>,
     pub(super) only: Vec<(Column, String)>,
+    /// The columns that vote only because the file is a plain table.
+    unconfirmed: Vec<String>,
 }
 
 /// Whether a column with this name identifies the question.
@@ -196,24 +198,82 @@ impl Free<'_> {
     }
 
     /// The columns that each hold the answers of one agent.
-    fn voters(&self, truth: Option<&Column>) -> Result<Vec<Column>, Wrong> {
+    fn voters(&self, question: &[Column], truth: Option<&Column>) -> Result<Voters, Wrong> {
         if self.options.is_as_released {
-            return Ok(self.candidates());
+            return Ok(Voters { columns: self.candidates(), ..Voters::default() });
         }
         let head = self.source.head();
         let voters = kinds::voters(self.source, self.options, self.candidates(), truth).map_err(
             |words| (head, format!("several groups of columns may be the agents: add {words}")),
         )?;
-        let labelled: Vec<&Column> = voters.iter().filter(|it| has_word(&it.name, TRUTH)).collect();
+        let all = Vec::from_iter(voters.columns.iter().map(|it| it.name.as_str())).join(",");
+        let labelled: Vec<&Column> =
+            voters.columns.iter().filter(|it| has_word(&it.name, TRUTH)).collect();
         if let (None, [Column { name, .. }]) = (truth, &labelled[..]) {
-            let all = Vec::from_iter(voters.iter().map(|it| it.name.as_str())).join(",");
             let (truth, agents) = (word("truth", name), word("agents", &all));
             return Err((
                 head,
                 format!("`{name}` may be the truth or an agent: add {truth} or {agents}"),
             ));
         }
-        Ok(voters)
+
+        // The headings of the plain table declare that the other columns are agents, however weak they are.
+        let is_plain = matches!(question, [only] if is_called(&only.name, "question"))
+            && truth.is_none_or(|it| is_called(&it.name, "truth"));
+        let has_open_axes =
+            self.source.len() == 1 || question.is_empty() && voters.columns.len() > 1;
+        if has_open_axes && !is_plain && truth.is_none() && self.options.question.is_none() {
+            return Err(self.refuse(
+                "the columns or keys may be questions or agents: if each row is a question and each column an agent, \
+                 add answers.question=order, and otherwise convert the file",
+            ));
+        }
+
+        let is_settled = voters.rivals.is_empty() && (is_plain || voters.unconfirmed.is_empty());
+        if is_settled || voters.columns.is_empty() {
+            return Ok(voters);
+        }
+        // The user has named the answers, and they are in the other files.
+        if self.options.answer.is_some() || !self.options.agents.is_empty() {
+            return Ok(Voters::default());
+        }
+        Err((head, self.doubts(&voters, truth)))
+    }
+
+    /// Says why the agents are not known, and how to name them.
+    fn doubts(&self, voters: &Voters, truth: Option<&Column>) -> String {
+        let Voters { columns, unconfirmed, rivals } = voters;
+        let mut reasons = Vec::new();
+        if !unconfirmed.is_empty() {
+            let reference = if truth.is_some() { "the truth" } else { "other columns" };
+            reasons
+                .push(format!("{} may agree with {reference} only by chance", listed(unconfirmed)));
+        }
+        if !rivals.is_empty() {
+            reasons.push(format!("{} may hold answers in another form", listed(rivals)));
+        }
+
+        let all: Vec<&str> = columns.iter().map(|it| it.name.as_str()).collect();
+        let mut confirmed = all.clone();
+        confirmed.retain(|name| unconfirmed.iter().all(|other| other.as_str() != *name));
+        let remedy = if confirmed.is_empty() {
+            "name the agents with answers.agents=NAME,NAME, or the answers of one model with answers.answer=NAME".to_owned()
+        } else if let [only] = all[..] {
+            format!(
+                "add {}, or name several agents with answers.agents=NAME,NAME",
+                word("answer", only)
+            )
+        } else if unconfirmed.is_empty() {
+            format!("add {}, with any other agents", word("agents", &all.join(",")))
+        } else {
+            format!(
+                "add {} or {}",
+                word("agents", &confirmed.join(",")),
+                word("agents", &all.join(","))
+            )
+        };
+        let others = if self.is_joined { "; name the columns of the other files too" } else { "" };
+        format!("the agents are ambiguous, because {}: {remedy}{others}", reasons.join(", and "))
     }
 
     /// The column of all answers, if the file has a row for each call. `truth` may be found on the way.
@@ -259,8 +319,9 @@ impl Layout {
         let mut truth = free.named("truth", options.truth.as_ref())?;
         let mut agent = free.named("agent", options.agent.as_ref())?;
         let mut answer = free.named("answer", options.answer.as_ref())?;
+        let verdicts = options.correct.clone().filter(|name| name != NO_COLUMN);
         let of_calls = [
-            ("correct", &options.correct),
+            ("correct", &verdicts),
             ("seconds", &options.seconds),
             ("tokens", &options.tokens),
             ("cost", &options.cost),
@@ -311,7 +372,17 @@ impl Layout {
         if options.sample.is_none() && !options.is_as_released && answer.is_some() {
             sample = free.first(SAMPLE);
         }
-        let mut voices = Vec::new();
+        // Keys whose truths differ are questions, as are keys that join the files of several models.
+        if source.is_keyed()
+            && !is_joined
+            && options.question.is_none()
+            && distinct(source, truth.as_slice()) == 1
+        {
+            let reason = "the keys may be questions or agents: if they are questions, add \
+                          answers.question=question, and otherwise convert the file";
+            return Err((0, reason.to_owned()));
+        }
+        let (mut voices, mut unconfirmed) = (Vec::new(), Vec::new());
         if let Some(answer) = answer {
             agent = agent.or_else(|| free.first(AGENT));
             for (amount, names) in amounts.iter_mut().zip(AMOUNTS) {
@@ -327,8 +398,9 @@ impl Layout {
             free.columns.retain(|it| {
                 !["seconds", "tokens", "cost"].iter().any(|name| is_called(&it.name, name))
             });
-            let voters = free.voters(truth.as_ref())?;
-            answers.extend(voters.into_iter().map(|it| (it.clone(), Some(it.name))));
+            let voters = free.voters(&question, truth.as_ref())?;
+            unconfirmed = voters.unconfirmed;
+            answers.extend(voters.columns.into_iter().map(|it| (it.clone(), Some(it.name))));
         }
         // With a row for each call, nothing else says which calls belong together.
         let calls: Vec<Column> = agent.iter().chain(&sample).cloned().collect();
@@ -375,7 +447,7 @@ impl Layout {
                 }
             }
         }
-        Ok(Self { question, truth, sample, agent, voices, only })
+        Ok(Self { question, truth, sample, agent, voices, only, unconfirmed })
     }
 
     /// Finds the columns that say which calls failed.
@@ -387,7 +459,7 @@ impl Layout {
         for voice in &mut self.voices {
             voice.error = match options.error.as_deref() {
                 None => voice.usual_error(source),
-                Some("none") => None,
+                Some(NO_COLUMN) => None,
                 Some(name) => {
                     let column = if name.contains('*') {
                         voice.matched(source, name)
@@ -478,6 +550,18 @@ impl Layout {
         ]
     }
 
+    /// The columns that have no role.
+    pub(super) fn unused<'a>(&self, source: &'a Source<'_>) -> Vec<&'a Column> {
+        let used = self.roles().into_iter().flat_map(|(_, columns)| columns);
+        let used: Vec<&Column> = used.chain(self.only.iter().map(|it| &it.0)).collect();
+        let is_unused = |column: &&Column| {
+            let inside = format!("{}.", column.name);
+            (column.shape != Shape::Inner || has_word(&column.name, OF_AMOUNTS))
+                && !used.iter().any(|it| it == column || it.name.starts_with(&inside))
+        };
+        source.columns.iter().filter(is_unused).collect()
+    }
+
     /// Notes what each column was taken for. `harness` names the format, whose other fields need no mention.
     pub(super) fn describe(&self, source: &Source<'_>, harness: &str, input: &Input<'_>) {
         let is_wide = self.voices.iter().any(|voice| voice.agent.is_some());
@@ -498,14 +582,13 @@ impl Layout {
         );
         let format = if harness.is_empty() { String::new() } else { format!("{harness}; ") };
         input.note(0, &format!("{format}read {}", parts.join("; ")));
-        let used = roles.iter().flat_map(|(_, columns)| columns.iter().copied());
-        let used: Vec<&Column> = used.chain(self.only.iter().map(|it| &it.0)).collect();
-        let is_unused = |column: &&Column| {
-            let inside = format!("{}.", column.name);
-            (column.shape != Shape::Inner || has_word(&column.name, OF_AMOUNTS))
-                && !used.iter().any(|it| it == column || it.name.starts_with(&inside))
-        };
-        let unused = listed(source.columns.iter().filter(is_unused).map(|it| &it.name));
+        if !self.unconfirmed.is_empty() {
+            let names = listed(&self.unconfirmed);
+            input.note(0, &format!(
+                "read as agents, but not clearly better than chance: {names}; answers.agents=NAME,NAME chooses the agents"
+            ));
+        }
+        let unused = listed(self.unused(source).into_iter().map(|it| &it.name));
         if harness.is_empty() && !unused.is_empty() {
             let remedy = if is_wide { "; answers.agents=NAME,NAME chooses the agents" } else { "" };
             input.note(0, &format!("columns not used: {unused}{remedy}"));

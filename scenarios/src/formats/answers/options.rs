@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 /// Those of the keys that take a list.
-pub(crate) const LISTS: [&str; 3] = ["file", "agents", "failed"];
+pub(crate) const LISTS: [&str; 4] = ["file", "agents", "failed", "right"];
 
 /// The value of `sample` or `question` that numbers rows in their order.
 pub(super) const IN_ORDER: &str = "order";
+
+/// The value of `correct` or `error` that says that there is no such column.
+pub(super) const NO_COLUMN: &str = "none";
 
 /// The key of `only` that chooses a filter of lm-evaluation-harness, which older files have no column for.
 pub(super) const FILTER: &str = "filter";
@@ -26,8 +29,10 @@ pub(crate) struct Options {
     pub(super) truth: Option<String>,
     /// The column that numbers the samples of one agent.
     pub(super) sample: Option<String>,
-    /// The column with a scorer's verdict on the answer.
+    /// The column with a scorer's verdict on the answer; `none` if answers are only compared with the truth.
     pub(super) correct: Option<String>,
+    /// The values of that column that mean a right answer, if its verdicts are words.
+    pub(super) right: Vec<String>,
     /// The column that is not empty where a call failed; `none` if no column says that.
     pub(super) error: Option<String>,
     pub(super) seconds: Option<String>,
@@ -56,7 +61,7 @@ impl Options {
         let question = question.iter().filter(|name| !name.contains(',') && *name != IN_ORDER);
         let sample = self.sample.iter().filter(|name| *name != IN_ORDER);
         let of_calls = [correct, seconds, tokens, cost].into_iter().flatten().chain(&self.agents);
-        let of_calls = of_calls.filter(|name| !name.contains('*'));
+        let of_calls = of_calls.filter(|name| !name.contains('*') && *name != NO_COLUMN);
         let roles = question.chain([agent, answer, truth].into_iter().flatten());
         roles.chain(sample).chain(of_calls).chain(self.only.keys().filter(|name| *name != FILTER))
     }

@@ -161,6 +161,12 @@ impl<'a> Source<'a> {
         if let Rows::Json(rows) = &self.rows { rows } else { &[] }
     }
 
+    /// Whether the questions are the keys of an object. Only a field that was made of a key starts where its row does.
+    pub(super) fn is_keyed(&self) -> bool {
+        let Some((_, row)) = self.objects().first() else { return false };
+        row.children.first().is_some_and(|(_, field)| field.start == row.start)
+    }
+
     /// The values of JSON at a path, with their lines.
     pub(super) fn values(&self, path: &str) -> impl Iterator<Item = (usize, &Node<'a>)> {
         self.objects().iter().filter_map(move |(line, row)| Some((*line, row.at(path)?)))

@@ -10,7 +10,7 @@ use super::settings_at;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, items, table, take, text_of};
 use crate::base::sources::Sources;
-use crate::formats::answers::Options;
+use crate::formats::answers::{Options, PLAIN_TABLE};
 use crate::formats::input::Input;
 use crate::load::catalog::{ANSWERS, DATA, is_table};
 
@@ -75,7 +75,8 @@ pub(crate) fn read(root: &mut Settings, sources: &mut Sources) -> Result<(), Dia
         .is_some_and(|(source, _)| !is_table(&source.name) && !source.name.starts_with("--"));
     let origin = if is_written { fetched.origin } else { Origin(0) };
     let refuse = |reason: String| wrong(reason, origin);
-    let (table, notes) = crate::formats::answers::read(&inputs, &options).map_err(refuse)?;
+    let (table, notes) = crate::formats::answers::read(&inputs, &options)
+        .map_err(|reason| refuse(reason).help(PLAIN_TABLE))?;
     sources.notes.extend(notes);
     *setting = settings_at(&json!(Answers::try_from(table).map_err(refuse)?), fetched.origin);
     Ok(())
