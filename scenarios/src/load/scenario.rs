@@ -4,6 +4,7 @@
 
 mod points;
 mod sections;
+mod spelling;
 mod text;
 pub(crate) mod listed;
 pub(crate) mod selection;
@@ -44,6 +45,7 @@ use sim_core::edition::Edition;
 use listed::Listing;
 use points::{Grid, Points};
 use sections::{draws, per_year, protocol_axis, sweep, unknown_keys};
+use spelling::Spelling;
 #[cfg(feature = "command-line")]
 pub(crate) use text::as_if_in;
 pub use text::{known, of_text};
@@ -339,7 +341,9 @@ fn read(
         find: &mut find,
         dropped: &mut dropped,
     };
-    let (root, mut errors) = prepare(root, context)?;
+    let (mut root, mut errors) = prepare(root, context)?;
+    let spelling = Spelling::of(&root);
+    spelling.apply("", &mut root);
     chain.notes.append(&mut sources.notes);
     let mut read_text = |key: &str| {
         root.get(key).and_then(|value| point::read::<String>(value, key, &root, &mut errors))
@@ -384,7 +388,10 @@ fn read(
     }
     for argument in &overrides.over {
         match grid::axis_argument(argument, sources) {
-            Ok(axis) => {
+            Ok(mut axis) => {
+                for value in &mut axis.values {
+                    spelling.apply(&axis.path, value);
+                }
                 axes.retain(|known| {
                     !decides(&axis.path, known)
                         && (known.path == "fault" || !decides(&known.path, &axis))

@@ -47,6 +47,20 @@ const SYNONYMS: [(&str, &str); 27] = [
     ("failover_priority", "protocol.priority"),
 ];
 
+/// Other names of the values that settings list.
+const VALUE_SYNONYMS: [(&str, &str); 5] = [
+    ("agent-impersonation", "impersonation"),
+    ("message-tampering", "tampering"),
+    ("unauthorized-access", "overreach"),
+    ("unauthorised-access", "overreach"),
+    ("information-leakage", "eavesdropping"),
+];
+
+/// A word in lower case, without the separators of its parts.
+fn folded(word: &str) -> String {
+    word.replace(['-', '_', ' '], "").to_ascii_lowercase()
+}
+
 /// What a term can stand for, with `-` or `_` between its parts.
 pub(crate) fn synonyms(term: &str) -> impl Iterator<Item = &'static str> {
     let term = term.replace('-', "_");
@@ -167,11 +181,27 @@ impl Vocabulary {
         self.schema(path).is_some_and(|schema| schema["items"]["$ref"].is_string())
     }
 
-    /// Whether a word is among the values that a setting lists.
-    pub(crate) fn lists(&self, path: &str, word: &str) -> bool {
-        let Some(schema) = self.schema(path) else { return false };
-        let choices = schema["oneOf"].as_array().into_iter().flatten().map(|it| &it["const"]);
-        choices.chain(schema["enum"].as_array().into_iter().flatten()).any(|it| it == word)
+    /// The listed value of a setting that a word stands for, whatever its case and separators: `OR-Set` is `or-set`.
+    pub(crate) fn listed(&self, path: &str, word: &str) -> Option<&str> {
+        let mut values: Vec<&str> = Vec::new();
+        // Several protocols may have the same key.
+        for (_, schema) in self.keys.iter().filter(|(known, _)| known == path) {
+            for choice in schema["oneOf"].as_array().into_iter().flatten().chain([schema]) {
+                values.extend(choice["const"].as_str());
+                values.extend(
+                    choice["enum"].as_array().into_iter().flatten().filter_map(Json::as_str),
+                );
+            }
+        }
+        if let Some(place) = values.iter().position(|value| *value == word) {
+            return Some(values[place]);
+        }
+
+        let word = folded(word);
+        let is_synonym = |value: &str| {
+            VALUE_SYNONYMS.iter().any(|(term, meaning)| *meaning == value && folded(term) == word)
+        };
+        values.into_iter().find(|value| folded(value) == word || is_synonym(value))
     }
 
     /// All keys that a word can have.

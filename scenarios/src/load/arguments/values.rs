@@ -108,9 +108,11 @@ impl<'a> Values<'a> {
     fn setting(&mut self, path: &mut String, value: &mut String) {
         // `reads=lease` can only be meant for the protocol, although `reads` is short for a key of the workload.
         let own = format!("protocol.{}", short_setting(path));
-        if value.split(',').all(|item| self.vocabulary.lists(&own, item)) {
+        if value.split(',').all(|item| self.vocabulary.listed(&own, item).is_some()) {
             *path = own;
         }
+        // Before a scenario is loaded, the value is compared with the rows of its example.
+        *value = each_item(value, |item| self.vocabulary.listed(path, item).map(str::to_owned));
         // Tables print `panel=all`, which is no list with one name.
         if path == PANEL && value == "all" && !self.inherited.contains(value) {
             *value = inline(&json!(value));
