@@ -266,7 +266,7 @@ pub fn lines(
     for FailureReport { failure, kept } in told {
         lines.push(failure.line(plan));
         if !failure.witness.is_empty() {
-            let witness = with_options(&failure.witness, &plan.points[failure.point]);
+            let witness = with_options(&failure.witness, &plan.points[failure.point], failure.seed);
             lines.push(format!("      {}", crate::base::diagnostic::clean(&witness)));
         }
         let Some(Kept { trace, smaller }) = kept else {

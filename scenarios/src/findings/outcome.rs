@@ -4,6 +4,7 @@ use sim_core::outcome::{Outcome, Verdict};
 
 use crate::base::terminal::painted;
 use crate::load::point::Point;
+use crate::runs::decisions::option_name;
 use crate::runs::table::{assumptions, class_word};
 
 /// The mark of a verdict.
@@ -34,12 +35,12 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
 }
 
 /// The witness with the names that the scenario gives its nodes and options: who "decided B" decided "B (Vue)".
-pub(crate) fn with_options(witness: &str, point: &Point) -> String {
+pub(crate) fn with_options(witness: &str, point: &Point, seed: u64) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
     let (mut before, witness) = ("", crate::load::label::with_names(point, witness));
     let words = witness.split(' ').map(|word| {
         let letter = word.trim_end_matches([',', ';', '.']);
-        let name = if BEFORE.contains(&before) { point.option_name(letter) } else { None };
+        let name = if BEFORE.contains(&before) { option_name(point, seed, letter) } else { None };
         before = word;
         match name {
             Some(name) => format!("{letter} ({name}){}", &word[letter.len()..]),
@@ -58,7 +59,7 @@ pub(crate) fn broken(outcome: &Outcome, point: &Point) -> Vec<String> {
             format!("  {mark} {} ({class}, assumptions {assumed}) at {at} s", breach.property),
             format!(
                 "    {}",
-                crate::base::diagnostic::clean(&with_options(&breach.witness, point))
+                crate::base::diagnostic::clean(&with_options(&breach.witness, point, outcome.seed))
             ),
         ]
     });

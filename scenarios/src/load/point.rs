@@ -185,18 +185,6 @@ impl Point {
         self.entry.about.is_service || self.is_lock()
     }
 
-    /// The name that the scenario gives the option with this letter.
-    pub(crate) fn option_name(&self, letter: &str) -> Option<String> {
-        let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
-        // The letters of recorded answers differ from question to question.
-        if self.answers.is_some() {
-            return None;
-        }
-        self.resolved()["workload"]["options"][usize::from(letter - b'A')]
-            .as_str()
-            .map(str::to_owned)
-    }
-
     /// Whether its problem has a metric.
     pub(crate) fn measures(&self, metric: &str) -> bool {
         self.entry.metrics.iter().any(|known| known.name == metric)

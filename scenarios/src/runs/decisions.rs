@@ -128,17 +128,28 @@ fn answer_cell(text: &str) -> String {
     if is_number { text.to_owned() } else { text_cell(text).into_owned() }
 }
 
-/// The option that each letter in the steps of a vote stands for.
-pub(crate) fn legend(point: &Point, seed: u64) -> Option<String> {
-    let options: Vec<String> = if let Some(answers) = &point.answers {
+/// The options of a run in the order of their letters. Those of recorded answers differ from question to question.
+fn options(point: &Point, seed: u64) -> Option<Vec<String>> {
+    if let Some(answers) = &point.answers {
         let (table, seats) = (answers.table(), &point.derived.seats);
         let question = (seed % table.questions.len() as u64) as usize;
         let mut given = Vec::from_iter(asked(table, seats, question).into_iter().map(|(_, it)| it));
         let options = table.ballot_options(question, &mut given, seats.has_grades);
-        options.iter().map_while(|it| table.texts.get(*it as usize).cloned()).collect()
+        Some(options.iter().map_while(|it| table.texts.get(*it as usize).cloned()).collect())
     } else {
-        serde_json::from_value(point.resolved()["workload"]["options"].take()).ok()?
-    };
+        serde_json::from_value(point.resolved()["workload"]["options"].take()).ok()
+    }
+}
+
+/// The name of the option that has this letter in a run.
+pub(crate) fn option_name(point: &Point, seed: u64, letter: &str) -> Option<String> {
+    let [letter @ b'A'..=b'Z'] = letter.as_bytes() else { return None };
+    options(point, seed)?.into_iter().nth(usize::from(letter - b'A'))
+}
+
+/// The option that each letter in the steps of a vote stands for.
+pub(crate) fn legend(point: &Point, seed: u64) -> Option<String> {
+    let options = options(point, seed)?;
     let entry =
         |(letter, option): (char, &String)| format!("{letter} = {}", clipped(&clean(option), 40));
     Some(format!("options: {}", Vec::from_iter(('A'..).zip(&options).map(entry)).join(", ")))

@@ -15,6 +15,7 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::debug::event::{Event, Report};
 use crate::debug::incident::attacks;
 use crate::load::point::Point;
+use crate::runs::decisions::option_name;
 
 /// The name of the lane of a membership.
 pub(super) const EVICTED: &str = "evicted";
@@ -188,8 +189,9 @@ impl ProgressLog {
             && self.measured == Measured::Decided
             && !self.values.is_empty()
         {
-            let named =
-                |value: &String| clean(&point.option_name(value).unwrap_or_else(|| value.clone()));
+            let named = |value: &String| {
+                clean(&option_name(point, outcome.seed, value).unwrap_or_else(|| value.clone()))
+            };
             let values: Vec<String> = self.values.keys().map(named).collect();
             *label += &format!(": {}", clipped(&values.join(" and "), 24));
             if values.len() > 1 {

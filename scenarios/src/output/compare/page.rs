@@ -41,7 +41,7 @@ pub(crate) fn write(
         failure.filter(|(_, point, _)| point.simulation.is_repeatable())
     {
         if let Some(breach) = guarded(point.simulation.as_ref(), seed).first_violation() {
-            let witness = crate::findings::outcome::with_options(&breach.witness, point);
+            let witness = crate::findings::outcome::with_options(&breach.witness, point, seed);
             let text = format!("{side} violates {}: {witness} (seed {seed}).", breach.property);
             brief.screen.add(Block::Cause(" ".to_owned(), text));
         }

@@ -72,7 +72,10 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
             "FAIL: {} is violated after {} ({verdict}): {}.",
             breach.property,
             spoken(breach.at.as_millis_f64()),
-            clipped(&clean(&with_short_times(&with_options(&breach.witness, point))), WITNESS)
+            clipped(
+                &clean(&with_short_times(&with_options(&breach.witness, point, outcome.seed))),
+                WITNESS
+            )
         ),
         (Verdict::Pass, _) => {
             format!("PASS: {name} kept its guarantees with seed {}.", outcome.seed)

@@ -183,7 +183,8 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
     if !lacks_nodes {
         let text = match &failure.shown {
             Some(shown) if !failure.witness.is_empty() => {
-                let witness = with_short_times(&with_options(&failure.witness, point));
+                let witness =
+                    with_short_times(&with_options(&failure.witness, point, failure.seed));
                 clipped(&clean(&format!("{}: {witness}", shown.reason)), WITNESS)
             }
             _ => clipped(&failure.what, 3 * WITNESS),
