@@ -10,7 +10,7 @@ use sim_core::workload::Rate;
 
 use super::columns::{self, Cell, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED};
 use super::estimate::is_cut_off;
-use super::harm::{Amount, meant, sizes};
+use super::harm::{Amount, MISSED_VETO, SPLIT_VIEWS, meant, of_settings, sizes};
 use super::outage::{Apart, LostQuorum, Waits};
 use super::overload::is_overloaded;
 use super::table::{cell, needed};
@@ -160,6 +160,11 @@ impl Fact {
         }
     }
 
+    /// Whether it is a time that did not end.
+    pub(crate) const fn is_unfinished(&self) -> bool {
+        matches!(self, Self::Harm { harm: Harm { count: Count::Unfinished(_), .. }, .. })
+    }
+
     /// Whether it is a harm of normal operation.
     pub(crate) const fn is_minor(&self) -> bool {
         matches!(self, Self::Harm { harm: Harm { if_abnormal: Some(_), .. }, .. })
@@ -219,6 +224,13 @@ impl Experience {
         }
         if experience.harms.is_empty() {
             experience.harms.extend(runs.violation());
+        }
+        for harm in [&MISSED_VETO, &SPLIT_VIEWS] {
+            if !harm.is_fallback || experience.harms.is_empty() {
+                let mut own = all.clone();
+                own.retain(|at| of_settings(&points[*at]) == Some(harm));
+                experience.add_harm(runs, &own, harm);
+            }
         }
         experience.harms.sort_by_key(Fact::is_minor);
         experience.harms.truncate(NAMED);

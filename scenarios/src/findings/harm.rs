@@ -1,12 +1,44 @@
-//! Counts the harms that a problem declares.
+//! Counts the harms that a problem declares, and those that follow from the settings of a scenario.
 
+use protocols::problem::decision::DECIDED_OPTION;
 use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use reports::stats::Observation;
-use sim_core::fault::FaultKind::{Corrupt, DiskCorrupt, DiskLie, Rollback, Wipe};
+use serde_json::json;
+use sim_core::fault::FaultKind::{
+    Corrupt, DiskCorrupt, DiskLie, OneWay, Partition, Rollback, Wipe,
+};
 use sim_core::harm::{Count, Harm};
+use sim_core::time::Duration;
 
+use crate::load::opinions::vetoed_options;
 use crate::load::point::Point;
+
+const VIEWS_UNEQUAL: &str = "views_unequal_ms";
+
+/// A vote guarantees to respect only the vetoes that it counted.
+pub(super) const MISSED_VETO: Harm =
+    Harm::new("missed vetoes", Count::Runs(DECIDED_OPTION), "A vetoed option was decided");
+
+/// Members that a partition keeps from meeting declare nobody dead, so no other harm shows it.
+pub(super) const SPLIT_VIEWS: Harm = Harm::new(
+    "split views",
+    Count::Sizes(&[VIEWS_UNEQUAL]),
+    "The views of the members differed for {}",
+)
+.as_fallback();
+
+/// The harm that the settings of a point make possible. A problem cannot declare it, since the same values of its
+/// metric are harmless under other settings.
+pub(super) fn of_settings(point: &Point) -> Option<&'static Harm> {
+    if point.entry.name == "voting" && point.answers.is_none() {
+        let config = json!(point.simulation.config());
+        return config["rule"].as_str()?.contains("veto(").then_some(&MISSED_VETO);
+    }
+    let faults = &point.simulation.setup().faults;
+    let is_cut = faults.iter().any(|spec| [Partition, OneWay].contains(&spec.fault.kind()));
+    (is_cut && point.measures(VIEWS_UNEQUAL)).then_some(&SPLIT_VIEWS)
+}
 
 /// How much of a harm one configuration had.
 #[derive(Clone, Copy)]
@@ -36,6 +68,16 @@ impl Amount {
             // The default of a vote is its decision.
             Count::Runs("undecided_ratio" | "undecided_nodes_count") if has_default(point) => {
                 return None;
+            }
+            Count::Runs(DECIDED_OPTION) => {
+                let vetoed = vetoed_options(point);
+                let hits = sample.iter().filter(|seen| vetoed.contains(&(seen.value as usize)));
+                return Some(Self::of_runs(hits.count() as u64, sample.len() as u64));
+            }
+            // Any change takes a period to spread.
+            Count::Sizes(_) if harm.metric == Some(VIEWS_UNEQUAL) => {
+                let period = point.resolved()["protocol"]["period"].take();
+                serde_json::from_value::<Duration>(period).ok()?.as_millis_f64()
             }
             Count::Above(_, key) => point.resolved()["workload"][key].as_f64()?,
             _ => 0.0,

@@ -89,6 +89,7 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         }
     }
     of_outcome.extend(point.simulation.figures().iter().map(|(metric, _)| metric));
+    of_outcome.extend(super::harm::of_settings(point).and_then(|harm| harm.metric));
     of_outcome.extend(point.is_vote().then_some(DECIDED_NODES));
     if point.measures(AGREED_OUTCOME) {
         of_outcome.extend([AGREED_OUTCOME, WELFARE[0], WELFARE[1]]);
@@ -96,6 +97,22 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_outcome);
     all.chain(of_load).chain(super::tail::needed(point)).chain(super::untested::needed(point))
+}
+
+/// The mean of a metric over the runs in which the parties of a bargain agreed.
+pub(crate) fn mean_of_agreements(aggregate: &Aggregate, metric: &str) -> Option<f64> {
+    // Each bargain that ended has all three values, so the samples are aligned.
+    let values = aggregate.samples.get(metric)?;
+    let broken_down = aggregate.samples.get("broken_down_ratio")?;
+    let one_sided = aggregate.samples.get("one_sided_ratio")?;
+
+    let mut agreed = Vec::new();
+    for ((seen, broken_down), one_sided) in values.iter().zip(broken_down).zip(one_sided) {
+        if broken_down.value == 0.0 && one_sided.value == 0.0 {
+            agreed.push(seen.value);
+        }
+    }
+    (!agreed.is_empty()).then(|| agreed.iter().sum::<f64>() / agreed.len() as f64)
 }
 
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.

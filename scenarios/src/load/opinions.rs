@@ -62,9 +62,23 @@ pub(crate) fn veto_against(point: &Point, option: &str) -> Option<String> {
     }
     let mut holders =
         resolved["protocol"]["voters"]["veto"].as_array()?.iter().filter_map(Json::as_u64);
-    let holder =
-        holders.find(|node| stated.get(*node as usize).is_some_and(|own| own != option))?;
+    // An opinion that is no single option, such as a ranking, may support several.
+    let options = resolved["workload"]["options"].as_array()?;
+    let is_against = |own: &String| own != option && options.iter().any(|it| text(it) == *own);
+    let holder = holders.find(|node| stated.get(*node as usize).is_some_and(is_against))?;
     Some(point.names().of_node(NodeId(holder as u32)))
+}
+
+/// The places of the options that a veto is against.
+pub(crate) fn vetoed_options(point: &Point) -> Vec<usize> {
+    let options = point.resolved()["workload"]["options"].take();
+    let mut vetoed = Vec::new();
+    for (place, option) in options.as_array().into_iter().flatten().enumerate() {
+        if veto_against(point, &text(option)).is_some() {
+            vetoed.push(place);
+        }
+    }
+    vetoed
 }
 
 /// The only holder of a veto, if no deadline lets a vote end without its ballot.

@@ -105,7 +105,7 @@ fn use_cases_say_their_outcome() {
         ("sequential-work", "200 of 200 steps are done after "),
         ("sequential-work", "; agents see them in different orders in 0 of 2 runs."),
         ("configuration-management", "An agent reads an outdated setting in 0 of 2 runs."),
-        ("negotiation", "They fail to agree in 0 % of the runs. Their compromise is worth"),
+        ("negotiation", "to the one that gains less. They fail to agree in 0 % of the runs."),
         ("access-control", "one is carried out in 0 of 2 runs"),
         ("credential-management", "An expired key is accepted in 0 of 2 runs"),
         ("audit-logging", "Under edit, an audit is deceived in 0 of 2 runs"),

@@ -30,6 +30,7 @@ mod exports;
 mod extra_runs;
 mod failures;
 mod files;
+mod first_sentences;
 mod fuzz;
 mod histories;
 mod honoured;

@@ -476,7 +476,7 @@ fn the_example_does_not_judge_another_case() {
             0,
             "all decide approve",
         ),
-        ("offline-first partition=n0 for=30s rate=1/s", 0, "All replicas converged"),
+        ("offline-first partition=n0 for=30s rate=1/s", 0, "have received each other's updates"),
         ("byzantine-coordinator agents=7 byzantine=2,3", 10, "FAIL at lie=3, not at 2"),
         (
             "byzantine-coordinator agents=7 example=false adversary.against=n1 adversary.rushing=false",
@@ -504,7 +504,7 @@ fn the_example_does_not_judge_another_case() {
         (
             "membership/management agents=6 crash=n2 period=10s",
             0,
-            "✓ No live member was declared dead. Detecting",
+            "in the median run. All notice the crash after",
         ),
         ("raft-manager faults=none", 0, "nodes · no faults ·"),
         ("negotiation faults=none", 0, "nodes · no faults ·"),

@@ -22,7 +22,7 @@ use crate::findings::harm::has_default;
 use crate::findings::judged::size;
 use crate::findings::panels::Gain;
 use crate::findings::sweep::Findings;
-use crate::findings::table::{DECIDED_NODES, WELFARE, cell};
+use crate::findings::table::{DECIDED_NODES, WELFARE, cell, mean_of_agreements};
 use crate::findings::untested;
 use crate::load::opinions;
 use crate::load::point::Point;
@@ -77,7 +77,7 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
             match part {
                 Part::Metric(name) | Part::Property(name) => told.push(*name),
                 Part::Informed | Part::Step => told.extend(part.metric()),
-                Part::Outcome => told.extend([AGREEMENT, UNDECIDED, "wrong_ratio"]),
+                Part::Outcome => told.extend([AGREEMENT, UNDECIDED, DECIDED_OPTION, "wrong_ratio"]),
                 _ => {}
             }
         }
@@ -220,6 +220,11 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             .param(path)
             .or_else(|| at(&point.resolved(), path).cloned())
             .map(|value| match value.as_array() {
+                // Each run draws the opinions of agents that have none written.
+                Some(items) if items.is_empty() && path == "workload.opinions" => {
+                    "what they believe".to_owned()
+                }
+                Some(items) if items.is_empty() => "none".to_owned(),
                 Some(items) => items.iter().map(text).collect::<Vec<_>>().join(", "),
                 None => text(&value),
             }),
@@ -316,6 +321,22 @@ fn range(findings: &Findings<'_>, points: &[usize], metric: &'static str) -> Opt
             other => values.extend(other.value().map(|value| (value, amount(metric, value)))),
         }
     }
+    span(values)
+}
+
+/// The worth of a compromise, or its lowest and highest one. Runs without an agreement have none.
+fn worth(findings: &Findings<'_>, points: &[usize], metric: &str) -> Option<String> {
+    let mut values = Vec::new();
+    for at in points {
+        if let Some(mean) = mean_of_agreements(&findings.aggregates[*at], metric) {
+            values.push((mean, amount(metric, mean)));
+        }
+    }
+    span(values)
+}
+
+/// The texts of the lowest and the highest value.
+fn span(mut values: Vec<(f64, String)>) -> Option<String> {
     values.sort_by(|one, other| one.0.total_cmp(&other.0));
     let ((_, lowest), (_, highest)) = (values.first()?, values.last()?);
     Some(if lowest == highest { lowest.clone() } else { format!("{lowest} to {highest}") })
@@ -461,7 +482,7 @@ fn compromise(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
                 (Some(pieces), _) => format!("{}, {place}", pieces - place),
                 (_, Some(worths)) => worths.iter().map(text).collect::<Vec<_>>().join(", "),
                 _ => {
-                    let [mean, least] = WELFARE.map(|metric| range(findings, points, metric));
+                    let [mean, least] = WELFARE.map(|metric| worth(findings, points, metric));
                     return Some(format!(
                         "is worth {} to the average party and {} to the one that gains less",
                         mean?, least?

@@ -26,7 +26,8 @@ pub(super) fn outcome(findings: &Findings<'_>, summary: &Summary) -> Vec<String>
     let experience = &summary.experience;
     let mut parts = Vec::new();
     for (harm, sentence) in experience.harms.iter().zip(&summary.harms) {
-        if !covered.iter().any(|name| harm.is_counted_by(name)) {
+        // The sentences of a scenario leave out the configurations in which a time did not end.
+        if harm.is_unfinished() || !covered.iter().any(|name| harm.is_counted_by(name)) {
             parts.push(sentence.clone());
         }
     }
