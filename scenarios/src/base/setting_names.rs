@@ -249,7 +249,7 @@ pub(crate) fn is_reserved(word: &str) -> bool {
 }
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-pub(crate) const LISTS: [&str; 26] = [
+pub(crate) const LISTS: [&str; 29] = [
     "team",
     "workload.truth.competence",
     "workload.values",
@@ -260,6 +260,9 @@ pub(crate) const LISTS: [&str; 26] = [
     "workload.price",
     "workload.call_errors",
     "workload.call_hangs",
+    "workload.provider",
+    "workload.ask",
+    "workload.misleading",
     "protocol.roster",
     "protocol.voters.weights",
     "protocol.voters.veto",

@@ -50,6 +50,8 @@ pub(crate) mod pictured;
 #[cfg(feature = "command-line")]
 pub(crate) mod table;
 #[cfg(feature = "command-line")]
+pub(crate) mod liars;
+#[cfg(feature = "command-line")]
 pub(crate) mod experience;
 #[cfg(feature = "command-line")]
 pub(crate) mod panels;

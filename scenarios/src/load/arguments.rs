@@ -27,9 +27,7 @@ use crate::load::point::Point;
 use crate::load::scenario::Overrides;
 use crate::load::vocabulary::Vocabulary;
 use crate::load::word::{self, Word};
-
-/// What liars do, unless their fault says it.
-pub(crate) const STRATEGY: &str = "adversary.strategy";
+pub(crate) use crate::team::liars::STRATEGY;
 
 /// The plain arguments of one command or test.
 #[derive(Default)]
@@ -124,6 +122,15 @@ impl Arguments {
                 word.settle_clash(protocol);
             }
             values.rewrite(word);
+
+            // Elsewhere such a list is by agent.
+            if let (Word::Setting { path, value }, Some(times)) =
+                (&*word, text.strip_prefix("thinking="))
+                && path == crate::team::TAKES
+                && word::is_varied(value)
+            {
+                clashes.push(format!("{text} tries each time for all workers; for a time by worker, write 'thinking=[{times}]'"));
+            }
 
             if is_short {
                 let with_key = subject.protocols.iter().find_map(|protocol| word.clash(protocol));

@@ -28,7 +28,7 @@ use crate::load::systems::System;
 use crate::load::variant;
 use crate::load::{form, pace, regions};
 use crate::team::OPINIONS;
-use crate::team::calls::{slowest_call, with_retries};
+use crate::team::calls::{readiness, slowest_call};
 use crate::team::panel::Seats;
 
 pub(crate) use timing::Timing;
@@ -328,7 +328,7 @@ impl Derivation<'_> {
             if panel.last().is_some_and(|name| name.starts_with(THEN)) {
                 span.max = span.max * 2;
             }
-            span.max = with_retries(span.max, self.root);
+            let span = readiness(span, self.root);
             self.assume("workload.ready_after", json!(span), "", "from the times of the agents");
         }
     }

@@ -67,6 +67,7 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     sites::cap_copies,
     point::place_clients,
     point::derive_settings,
+    team::arm_liars,
     sites::assume_lag,
     point::spread_keys,
     point::let_clients_give_up,

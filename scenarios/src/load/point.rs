@@ -42,7 +42,7 @@ use crate::load::template::{self, Template};
 use crate::load::tolerance::Tolerance;
 use crate::load::variant;
 use crate::load::{form, presets, regions};
-use crate::team::panel;
+use crate::team::{liars, panel};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
 const LINGER: Duration = Duration::from_secs(1);
@@ -387,9 +387,13 @@ pub fn build(
     let has_gap = list(root, "fault", &mut errors).iter().any(form::has_no_target);
     let document = Document::Whole(Arc::new(document));
     let understand = |(path, written): &(String, Settings)| {
-        let is_median =
-            path == panel::RULE && crate::base::document::text_of(written) == Some(panel::MEDIAN);
-        if has_gap && path.starts_with("fault[") || is_median {
+        // These are resolved to other settings, under names that would mislead.
+        let is_translated = match crate::base::document::text_of(written) {
+            Some(panel::MEDIAN) => path == panel::RULE,
+            Some(liars::WRONG) => path.ends_with(".strategy"),
+            _ => false,
+        };
+        if has_gap && path.starts_with("fault[") || is_translated {
             None
         } else {
             at(&resolved, path).cloned()

@@ -85,6 +85,8 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
         ("FaultSpec", "target", named.clone()),
         ("FaultSpec", "from", named.clone()),
         ("FaultSpec", "to", named),
+        ("FaultSpec", "strategy", json!({ "const": crate::team::liars::WRONG })),
+        ("AdversarySpec", "strategy", json!({ "const": crate::team::liars::WRONG })),
         ("FaultSpec", "groups", json!({ "const": "each" })),
         ("NetworkSpec", "round_trip", json!({ "type": "string" })),
     ];

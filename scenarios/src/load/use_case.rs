@@ -1,5 +1,7 @@
 //! Whether the words of a command line mean the example of a use case, or its mechanism with the user's team.
 
+use sim_core::providers::Providers;
+
 use crate::base::diagnostic::clean;
 use crate::base::setting_names::first_step;
 use crate::base::values::{argument, plain, text};
@@ -34,7 +36,7 @@ const BESIDE_THE_SYSTEM: [&str; 15] = [
 ];
 
 /// What describes agents. Every use case accepts these words, so that one team can be tried in all of them.
-const OF_AGENTS: [&str; 11] = [
+const OF_AGENTS: [&str; 12] = [
     "thinking",
     "tokens",
     "price",
@@ -46,11 +48,23 @@ const OF_AGENTS: [&str; 11] = [
     "call_hangs",
     "call_timeout",
     "call_retries",
+    "provider",
 ];
 
 /// The other words that give a team or its faults.
-const OF_TEAMS: [&str; 10] =
-    [AGENTS, "team", "nodes", "tolerates", "veto", "roster", "step", "outcomes", "pie", "fault"];
+const OF_TEAMS: [&str; 11] = [
+    AGENTS,
+    "team",
+    "nodes",
+    "tolerates",
+    "veto",
+    "roster",
+    "ask",
+    "step",
+    "outcomes",
+    "pie",
+    "fault",
+];
 
 /// The reference to the mechanism of a scenario, if that is the built-in example of a use case.
 pub(crate) fn mechanism_of(scenario: &Scenario) -> Option<String> {
@@ -78,7 +92,12 @@ fn is_of_team(path: &str) -> bool {
         .iter()
         .find_map(|it| path.strip_prefix(it));
     let key = first_step(key.unwrap_or(path));
-    OF_AGENTS.iter().chain(&OF_TEAMS).chain(&OPINIONS).any(|known| *known == key)
+    OF_AGENTS
+        .iter()
+        .chain(Providers::NAMES)
+        .chain(&OF_TEAMS)
+        .chain(&OPINIONS)
+        .any(|known| *known == key)
 }
 
 /// Whether a word changes the system of an example. Choosing one of its own rows does not: the commands that repeat a

@@ -69,7 +69,12 @@ impl Reading<'_> {
         });
 
         let protocols = self.normalise(scenario.as_deref())?;
-        let spared_messages = self.arm(scenario.as_deref(), &protocols, is_adapted);
+        let seeks_worst_liar = scenario.as_deref().is_some_and(|it| self.seeks_worst_liar(it));
+        let spared_messages = if seeks_worst_liar {
+            None
+        } else {
+            self.arm(scenario.as_deref(), &protocols, is_adapted)
+        };
 
         let mut example = None;
         if is_changed && self.references.iter().all(|reference| is_built_in(reference)) {
@@ -115,7 +120,32 @@ impl Reading<'_> {
 
         self.add_sides(&paths, &mut overrides);
         self.add_disagreement(&paths, &mut overrides);
+        if seeks_worst_liar
+            && !liars::try_all_kinds(&self.references[0], &mut overrides)
+            && self.arguments.words.iter().any(Word::is_byzantine)
+        {
+            overrides.set.push(format!("{STRATEGY}=equivocate"));
+        }
         Ok(overrides)
+    }
+
+    /// Whether this is the sweep of a use case that leaves open what its liars do and say.
+    fn seeks_worst_liar(&self, scenario: &Scenario) -> bool {
+        let is_use_case =
+            matches!(&self.references[..], [only] if only.starts_with(mechanism::PREFIX));
+        let describes_attack = |word: &Word| match word {
+            Word::Fault { keys, .. } => {
+                word.is_byzantine()
+                    && keys.keys().any(|key| !["kind", "target", "at"].contains(&key.as_str()))
+            }
+            _ => false,
+        };
+        is_use_case
+            && self.is("sweep")
+            && scenario.points.first().is_some_and(point::Point::is_vote)
+            && !self.words.iter().any(|word| word.to_string_lossy().contains("strategy"))
+            && !self.arguments.words.iter().any(describes_attack)
+            && !liars::has_written_opinions(scenario, &self.arguments.words)
     }
 
     /// Returns the protocols that the first scenario will run.

@@ -1,13 +1,14 @@
-//! The messages in which a Byzantine agent of a command line lies, if the user names no strategy.
+//! What a Byzantine agent of a command line does, if the user names no strategy.
 
 use sim_core::simulation::Entry;
 
 use crate::load::arguments::baselines::load;
 use crate::load::catalog::is_built_in;
 use crate::load::opinions;
-use crate::load::scenario::Scenario;
+use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::word::Word;
 use crate::team::TEAM;
+use crate::team::liars::{KINDS, STRATEGY, WRONG};
 use crate::team::roles::RELAYS;
 
 const OPINIONS: &str = "workload.opinions";
@@ -25,7 +26,27 @@ pub(super) fn messages(
     RELAYS.into_iter().filter(|kind| entry.messages.contains(kind)).collect()
 }
 
-fn has_written_opinions(scenario: &Scenario, words: &[Word]) -> bool {
+/// Tries each kind of liar, if the scenario has a liar that can be any of them. Returns whether it does.
+pub(super) fn try_all_kinds(reference: &str, overrides: &mut Overrides) -> bool {
+    let mut trial = overrides.clone();
+    trial.set.push(format!("{STRATEGY}={WRONG}"));
+    let Ok((scenarios, _)) = scenario::load(&[reference.to_owned()], &trial, false) else {
+        return false;
+    };
+
+    let has_liars = scenarios[0]
+        .points
+        .iter()
+        .any(|point| !point.resolved()["workload"]["misleading"].is_null());
+    if has_liars {
+        overrides
+            .over
+            .push(format!("{STRATEGY}={}", KINDS.map(|(strategy, _)| strategy).join(",")));
+    }
+    has_liars
+}
+
+pub(super) fn has_written_opinions(scenario: &Scenario, words: &[Word]) -> bool {
     let has_opinions = |it: &Scenario| it.points.first().is_some_and(opinions::are_written);
     let gives_opinions = |word: &Word| match word {
         Word::Setting { path, value } if path == TEAM && value.starts_with('"') => {

@@ -9,7 +9,7 @@ use sim_core::time::{Duration, DurationRange};
 use super::give::give_all_a_turn;
 use super::{Case, NODES};
 use crate::base::diagnostic::Diagnostic;
-use crate::base::document::{entry_mut, items_mut, text_of};
+use crate::base::document::{entry_mut, items, items_mut, text_of};
 use crate::base::numbers::{spoken, times};
 use crate::base::values::settings_at;
 
@@ -39,14 +39,37 @@ pub(crate) fn slowest_call(root: &Settings) -> Duration {
 }
 
 /// How long a call can take that takes `attempt` if it succeeds at once.
-pub(crate) fn with_retries(attempt: Duration, root: &Settings) -> Duration {
-    if ["workload.call_errors", "workload.call_hangs"].iter().all(|path| root.at(path).is_none()) {
-        return attempt;
+fn with_retries(attempt: Duration, root: &Settings) -> Duration {
+    let retries = root.at(CALL_RETRIES).and_then(|it| it.read().ok());
+    let retries = u64::from(retries.unwrap_or(CallFailures::RETRIES));
+    let mut longest = attempt;
+    if ["workload.call_errors", "workload.call_hangs"].iter().any(|path| root.at(path).is_some()) {
+        let timeout = root.at(CALL_TIMEOUT).and_then(|it| it.read().ok()).unwrap_or_default();
+        longest = times(attempt.max(timeout), retries + 1);
     }
-    let timeout =
-        root.at("workload.call_timeout").and_then(|it| it.read().ok()).unwrap_or_default();
-    let retries = root.at("workload.call_retries").and_then(|it| it.read().ok());
-    times(attempt.max(timeout), u64::from(retries.unwrap_or(CallFailures::RETRIES)) + 1)
+
+    let providers = super::providers::read(root);
+    if providers.apply() {
+        // An outage can break off one attempt just before its end.
+        let broken = providers.down_at.map_or(Duration::ZERO, |at| at.min(attempt));
+        longest = longest + broken + providers.longest_pauses(retries);
+    }
+    longest.min(Duration::LONGEST)
+}
+
+/// From the earliest to the latest time at which a voter has an opinion or abstains, if its attempts take `thinking`.
+pub(crate) fn readiness(thinking: DurationRange, root: &Settings) -> DurationRange {
+    let turns = root.at("workload.ask").map_or(0, |it| items(it).len() as u64);
+    let pause =
+        root.at("workload.ask_next_after").and_then(|it| it.read().ok()).unwrap_or_default();
+    let max = with_retries(thinking.max, root) + times(pause, turns.saturating_sub(1));
+
+    // An agent that is refused or not asked takes no time to think.
+    let can_abstain = turns > 0 || super::providers::read(root).can_refuse();
+    DurationRange {
+        min: if can_abstain { Duration::ZERO } else { thinking.min },
+        max: max.min(Duration::LONGEST),
+    }
 }
 
 /// The longest time of a model call that succeeds at once.
@@ -93,16 +116,22 @@ fn assume_timeout(case: &mut Case<'_>, (path, what): (&str, &str), awaited: Dura
     );
 }
 
-fn refuse(case: &mut Case<'_>, path: &str, title: String, label: &str) {
+pub(super) fn refuse(case: &mut Case<'_>, path: &str, title: String, label: &str) {
     let origin = case.root.at(path).map_or(Origin(0), |it| it.origin);
     case.errors.push(Diagnostic::new("E0302", title, origin).label(label));
 }
 
 fn limit_calls(case: &mut Case<'_>) {
     let slowest = slowest_attempt(case.root);
-    let failure = ["workload.call_errors", "workload.call_hangs"]
-        .into_iter()
-        .find(|it| case.root.at(it).is_some());
+    let failure = [
+        "workload.call_errors",
+        "workload.call_hangs",
+        "workload.rate_limit",
+        "workload.rate_limits",
+        super::providers::DOWN,
+    ]
+    .into_iter()
+    .find(|it| case.root.at(it).is_some());
     let has_calls = ["thinking", "answers"]
         .iter()
         .any(|key| case.root.at(&format!("workload.{key}")).is_some());

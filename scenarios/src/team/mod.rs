@@ -3,25 +3,32 @@
 pub(crate) mod names;
 mod case;
 pub(crate) mod panel;
+mod agents;
 mod nodes;
 mod give;
 pub(crate) mod calls;
+pub(crate) mod providers;
+pub(crate) mod liars;
 pub(crate) mod roles;
 
 use sim_core::settings::{Origin, Settings};
 
+pub(crate) use self::agents::{Agent, Team};
 pub(crate) use self::case::Case;
 #[cfg(feature = "command-line")]
 pub(crate) use self::give::UNWEIGHTED;
-pub(crate) use self::give::{Agent, options_for};
+pub(crate) use self::give::options_for;
 use crate::base::diagnostic::Diagnostic;
 
 pub(crate) const TEAM: &str = "team";
 pub(crate) const NODES: &str = "protocol.nodes";
 const WEIGHTS: &str = "protocol.voters.weights";
 
+/// What a lease calls the thinking time of its workers.
+pub(crate) const TAKES: &str = "protocol.takes";
+
 /// The lists with an entry for each agent.
-pub(crate) const BY_AGENT: [&str; 9] = [
+pub(crate) const BY_AGENT: [&str; 11] = [
     "workload.opinions",
     "workload.worth",
     "workload.truth.competence",
@@ -30,6 +37,8 @@ pub(crate) const BY_AGENT: [&str; 9] = [
     "workload.price",
     "workload.call_errors",
     "workload.call_hangs",
+    "workload.provider",
+    TAKES,
     WEIGHTS,
 ];
 
@@ -58,12 +67,18 @@ pub(crate) fn give(
     case: &mut Case<'_>,
     fit_example: impl FnOnce(&mut Settings),
 ) -> Result<(), Vec<Diagnostic>> {
-    give::seat_team(case)?;
+    give::as_lists(case.root, case.entry);
+    panel::seat_panel(case)?;
+    let team = Team::read(case.root, case.entry, case.errors);
+    give::seat(&team, case)?;
     fit_example(case.root);
+
+    providers::describe(&team, case);
     calls::describe_calls(case);
     if case.is_use_case {
         calls::fit_use_case(case);
     }
+    liars::choose(&team, case);
     roles::assign_roles(case);
-    panel::seat_panel(case)
+    Ok(())
 }

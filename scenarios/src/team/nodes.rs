@@ -51,7 +51,7 @@ pub(super) fn seat_controller(case: &mut Case<'_>, entry: &Entry) {
 const TARGETS: [&str; 5] = ["target", "from", "to", "groups", "against"];
 
 /// The other settings that name nodes in their text.
-const WITH_NODES: [&str; 11] = [
+const WITH_NODES: [&str; 13] = [
     "network.witness",
     "protocol.voters",
     "protocol.nosync",
@@ -63,6 +63,8 @@ const WITH_NODES: [&str; 11] = [
     "protocol.voters.veto",
     "workload.client_placement",
     "workload.conduct",
+    "workload.ask",
+    "workload.misleading",
 ];
 
 fn replace_in(setting: &mut Settings, names: &Names) {

@@ -9,7 +9,7 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 use super::Case;
 use crate::base::assumed::Assumed;
 use crate::base::diagnostic::Diagnostic;
-use crate::base::document::{entry_mut, items, items_mut, splice, take, text_of, word};
+use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of, word};
 use crate::base::values::settings_at;
 
 /// The setting that names the agents of a vote.
@@ -25,7 +25,7 @@ pub(crate) const ALL: &str = "all";
 /// What needs several agents, and so is left out of the row of one alone.
 pub(crate) const OF_SEVERAL: [(&str, &[&str]); 2] = [
     ("protocol", &["voters", "roster", "quorum", "collector"]),
-    ("workload", &["conduct", "deviants", "confidence"]),
+    ("workload", &["conduct", "deviants", "confidence", "ask", "misleading"]),
 ];
 
 pub(crate) fn answers(root: &Settings) -> Option<Answers> {
@@ -49,13 +49,9 @@ pub(super) fn seat_panel(case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
     if workload.get("panel").and_then(text_of) == Some(ALL) {
         take(workload, "panel");
     }
-    for key in ["panel", "thinking", "tokens", "price"] {
-        let is_of_votes = case.entry.problem == "decision";
-        if let Some(one) =
-            entry_mut(workload, key).filter(|it| is_of_votes && !matches!(it.value, Value::List(_)))
-        {
-            one.value = Value::List(vec![one.clone()]);
-        }
+    if let Some(one) = entry_mut(workload, "panel").filter(|it| !matches!(it.value, Value::List(_)))
+    {
+        one.value = Value::List(vec![one.clone()]);
     }
     let Some(answers) = answers(case.root) else { return Ok(()) };
     let agents = &answers.table().agents;
@@ -92,6 +88,7 @@ pub(super) fn seat_panel(case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
                 .all(|key| entry_mut(fault, key).is_none_or(seat_all))
         });
     }
+    at_mut(case.root, "workload.ask").map(seat_all);
     if let Some(protocol) = entry_mut(case.root, "protocol") {
         entry_mut(protocol, "roster").map(seat_all);
         if let Some(voters) = entry_mut(protocol, "voters") {

@@ -1,6 +1,7 @@
 //! The roles that agents have because of their place in the team. This resolves the words for them, and
 //! names their holders in `assumed`: nowhere else may the order of a team matter.
 
+use protocols::problem::secure_messaging::{Role, policy};
 use serde_json::json;
 use sim_core::id::NodeId;
 use sim_core::settings::{Settings, Value};
@@ -128,6 +129,24 @@ fn name_experts(case: &mut Case<'_>, nodes: u32) {
             format!("{name} is judged by {experts}"),
         );
     }
+}
+
+/// The node that is in a position to make the attack of a document.
+pub(crate) fn attacker(root: &Settings, agents: u32) -> String {
+    let service = match root.at("protocol.attack").and_then(text_of) {
+        None
+        | Some(
+            "impersonation" | "tampering" | "replay" | "eavesdropping" | "stolen-key" | "framing",
+        ) => "broker",
+        Some("truncation" | "edit" | "split-view") => "keeper",
+        Some("policy-edit") => "authority",
+        Some(_) => {
+            // An administrator has no rights to exceed.
+            let agent = (0..agents).map(NodeId).rfind(|agent| policy::role(*agent) != Role::Admin);
+            return agent.unwrap_or(NodeId(0)).to_string();
+        }
+    };
+    service.to_owned()
 }
 
 /// Only the broker can forge messages in transit, and only the keeper can cut the log.

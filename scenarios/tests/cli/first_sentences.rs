@@ -116,7 +116,7 @@ fn commands_take_other_spellings_of_values() {
         ("crdt-synchronizer agents=3 type=G-Counter,LWW-Register,OR-Set", 0, "lww-register"),
         ("crdt --over protocol.type=G-Counter,OR-Set", 0, "g-counter"),
         ("security-manager agents=3 attack=information-leakage", 0, "attempts at eavesdropping"),
-        ("security-manager agents=3 byzantine=n2 attack=unauthorized-access", 0, "at overreach"),
+        ("security-manager agents=3 attack=unauthorized-access", 0, "at overreach"),
         ("crdt type=Nor-Set", 3, "unknown value `Nor-Set`"),
     ] {
         desk.says(&format!("{line} seeds=1"), code, part);

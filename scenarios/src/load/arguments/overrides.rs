@@ -10,8 +10,14 @@ use crate::load::scenario::Overrides;
 use crate::load::word::{Word, is_varied};
 
 /// Lists of names, which stay text even where they look like numbers.
-const NAMES: [&str; 5] =
-    ["team", "workload.panel", "workload.cascade", "workload.options", "workload.opinions"];
+const NAMES: [&str; 6] = [
+    "team",
+    "workload.provider",
+    "workload.panel",
+    "workload.cascade",
+    "workload.options",
+    "workload.opinions",
+];
 
 pub(super) fn of(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
     let mut overrides = Overrides::default();

@@ -125,6 +125,8 @@ impl<'a> Values<'a> {
             "protocol.criteria" if self.vocabulary.takes_tables(path) => {
                 inline(&value.split(',').map(|name| json!({ "name": name, "weight": 1 })).collect())
             }
+            // Its period is also the size of its burst, so `60/min` is not `1/s`.
+            path if path.starts_with("workload.rate_limit") => return,
             path if NODES.contains(&path) => return,
             path if NODE_NUMBERS.contains(&path) => each_item(value, |item| self.number(item)),
             _ => each_item(value, |item| self.quantity(item)),

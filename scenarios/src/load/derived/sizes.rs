@@ -4,12 +4,11 @@ use records::guard::shielded;
 use serde_json::json;
 use sim_core::fault::FaultKind;
 use sim_core::id::NodeId;
-use sim_core::settings::{Origin, Value};
+use sim_core::settings::Value;
 use sim_core::setup::MAX_NODES;
-use sim_core::target::{Target, Targets};
 
-use super::{Assumed, Derivation};
-use crate::base::document::{entry_mut, items_mut, splice, text_of};
+use super::Derivation;
+use crate::base::document::{entry_mut, items_mut, text_of};
 use crate::base::values::settings_at;
 use crate::load::tolerance::Tolerance;
 
@@ -25,41 +24,6 @@ impl Derivation<'_> {
         #[cfg(feature = "built-in")]
         self.counts(n);
         self.targets(n);
-        self.victims(n);
-    }
-
-    /// Liars that tell half of the honest nodes one thing and the rest another split them at any size. For that
-    /// they must be known, so a number of liars stands for the last nodes.
-    fn victims(&mut self, n: u32) {
-        const AGAINST: &str = "adversary.against";
-        if self.root.at(AGAINST).and_then(text_of) != Some("half of the honest") {
-            return;
-        }
-        let mut honest: Vec<NodeId> = (0..n).map(NodeId).collect();
-        for fault in entry_mut(self.root, "fault").map(items_mut).unwrap_or_default() {
-            let lies = fault.get("kind").and_then(text_of) == Some(FaultKind::Corrupt.name());
-            let Some(target) = entry_mut(fault, "target").filter(|_| lies) else { continue };
-            let Ok(Targets(mut targets)) = target.read() else { continue };
-            if let [Target::Random(count @ 1..)] = targets[..]
-                && let Some(first) = honest.len().checked_sub(count as usize)
-            {
-                targets = honest[first..].iter().copied().map(Target::Node).collect();
-                *target = settings_at(&json!(targets), target.origin);
-            }
-            honest.retain(|node| !targets.contains(&Target::Node(*node)));
-        }
-        let has_liars = honest.len() < n as usize;
-        // One victim at least, since a target cannot be empty.
-        let half = honest.split_off(honest.len() / 2);
-        let victims = if half.is_empty() { vec![NodeId(0)] } else { half };
-        let _ = splice(self.root, AGAINST, Origin(0), settings_at(&json!(victims), Origin(0)));
-        let words = if has_liars { "Byzantine agents deceive half of the honest ones" } else { "" }
-            .to_owned();
-        self.assumed.push(Assumed {
-            path: AGAINST.to_owned(),
-            words,
-            reason: "as the strongest attack",
-        });
     }
 
     /// Copies are of the nodes, and quorums of the copies.

@@ -507,6 +507,7 @@ impl Derivation<'_> {
             Some(Gst::At(at)) => at,
             _ => Duration::ZERO,
         };
-        specs.iter().map(end).fold(gst, Duration::max)
+        let resumed = crate::team::providers::resumption(self.root);
+        specs.iter().map(end).fold(gst.max(resumed), Duration::max)
     }
 }

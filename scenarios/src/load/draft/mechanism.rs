@@ -13,9 +13,10 @@ use crate::base::values::{section, settings_at};
 use crate::formats::answers::equality::normalized;
 use crate::load::grid::TOLERATES;
 use crate::load::mechanism::{KEY, Mechanism};
+use crate::team::liars::{AGAINST, HALF};
+use crate::team::roles::attacker;
 use crate::team::{BY_AGENT, NODES, TEAM, is_open, options_for};
 
-const AGAINST: &str = "adversary.against";
 const OPINIONS: &str = "workload.opinions";
 const OPTIONS: &str = "workload.options";
 
@@ -28,6 +29,9 @@ const SHORTEST_TEAM: usize = 3;
 /// The targets that stand for a role: fewer than a third of the agents, and one that is no service.
 const LIARS: &str = "f liars";
 const AN_AGENT: &str = "an agent";
+
+/// The target that stands for the node which is in a position to make the attack.
+const ATTACKER: &str = "the attacker";
 
 /// The keys of a workload that say what agents think, other than by an opinion.
 const OTHER_VIEWS: [&str; 5] = ["truth", "impartial", "worth", "answers", "ballots"];
@@ -183,6 +187,7 @@ fn choose_options(draft: &mut Draft<point::Context>, mechanism: &Mechanism) {
 /// Replaces the targets that stand for a role. An
 /// agent whose opinion is written lies only if the user says so.
 fn choose_targets(draft: &mut Draft<point::Context>, agents: u32, has_opinions: bool) {
+    let attacker = attacker(&draft.root, agents);
     let Some(Value::List(faults)) = entry_mut(&mut draft.root, "fault").map(|it| &mut it.value)
     else {
         return;
@@ -196,22 +201,21 @@ fn choose_targets(draft: &mut Draft<point::Context>, agents: u32, has_opinions: 
             Some(LIARS) => (json!(liars), liars > 0),
             // Agents come before the nodes that serve them.
             Some(AN_AGENT) => (json!("n0"), true),
+            Some(ATTACKER) => (json!(attacker), true),
             _ => return true,
         };
         *target = settings_at(&value, target.origin);
         stays
     });
     let is_removed = faults.len() < before;
-    let is_drawn =
-        |fault: &Settings| fault.get("target").is_some_and(|it| it.read::<u32>().is_ok());
-    let has_named_liars = !faults.is_empty() && !faults.iter().any(is_drawn);
+    let has_faults = !faults.is_empty();
     if is_removed && has_opinions {
         draft.remark("fault", "nobody lies; byzantine=NAME names a liar".to_owned());
     }
 
-    // The strongest attack must know the liars, and takes a number of them for the last agents.
-    let is_strongest = draft.root.at(AGAINST).and_then(text_of) == Some("half of the honest");
-    if is_strongest && has_opinions && !has_named_liars {
+    // Without a liar there is no victim.
+    let is_strongest = draft.root.at(AGAINST).and_then(text_of) == Some(HALF);
+    if is_strongest && has_opinions && !has_faults {
         take_at(&mut draft.root, AGAINST);
     }
 }

@@ -17,6 +17,13 @@ pub(super) fn give_team(draft: &mut Draft<point::Context>) -> Step {
     Ok(())
 }
 
+pub(super) fn arm_liars(draft: &mut Draft<point::Context>) -> Step {
+    if let Some(mut case) = case(draft) {
+        team::liars::arm(&mut case);
+    }
+    Ok(())
+}
+
 /// `None` if the point has no protocol.
 fn case(Draft { root, errors, context }: &mut Draft<point::Context>) -> Option<Case<'_>> {
     let derived = &mut context.derived;

@@ -23,11 +23,12 @@ use crate::findings::judged::size;
 use crate::findings::panels::Gain;
 use crate::findings::sweep::Findings;
 use crate::findings::table::{DECIDED_NODES, WELFARE, cell, mean_of_agreements};
-use crate::findings::untested;
+use crate::findings::{liars, untested};
 use crate::load::opinions;
 use crate::load::point::Point;
 use crate::load::template::{self, Part, Template};
 use crate::team::OPINIONS;
+use crate::team::liars::in_words;
 
 /// The most times that one sentence is said.
 const MOST: usize = 8;
@@ -43,7 +44,22 @@ pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
     let all = templates(findings)
         .into_iter()
         .flat_map(|template| said(findings, &template).into_iter().take(MOST));
-    all.map(|(sentence, _)| sentence).chain(untried(findings)).collect()
+    all.map(|(sentence, _)| sentence).chain(worst_liar(findings)).chain(untried(findings)).collect()
+}
+
+/// Which liar the sentences are about, if several were tried.
+fn worst_liar(findings: &Findings<'_>) -> Option<String> {
+    templates(findings).first()?;
+    let worst = liars::worst(findings.plan.points, findings.aggregates);
+    let mut names =
+        Vec::from_iter(worst.iter().filter_map(|it| it.strategy.as_deref().map(in_words)));
+    names.sort_unstable();
+    names.dedup();
+    match names[..] {
+        _ if worst.is_empty() => None,
+        [] => Some("No strategy of the liars does more harm than another.".to_owned()),
+        _ => Some(format!("That is with the worst liar, the {} one.", names.join(" or the "))),
+    }
 }
 
 /// The attacks that no sentence covers.
@@ -82,6 +98,7 @@ pub(crate) fn brief(findings: &Findings<'_>) -> (Vec<String>, Vec<&'static str>)
             }
         }
     }
+    sentences.extend(worst_liar(findings));
     sentences.extend(untried(findings));
     (sentences, told)
 }
@@ -97,7 +114,11 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
         OPINIONS.iter().all(|key| first.document().at(&format!("workload.{key}")).is_none())
             && first.derived.assumed.iter().any(|it| it.path == "workload.opinions");
     let is_vote = first.is_vote() && first.answers.is_none() && !all_agree;
-    let usual = (is_vote && first.sentences.is_empty() && (points.len() == 1 || has_truth(first)))
+    let usual = (is_vote
+        && first.sentences.is_empty()
+        && (points.len() == 1
+            || has_truth(first)
+            || liars::worst(points, findings.aggregates).len() == 1))
         .then(|| {
             Template(vec![
                 Part::Text("The agents ".to_owned()),
@@ -118,7 +139,11 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
 /// has the size of its first figure.
 fn said(findings: &Findings<'_>, template: &Template) -> Vec<(String, f64)> {
     let mut groups: Vec<(Vec<Option<String>>, Vec<usize>)> = Vec::new();
+    let worst = liars::worst(findings.plan.points, findings.aggregates);
     for (at, point) in findings.plan.points.iter().enumerate() {
+        if !worst.is_empty() && worst.iter().all(|it| it.point != at) {
+            continue;
+        }
         if untested::of(point, &findings.aggregates[at]).is_some() {
             continue;
         }
@@ -370,7 +395,10 @@ fn violations(findings: &Findings<'_>, points: &[usize], property: &str) -> Opti
 fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     let point = &findings.plan.points[points[0]];
     if let Some((hits @ 1.., runs)) = violations(findings, points, AGREEMENT) {
-        return Some(format!("disagree in {hits} of {runs} runs"));
+        let shares = rightness(findings, points)
+            .filter(|_| has_truth(point) && points.len() == 1 && hits < runs);
+        let shares = shares.map(|words| format!(". They {words}")).unwrap_or_default();
+        return Some(format!("disagree in {hits} of {runs} runs{shares}"));
     }
     if point.measures(AGREED_OUTCOME) {
         return compromise(findings, points);
@@ -412,8 +440,9 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     let overruled = shares.iter().find_map(|(option, _)| opinions::veto_against(point, option));
     let resolved = point.resolved();
     // After a fault or a failed call, the veto may never have been cast.
-    let calls_fail =
-        ["call_errors", "call_hangs"].iter().any(|key| !resolved["workload"][key].is_null());
+    let calls_fail = ["call_errors", "call_hangs", "call_backoff"]
+        .iter()
+        .any(|key| !resolved["workload"][key].is_null());
     let is_fault_free = point.simulation.setup().faults.is_empty() && !calls_fail;
     let awaited = opinions::awaited_veto(point)
         .filter(|_| open > 0.0 && !point.simulation.setup().faults.is_empty());

@@ -39,6 +39,9 @@ pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
         matches!(spec.fault, Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. });
     let words =
         clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
+    let is_misleading =
+        words.ends_with("(program)") && !point.resolved()["workload"]["misleading"].is_null();
+    let words = if is_misleading { words.replace("(program)", "(wrong)") } else { words };
     let words = clipped(&point.names().shown(words.strip_suffix(" | rest").unwrap_or(&words)), 56);
     // The kernel's words for a fault of a clock leave out its size.
     let words = match serde_json::json!(spec)["by"].as_str() {
@@ -68,7 +71,9 @@ fn faults(point: &Point) -> String {
         0..=NAMED => setup.faults.iter().map(|spec| fault(spec, point)).collect(),
         count => vec![format!("{count} faults")],
     };
-    if words.is_empty() && setup.network.loss.is_never() {
+    let has_outage =
+        || point.derived.written.iter().any(|path| path == crate::team::providers::DOWN);
+    if words.is_empty() && setup.network.loss.is_never() && !has_outage() {
         NO_FAULTS.to_owned()
     } else {
         words.join(" · ")

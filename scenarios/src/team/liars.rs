@@ -1,0 +1,259 @@
+//! Liars that want harm: who they are, whom they deceive, and the one that votes for a wrong option.
+//!
+//! All of it is written into the settings, so that a stored run or a saved case keeps the victims that it had.
+
+use serde_json::json;
+use sim_core::adversary::Strategy;
+use sim_core::fault::FaultKind;
+use sim_core::id::{NodeId, NodeSet};
+use sim_core::settings::{Origin, Settings};
+use sim_core::setup::MAX_NODES;
+use sim_core::target::{Target, Targets};
+use sim_core::time::Duration;
+
+use super::calls::refuse;
+use super::{Case, NODES, TEAM, Team};
+use crate::base::assumed::Assumed;
+use crate::base::document::{items, text_of};
+use crate::base::values::plain;
+
+/// What liars do, unless their fault says it.
+pub(crate) const STRATEGY: &str = "adversary.strategy";
+pub(crate) const AGAINST: &str = "adversary.against";
+const MISLEADING: &str = "workload.misleading";
+
+/// The value of `against` that asks for the strongest attack.
+pub(crate) const HALF: &str = "half of the honest";
+
+/// The strategy of a liar that knows the correct option, and tells everybody the same wrong one.
+pub(crate) const WRONG: &str = "wrong";
+
+/// The strategies of which the worst is reported if the user names none, each with its name in a sentence.
+pub(crate) const KINDS: [(&str, &str); 3] =
+    [(WRONG, "consistently wrong"), ("equivocate", "two-faced"), ("mute", "silent")];
+
+/// The strategies that treat their victims differently from the other nodes.
+const DIVIDING: [Strategy; 4] =
+    [Strategy::Equivocate, Strategy::Selective, Strategy::Twins, Strategy::Split];
+
+/// The name of a strategy in a sentence.
+pub(crate) fn in_words(strategy: &str) -> &str {
+    KINDS.iter().find(|(known, _)| *known == strategy).map_or(strategy, |(_, words)| words)
+}
+
+/// A fault that makes nodes Byzantine.
+struct Lie {
+    path: String,
+    /// The path of the table with its strategy: its own, or `adversary`.
+    attack: String,
+    strategy: String,
+    targets: Vec<Target>,
+}
+
+impl Lie {
+    fn all(root: &Settings) -> Vec<Self> {
+        let mut lies = Vec::new();
+        for (place, fault) in root.get("fault").map(items).unwrap_or_default().iter().enumerate() {
+            if fault.get("kind").and_then(text_of) != Some(FaultKind::Corrupt.name()) {
+                continue;
+            }
+            let Some(Ok(Targets(mut targets))) = fault.get("target").map(Settings::read) else {
+                continue;
+            };
+            targets.retain(|target| *target != Target::Random(0));
+
+            let path = format!("fault[{place}]");
+            let attack =
+                if fault.get("strategy").is_some() { path.clone() } else { "adversary".to_owned() };
+            let strategy = root
+                .at(&format!("{attack}.strategy"))
+                .and_then(text_of)
+                .unwrap_or_default()
+                .to_owned();
+            lies.push(Self { path, attack, strategy, targets });
+        }
+        lies
+    }
+
+    /// `None` if each run chooses them.
+    fn nodes(&self) -> Option<Vec<NodeId>> {
+        let node =
+            |target: &Target| if let Target::Node(node) = target { Some(*node) } else { None };
+        self.targets.iter().map(node).collect()
+    }
+
+    fn divides(&self) -> bool {
+        DIVIDING.iter().any(|strategy| strategy.name() == self.strategy)
+    }
+}
+
+/// The nodes that no lie names; `None` if the number of nodes is still open.
+fn honest(root: &Settings) -> Option<Vec<NodeId>> {
+    let nodes: u32 = root.at(NODES)?.read().ok().filter(|nodes| *nodes <= MAX_NODES)?;
+    let liars: NodeSet =
+        Lie::all(root).iter().filter_map(Lie::nodes).flatten().filter(|it| it.0 < nodes).collect();
+    Some((0..nodes).map(NodeId).filter(|node| !liars.contains(*node)).collect())
+}
+
+fn asks_for_half(case: &Case<'_>) -> bool {
+    case.derives && case.root.at(AGAINST).and_then(text_of) == Some(HALF)
+}
+
+/// Whether open victims are chosen. Stored runs and saved cases have the kernel's default, the odd nodes.
+fn is_new(case: &Case<'_>) -> bool {
+    case.derives && case.root.get("corrections").is_none()
+}
+
+fn is_of_team(case: &Case<'_>) -> bool {
+    is_new(case) && (case.is_use_case || case.root.get(TEAM).is_some())
+}
+
+/// Replaces a number of liars by the agents with the most weight and competence, and among equals by the last ones.
+/// Their victims can be chosen only if they are known.
+pub(super) fn choose(team: &Team, case: &mut Case<'_>) {
+    let is_vote = case.entry.problem == "decision";
+    for lie in Lie::all(case.root) {
+        let must_be_known =
+            lie.strategy == WRONG || asks_for_half(case) || is_of_team(case) && is_vote;
+        let (&[Target::Random(count)], true) = (&lie.targets[..], must_be_known) else { continue };
+        let Some(mut candidates) = honest(case.root).filter(|all| all.len() >= count as usize)
+        else {
+            continue;
+        };
+
+        let influence = |node: &NodeId| {
+            let agent = team.agents.get(node.index()).filter(|_| is_vote && !case.is_example);
+            let competence = agent.and_then(|it| it.competence).map(|it| it.of(u64::MAX));
+            // The bits of numbers that are not negative have their order.
+            (agent.and_then(|it| it.weight).unwrap_or(1.0).to_bits(), competence)
+        };
+        candidates.sort_by_key(influence);
+        let mut liars = candidates.split_off(candidates.len() - count as usize);
+        liars.sort_unstable();
+
+        let path = format!("{}.target", lie.path);
+        let origin = case.root.at(&path).map_or(Origin(0), |target| target.origin);
+        case.set(&path, &json!(liars), origin);
+    }
+}
+
+/// Completes the attacks, once the number of nodes and the collector are known.
+pub(crate) fn arm(case: &mut Case<'_>) {
+    if !Lie::all(case.root).is_empty() {
+        choose(&Team::read(case.root, case.entry, &mut Vec::new()), case);
+    }
+    choose_victims(case);
+    mislead(case);
+}
+
+/// The agent that counts for all, whom a liar must deceive to have any effect.
+fn counter(case: &Case<'_>) -> Option<NodeId> {
+    let has_collector = case.root.at("protocol.form").and_then(text_of) == Some("collector");
+    match case.entry.name {
+        "voting" if has_collector => Some(NodeId(
+            case.root.at("protocol.collector").and_then(|it| it.read().ok()).unwrap_or(0),
+        )),
+        "consensus-builder" => Some(NodeId(0)),
+        _ => None,
+    }
+}
+
+/// Liars that tell half of the honest nodes one thing and the rest another can split them at any size.
+fn choose_victims(case: &mut Case<'_>) {
+    let lies = Lie::all(case.root);
+    let dividing = Vec::from_iter(
+        lies.iter().filter(|lie| is_new(case) && lie.divides() && !lie.targets.is_empty()),
+    );
+    if dividing.is_empty() && !asks_for_half(case) {
+        return;
+    }
+    let Some(mut honest) = honest(case.root) else { return };
+    let counter = counter(case).filter(|node| honest.contains(node));
+
+    // The odd nodes serve if they are such a half. A team never relies on that, so that its seats do not matter.
+    let odd = honest.iter().filter(|node| node.0 % 2 == 1).count();
+    let do_odd_serve = odd > 0
+        && (2 * odd).abs_diff(honest.len()) <= 1
+        && counter.is_none_or(|node| node.0 % 2 == 1);
+    let are_known = lies.iter().all(|lie| lie.nodes().is_some());
+    let needs_victims = are_known && (is_of_team(case) || !do_odd_serve);
+
+    honest.sort_by_key(|node| Some(*node) == counter);
+    let mut victims = honest.split_off(honest.len() / 2);
+    victims.sort_unstable();
+    // A target cannot be empty.
+    victims.extend(victims.is_empty().then_some(NodeId(0)));
+
+    let is_asked = asks_for_half(case);
+    let written = case.root.at(AGAINST).filter(|_| !is_asked).map(plain);
+    if is_asked {
+        case.set(AGAINST, &json!(victims), Origin(0));
+    }
+    let mut are_used = is_asked
+        && lies
+            .iter()
+            .any(|lie| lie.divides() && lie.attack == "adversary" && !lie.targets.is_empty());
+    for lie in dividing {
+        let path = format!("{}.against", lie.attack);
+        if let Some(written) = &written {
+            case.set_default(&path, written);
+        } else if (is_asked || needs_victims) && case.root.at(&path).is_none() {
+            case.set(&path, &json!(victims), Origin(0));
+            are_used = true;
+        }
+    }
+
+    if is_asked || are_used {
+        let words = if are_used { "Byzantine agents deceive half of the honest ones" } else { "" };
+        case.assumed.push(Assumed {
+            path: AGAINST.to_owned(),
+            words: words.to_owned(),
+            reason: "as the strongest attack",
+        });
+    }
+}
+
+/// Writes the strategy `wrong` as the kernel and the problem take it. Only the problem knows the correct option, so it
+/// gives these agents their ballots. For the kernel they are Byzantine nodes that run a program of their own.
+fn mislead(case: &mut Case<'_>) {
+    let mut liars: Vec<NodeId> = Vec::new();
+    for lie in Lie::all(case.root).iter().filter(|lie| lie.strategy == WRONG) {
+        let strategy = format!("{}.strategy", lie.attack);
+        let has = |table: &str, key: &str| case.root.at(&format!("{table}.{key}"));
+        let is_constant = has(&lie.path, "at")
+            .is_none_or(|at| at.read().ok() == Some(Duration::ZERO))
+            && has(&lie.path, "on").is_none()
+            && ["probability", "messages"].iter().all(|key| has(&lie.attack, key).is_none());
+
+        match lie.nodes() {
+            _ if case.entry.problem != "decision" => {
+                refuse(
+                    case,
+                    &strategy,
+                    "only a voter can vote for a wrong option".to_owned(),
+                    "write strategy=forge",
+                );
+            }
+            Some(nodes) if is_constant => liars.extend(nodes),
+            _ => {
+                let title = "this liar votes wrongly from the start, and always".to_owned();
+                refuse(
+                    case,
+                    &strategy,
+                    title,
+                    "give it a name or a number as its target, and no time, probability or messages",
+                );
+            }
+        }
+        case.set(&strategy, &json!(Strategy::Program), Origin(0));
+    }
+
+    if case.root.at(STRATEGY).and_then(text_of) == Some(WRONG) {
+        case.set(STRATEGY, &json!(Strategy::Program), Origin(0));
+    }
+    if !liars.is_empty() {
+        let written: Vec<NodeId> =
+            case.root.at(MISLEADING).and_then(|it| it.read().ok()).unwrap_or_default();
+        case.set(MISLEADING, &json!([written, liars].concat()), Origin(0));
+    }
+}

@@ -1,0 +1,120 @@
+//! The providers of a team's models: which settings make sense together, and what is assumed of the others.
+
+use serde_json::json;
+use sim_core::providers::Providers;
+use sim_core::settings::Settings;
+use sim_core::time::Duration;
+
+use super::calls::{refuse, slowest_attempt};
+use super::{Case, Team};
+use crate::base::diagnostic::clean;
+use crate::base::numbers::{spoken, times};
+use crate::base::values::plain;
+
+pub(crate) const DOWN: &str = "workload.provider_down";
+const BACKOFF: &str = "workload.call_backoff";
+
+/// The calls that a team at work makes before an outage that has no time, and misses during it.
+const CALLS_AROUND_OUTAGE: u64 = 3;
+
+/// The settings of a document; the defaults if one is wrong, which the protocol reports.
+pub(crate) fn read(root: &Settings) -> Providers {
+    let Some(workload) = root.get("workload") else { return Providers::default() };
+    let own = Providers::NAMES.iter().filter_map(|key| Some((*key, plain(workload.get(key)?))));
+    serde_json::from_value(own.collect()).unwrap_or_default()
+}
+
+/// By when every agent has tried its provider again after an outage; zero without one.
+pub(crate) fn resumption(root: &Settings) -> Duration {
+    /// By this retry, pauses have stopped growing.
+    const RETRIES: u64 = 7;
+
+    let providers = read(root);
+    let [at, length] = [providers.down_at, providers.down_for].map(Option::unwrap_or_default);
+    // A pause is about as long as all earlier ones together.
+    let last_pause = times(length, 3).min(providers.longest_pauses(RETRIES));
+    providers
+        .provider_down
+        .map_or(Duration::ZERO, |_| (at + length + last_pause).min(Duration::LONGEST))
+}
+
+pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
+    let providers = read(case.root);
+    if !providers.apply() {
+        return;
+    }
+    refuse_strangers(team, &providers, case);
+    refuse_other_loads(&providers, case);
+
+    if providers.provider.is_empty() && providers.can_refuse() {
+        case.remark("workload.provider", "all agents share one provider".to_owned());
+    }
+    let backoff = spoken(Providers::BACKOFF.as_millis_f64());
+    case.assume(BACKOFF, &json!(Providers::BACKOFF), &format!("retries back off from {backoff}"));
+    case.assume("workload.call_jitter", &json!(true), "pauses have jitter");
+
+    if case.entry.problem == "decision" {
+        let retries = sim_core::call_failures::CallFailures::RETRIES;
+        case.assume(
+            "workload.call_retries",
+            &json!(retries),
+            &format!("a voter abstains after call_retries={retries}"),
+        );
+    } else if providers.provider_down.is_some() {
+        // Work that never resumes has no outage to measure.
+        let some_calls = times(slowest_attempt(case.root), CALLS_AROUND_OUTAGE);
+        for key in ["down_at", "down_for"] {
+            case.assume(
+                &format!("workload.{key}"),
+                &json!(some_calls),
+                &format!("{key}={some_calls}"),
+            );
+        }
+    }
+}
+
+/// A misspelt provider would never fail.
+fn refuse_strangers(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+    let known = team.providers();
+    let label = match known[..] {
+        [] => "name the provider of each agent, as in provider=a,a,b".to_owned(),
+        _ => clean(&format!("the team's providers are {}", known.join(", "))),
+    };
+    let down = providers
+        .provider_down
+        .iter()
+        .filter(|name| *name != Providers::ALL)
+        .map(|name| (DOWN, name));
+    let limited = providers.rate_limits.keys().map(|name| ("workload.rate_limits", name));
+    for (path, name) in down.chain(limited).filter(|(_, name)| !known.contains(&name.as_str())) {
+        refuse(case, path, format!("no agent has the provider `{}`", clean(name)), &label);
+    }
+
+    let nodes = case.root.at(super::NODES).and_then(|it| it.read::<u32>().ok());
+    let agents =
+        nodes.map(|nodes| nodes.saturating_sub(crate::base::registry::services(case.entry)));
+    if let Some(agents) = agents.filter(|agents| providers.provider.len() > *agents as usize) {
+        let title =
+            format!("`provider` has {} entries for {agents} agents", providers.provider.len());
+        refuse(
+            case,
+            "workload.provider",
+            title,
+            "write one for each agent that runs, or one for all",
+        );
+    }
+}
+
+fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
+    let is_used = |path: &&str| case.root.at(path).is_some_and(|it| plain(it) != json!([]));
+    let timed = ["workload.rate", "workload.operations"].into_iter().find(is_used);
+    if let Some(path) = timed.or(case.seats.is_cascade.then_some(super::panel::PANEL)) {
+        let title = "a provider cannot delay calls whose times this setting fixes".to_owned();
+        refuse(case, path, title, "remove this, or the rate limit, the outage and the backoff");
+    }
+    if providers.call_backoff.is_some_and(|pause| pause < Providers::SHORTEST_BACKOFF) {
+        let label =
+            format!("at least {}, since a refusal takes no time", Providers::SHORTEST_BACKOFF);
+        refuse(case, BACKOFF, "`call_backoff` is too short".to_owned(), &label);
+    }
+}
