@@ -2,7 +2,7 @@
 //! seconds and points, and how many times as long each takes.
 //!
 //! Before that, each protocol runs with ten times the nodes, the rate and the length, and each CRDT with ten times the
-//! updates. `-- tenfold`, `crdt`, `offline`, `answers` or `twice` chooses one part.
+//! updates. `-- tenfold`, `crdt`, `offline`, `answers`, `thinking` or `twice` chooses one part.
 //!
 //! A ratio of 2 is linear growth, 4 quadratic, 8 cubic. Members believe something of each other, so
 //! there 4 is the least.
@@ -196,16 +196,37 @@ fn recorded_answers() {
     });
 }
 
+/// A team that thinks longer makes no more updates, and so must not take much longer to compare.
+fn thinking() {
+    println!("compare shared-state agents=4, by the time of a model call");
+    let mut before = None;
+    for thinking in ["2s..4s", "20s..40s", "200s..400s"] {
+        let mut synod = Command::new(std::env::current_exe().expect("this program"));
+        synod.env(CHILD, "1").args(["compare", "shared-state", "agents=4", "-j1", "--no-figures"]);
+
+        let clock = Stopwatch::start();
+        assert!(
+            synod.arg(format!("thinking={thinking}")).output().is_ok_and(|it| it.status.success())
+        );
+        let seconds = clock.seconds();
+        let ratio = before.map_or(String::new(), |before: f64| format!("{:.1}", seconds / before));
+        println!("{thinking:>12} {seconds:>10.3} {ratio:>8}");
+        before = Some(seconds);
+    }
+    println!();
+}
+
 fn main() -> ExitCode {
     if std::env::var_os(CHILD).is_some() {
         return scenarios::main_with(&[protocols::REGISTRY]);
     }
     let wanted = std::env::args().skip(1).find(|word| !word.starts_with("--"));
-    let parts: [(&str, fn()); 5] = [
+    let parts: [(&str, fn()); 6] = [
         ("tenfold", tenfold),
         ("crdt", replicated_data),
         ("offline", offline),
         ("answers", recorded_answers),
+        ("thinking", thinking),
         ("twice", twice),
     ];
     for (_, part) in

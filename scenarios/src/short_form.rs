@@ -85,7 +85,9 @@ fn job_of(words: &[OsString], command: &Command) -> Option<Substitute> {
     let (chosen, from) =
         chosen_command(words, command).filter(|(it, _)| it.get_name() == "compare")?;
     let texts = positionals(words, from, chosen).into_iter().filter_map(|at| words[at].to_str());
-    let [name] = texts.filter(|text| !text.contains(['=', '<', '>'])).collect::<Vec<_>>()[..]
+    let [name] = texts
+        .filter(|text| !text.contains(['=', '<', '>']) && !catalog::is_table(text))
+        .collect::<Vec<_>>()[..]
     else {
         return None;
     };

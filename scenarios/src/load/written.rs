@@ -13,7 +13,7 @@ use crate::base::document::items;
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
-use crate::base::values::inline;
+use crate::base::values::{inline, plain};
 use crate::load::draft::scenario::{Context, prepare};
 use crate::load::layers::{Chain, LayerError, extended};
 use crate::load::scenario::Overrides;
@@ -68,6 +68,11 @@ impl Written {
         let team = self.root.get(TEAM).map(items).unwrap_or_default();
         let of_agents = team.iter().filter_map(|agent| agent.get(path.strip_prefix("workload.")?));
         self.root.at(path).into_iter().chain(of_agents).any(|it| self.is_from(it, &is_users))
+    }
+
+    /// The value of a setting that the user wrote.
+    pub(crate) fn value(&self, path: &str) -> Option<Json> {
+        self.root.at(path).filter(|_| self.has(path)).map(plain)
     }
 
     /// The keys of a section that the user wrote.

@@ -122,14 +122,16 @@ impl<'a> Reading<'a> {
         self.arguments.join_times();
     }
 
-    /// Several files of recorded answers may be one table.
+    /// Several files of recorded answers may be one table. Behind a job, they are its team.
     fn join_tables(&mut self) {
-        if ["test", "compare"].contains(&self.named) {
-            return;
-        }
-        let Some(files) = tables::joined(&self.names, &self.arguments.words, self.baselines) else {
-            return;
+        let files = match &self.names[..] {
+            [job, tables @ ..] if self.substitute(job).is_some_and(|it| it.is_job) => {
+                (!tables.is_empty()).then(|| tables::as_answers(tables))
+            }
+            _ if ["test", "compare"].contains(&self.named) => None,
+            names => tables::joined(names, &self.arguments.words, self.baselines),
         };
+        let Some(files) = files else { return };
 
         for name in self.names.split_off(1) {
             self.taken.extend(self.places.iter().filter(|place| self.words[**place] == *name));

@@ -40,5 +40,10 @@ pub(super) fn joined(names: &[&str], words: &[Word], baselines: &Baselines) -> O
             return None;
         }
     }
-    Some(Word::Setting { path: format!("{ANSWERS}file"), value: inline(&json!(names)) })
+    Some(as_answers(names))
+}
+
+/// The setting that makes these files the recorded answers.
+pub(super) fn as_answers(names: &[&str]) -> Word {
+    Word::Setting { path: format!("{ANSWERS}file"), value: inline(&json!(names)) }
 }

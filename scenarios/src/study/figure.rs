@@ -68,22 +68,6 @@ impl Figure {
 /// The fewest runs on which a ranking may rest.
 pub(crate) const RUNS_TO_RANK: u64 = ALIKE_NEEDED as u64;
 
-/// The places of the highest figure, first, and of all that its uncertainty does not set apart from it.
-pub(crate) fn leaders(figures: &[Figure]) -> Vec<usize> {
-    let mut known = Vec::new();
-    for (place, figure) in figures.iter().enumerate() {
-        if let Figure::Value { value, interval } = *figure {
-            known.push((place, value, interval.unwrap_or([value; 2])));
-        }
-    }
-    let highest = known.iter().copied().rev().max_by(|one, other| one.1.total_cmp(&other.1));
-    let Some((first, _, [least, _])) = highest else { return Vec::new() };
-
-    let others =
-        known.into_iter().filter(|(place, _, [_, most])| *place != first && *most >= least);
-    [first].into_iter().chain(others.map(|(place, ..)| place)).collect()
-}
-
 /// The longest time without a surviving write in any run. Times are in milliseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Outage {
@@ -120,20 +104,5 @@ impl Outage {
             Self::Never(_) => (3, 0.0),
         };
         rank(self) > rank(other)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_difference_within_the_uncertainty_makes_no_leader() {
-        let share =
-            |value: f64| Figure::Value { value, interval: Some([value - 0.03, value + 0.03]) };
-        let figures = [share(0.70), share(0.80), Figure::Missing("cut short"), share(0.84)];
-        assert_eq!(leaders(&figures), [3, 1]);
-        assert_eq!(leaders(&figures[..3]), [1]);
-        assert_eq!(leaders(&figures[2..3]), [0; 0]);
     }
 }

@@ -13,6 +13,7 @@ use crate::findings::evidence::FailingSeeds;
 use crate::findings::experience::Experience;
 use crate::findings::loss::Loss;
 use crate::findings::overload::is_overloaded;
+use crate::findings::panels::Gain;
 use crate::findings::status::Status;
 use crate::findings::sweep::{Findings, undecided_liveness};
 use crate::load::expect::{Claim, Stat};
@@ -61,6 +62,27 @@ impl PointResult<'_> {
 
     pub(crate) fn figure(&self, metric: &str, stat: Stat) -> Figure {
         Figure::of(metric, stat, self.point, self.aggregate)
+    }
+
+    /// The runs in which a metric is above zero.
+    pub(crate) fn hits(&self, metric: &str) -> u64 {
+        self.aggregate
+            .samples
+            .get(metric)
+            .into_iter()
+            .flatten()
+            .filter(|seen| seen.value > 0.0)
+            .count() as u64
+    }
+
+    /// Whether a share is clearly higher than that of another configuration, with the runs paired by their seeds.
+    pub(crate) fn exceeds(&self, other: &Self, metric: &str) -> bool {
+        let [base, own] = [other, self].map(|result| {
+            Vec::from_iter(
+                result.aggregate.samples.get(metric).into_iter().flatten().map(|seen| seen.value),
+            )
+        });
+        Gain::of(&base, &own).is_some_and(|gain| gain.interval[0] > Some(0.0))
     }
 
     /// The seed of the run with the greatest value of a metric, or else of one with the worst verdict.

@@ -38,6 +38,17 @@ pub(crate) fn resumption(root: &Settings) -> Duration {
         .map_or(Duration::ZERO, |_| (at + length + last_pause).min(Duration::LONGEST))
 }
 
+/// For how long agents must work to show the rate limits of a document, and the longest time between two calls that
+/// one allows. A provider takes a burst at first, so a shorter run would flatter the team.
+pub(crate) fn pace(root: &Settings) -> [Duration; 2] {
+    const PERIODS: u64 = 10;
+
+    let providers = read(root);
+    let limits = || providers.rate_limits.values().chain(&providers.rate_limit);
+    [limits().map(|it| it.period() * PERIODS).max(), limits().map(|it| it.interval()).max()]
+        .map(Option::unwrap_or_default)
+}
+
 pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     let providers = read(case.root);
     if !providers.apply() {

@@ -225,9 +225,11 @@ fn sampled_shares_show_their_uncertainty() {
     let [least, most] = [0, 1].map(|end| cell["correct_interval"][end].as_f64().expect("an end"));
     assert!(least < 0.8192 && 0.8192 < most, "{cell}");
 
-    desk.says(&format!("{team} seeds=200"), 0, "no clear difference");
+    // After a crash, the 80 % of a substitute and those 81.92 % are too close for these runs.
+    let advice = document["answer"].as_str().expect("sentences");
+    assert_eq!(advice.matches("after a crash").count(), 1, "{advice}");
     let said = desk.says(&format!("{team} seeds=2"), 0, "Too few runs to rank");
-    assert!(!said.out.contains("Best"), "{}", said.out);
+    assert!(!said.out.contains("Cheapest"), "{}", said.out);
 }
 
 #[test]
@@ -283,8 +285,8 @@ fn a_comparison_of_coordinators_can_be_saved_and_has_a_page() {
     let document = json(&desk, line);
 
     let page = desk.text(document["page"].as_str().expect("a page"));
-    assert!(page.contains("Best under every fault") && page.contains("<svg"), "{page}");
-    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 16 * 30);
+    assert!(page.contains("Cheapest design") && page.contains("<svg"), "{page}");
+    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 36 * 30);
 }
 
 #[test]

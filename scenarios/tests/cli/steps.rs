@@ -100,7 +100,7 @@ fn compare_and_set_starves_slow_agents() {
 #[ignore = "long: a ranking needs twenty runs of each cell"]
 fn a_coordinator_that_starves_agents_is_not_the_best() {
     let line = "compare shared-state agents=3 thinking=2s,10s,20s seeds=20";
-    Desk::new("steps-starved-ranking").says(line, 0, "Best without a fault: Raft + lock, CRDT");
+    Desk::new("steps-starved-ranking").says(line, 0, "rewrite the whole value: Raft + lock");
 }
 
 #[test]

@@ -1,27 +1,34 @@
 //! `synod compare decision` and `synod compare shared-state`: the coordinators that can do one job, side by side.
 //!
-//! Each coordinator is the mechanism of a use case. All run with the user's team, under the same four conditions.
+//! Each coordinator is the mechanism of a use case. All run with the user's team, under the same conditions.
 
+mod lineup;
 mod coordinators;
+mod cases;
 mod measures;
+mod cell;
 mod grid;
-mod team;
+mod advice;
+mod screen;
+#[cfg(feature = "charts")]
+mod chart;
 #[cfg(feature = "charts")]
 mod page;
 
 use serde_json::json;
 
-use self::coordinators::{CONDITIONS, Coordinator, Job};
+use self::cases::{Case, Condition};
+use self::coordinators::Coordinator;
 use self::grid::Grid;
+use self::lineup::{Lineup, OF_COUNTING};
 use self::measures::Measures;
-use self::team::Team;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::cli::flags::CompareFlags;
 use crate::cli::{CompareArgs, Format};
 use crate::load::mechanism;
-use crate::load::point::settings;
+use crate::load::point::{inline, settings};
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::use_case::JOBS;
 use crate::load::written::Written;
@@ -30,6 +37,13 @@ use crate::runs::resolved;
 use crate::runs::results::ENGINE;
 use crate::study::run::Runner;
 use crate::study::{Group, Sought, Study};
+
+/// In the order of [`JOBS`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Job {
+    Decision,
+    SharedState,
+}
 
 /// The job that a comparison is about, if it names one and no sides.
 pub(super) fn asked(args: &CompareArgs) -> Option<Job> {
@@ -51,10 +65,10 @@ pub(super) fn compare(
 ) -> Result<u8, Error> {
     let laid = args.laid.overrides();
     let written = Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
-    refuse_other_requests(args, &written)?;
-    let team = Team::read(job, &laid, &written)?;
-    let coordinators = job.coordinators(&team);
-    let mut study = study((job, &team, &coordinators), args, &written)?;
+    refuse_other_requests(job, args, &written)?;
+    let lineup = Lineup::read(job, &laid, &written)?;
+    let coordinators = coordinators::all(&lineup);
+    let (mut study, cases) = study((&lineup, &coordinators), args, &written)?;
 
     let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
     if flags.dry_run {
@@ -69,15 +83,15 @@ pub(super) fn compare(
         crate::command::save::write_new(file, &text, terminal)?;
     }
 
-    let mut measures = Measures::new(job, &team);
+    let mut measures = Measures::new(&lineup);
     let runs = study.run(&Runner::new(jobs, terminal), &mut measures)?;
     let results = study.judge(&runs);
-    let grid = Grid::new(&measures, &coordinators, &results);
+    let grid = Grid::new(&lineup, &coordinators, &cases, &results);
 
     let command =
         format!("{} {}", crate::base::registry::program(), super::again(args, &laid, terminal));
     if format != Format::Json {
-        grid.screen().show(&command, terminal)?;
+        screen::of(&grid).show(&command, terminal)?;
     }
     let page = match flags.no_figures {
         #[cfg(feature = "charts")]
@@ -85,7 +99,7 @@ pub(super) fn compare(
         _ => None::<std::path::PathBuf>,
     };
     if format == Format::Json {
-        let sentences = Vec::from_iter(grid.findings().into_iter().map(|(_, text)| text + "."));
+        let sentences = Vec::from_iter(advice::of(&grid).into_iter().map(|(_, text)| text + "."));
         terminal.document(&json!({
             "schema": "synod.compare-job/1",
             "engine": ENGINE,
@@ -102,42 +116,59 @@ pub(super) fn compare(
     Ok(0)
 }
 
-/// A scenario and a group for each coordinator under each condition.
+/// A group for each coordinator under each condition, with a scenario for each of its cases.
 fn study(
-    (job, team, coordinators): (Job, &Team, &[Coordinator]),
+    (lineup, coordinators): (&Lineup, &[Coordinator]),
     args: &CompareArgs,
     written: &Written,
-) -> Result<Study, Error> {
-    let (mut scenarios, mut groups) = (Vec::new(), Vec::new());
+) -> Result<(Study, Vec<Vec<Case>>), Error> {
+    let (mut scenarios, mut groups, mut cases) = (Vec::new(), Vec::new(), Vec::new());
     for coordinator in coordinators {
-        for condition in CONDITIONS {
-            let mut overrides = team.overrides.clone();
-            overrides.set.extend(coordinator.settings.iter().cloned());
-            overrides.set.push(job.fault(condition, team));
-            // What a fault beyond its model does to a coordinator is a result, and no failure.
-            overrides.set.push(r#"expect=[{ promises = "kept" }]"#.to_owned());
-
-            let mut scenario = load(coordinator.mechanism, &overrides)?;
-            scenario.name = format!("{}, {}", coordinator.name, condition.name());
-            let labels = [("coordinator", coordinator.name), ("condition", condition.name())];
-            let point = &mut scenario.points[0];
-            point.params =
-                labels.map(|(key, label)| (key.to_owned(), settings(&json!(label)))).into();
-            point.understood = vec![None; labels.len()];
-            // The event that a use case requires belongs to its own fault, which the condition replaces.
-            point.derived.requires.clear();
-
-            groups.push(Group { points: vec![scenarios.len()], sought: Sought::Nothing });
-            scenarios.push(scenario);
+        for condition in Condition::all(lineup) {
+            let (own, first) = (condition.cases(coordinator, lineup), scenarios.len());
+            for case in &own {
+                scenarios.push(scenario_of(lineup, coordinator, (condition, case))?);
+            }
+            groups.push(Group {
+                points: (first..scenarios.len()).collect(),
+                sought: Sought::Nothing,
+            });
+            cases.push(own);
         }
     }
 
     let usual = match written.has("sweep.seeds") {
         true => scenarios[0].seeds.clone(),
-        false => Seeds::Range(0, job.runs(team)),
+        false => Seeds::Range(0, lineup.runs()),
     };
     let seeds = args.seeds.clone().unwrap_or(if args.quick { usual.tenth() } else { usual });
-    Ok(Study { groups, ..Study::new(Plan::new(scenarios, Some(seeds))?) })
+    Ok((Study { groups, ..Study::new(Plan::new(scenarios, Some(seeds))?) }, cases))
+}
+
+fn scenario_of(
+    lineup: &Lineup,
+    coordinator: &Coordinator,
+    (condition, case): (Condition, &Case),
+) -> Result<Scenario, Error> {
+    let mut overrides = lineup.overrides.clone();
+    for (path, value) in coordinator.settings.iter().chain(&case.settings) {
+        overrides.set.push(format!("{path}={}", inline(value)));
+    }
+    // What a fault beyond its model does to a coordinator is a result, and no failure.
+    overrides.set.push(r#"expect=[{ promises = "kept" }]"#.to_owned());
+
+    let mut scenario = load(coordinator.mechanism, &overrides)?;
+    let hits = case.label();
+    let labels =
+        [("coordinator", coordinator.name), ("condition", condition.name()), ("hits", &hits)];
+    scenario.name = labels.map(|(_, label)| label).join(", ");
+
+    let point = &mut scenario.points[0];
+    point.params = labels.map(|(key, label)| (key.to_owned(), settings(&json!(label)))).into();
+    point.understood = vec![None; labels.len()];
+    // The event that a use case requires belongs to its own fault, which the condition replaces.
+    point.derived.requires.clear();
+    Ok(scenario)
 }
 
 const HELP: &str = "synod list agents, for the command of each coordinator";
@@ -153,12 +184,23 @@ fn load(mechanism: &str, overrides: &Overrides) -> Result<Scenario, Error> {
 }
 
 /// What only a comparison of named sides can do.
-fn refuse_other_requests(args: &CompareArgs, written: &Written) -> Result<(), Error> {
+fn refuse_other_requests(job: Job, args: &CompareArgs, written: &Written) -> Result<(), Error> {
     let times = ["horizon", "workload.until", "workload.step"];
+    let is_shared = |key: &&str| {
+        *key == "nodes" || job == Job::Decision && (*key == "deadline" || OF_COUNTING.contains(key))
+    };
     let requests = [
+        (
+            written.has(crate::team::providers::DOWN),
+            "provider_down, since it takes each `provider` down in turn",
+        ),
+        (
+            written.has("workload.ask") || written.has("workload.cascade"),
+            "`ask` or `cascade`, since each coordinator chooses whom to ask",
+        ),
         (written.has("fault"), "a fault, since it brings its own"),
         (written.has("expect") || !args.fail_on.is_empty(), "a limit"),
-        (written.keys("protocol").iter().any(|key| *key != "nodes"), "a key of one protocol"),
+        (!written.keys("protocol").iter().all(is_shared), "a key of one protocol"),
         (times.iter().any(|path| written.has(path)), "a duration or a step, since it chooses them"),
         (!args.over.is_empty(), "several values of a setting"),
         (!args.metric.is_empty(), "--metric"),

@@ -21,6 +21,7 @@ use crate::base::document::{items, merge, table, text_of};
 use crate::base::values::plain;
 use crate::load::pace;
 use crate::load::program::PROGRAM;
+use crate::team::providers;
 use sim_core::edition::Edition;
 
 /// Least values from which the times of a run follow. All points of a command share the largest, so that they are
@@ -170,7 +171,8 @@ impl Derivation<'_> {
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
         let call = slowest_call(self.root);
-        let after = after.max(times(call, CALLS_AFTER_FAULTS));
+        let [throttled, between_calls] = providers::pace(self.root);
+        let after = after.max(times(call, CALLS_AFTER_FAULTS)).max(throttled);
         let is_queue = self.entry.problem == Service::NAME;
         let after = if is_queue { after.max(times(gap, QUEUED_REQUESTS)) } else { after };
         let ready = workload.start + workload.ready_after.map_or(call, |it| it.max);
@@ -179,7 +181,11 @@ impl Derivation<'_> {
         let counted = workload.requests.map(|count| match workload.rate {
             Some(_) => ready + times(gap, 2 * u64::from(count)),
             None => {
+                // A voter's waits for its provider are part of `ready`.
+                let calls = if workload.ready_after.is_some() { 0 } else { u64::from(count) };
                 ready
+                    + times(between_calls, 2 * calls)
+                    + providers::resumption(self.root)
                     + times(
                         // The turn of an agent that is down takes its time too.
                         gap.max(times(call, 2)) + client,
@@ -507,7 +513,7 @@ impl Derivation<'_> {
             Some(Gst::At(at)) => at,
             _ => Duration::ZERO,
         };
-        let resumed = crate::team::providers::resumption(self.root);
+        let resumed = providers::resumption(self.root);
         specs.iter().map(end).fold(gst.max(resumed), Duration::max)
     }
 }

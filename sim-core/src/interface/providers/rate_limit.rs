@@ -16,15 +16,20 @@ pub struct RateLimit {
 }
 
 impl RateLimit {
+    /// The time in which an empty bucket fills.
+    pub const fn period(self) -> Duration {
+        Duration::from_secs(self.period.1)
+    }
+
     /// The time in which the bucket gains one call.
     pub const fn interval(self) -> Duration {
-        Duration::from_nanos(Duration::from_secs(self.period.1).as_nanos() / self.calls as u64)
+        Duration::from_nanos(self.period().as_nanos() / self.calls as u64)
     }
 
     /// Takes a call from a bucket that will be full at `full_at`, if it has one.
     pub(super) fn admit(self, full_at: &mut Time, now: Time) -> bool {
         let later = now.max(*full_at) + self.interval();
-        let has_room = later.since(now) <= Duration::from_secs(self.period.1);
+        let has_room = later.since(now) <= self.period();
         if has_room {
             *full_at = later;
         }

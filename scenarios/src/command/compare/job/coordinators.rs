@@ -1,111 +1,112 @@
-//! The coordinators of each job, and the conditions under which they are compared.
+//! The coordinators of each job. Each is the mechanism of a use case with some settings.
 
-use serde_json::json;
-use sim_core::time::Duration;
+use serde_json::{Value as Json, json};
+use sim_core::time::DurationRange;
 
-use super::team::Team;
-use crate::base::values::inline;
+use super::Job;
+use super::lineup::Lineup;
+use crate::team::panel::RULE;
 
-/// In the order of [`JOBS`](crate::load::use_case::JOBS).
+pub(super) const VOTE: &str = "vote";
+pub(super) const BYZANTINE_AGREEMENT: &str = "Byzantine agreement";
+pub(super) const RAFT: &str = "configuration-management";
+
+/// What the agents of a coordinator contribute.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::command::compare) enum Job {
-    Decision,
-    SharedState,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Condition {
-    NoFault,
-    Crash,
-    Partition,
-    Liar,
-}
-
-pub(super) const CONDITIONS: [Condition; 4] =
-    [Condition::NoFault, Condition::Crash, Condition::Partition, Condition::Liar];
-
-impl Condition {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::NoFault => "no fault",
-            Self::Crash => "crash",
-            Self::Partition => "partition",
-            Self::Liar => "liar",
-        }
-    }
+pub(super) enum Work {
+    /// The best agent answers.
+    OneAnswer,
+    AllAnswers,
+    /// Each writes the whole value, with its item added to what it had read.
+    WholeValues,
+    /// Each sends only the item that it adds.
+    Changes,
 }
 
 pub(super) struct Coordinator {
     pub(super) name: &'static str,
     pub(super) mechanism: &'static str,
-    /// The arguments of `--set` that make the mechanism this coordinator.
-    pub(super) settings: Vec<String>,
+    pub(super) work: Work,
+    /// The settings that make the mechanism this coordinator. A later one replaces an earlier one.
+    pub(super) settings: Vec<(String, Json)>,
 }
 
-impl Job {
-    pub(super) fn coordinators(self, team: &Team) -> Vec<Coordinator> {
-        let coordinator = |name, mechanism, settings: &[&str]| Coordinator {
-            name,
-            mechanism,
-            settings: settings.iter().map(|it| (*it).to_owned()).collect(),
-        };
-        if self == Self::Decision {
-            let roster = format!("protocol.roster=[\"{}\"]", team.victim);
-            return vec![
-                coordinator("single agent", "consensus-voting", &[&roster, &team.cost_of_one()]),
-                coordinator("vote", "consensus-voting", &[]),
-                coordinator("Byzantine agreement", "byzantine-coordinator", &[]),
-                coordinator("consensus builder", "consensus-builder", &[]),
-            ];
-        }
-
-        // The loss of a follower would show nothing, so the agent that the faults hit leads first.
-        let leads = format!("protocol.first_leader={}", team.victim.0);
-        let raft = |name, step| coordinator(name, "configuration-management", &[&leads, step]);
-        let mut all = vec![
-            raft("Raft", "workload.step=read-write"),
-            raft("Raft + compare-and-set", "workload.step=compare-and-set"),
-            raft("Raft + lock", "workload.step=lock"),
-            coordinator("quorums", "quorum-manager", &["protocol.versions=coordinator-clock"]),
-            coordinator(
-                "gossip",
-                "crdt-synchronizer",
-                &["protocol.type=lww-register", "protocol.eager=false"],
-            ),
-            coordinator("CRDT", "crdt-synchronizer", &["protocol.type=or-map"]),
-        ];
-        for coordinator in &mut all {
-            coordinator.settings.push(format!("workload.until={}", team.work_time()));
-        }
-        all
+impl Coordinator {
+    const fn new(name: &'static str, mechanism: &'static str, work: Work) -> Self {
+        Self { name, mechanism, work, settings: Vec::new() }
     }
 
-    /// The argument of `--set` with the fault of a condition.
-    ///
-    /// A decision has its fault from the start. Shared state gets it after a third of the work, and a partition heals
-    /// after another third, since copies that stay apart have no final value.
-    pub(super) fn fault(self, condition: Condition, team: &Team) -> String {
-        let third = Duration::from_nanos(team.work_time().as_nanos() / 3);
-        let mut fault = match condition {
-            Condition::NoFault => return "fault=[]".to_owned(),
-            Condition::Crash => json!({ "kind": "crash" }),
-            Condition::Partition if self == Self::SharedState => {
-                json!({ "kind": "partition", "for": third })
-            }
-            Condition::Partition => json!({ "kind": "partition" }),
-            Condition::Liar => json!({ "kind": "lie", "strategy": "equivocate" }),
-        };
-        fault["target"] = json!(team.victim);
-        fault["at"] = json!(if self == Self::Decision { Duration::ZERO } else { third });
-        format!("fault={}", inline(&json!([fault])))
+    fn with(mut self, path: &str, value: impl serde::Serialize) -> Self {
+        self.settings.push((path.to_owned(), json!(value)));
+        self
     }
+}
 
-    /// The runs of each cell. One decision is a single sample, and a run of shared state has many updates.
-    pub(super) fn runs(self, team: &Team) -> u64 {
-        match self {
-            Self::Decision if team.has_truth() => 1_000,
-            Self::Decision => 100,
-            Self::SharedState => 40,
-        }
+/// From the simplest coordinator to the most elaborate one.
+pub(super) fn all(lineup: &Lineup) -> Vec<Coordinator> {
+    match lineup.job {
+        Job::Decision => of_decision(lineup),
+        Job::SharedState => of_shared_state(lineup),
+    }
+}
+
+fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
+    let ([best, substitute], deadline) = (lineup.best_two(), lineup.deadline());
+    let alone = |name| Coordinator::new(name, "consensus-voting", Work::OneAnswer);
+    let counting = |name, mechanism, rule| {
+        let mut coordinator = Coordinator::new(name, mechanism, Work::AllAnswers)
+            .with(RULE, rule)
+            .with("protocol.tie", "undecided");
+        coordinator.settings.extend(lineup.counting.iter().cloned());
+        coordinator
+    };
+    vec![
+        alone("single agent")
+            .with("workload.ask", [best])
+            .with("protocol.quorum", format!("majority({best})")),
+        alone("agent + substitute")
+            .with("workload.ask", [best, substitute])
+            .with("workload.ask_next_after", deadline)
+            .with("protocol.quorum", 1)
+            .with("protocol.deadline", deadline * 2),
+        counting("orchestrator", "consensus-voting", "plurality")
+            .with("protocol.deadline", deadline),
+        counting(VOTE, "consensus-voting", "majority(all)"),
+        counting(BYZANTINE_AGREEMENT, "byzantine-coordinator", "majority(all)"),
+        Coordinator::new("consensus builder", "consensus-builder", Work::AllAnswers),
+    ]
+}
+
+fn of_shared_state(lineup: &Lineup) -> Vec<Coordinator> {
+    let raft = |name, step, work| Coordinator::new(name, RAFT, work).with("workload.step", step);
+    let all = [
+        raft("Raft", "read-write", Work::WholeValues),
+        raft("Raft + compare-and-set", "compare-and-set", Work::WholeValues),
+        raft("Raft + lock", "lock", Work::WholeValues),
+        Coordinator::new("quorums", "quorum-manager", Work::WholeValues)
+            .with("protocol.versions", "coordinator-clock"),
+        Coordinator::new("gossip", "crdt-synchronizer", Work::WholeValues)
+            .with("protocol.type", "lww-register")
+            .with("protocol.eager", false),
+        raft("Raft + append", "append", Work::Changes),
+        Coordinator::new("CRDT", "crdt-synchronizer", Work::Changes)
+            .with("protocol.type", "or-set")
+            .with("workload.removes", "0%"),
+    ];
+    all.map(|coordinator| paced(coordinator.with("workload.until", lineup.work_time()), lineup))
+        .into()
+}
+
+/// Slows all timers down alike, in the ratios of their defaults.
+fn paced(coordinator: Coordinator, lineup: &Lineup) -> Coordinator {
+    let Some(beat) = lineup.slow_heartbeat() else { return coordinator };
+    match coordinator.mechanism {
+        RAFT => coordinator
+            .with("protocol.heartbeat", beat)
+            .with("protocol.election_timeout", DurationRange { min: beat * 3, max: beat * 6 }),
+        "quorum-manager" => coordinator
+            .with("protocol.retransmit", beat * 2)
+            .with("protocol.anti_entropy", beat * 10),
+        _ => coordinator.with("protocol.interval", beat * 2),
     }
 }

@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
+use reports::plot::{Frame, Size};
 use sim_core::digest::Digest;
 
-use super::HELP;
 use super::grid::Grid;
+use super::{HELP, chart, screen};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
@@ -25,7 +26,9 @@ pub(super) fn write(
     terminal: &mut Terminal,
 ) -> Result<Option<PathBuf>, Error> {
     if let Some(file) = &args.keep.chart {
-        let picture = grid.chart().picture("chart", figure::frame(file))?;
+        // One column of a paper is too narrow for three panels.
+        let frame = Frame { size: Size::SCREEN, ..Frame::default() };
+        let picture = chart::of(grid).picture("chart", frame)?;
         let nothing = || Error::Nothing {
             message: "no run has a value for the chart".into(),
             next: HELP.into(),
@@ -53,8 +56,8 @@ fn page(
     let folder = pictures::folder(args, &format!("{id:08x}"))?;
 
     let brief = Brief {
-        screen: grid.screen(),
-        chart: grid.chart(),
+        screen: screen::of(grid),
+        chart: chart::of(grid),
         command: command.to_owned(),
         ..Brief::default()
     };
@@ -66,7 +69,7 @@ fn page(
         failures: &[],
     })?;
     page.heading("What was assumed?");
-    page.list(&grid.assumed());
+    page.list(&screen::assumed(grid));
 
     let path = folder.dir().join(REPORT);
     text_file::write(&path, page.finish())?;

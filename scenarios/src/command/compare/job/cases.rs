@@ -1,0 +1,131 @@
+//! The conditions under which coordinators are compared. A condition has a case for each agent or provider that it can
+//! hit, since a fixed victim would favour the coordinators that do not depend on it.
+
+use serde_json::{Value as Json, json};
+use sim_core::id::NodeId;
+use sim_core::time::Duration;
+
+use super::Job;
+use super::coordinators::{Coordinator, RAFT, Work};
+use super::lineup::Lineup;
+use crate::base::diagnostic::clean;
+use crate::team::liars::STRATEGY;
+use crate::team::providers::DOWN;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Condition {
+    NoFault,
+    Crash,
+    Partition,
+    ProviderDown,
+    Liar,
+}
+
+/// One configuration of a condition.
+pub(super) struct Case {
+    /// The name of the agent or the provider that the fault hits.
+    pub(super) target: Option<String>,
+    pub(super) strategy: Option<String>,
+    pub(super) settings: Vec<(String, Json)>,
+}
+
+impl Case {
+    pub(super) fn label(&self) -> String {
+        match (&self.target, &self.strategy) {
+            (Some(target), Some(strategy)) => format!("{target} ({strategy})"),
+            (Some(target), None) => target.clone(),
+            (None, _) => "nobody".to_owned(),
+        }
+    }
+}
+
+impl Condition {
+    pub(super) fn all(lineup: &Lineup) -> Vec<Self> {
+        let mut all = vec![Self::NoFault, Self::Crash, Self::Partition];
+        all.extend((!lineup.team.providers().is_empty()).then_some(Self::ProviderDown));
+        all.push(Self::Liar);
+        all
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::NoFault => "no fault",
+            Self::Crash => "crash",
+            Self::Partition => "partition",
+            Self::ProviderDown => "provider down",
+            Self::Liar => "liar",
+        }
+    }
+
+    /// Its words in a sentence.
+    pub(super) const fn phrase(self) -> &'static str {
+        match self {
+            Self::NoFault => "without a fault",
+            Self::Crash => "after a crash",
+            Self::Partition => "in a partition",
+            Self::ProviderDown => "with a provider down",
+            Self::Liar => "with a liar",
+        }
+    }
+
+    /// A decision has its fault from the start. Shared state gets it after a third of the work. A partition or an outage
+    /// then ends after another third, since copies that stay apart have no final value.
+    pub(super) fn cases(self, coordinator: &Coordinator, lineup: &Lineup) -> Vec<Case> {
+        let third = Duration::from_nanos(lineup.work_time().as_nanos() / 3);
+        let length = (lineup.job == Job::SharedState).then_some(third);
+        let setting = |path: &str, value: Json| (path.to_owned(), value);
+        let of_agent = |agent: NodeId, kind: &str, strategy: Option<&String>| {
+            let mut fault =
+                json!({ "kind": kind, "target": agent, "at": length.unwrap_or_default() });
+            if let (Self::Partition, Some(length)) = (self, length) {
+                fault["for"] = json!(length);
+            }
+
+            let mut settings = vec![setting("fault", json!([fault]))];
+            settings.extend(strategy.map(|name| setting(STRATEGY, json!(name))));
+            // The loss of a follower would show nothing, so the agent that the fault hits leads first.
+            settings.extend(
+                (coordinator.mechanism == RAFT)
+                    .then(|| setting("protocol.first_leader", json!(agent.0))),
+            );
+            Case { target: Some(lineup.name(agent)), strategy: strategy.cloned(), settings }
+        };
+
+        let agents = match coordinator.work {
+            Work::OneAnswer => vec![lineup.best_two()[0]],
+            _ => lineup.team.kinds().into_iter().map(|place| NodeId(place as u32)).collect(),
+        };
+        let mut cases = Vec::new();
+        match self {
+            Self::NoFault => cases.push(Case {
+                target: None,
+                strategy: None,
+                settings: vec![setting("fault", json!([]))],
+            }),
+            Self::Crash | Self::Partition => {
+                cases.extend(agents.iter().map(|agent| of_agent(*agent, self.name(), None)));
+            }
+            Self::Liar => {
+                for agent in agents {
+                    cases.extend(
+                        lineup
+                            .strategies
+                            .iter()
+                            .map(|strategy| of_agent(agent, "lie", Some(strategy))),
+                    );
+                }
+            }
+            Self::ProviderDown => {
+                for provider in lineup.team.providers() {
+                    let mut settings =
+                        vec![setting("fault", json!([])), setting(DOWN, json!(provider))];
+                    for path in ["workload.down_at", "workload.down_for"] {
+                        settings.extend(length.map(|time| setting(path, json!(time))));
+                    }
+                    cases.push(Case { target: Some(clean(provider)), strategy: None, settings });
+                }
+            }
+        }
+        cases
+    }
+}

@@ -1,0 +1,218 @@
+//! The user's team and rules, completed so that every coordinator of a job gets the same ones.
+
+use serde_json::{Value as Json, json};
+use sim_core::id::NodeId;
+use sim_core::time::Duration;
+
+use super::{HELP, Job, load};
+use crate::base::diagnostic::{clean, clipped};
+use crate::base::error::Error;
+use crate::base::values::{settings, text};
+use crate::load::layers::key_of;
+use crate::load::opinions;
+use crate::load::point::Point;
+use crate::load::scenario::Overrides;
+use crate::load::use_case::JOBS;
+use crate::load::written::{CommandDefault, Written};
+use crate::team::liars::{KINDS, STRATEGY};
+use crate::team::panel::{PANEL, RULE};
+use crate::team::{NODES, Team};
+
+/// Of fewer agents, none is left to outvote a faulty one.
+const FEWEST: u32 = 3;
+
+/// The model calls that an agent has the time for while it shares state.
+const CALLS: u64 = 12;
+
+/// The keys of the protocol that say how ballots are counted.
+pub(super) const OF_COUNTING: [&str; 3] = ["rule", "tie", "voters"];
+
+/// The settings that say what the agents think, for all of them or for each in a team.
+const VIEWS: [&str; 8] = [
+    "workload.truth.competence",
+    "workload.competence",
+    "workload.opinions",
+    "workload.opinion",
+    "workload.impartial",
+    "workload.worth",
+    "workload.ballots",
+    "workload.answers",
+];
+
+pub(super) struct Lineup {
+    pub(super) job: Job,
+    pub(super) team: Team,
+    /// What all coordinators share of the user's settings, and of those that were assumed.
+    pub(super) overrides: Overrides,
+    /// The user's settings for the coordinators that count ballots.
+    pub(super) counting: Vec<(String, Json)>,
+    /// The strategies that a liar tries.
+    pub(super) strategies: Vec<String>,
+    /// The words for what was assumed.
+    pub(super) assumed: Vec<String>,
+    /// The team under the job's plainest coordinator.
+    pub(super) point: Point,
+    /// The metric of what a call costs, and its name.
+    pub(super) cost: [&'static str; 2],
+}
+
+impl Lineup {
+    pub(super) fn read(job: Job, overrides: &Overrides, written: &Written) -> Result<Self, Error> {
+        let (_, mechanism) = JOBS[job as usize];
+        let (default, mut overrides) = (CommandDefault::new, overrides.clone());
+        if written.has("workload.answers") {
+            // Otherwise a table is swept over panels and rules.
+            let whole =
+                vec![default(PANEL, json!("all"), ""), default(RULE, json!("majority(all)"), "")];
+            written.complete(&mut overrides, whole);
+        }
+
+        // Calls can fail only if they take time, so even a first look at the team needs that default.
+        let thinking =
+            || default("workload.thinking", json!(["10s..30s"]), "a model call takes 10–30 s");
+        let mut trial = overrides.clone();
+        written.complete(&mut trial, vec![thinking()]);
+        let alone = load(mechanism, &trial)?.points.remove(0);
+        let (agents, table) =
+            (alone.simulation.setup().nodes, alone.answers.as_ref().map(|it| it.table()));
+        if agents < FEWEST {
+            let message = format!(
+                "coordinators are compared for a team of at least {FEWEST} agents, but this one has {agents}"
+            );
+            return Err(Error::Usage { message, next: HELP.into() });
+        }
+
+        let has_price =
+            written.has("workload.price") || table.is_some_and(|it| !it.prices.is_empty());
+        let has_tokens =
+            written.has("workload.tokens") || table.is_some_and(|it| !it.tokens.is_empty());
+        let cost = match (has_price, has_tokens) {
+            (true, _) => ["price_units", "cost"],
+            (false, true) => ["tokens_count", "tokens"],
+            (false, false) => ["tokens_count", "calls"],
+        };
+
+        // Mechanisms differ in their default teams.
+        let mut defaults = vec![default(NODES, json!(agents), "").unless(&["team"])];
+        defaults.extend(table.is_none_or(|it| it.nanos.is_empty()).then(thinking));
+        defaults.extend(
+            (!has_price && !has_tokens).then(|| default("workload.tokens", json!([1]), "")),
+        );
+        if job == Job::Decision {
+            let words = "each agent is right in 80 %";
+            defaults
+                .push(default("workload.truth.competence", json!(["80%"]), words).unless(&VIEWS));
+        }
+        let assumed = written.complete(&mut overrides, defaults);
+        let point = load(mechanism, &overrides)?.points.remove(0);
+        let team = Team::read(&settings(&point.resolved()), point.entry, &mut Vec::new());
+
+        let paths = OF_COUNTING.map(|key| format!("protocol.{key}"));
+        let counting = paths
+            .into_iter()
+            .filter_map(|path| written.value(&path).map(|value| (path, value)))
+            .collect();
+        overrides.set.retain(|it| key_of(it) == NODES || !key_of(it).starts_with("protocol."));
+
+        let strategies = match (written.value(STRATEGY), job) {
+            (Some(own), _) => vec![text(&own)],
+            (None, Job::Decision) => KINDS.map(|(strategy, _)| strategy.to_owned()).into(),
+            (None, Job::SharedState) => vec!["equivocate".to_owned()],
+        };
+        let mut lineup = Self { job, team, overrides, counting, strategies, assumed, point, cost };
+
+        // Agents repeat their requests throughout a partition, so that period slows down with the other timers.
+        let retry =
+            lineup.slow_heartbeat().map(|beat| default("workload.timeout", json!(beat * 10), ""));
+        written.complete(&mut lineup.overrides, Vec::from_iter(retry));
+        Ok(lineup)
+    }
+
+    pub(super) fn size(&self) -> u32 {
+        self.point.simulation.setup().nodes
+    }
+
+    pub(super) fn name(&self, agent: NodeId) -> String {
+        clean(&self.team.agents[agent.index()].name)
+    }
+
+    /// Whether its decisions are right or wrong.
+    pub(super) fn has_truth(&self) -> bool {
+        self.team.agents[0].competence.is_some()
+    }
+
+    /// The place and the name of the option that more agents say than any other, if opinions are written.
+    pub(super) fn favourite(&self) -> Option<(usize, String)> {
+        let tally = opinions::tally(&self.point)?;
+        let (name, _) =
+            tally.first().filter(|(_, most)| tally.get(1).is_none_or(|(_, next)| next < most))?;
+        let place = self.point.resolved()["workload"]["options"]
+            .as_array()?
+            .iter()
+            .position(|it| it == name)?;
+        Some((place, clipped(&clean(name), 12)))
+    }
+
+    /// The best agent, and its substitute: the next best, and among equals one with another provider.
+    pub(super) fn best_two(&self) -> [NodeId; 2] {
+        let agents = &self.team.agents;
+        let mut places = Vec::from_iter(0..agents.len());
+        places.sort_by(|one, other| agents[*one].rank(&agents[*other]));
+
+        let (best, second) = (places[0], places[1]);
+        let mut equals =
+            places[1..].iter().filter(|it| agents[**it].competence == agents[second].competence);
+        let apart = equals.find(|it| agents[**it].provider != agents[best].provider);
+        [best, apart.copied().unwrap_or(second)].map(|place| NodeId(place as u32))
+    }
+
+    /// For how long an orchestrator waits: by default until the first whole second that leaves room for the slowest call.
+    pub(super) fn deadline(&self) -> Duration {
+        let config = json!(self.point.simulation.config());
+        if let Ok(own) = serde_json::from_value(config["deadline"].clone()) {
+            return own;
+        }
+        let slowest =
+            self.point.simulation.workload().ready_after.map_or(Duration::ZERO, |it| it.max);
+        let delivery =
+            crate::load::pace::slowest_round_trip(&self.point.simulation.setup().network);
+        Duration::from_secs((slowest + delivery * 3).as_nanos().div_ceil(1_000_000_000))
+    }
+
+    /// The longest time of one attempt of a call.
+    pub(super) fn slowest_call(&self) -> Duration {
+        self.team
+            .agents
+            .iter()
+            .filter_map(|agent| Some(agent.thinking?.max))
+            .max()
+            .unwrap_or_default()
+    }
+
+    /// For how long its agents share state.
+    pub(super) fn work_time(&self) -> Duration {
+        let [throttled, _] = crate::team::providers::pace(&self.point.document());
+        throttled.max(self.slowest_call() * CALLS)
+    }
+
+    /// The period of heartbeats, if it is longer than usual. Those of a database would be nearly all events of a team
+    /// that thinks for minutes.
+    pub(super) fn slow_heartbeat(&self) -> Option<Duration> {
+        const BEATS_PER_CALL: u64 = 100;
+        let usual: Duration =
+            serde_json::from_value(json!(self.point.simulation.config())["heartbeat"].take())
+                .ok()?;
+        Some(Duration::from_nanos(self.slowest_call().as_nanos() / BEATS_PER_CALL))
+            .filter(|beat| *beat > usual)
+    }
+
+    /// The runs of each cell. One decision is a single sample, and a run of shared state has many updates.
+    pub(super) fn runs(&self) -> u64 {
+        match (self.job, &self.team.answers) {
+            (Job::SharedState, _) => 40,
+            (_, Some(answers)) => answers.table().questions.len() as u64,
+            _ if self.has_truth() => 1_000,
+            _ => 100,
+        }
+    }
+}
