@@ -286,7 +286,7 @@ fn a_comparison_of_coordinators_can_be_saved_and_has_a_page() {
 
     let page = desk.text(document["page"].as_str().expect("a page"));
     assert!(page.contains("Cheapest design") && page.contains("<svg"), "{page}");
-    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 36 * 30);
+    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 46 * 30);
 }
 
 #[test]

@@ -212,6 +212,18 @@ fn a_substitute_is_paid_only_if_it_is_asked() {
 }
 
 #[test]
+fn a_fault_also_hits_the_substitute() {
+    let desk = Desk::new("job-late");
+    // The best agent is always too late, so its substitute decides.
+    let grid =
+        Grid::of(&desk, "decision competence=100%,99%,50% thinking=30s,1s,1s deadline=20s seeds=5");
+    grid.has(("agent + substitute", "liar"), "wrong_ratio", 1.0, 0.0);
+
+    let line = "compare decision opinions=hold,ship,ship,hold,ship seeds=20";
+    desk.says(line, 0, "No design decides ship after the loss of any agent in most runs. Cheapest that works without a fault: orchestrator");
+}
+
+#[test]
 fn rules_weights_and_correlation_reach_the_designs_that_count() {
     let desk = Desk::new("job-settings");
     let team = "decision competence=100%,0%,0% thinking=1s seeds=2";

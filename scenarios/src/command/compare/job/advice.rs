@@ -102,9 +102,20 @@ fn of_decision(grid: &Grid<'_>) -> Vec<String> {
             .all(|(cell, condition)| is_extra(condition) || decides(cell))
     };
     let rows = by_cost(grid);
+    let task = if has_truth {
+        "survives the loss of an agent".to_owned()
+    } else {
+        format!("{is_right} after the loss of any agent")
+    };
     let (cheapest, lead) = match rows.iter().find(|row| is_adequate(row)) {
-        Some(row) => (*row, "Cheapest design that survives the loss of an agent"),
-        None => (rows[0], "No design survives the loss of an agent in most runs. Cheapest"),
+        Some(row) => (*row, format!("Cheapest design that {task}")),
+        None => {
+            // Then at least it must work without a fault.
+            let working = rows.iter().find(|row| decides(&row.cells[0]));
+            let which =
+                if working.is_some() { "Cheapest that works without a fault" } else { "Cheapest" };
+            (*working.unwrap_or(&rows[0]), format!("No design {task} in most runs. {which}"))
+        }
     };
     let all = shares(cheapest, CORRECT, columns.iter()).unwrap_or_default();
     let mut sentences = vec![format!("{lead}: {}. It {is_right} in {all}", priced(grid, cheapest))];
@@ -171,9 +182,11 @@ fn of_byzantine_agreement(grid: &Grid<'_>) -> Option<String> {
     } else {
         "Byzantine agreement buys no accuracy. It"
     };
+    // The table has the worst liar, which may be another one.
+    let hint = if vote.last()?.unsafe_runs == 0 { " (strategy=equivocate shows it)" } else { "" };
     Some(if splits.value()? > 0.0 {
         format!(
-            "{subject} prevents the split that a liar causes in {} of the plain votes",
+            "{subject} prevents the split that a liar causes in {} of the plain votes{hint}",
             share(splits)
         )
     } else {

@@ -91,8 +91,9 @@ impl Condition {
             Case { target: Some(lineup.name(agent)), strategy: strategy.cloned(), settings }
         };
 
-        let agents = match coordinator.work {
-            Work::OneAnswer => vec![lineup.best_two()[0]],
+        let agents: Vec<NodeId> = match coordinator.work {
+            // The substitute decides whenever the best agent is late, and otherwise stands for all that are not asked.
+            Work::OneAnswer => lineup.best_two().into(),
             _ => lineup.team.kinds().into_iter().map(|place| NodeId(place as u32)).collect(),
         };
         let mut cases = Vec::new();

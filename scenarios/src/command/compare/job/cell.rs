@@ -44,13 +44,17 @@ fn unsafe_runs(result: &PointResult<'_>, job: Job) -> u64 {
     }
 }
 
-/// Orders the cases of a condition. A liar is judged by the damage that it does, and any other fault by the correct
-/// results that it costs: a crash that blocks every decision causes no wrong one.
+/// Orders the cases of a condition. A liar is judged by the damage that it does. Any other fault is judged by its right
+/// results less its wrong ones, since a crash that blocks every decision causes no wrong one.
 fn badness(result: &PointResult<'_>, condition: Condition, job: Job) -> impl Ord + use<> {
     let failure = Some(result.status).filter(|status| !status.passes());
     let is_corrupted = job == Job::SharedState && unsafe_runs(result, job) > 0;
-    let missed =
-        if condition == Condition::Liar { 0.0 } else { 1.0 - mean(result, CORRECT).unwrap_or(0.0) };
+    let share = |outcome| mean(result, outcome).unwrap_or(0.0);
+    let missed = if condition == Condition::Liar {
+        0.0
+    } else {
+        1.0 - share(CORRECT) + share(WRONG) + share(SPLIT)
+    };
     let damage = Damage::new([WRONG, UNDECIDED, SPLIT].map(|outcome| result.hits(outcome)));
     // The bits of numbers that are not negative have their order.
     (failure, is_corrupted, missed.max(0.0).to_bits(), damage)

@@ -121,10 +121,14 @@ impl Lineup {
         };
         let mut lineup = Self { job, team, overrides, counting, strategies, assumed, point, cost };
 
-        // Agents repeat their requests throughout a partition, so that period slows down with the other timers.
-        let retry =
-            lineup.slow_heartbeat().map(|beat| default("workload.timeout", json!(beat * 10), ""));
-        written.complete(&mut lineup.overrides, Vec::from_iter(retry));
+        // The retries of requests, and the time that copies get to converge, slow down with the other timers.
+        if let Some(beat) = lineup.slow_heartbeat() {
+            let times = vec![
+                default("workload.timeout", json!(beat * 10), ""),
+                default("patience", json!(beat * 200), ""),
+            ];
+            written.complete(&mut lineup.overrides, times);
+        }
         Ok(lineup)
     }
 
