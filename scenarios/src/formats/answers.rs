@@ -184,7 +184,13 @@ fn remedies(file: &File<'_>, inputs: &Inputs<'_>, options: &Options) -> String {
     }
     let sample = Some(IN_ORDER.to_owned());
     candidates.push((word("sample", IN_ORDER), Options { sample, ..options.clone() }));
-    for (column, value) in layout.selections(source).into_iter().take(MOST) {
+    let mut selections = Vec::from_iter(layout.selections(source).into_iter().take(MOST));
+    // A row that repeats a failed call is a retry, and no further sample.
+    if let [voice] = &layout.voices[..] {
+        let successes = voice.error.as_ref().map(|column| (column.name.clone(), String::new()));
+        selections.extend(successes.filter(|it| !selections.contains(it)));
+    }
+    for (column, value) in selections {
         let (word, mut options) = (word(&format!("only.{column}"), &value), options.clone());
         options.only.insert(column, value);
         candidates.push((word, options));
@@ -212,7 +218,9 @@ fn remedies(file: &File<'_>, inputs: &Inputs<'_>, options: &Options) -> String {
     let words = Vec::from_iter(tried.into_iter().take(MOST).map(|(_, words)| words)).join(" or ");
     match fewest {
         0 => format!("add {words}"),
-        _ => format!("add {words}; {fewest} calls then have no row, and count as failed"),
+        _ => format!(
+            "add {words}; {fewest} calls then have no row, and count as failed. If the repeated rows are retries, keep only the last attempt of each call"
+        ),
     }
 }
 

@@ -311,3 +311,12 @@ fn the_manual_converts_a_nested_file() {
     desk.says("plain.jsonl --no-figures", 0, "");
     assert_eq!(scores(&stored(&desk)), "small 1, large 2 of 2");
 }
+
+#[test]
+fn a_retry_is_not_offered_as_a_sample() {
+    let desk = Desk::new("mappings-retries");
+    desk.put("log.csv", "question,agent,answer,truth,error\nq1,a,,A,429\nq1,a,A,A,\nq1,b,A,A,\nq2,a,B,B,\nq2,b,B,B,\n");
+    let said = desk.says("log.csv", 3, "answers.only.error=");
+    assert!(!said.err.contains("answers.sample"), "{said:?}");
+    desk.says("log.csv answers.only.error=", 0, "2 (100 %)");
+}
