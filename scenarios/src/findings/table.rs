@@ -231,7 +231,8 @@ fn baseline(
 ) -> Option<Baseline> {
     let [point] = findings.plan.points else { return None };
     let setup = point.simulation.setup();
-    let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never();
+    let has_outage = point.document().at(crate::team::providers::DOWN).is_some();
+    let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never() || has_outage;
     // The table of a vote with a truth has the best agent alone as its baseline.
     if !has_faults || columns::has_truth(point) || setup.order.is_some() {
         return None;
@@ -243,6 +244,9 @@ fn baseline(
     }
     let plain = variant(point, u64::MAX, |document| {
         (document["fault"], document["network"]["loss"]) = (json!([]), json!("0%"));
+        if let Some(workload) = document["workload"].as_object_mut() {
+            workload.retain(|key, _| !["provider_down", "misleading"].contains(&key.as_str()));
+        }
     })?;
     // Without the faults, a run may have many more events.
     let run = |point: &Point, seeds: u64, mut budget: Budget| {

@@ -61,5 +61,8 @@ fn missed(requirement: &Requirement, point: &Point, aggregate: &Aggregate) -> Op
     // Requests must still come after the event, or nothing would show its effect.
     let enough = Duration::from_nanos(lasts.as_nanos() / 2) + lasts;
     untested.setting = untested.setting.or_else(|| Some(format!("workload.until={}", lasts * 2)));
-    (load_ends < enough).then_some(untested)
+    // A violation after the event has shown that effect, whatever the load.
+    let is_shown = aggregate.properties.values().any(|it| it.broken > 0)
+        && lasts < point.simulation.setup().horizon;
+    (load_ends < enough && !is_shown).then_some(untested)
 }

@@ -112,6 +112,9 @@ impl Reading<'_> {
         {
             inherited.notes.push(format!("the example's expectations apply; {mechanism} has none"));
         }
+        if !self.substitutes.iter().any(|substitute| substitute.is_job) {
+            inherited.settle_own_fault(&paths, &mut overrides);
+        }
         inherited.lift_budget(&paths, &mut overrides);
         if !self.is("test") && paths.iter().all(|path| path != "expect_failure") {
             inherited.drop_expected_failure(&plain, &mut overrides);

@@ -205,3 +205,52 @@ fn clocks_that_are_all_set_back_are_outside_the_fault_model() {
     let line = "secure-messaging clock-step=all by=-1h seeds=2 --no-figures --no-extra-runs";
     Desk::new("use-clocks-back").says(line, 10, "outside the fault model");
 }
+
+#[test]
+fn each_worker_keeps_its_own_speed() {
+    let desk = Desk::new("use-speeds");
+    desk.put(
+        "two.toml",
+        "agent = [{ name = 'fast', thinking = '10s' }, { name = 'slow', thinking = '50s' }]",
+    );
+    for team in ["team=two.toml", "agents=fast,slow thinking=[10s,50s]"] {
+        let line = format!("lease {team} lease=30s renew=never seeds=3");
+        desk.says(&format!("{line} crash=slow at=0s"), 0, "PASS");
+        desk.says(&format!("{line} crash=fast at=0s"), 11, "50 s of work outlast");
+    }
+    desk.says("lease agents=fast,slow thinking=10s,50s seeds=1", 0, "write 'thinking=[10s,50s]'");
+}
+
+#[test]
+fn weights_count_wherever_they_are_written() {
+    let desk = Desk::new("use-weights");
+    desk.put("team.toml", "agent = [{ name = 'a', weight = 3 }, { name = 'b' }, { name = 'c' }]");
+    for team in ["weights=3,1,1", "agents=a,b,c weights.a=3", "team=team.toml"] {
+        let line = format!("m-of-n-approval opinions=approve,reject,reject {team} seeds=2");
+        desk.says(&line, 0, "all decide approve");
+    }
+}
+
+#[test]
+fn the_fault_of_a_use_case_does_not_hide_that_of_the_user() {
+    let desk = Desk::new("use-own-fault").verbatim();
+    let says = |line: &str, part| desk.says(&format!("{line} seeds=5 --no-figures"), 0, part);
+    says("spreading-updates agents=4 loss=30%", "for the loss alone, add faults=none");
+    says("audit-logging agents=a,b,c crash=c for=1s", "an audit is deceived in 0 of 5");
+    let said = says("raft-manager agents=3 thinking=1s provider_down=all", "no fault none");
+    assert!(!said.out.contains("crash"), "{said:?}");
+}
+
+#[test]
+fn a_violation_is_not_called_untested() {
+    let words = [
+        "credential-management",
+        "agents=4",
+        "thinking=5s",
+        "validity=60s",
+        "defences=all but revocation",
+        "seeds=2",
+    ];
+    let said = Desk::new("use-violated").synod(&words).exits(0);
+    assert!(crate::outputs::flat(&said.out).contains("after its expiry in 2 of 2"), "{said:?}");
+}

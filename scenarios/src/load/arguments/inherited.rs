@@ -52,7 +52,12 @@ impl<'a> Inherited<'a> {
         if !typed.is_empty()
             && self.scenario.is_some_and(|it| it.shown.starts_with(mechanism::PREFIX))
         {
-            overrides.set.push(format!("fault={}", inline(&json!(typed))));
+            // Without its attacker, a question about an attack has no answer.
+            let mut all = typed.clone();
+            if typed.iter().all(|fault| kind_of(fault) != Some(FaultKind::Corrupt)) {
+                all.extend(self.attackers());
+            }
+            overrides.set.push(format!("fault={}", inline(&json!(all))));
             // Members that come and go are the fault of their use case.
             if first.is_some_and(|point| point.document().at("workload.turnover").is_some()) {
                 overrides.set.push("workload.turnover=0%".to_owned());
@@ -105,6 +110,34 @@ impl<'a> Inherited<'a> {
             );
         }
         (kept.len()..kept.len() + typed.len()).collect()
+    }
+
+    /// The faults that run an attack on secure messaging.
+    fn attackers(&self) -> impl Iterator<Item = Json> {
+        self.faults.iter().filter(|fault| fault["strategy"] == "program").cloned()
+    }
+
+    /// Treats the faults that are settings. The outage of a provider replaces the fault of a mechanism like any other.
+    /// Loss describes the network, and leaves it. `paths` are those that the command line sets.
+    pub(crate) fn settle_own_fault(&mut self, paths: &[String], overrides: &mut Overrides) {
+        let is_mechanism = self.scenario.is_some_and(|it| it.shown.starts_with(mechanism::PREFIX));
+        let Some(own) = self
+            .faults
+            .first()
+            .filter(|_| is_mechanism && !paths.iter().any(|path| is_of_faults(path)))
+        else {
+            return;
+        };
+        let has = |wanted: &str| paths.iter().any(|path| path == wanted);
+
+        if has(crate::team::providers::DOWN) {
+            overrides.set.push(format!("fault={}", inline(&self.attackers().collect())));
+        } else if has("network.loss") && kind_of(own) != Some(FaultKind::Corrupt) {
+            self.notes.push(format!(
+                "the use case also has: {}; for the loss alone, add faults=none",
+                describe(own)
+            ));
+        }
     }
 
     /// Lifts a budget that was written for other faults. `paths` are those that the command line sets.
