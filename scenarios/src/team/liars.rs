@@ -30,7 +30,7 @@ pub(crate) const WRONG: &str = "wrong";
 
 /// The strategies of which the worst is reported if the user names none, each with its name in a sentence.
 pub(crate) const KINDS: [(&str, &str); 3] =
-    [(WRONG, "consistently wrong"), ("equivocate", "two-faced"), ("mute", "silent")];
+    [("equivocate", "two-faced"), (WRONG, "consistently wrong"), ("mute", "silent")];
 
 /// The strategies that treat their victims differently from the other nodes.
 const DIVIDING: [Strategy; 4] =

@@ -59,7 +59,7 @@ fn timeline_names_the_recorded_answer() {
     let desk = Desk::new("first-timeline").verbatim();
     desk.put(
         "answers.csv",
-        "question,truth,medium,large\nq1,Paris,Lyon,Paris\nq2,Nice,Lyon,Nice\n",
+        "question,truth,medium,large\nq1,Paris,Lyon,Paris\nq2,Lyon,Lyon,Lyon\n",
     );
     let line =
         "answers.csv panel=large,medium rule=plurality deadline=30s crash=large at=0s --no-figures";

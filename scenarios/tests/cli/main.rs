@@ -40,6 +40,7 @@ mod jobs;
 mod judged;
 mod laws;
 mod keys;
+mod liars;
 mod loading;
 #[cfg(target_os = "linux")]
 mod long_runs;
@@ -60,6 +61,7 @@ mod picture;
 mod presets;
 #[cfg(target_os = "linux")]
 mod programs;
+mod providers;
 mod questions;
 mod readers;
 mod records;

@@ -569,7 +569,7 @@ fn a_met_limit_says_what_it_covers() {
                 0,
                 "max first failover",
             ),
-            ("lease lock=true lease=8s crash=holder at=11s takeover<9s", 0, "at=A..B tries all"),
+            ("lease lock=true lease=8s crash=holder at=11s takeover<9s", 0, "of such failures"),
         ],
     );
 }

@@ -423,9 +423,11 @@ fn one_liar_too_many_splits_the_honest_agents_at_every_size() {
         let desk = Desk::new(&format!("team-liars-{size}"));
         let (team, f) = (format!("byzantine-coordinator agents={size} seeds=0..2"), (size - 1) / 3);
         let (sentences, _) = sweep(&desk, &team);
+        let liars =
+            if f > 0 { " No strategy of the liars does more harm than another." } else { "" };
         assert_eq!(
             sentences,
-            format!("With {f} of {size} agents Byzantine, the honest ones all decide yes.")
+            format!("With {f} of {size} agents Byzantine, the honest ones all decide yes.{liars}")
         );
         desk.says(&format!("{team} byzantine=f+1 --no-figures"), 10, "the honest ones disagree");
 
@@ -477,7 +479,11 @@ fn the_example_does_not_judge_another_case() {
             "all decide approve",
         ),
         ("offline-first partition=n0 for=30s rate=1/s", 0, "have received each other's updates"),
-        ("byzantine-coordinator agents=7 byzantine=2,3", 10, "FAIL at lie=3, not at 2"),
+        (
+            "byzantine-coordinator agents=7 byzantine=2,3 strategy=equivocate",
+            10,
+            "FAIL at lie=3, not at 2",
+        ),
         (
             "byzantine-coordinator agents=7 example=false adversary.against=n1 adversary.rushing=false",
             0,

@@ -55,10 +55,20 @@ fn worst_liar(findings: &Findings<'_>) -> Option<String> {
         Vec::from_iter(worst.iter().filter_map(|it| it.strategy.as_deref().map(in_words)));
     names.sort_unstable();
     names.dedup();
+
+    // A split violates safety, and so must be named even where another liar does more damage.
+    let splits = |at: &usize| violations(findings, &[*at], AGREEMENT).filter(|(hits, _)| *hits > 0);
+    let hidden = (0..findings.plan.points.len()).find_map(|at| splits(&at));
+    let hidden = hidden.filter(|_| worst.iter().all(|it| splits(&it.point).is_none()));
+    let other = hidden
+        .map(|(hits, runs)| format!(" Another one splits the team in {hits} of {runs} runs."))
+        .unwrap_or_default();
     match names[..] {
         _ if worst.is_empty() => None,
         [] => Some("No strategy of the liars does more harm than another.".to_owned()),
-        _ => Some(format!("That is with the worst liar, the {} one.", names.join(" or the "))),
+        _ => {
+            Some(format!("That is with the worst liar, the {} one.{other}", names.join(" or the ")))
+        }
     }
 }
 
@@ -222,10 +232,13 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
         Part::Remaining if loses_agents(point) => Some("the remaining agents".to_owned()),
         Part::Remaining => Some(format!("all {} agents", setting(point, &Part::Agents)?)),
         Part::Tally => tally(point),
-        Part::Step => Some(
-            thinking(point)
-                .map_or_else(String::new, |it| format!("{} of thinking and ", spoken_range(it))),
-        ),
+        Part::Step => {
+            let can_wait = crate::team::providers::read(&point.document()).can_refuse();
+            let wait = if can_wait { ", any wait for the provider," } else { "" };
+            Some(thinking(point).map_or_else(String::new, |it| {
+                format!("{} of thinking{wait} and ", spoken_range(it))
+            }))
+        }
         Part::Agents | Part::Informed => {
             Some(setup.nodes.saturating_sub(services(point.entry)).to_string())
         }

@@ -213,7 +213,10 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
 fn checks(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
     let rest = findings.checks.iter().skip(usize::from(findings.unmet().is_some()));
     let all: Vec<&Check<'_>> = rest.filter(|it| !it.is_usual() && !it.claim.is_control()).collect();
-    let has_sentences = findings.plan.points.iter().all(|point| !point.sentences.is_empty());
+    // The sentences of a built-in scenario say what its limits show. A limit of the user is confirmed.
+    let has_sentences = findings.plan.points.iter().all(|point| {
+        !point.sentences.is_empty() && !point.derived.written.iter().any(|key| key == "expect")
+    });
     let is_named = |check: &&&Check<'_>| match check.claim {
         _ if check.answer != Answer::Holds => true,
         Claim::Metric { min, .. } => !has_sentences && (min.is_none() || check.points == 1),
