@@ -35,24 +35,23 @@ impl Load {
 
 impl Case {
     /// Lets these agents vote for the wrong option with the most support. Where no option is correct, they vote against
-    /// the favourite of the others.
+    /// the one that most agents would have said.
     ///
     /// An agent that only inverts its own opinion helps the team whenever it is mistaken.
     pub(super) fn mislead(&mut self, liars: &[NodeId]) {
         let options = self.agents[0].says.favourite().of();
-        let mut support = vec![0_u32; options.into()];
-        for (node, agent) in (0..).map(NodeId).zip(&self.agents) {
-            if !liars.contains(&node) && !agent.says.abstains() {
-                support[agent.says.favourite().index()] += 1;
+        let leader = |except: Option<Choice>, absent: &[NodeId]| {
+            let mut support = vec![0_u32; options.into()];
+            for (node, agent) in (0..).map(NodeId).zip(&self.agents) {
+                if !absent.contains(&node) && !agent.says.abstains() {
+                    support[agent.says.favourite().index()] += 1;
+                }
             }
-        }
-
-        let leader = |except: Option<Choice>| {
             let others = Choice::all(options).filter(|option| Some(*option) != except);
             others.min_by_key(|option| std::cmp::Reverse(support[option.index()]))
         };
-        let right = self.truth.or_else(|| leader(None)).expect("a vote has an option");
-        let Some(wrong) = leader(Some(right)) else { return };
+        let right = self.truth.or_else(|| leader(None, &[])).expect("a vote has an option");
+        let Some(wrong) = leader(Some(right), liars) else { return };
 
         let says = if usize::from(options) <= OPTIONS_MAX {
             let mut worth = vec![1; options.into()];
