@@ -218,9 +218,35 @@ fn a_fault_also_hits_the_substitute() {
     let grid =
         Grid::of(&desk, "decision competence=100%,99%,50% thinking=30s,1s,1s deadline=20s seeds=5");
     grid.has(("agent + substitute", "liar"), "wrong_ratio", 1.0, 0.0);
+}
 
-    let line = "compare decision opinions=hold,ship,ship,hold,ship seeds=20";
-    desk.says(line, 0, "No design decides ship after the loss of any agent in most runs. Cheapest that works without a fault: orchestrator");
+#[test]
+fn written_opinions_get_the_same_advice_in_any_order() {
+    let desk = Desk::new("job-opinions");
+    for opinions in ["hold,hold,ship,ship,ship", "ship,ship,ship,hold,hold"] {
+        let team = format!("decision opinions={opinions} seeds=20");
+        desk.says(
+            &format!("compare {team}"),
+            0,
+            "decides ship after the loss of any. Cheapest that works without a fault: orchestrator",
+        );
+        Grid::of(&desk, &team).has(("Byzantine agreement", "liar"), "wrong_ratio", 1.0, 0.0);
+    }
+}
+
+#[test]
+fn harm_outside_the_worst_case_is_named() {
+    let desk = Desk::new("job-hidden");
+    desk.says(
+        "compare decision agents=3 competence=60% options=a,b,c seeds=100",
+        0,
+        "Another liar splits the team: vote,",
+    );
+
+    // Without one of the fast agents, the other decides alone.
+    let line = "compare decision competence=95%,65%,65% thinking=40s,3s,3s deadline=10s seeds=100";
+    let said = desk.says(line, 0, "Another crash causes more wrong decisions: orchestrator,");
+    assert!(said.out.contains("n0 can never meet the deadline"), "{said:?}");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use super::cases::Condition;
 use super::cell::Cell;
 use super::coordinators::{BYZANTINE_AGREEMENT, VOTE, Work};
 use super::grid::{Column, Grid, Row, TIME, are_close, in_unit, share};
-use super::measures::{CORRECT, UNDECIDED, WRONG};
+use super::measures::{CORRECT, SPLIT, UNDECIDED, WRONG};
 use crate::base::numbers::and;
 use crate::output::outcome::Mark;
 use crate::study::figure::{Figure, RUNS_TO_RANK};
@@ -77,96 +77,120 @@ fn shares<'a>(
     (!all.is_empty()).then(|| and(&all))
 }
 
-fn of_decision(grid: &Grid<'_>) -> Vec<String> {
-    let (columns, has_truth) = (grid.columns(), grid.lineup.has_truth());
-    let is_right = match grid.lineup.favourite() {
-        _ if has_truth => "is right".to_owned(),
+/// What a design does when it succeeds.
+fn success(grid: &Grid<'_>) -> String {
+    match grid.lineup.favourite() {
+        _ if grid.lineup.has_truth() => "is right".to_owned(),
         Some((_, option)) => format!("decides {option}"),
         None => "decides".to_owned(),
-    };
+    }
+}
 
-    // How accurate is enough, only the user knows. But a design that mostly stops without one agent is of no use.
-    let decides = |cell: &Cell<'_>| {
-        if has_truth {
-            number(cell.share(UNDECIDED)) < 0.5
-        } else {
-            number(cell.share(CORRECT)) > 0.5
-        }
-    };
-    let is_adequate = |row: &Row<'_>| {
-        let is_extra =
-            |condition: &Condition| matches!(condition, Condition::ProviderDown | Condition::Liar);
+/// How accurate is enough, only the user knows. But a design that mostly fails to decide is of no use.
+fn works(grid: &Grid<'_>, cell: &Cell<'_>) -> bool {
+    if grid.lineup.has_truth() {
+        number(cell.share(UNDECIDED)) < 0.5
+    } else {
+        number(cell.share(CORRECT)) > 0.5
+    }
+}
+
+/// The cheapest of these rows that works under these conditions, unless one of equal cost is right more often.
+fn cheapest<'a, 'b>(
+    grid: &Grid<'_>,
+    rows: &[&'a Row<'b>],
+    conditions: &[Condition],
+) -> Option<&'a Row<'b>> {
+    let mut adequate = rows.iter().copied().filter(|row| {
         row.cells
             .iter()
             .zip(&grid.conditions)
-            .all(|(cell, condition)| is_extra(condition) || decides(cell))
-    };
-    let rows = by_cost(grid);
-    let task = if has_truth {
-        "survives the loss of an agent".to_owned()
-    } else {
-        format!("{is_right} after the loss of any agent")
-    };
-    let (cheapest, lead) = match rows.iter().find(|row| is_adequate(row)) {
-        Some(row) => (*row, format!("Cheapest design that {task}")),
-        None => {
-            // Then at least it must work without a fault.
-            let working = rows.iter().find(|row| decides(&row.cells[0]));
-            let which =
-                if working.is_some() { "Cheapest that works without a fault" } else { "Cheapest" };
-            (*working.unwrap_or(&rows[0]), format!("No design {task} in most runs. {which}"))
+            .all(|(cell, it)| !conditions.contains(it) || works(grid, cell))
+    });
+    let mut best = adequate.next()?;
+    for row in adequate {
+        let (own, known) = (&row.cells[0], &best.cells[0]);
+        if own.cost.value() == known.cost.value() && own.exceeds(known, CORRECT) {
+            best = row;
         }
-    };
-    let all = shares(cheapest, CORRECT, columns.iter()).unwrap_or_default();
-    let mut sentences = vec![format!("{lead}: {}. It {is_right} in {all}", priced(grid, cheapest))];
-
-    // Another design is named only for what none of the cheaper ones that were named offers.
-    let mut named = vec![cheapest];
-    for row in rows {
-        let exceeds = |one: &Row<'_>, other: &Row<'_>, outcome, column: &Column| {
-            one.cells[column.place].exceeds(&other.cells[column.place], outcome)
-        };
-        let is_gain =
-            |column: &&Column| named.iter().all(|other| exceeds(row, other, CORRECT, column));
-        let is_loss =
-            |column: &&Column| named.iter().any(|other| exceeds(other, row, CORRECT, column));
-        let is_safer = has_truth
-            && decides(&row.cells[0])
-            && !is_gain(&&columns[0])
-            && named.iter().all(|other| exceeds(other, row, WRONG, &columns[0]));
-
-        let mut gains = Vec::from_iter(
-            shares(row, CORRECT, columns.iter().filter(is_gain))
-                .map(|it| format!("{is_right} more often: in {it}")),
-        );
-        gains.extend(is_safer.then(|| {
-            format!("is wrong less often: in {} without a fault", share(row.cells[0].share(WRONG)))
-        }));
-        if gains.is_empty() {
-            continue;
-        }
-        let losses = shares(row, CORRECT, columns.iter().filter(is_loss))
-            .map(|it| format!(". But it {is_right} in only {it}"));
-        sentences.push(format!(
-            "The {} {}{}",
-            priced(grid, row),
-            gains.join(". It "),
-            losses.unwrap_or_default()
-        ));
-        named.push(row);
     }
-    if named.len() == 1 {
-        sentences.push(format!("No other design {is_right} significantly more often"));
+    Some(best)
+}
+
+fn of_decision(grid: &Grid<'_>) -> Vec<String> {
+    let (columns, succeeds, mut rows) = (grid.columns(), success(grid), by_cost(grid));
+    // Without a truth there is no best agent, and it would depend on the seats whether one speaks for the team.
+    let has_truth = grid.lineup.has_truth();
+    rows.retain(|row| has_truth || row.coordinator.work != Work::OneAnswer);
+
+    let task = if has_truth {
+        "design that survives the loss of an agent".to_owned()
+    } else {
+        format!("way to ask all agents that {succeeds} after the loss of any")
+    };
+    let robust =
+        cheapest(grid, &rows, &[Condition::NoFault, Condition::Crash, Condition::Partition]);
+    let (first, lead) = match (robust, cheapest(grid, &rows, &[Condition::NoFault])) {
+        (Some(row), _) => (row, format!("Cheapest {task}")),
+        (None, Some(row)) => {
+            (row, format!("There is no {task}. Cheapest that works without a fault"))
+        }
+        (None, None) => (rows[0], format!("There is no {task}. Cheapest")),
+    };
+    let all = shares(first, CORRECT, columns.iter()).unwrap_or_default();
+    let mut sentences = vec![format!("{lead}: {}. It {succeeds} in {all}", priced(grid, first))];
+
+    let mut named = vec![first];
+    for row in rows {
+        if let Some(sentence) = trade_off(grid, row, &named) {
+            sentences.push(sentence);
+            named.push(row);
+        }
+    }
+    if named.len() == 1 && has_truth {
+        sentences.push("No other design is right significantly more often".to_owned());
     }
     sentences
+}
+
+/// What a design offers that none of the `named` ones does, and where it falls behind the first of them.
+fn trade_off(grid: &Grid<'_>, row: &Row<'_>, named: &[&Row<'_>]) -> Option<String> {
+    let (columns, succeeds) = (grid.columns(), success(grid));
+    let is_better = |one: &Row<'_>, other: &Row<'_>, column: &Column| {
+        one.cells[column.place].exceeds(&other.cells[column.place], CORRECT)
+    };
+    let is_gain = |column: &&Column| named.iter().all(|other| is_better(row, other, column));
+
+    let mut gains = Vec::new();
+    if let Some(shares) = shares(row, CORRECT, columns.iter().filter(is_gain)) {
+        gains.push(format!("{succeeds} more often: in {shares}"));
+    }
+    let calm = &row.cells[0];
+    let is_safer =
+        grid.lineup.has_truth() && named.iter().all(|other| other.cells[0].exceeds(calm, WRONG));
+    if is_safer && works(grid, calm) && !is_gain(&&columns[0]) {
+        gains.push(format!("is wrong less often: in {} without a fault", share(calm.share(WRONG))));
+    }
+    if gains.is_empty() {
+        return None;
+    }
+
+    let mut sentence = format!("The {} {}", priced(grid, row), gains.join(". It "));
+    if let Some(losses) =
+        shares(row, CORRECT, columns.iter().filter(|column| is_better(named[0], row, column)))
+    {
+        sentence += &format!(". But it {succeeds} in only {losses}");
+    }
+    Some(sentence)
 }
 
 /// What Byzantine agreement adds to a vote under the same rule.
 fn of_byzantine_agreement(grid: &Grid<'_>) -> Option<String> {
     let row = |name| grid.rows.iter().find(|row| row.coordinator.name == name);
     let (vote, agreement) = (&row(VOTE)?.cells, &row(BYZANTINE_AGREEMENT)?.cells);
-    let (splits, attacked) = (vote.last()?.most_splits, agreement.last()?);
-    if attacked.is_undefended || number(attacked.most_splits) > 0.0 {
+    let ((.., splits), attacked) = (vote.last()?.peak(SPLIT), agreement.last()?);
+    let (.., own_splits) = attacked.peak(SPLIT);
+    if attacked.is_undefended || number(own_splits) > 0.0 {
         let reason = match grid.lineup.size() {
             ..4 => ": it needs four agents",
             _ if grid.lineup.team.is_weighted() => " with these weights",
@@ -182,11 +206,9 @@ fn of_byzantine_agreement(grid: &Grid<'_>) -> Option<String> {
     } else {
         "Byzantine agreement buys no accuracy. It"
     };
-    // The table has the worst liar, which may be another one.
-    let hint = if vote.last()?.unsafe_runs == 0 { " (strategy=equivocate shows it)" } else { "" };
     Some(if splits.value()? > 0.0 {
         format!(
-            "{subject} prevents the split that a liar causes in {} of the plain votes{hint}",
+            "{subject} prevents the split that a liar causes in {} of the plain votes",
             share(splits)
         )
     } else {

@@ -24,7 +24,8 @@ pub(super) struct Cell<'a> {
     /// The highest of all cases.
     pub(super) time: Figure,
     pub(super) cost: Figure,
-    pub(super) most_splits: Figure,
+    /// All cases whose fault had an effect.
+    tried: Vec<(&'a PointResult<'a>, &'a Case)>,
     /// The runs in which honest agents decided differently, or state was corrupted.
     pub(super) unsafe_runs: u64,
     /// The fewest agents that got no update through in a run. In a single run, that may be chance.
@@ -44,17 +45,13 @@ fn unsafe_runs(result: &PointResult<'_>, job: Job) -> u64 {
     }
 }
 
-/// Orders the cases of a condition. A liar is judged by the damage that it does. Any other fault is judged by its right
-/// results less its wrong ones, since a crash that blocks every decision causes no wrong one.
+/// Orders the cases of a condition. A liar is judged by the damage that it does, and any other fault by the correct
+/// results that it costs: a crash that blocks every decision causes no wrong one.
 fn badness(result: &PointResult<'_>, condition: Condition, job: Job) -> impl Ord + use<> {
     let failure = Some(result.status).filter(|status| !status.passes());
     let is_corrupted = job == Job::SharedState && unsafe_runs(result, job) > 0;
-    let share = |outcome| mean(result, outcome).unwrap_or(0.0);
-    let missed = if condition == Condition::Liar {
-        0.0
-    } else {
-        1.0 - share(CORRECT) + share(WRONG) + share(SPLIT)
-    };
+    let missed =
+        if condition == Condition::Liar { 0.0 } else { 1.0 - mean(result, CORRECT).unwrap_or(0.0) };
     let damage = Damage::new([WRONG, UNDECIDED, SPLIT].map(|outcome| result.hits(outcome)));
     // The bits of numbers that are not negative have their order.
     (failure, is_corrupted, missed.max(0.0).to_bits(), damage)
@@ -103,7 +100,7 @@ impl<'a> Cell<'a> {
             shares: outcomes.iter().map(|outcome| result.figure(outcome, Stat::Mean)).collect(),
             time: NONE,
             cost: NONE,
-            most_splits: NONE,
+            tried: tried.clone(),
             unsafe_runs: unsafe_runs(result, job),
             starved: result.figure(measures::STARVED, Stat::Min).value().unwrap_or(0.0),
             is_undefended: condition == Condition::Liar && !tolerates_liars,
@@ -117,7 +114,6 @@ impl<'a> Cell<'a> {
         for (result, _) in tried {
             let [time, cost] = effort(result, lineup);
             (cell.time, cell.cost) = (higher(cell.time, time), higher(cell.cost, cost));
-            cell.most_splits = higher(cell.most_splits, result.figure(SPLIT, Stat::Mean));
         }
         // The time of another case would suggest that this one ends.
         if effort(result, lineup)[0].value().is_none() {
@@ -141,6 +137,13 @@ impl<'a> Cell<'a> {
     pub(super) fn share(&self, outcome: &str) -> Figure {
         let own = OUTCOMES.iter().zip(&self.shares).find(|(name, _)| **name == outcome);
         own.map_or(NONE, |(_, share)| *share)
+    }
+
+    /// The case in which an outcome is most frequent, and its share there.
+    pub(super) fn peak(&self, outcome: &str) -> (&'a PointResult<'a>, &'a Case, Figure) {
+        let peak = self.tried.iter().rev().max_by_key(|(result, _)| result.hits(outcome));
+        let &(result, case) = peak.expect("a condition has a case");
+        (result, case, result.figure(outcome, Stat::Mean))
     }
 
     /// Whether an outcome is clearly more frequent than in another cell.

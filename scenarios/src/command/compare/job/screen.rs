@@ -5,6 +5,7 @@ use sim_core::time::Duration;
 
 use super::cases::Condition;
 use super::grid::{Column, Grid, TIME, in_unit, share};
+use super::measures::{SPLIT, WRONG};
 use super::{Job, advice};
 use crate::base::diagnostic::clean;
 use crate::base::numbers::{and, spoken};
@@ -35,7 +36,7 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
 
     let mut notes = Vec::from_iter(columns.iter().filter_map(|column| worst_cases(grid, column)));
     notes.extend(if grid.lineup.job == Job::Decision {
-        of_decision(grid)
+        [hidden_harm(grid), of_decision(grid)].concat()
     } else {
         of_shared_state(grid)
     });
@@ -111,6 +112,47 @@ fn worst_cases(grid: &Grid<'_>, column: &Column) -> Option<String> {
     );
     parts.push(if parts.is_empty() { usual } else { format!("otherwise {usual}") });
     Some(format!("Worst {}: {}.", column.condition.name(), parts.join("; ")))
+}
+
+/// No case is the worst in every respect. These do a harm that the one in the table does not show.
+fn hidden_harm(grid: &Grid<'_>) -> Vec<String> {
+    let mut notes = Vec::new();
+    for column in grid.columns() {
+        let (outcome, harm) = match column.condition {
+            Condition::Liar => (SPLIT, "splits the team"),
+            _ => (WRONG, "causes more wrong decisions"),
+        };
+        let mut parts = Vec::new();
+        for row in &grid.rows {
+            let (calm, shown) = (&row.cells[0], &row.cells[column.place]);
+            let (result, case, most) = shown.peak(outcome);
+            let is_hidden = match column.condition {
+                Condition::Liar => shown.unsafe_runs == 0 && result.hits(SPLIT) > 0,
+                _ => [calm, shown].iter().all(|cell| result.exceeds(cell.result, WRONG)),
+            };
+            parts.extend(is_hidden.then(|| {
+                format!("{}, {} with {}", row.coordinator.name, share(most), case.label())
+            }));
+        }
+        if !parts.is_empty() {
+            notes.push(format!(
+                "Another {} {harm}: {}.",
+                column.condition.name(),
+                parts.join("; ")
+            ));
+        }
+    }
+
+    let (lineup, deadline) = (grid.lineup, grid.lineup.deadline());
+    let late = lineup
+        .team
+        .agents
+        .iter()
+        .filter(|agent| agent.thinking.is_some_and(|it| it.min >= deadline));
+    let late = Vec::from_iter(late.map(|agent| clean(&agent.name)));
+    notes
+        .extend((!late.is_empty()).then(|| format!("{} can never meet the deadline.", and(&late))));
+    notes
 }
 
 fn of_decision(grid: &Grid<'_>) -> Vec<String> {
