@@ -166,6 +166,12 @@ fn choose_attack(case: &mut Case<'_>, entry: &Entry, nodes: u32) {
         None => "overreach",
     };
     case.assume("protocol.attack", &json!(attack), &format!("attack={attack}"));
+    // A share of successful attacks depends on how many are made.
+    #[cfg(feature = "built-in")]
+    {
+        let usual = protocols::security::secure_messaging::Config::default().attempts;
+        case.assume("protocol.attempts", &json!(usual), &format!("at most attempts={usual}"));
+    }
 
     let needs_key = case
         .root

@@ -97,10 +97,7 @@ fn use_cases_say_their_outcome() {
             "say approve, approve, reject, they decide reject, since n2 vetoes approve.",
         ),
         ("feature-flag", "on, on, off, on, on, off, they decide on, but up to"),
-        (
-            "m-of-n-approval",
-            "The agents decide approve, but 1 of them never decides in all 2 runs.",
-        ),
+        ("m-of-n-approval", "The agents decide approve, but 1 of them never decides in all 2 runs"),
         ("critical-decisions", "honest agents act differently in 0 of 2 runs."),
         ("sequential-work", "200 of 200 steps are done after "),
         ("sequential-work", "; agents see them in different orders in 0 of 2 runs."),

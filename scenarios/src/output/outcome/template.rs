@@ -6,7 +6,7 @@ use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
 use sim_core::fault::Fault;
 use sim_core::meaning::Column;
-use sim_core::outcome::Metrics;
+use sim_core::outcome::{Metrics, Verdict};
 use sim_core::time::DurationRange;
 
 use crate::base::diagnostic::{clean, clipped};
@@ -426,7 +426,15 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
             let runs: u64 = points.iter().map(|at| findings.aggregates[*at].runs).sum();
             let bound = if fewest < most { "up to " } else { "" };
             let ending = if most == 1 { "s" } else { "" };
-            format!(", but {bound}{most} of them never decide{ending}{}", in_runs(hits, runs))
+            let cause = if are_only_crashed_left_out(findings, points, most) {
+                ", having crashed"
+            } else {
+                ""
+            };
+            format!(
+                ", but {bound}{most} of them never decide{ending}{}{cause}",
+                in_runs(hits, runs)
+            )
         }
     };
     let mut shares: Vec<(String, f64)> = Vec::new();
@@ -494,6 +502,25 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
         }
     };
     Some(decided + &late)
+}
+
+/// Whether permanent crashes explain that up to so many agents did not decide: no survivor gave up or got stuck.
+fn are_only_crashed_left_out(findings: &Findings<'_>, points: &[usize], most: u64) -> bool {
+    points.iter().all(|at| {
+        let (point, mut crashed) = (&findings.plan.points[*at], 0);
+        for spec in &point.simulation.setup().faults {
+            match &spec.fault {
+                Fault::Crash { target, .. } if spec.lasts.is_none() => {
+                    crashed += size(target, point).unwrap_or(0);
+                }
+                Fault::Corrupt { .. } => {}
+                _ => return false,
+            }
+        }
+        let gave_up =
+            sample(findings, *at, "undecided_nodes_count").iter().any(|it| it.value > 0.0);
+        most <= crashed.into() && !gave_up && findings.aggregates[*at].count(Verdict::Stalled) == 0
+    })
 }
 
 /// The runs in which only some honest agents decided, and the fewest and the most that did not. Those that crashed
