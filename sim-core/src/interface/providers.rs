@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 pub use self::rate_limit::RateLimit;
 pub(crate) use self::traffic::{Attempt, Call};
 pub use self::traffic::{CallResult, Traffic};
+use crate::interface::call_failures::CallFailures;
 use crate::values::extras::ExtraKeys;
 use crate::values::time::{Duration, Time};
 
@@ -18,7 +19,7 @@ use crate::values::time::{Duration, Time};
 const DOUBLINGS: u64 = 6;
 
 /// Keys of `[workload]` for providers and retries. A problem accepts them by naming [`KEYS`](Self::KEYS) among its
-/// `MORE_KEYS`, beside those of [`CallFailures`](crate::call_failures::CallFailures). They apply to closed loops.
+/// `MORE_KEYS`, beside those of [`CallFailures`]. They apply to closed loops.
 #[derive(Clone, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -93,6 +94,12 @@ impl Providers {
     /// Whether these settings change any call.
     pub fn apply(&self) -> bool {
         self.can_refuse() || self.call_backoff.is_some()
+    }
+
+    /// The settings that take effect beside these failures: where no call can fail, nobody backs off.
+    #[must_use]
+    pub fn in_effect(self, failures: &CallFailures) -> Self {
+        if self.can_refuse() || failures.agents() > 0 { self } else { Self::default() }
     }
 
     /// The longest time that an agent pauses before so many retries together.

@@ -43,6 +43,7 @@ impl Calls {
         clients: usize,
         start: Time,
     ) -> Option<Self> {
+        let providers = providers.in_effect(&failures);
         (settings.agents() > 0).then(|| Self {
             failed: (failures.agents() > 0 || providers.apply()).then_some(0),
             attempts: providers.apply().then(|| {

@@ -64,9 +64,11 @@ pub(super) struct Calls {
 impl Calls {
     pub(super) fn of(cluster: Cluster, extras: &Extras) -> Self {
         let extra: ExtraLoad = extras.settings();
+        let (failures, providers): (CallFailures, Providers) =
+            (extras.settings(), extras.settings());
         Self {
-            failures: extras.settings(),
-            providers: extras.settings(),
+            providers: providers.in_effect(&failures),
+            failures,
             seed: extras.seed(),
             agents: cluster.n,
             thinking: extra.thinking(cluster, extras.seed()),
