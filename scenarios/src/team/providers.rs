@@ -1,9 +1,12 @@
 //! The providers of a team's models: which settings make sense together, and what is assumed of the others.
 
+use records::guard::shielded;
 use serde_json::json;
 use sim_core::providers::Providers;
 use sim_core::settings::Settings;
+use sim_core::setup::Setup;
 use sim_core::time::Duration;
+use sim_core::workload::Workload;
 
 use super::calls::{refuse, slowest_attempt};
 use super::{Case, Team};
@@ -74,14 +77,21 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     } else if providers.provider_down.is_some() {
         // Work that never resumes has no outage to measure.
         let some_calls = times(slowest_attempt(case.root), CALLS_AROUND_OUTAGE);
-        for key in ["down_at", "down_for"] {
-            case.assume(
-                &format!("workload.{key}"),
-                &json!(some_calls),
-                &format!("{key}={some_calls}"),
-            );
+        let start = workload(case).map_or(Duration::ZERO, |it| it.start);
+        let begins = (start + some_calls).min(Duration::LONGEST);
+        for (key, time) in [("down_at", begins), ("down_for", some_calls)] {
+            case.assume(&format!("workload.{key}"), &json!(time), &format!("{key}={time}"));
         }
     }
+}
+
+/// The workload with the defaults of its problem; `None` if it is wrong, which the protocol reports.
+fn workload(case: &Case<'_>) -> Option<Workload> {
+    let nodes = case.root.at(super::NODES).and_then(|it| it.read().ok());
+    let setup = Setup::new(nodes.unwrap_or(1), Duration::LONGEST);
+    let written = case.root.get("workload")?;
+    let built = shielded(|| (case.entry.build)(&Settings::empty(), written, setup)).ok()?.ok()?;
+    Some(built.workload().clone())
 }
 
 /// A misspelt provider would never fail.
@@ -122,6 +132,14 @@ fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
     if let Some(path) = timed.or(case.seats.is_cascade.then_some(super::panel::PANEL)) {
         let title = "a provider cannot delay calls whose times this setting fixes".to_owned();
         refuse(case, path, title, "remove this, or the rate limit, the outage and the backoff");
+    } else if !case.derives && workload(case).is_some_and(|it| it.rate.is_some()) {
+        let title = "a provider cannot delay calls at the fixed rate of these defaults".to_owned();
+        refuse(
+            case,
+            "workload",
+            title,
+            "add think = \"0s\", so that each agent makes one call at a time",
+        );
     }
     if providers.call_backoff.is_some_and(|pause| pause < Providers::SHORTEST_BACKOFF) {
         let label =

@@ -98,3 +98,23 @@ fn settings_that_would_do_nothing_are_refused() {
         desk.says(&format!("raft-manager agents=3 {words}"), 3, reason);
     }
 }
+
+#[test]
+fn an_outage_without_a_time_begins_after_the_load() {
+    let desk = Desk::new("providers-start");
+    for words in ["", "workload.start=20s", "election_timeout=5s..10s"] {
+        let line = format!("raft thinking=20ms provider_down=all seeds=2 {words}");
+        assert!(mean(&desk, line.trim(), "failed_calls_count") > 0.0, "{words}");
+    }
+}
+
+#[test]
+fn the_fixed_rate_of_earlier_defaults_is_refused() {
+    let desk = Desk::new("providers-rate");
+    let file = "defaults = 1\nhorizon = '12s'\nprotocol = { kind = 'raft', nodes = 3 }\n\
+                [workload]\nthinking = ['20ms']\nrate_limit = '1/s'\n";
+    desk.put("open.toml", file);
+    desk.says("run open.toml", 3, "add think = \"0s\"");
+    desk.put("closed.toml", format!("{file}think = '0s'"));
+    assert!(mean(&desk, "closed.toml seeds=2", "failed_calls_count") > 0.0);
+}
