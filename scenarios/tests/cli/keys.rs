@@ -7,6 +7,7 @@ use scenarios::scenario::{Scenario, of_text, resolved_point, written};
 use scenarios::{draw, registry, schema};
 use serde_json::{Map, Value as Json, json};
 use sim_core::outcome::Outcome;
+use sim_core::providers::Providers;
 use sim_core::simulation::Entry;
 use sim_core::time::DurationRange;
 
@@ -149,6 +150,10 @@ impl Bench {
         {
             let named = self.keys.iter().filter(|other| other.name == *name);
             let other = named.max_by_key(|other| other.section == key.section);
+            // `call_retries` has one schema for all problems, also for those without providers.
+            if other.is_none() && Providers::NAMES.contains(&name.as_str()) {
+                continue;
+            }
             let other =
                 other.unwrap_or_else(|| panic!("{} needs the unknown `{name}`", key.path()));
             for variant in variants.clone() {
