@@ -117,6 +117,24 @@ fn check_closed_forms(desk: &Desk, percents: &[u32], runs: u32) {
     }
 }
 
+/// A liar that tells everybody the same forges nothing, so each design that counts has the orchestrator's closed form.
+fn check_wrong_liar(desk: &Desk, percents: &[u32], runs: u32) {
+    let listed = Vec::from_iter(percents.iter().map(|it| format!("{it}%"))).join(",");
+    let grid = Grid::of(
+        desk,
+        &format!("decision competence={listed} thinking=4s strategy=wrong seeds={runs}"),
+    );
+    let team = Vec::from_iter(percents.iter().map(|it| f64::from(*it) / 100.0));
+
+    for coordinator in ["orchestrator", "vote", "Byzantine agreement", "consensus builder"] {
+        for (outcome, share) in
+            OUTCOMES.into_iter().zip(closed_form(&team, ("orchestrator", "liar")))
+        {
+            grid.has((coordinator, "liar"), outcome, share, tolerance(share, runs.into()));
+        }
+    }
+}
+
 #[test]
 fn decisions_agree_with_their_closed_forms() {
     let desk = Desk::new("job-decision");
@@ -129,8 +147,10 @@ fn decisions_agree_with_their_closed_forms() {
 fn decisions_of_all_small_teams_agree_with_their_closed_forms() {
     let desk = Desk::new("job-closed-forms");
     for size in 3..=6 {
-        check_closed_forms(&desk, &[80; 6][..size], 1_000);
-        check_closed_forms(&desk, &[95, 75, 75, 60, 60, 60][..size], 1_000);
+        for team in [[80; 6], [95, 75, 75, 60, 60, 60]] {
+            check_closed_forms(&desk, &team[..size], 1_000);
+            check_wrong_liar(&desk, &team[..size], 500);
+        }
     }
 }
 

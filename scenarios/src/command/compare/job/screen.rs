@@ -191,7 +191,7 @@ fn of_decision(grid: &Grid<'_>) -> Vec<String> {
     vec![
         format!("The single agent is {best}. Its substitute {substitute} is asked after {deadline} without an answer."),
         format!("{rules} {tie}{weights}"),
-        "No fault hits the code that orchestrates or asks the substitute. The other designs need no such part.".to_owned(),
+        "No fault hits the code that orchestrates or asks the substitute: if it failed, nothing would be decided. The other designs need no such part.".to_owned(),
         format!("The consensus builder needs two thirds of the ballots, and {} facilitates first.{ignored}", lineup.name(NodeId(0))),
         "A fault hits each kind of agent in turn. A row has the outcomes of the worst case, and the highest time and cost.".to_owned(),
     ]
