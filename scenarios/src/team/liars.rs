@@ -200,6 +200,9 @@ fn choose_victims(case: &mut Case<'_>) {
         } else if (is_asked || needs_victims) && case.root.at(&path).is_none() {
             case.set(&path, &json!(victims), Origin(0));
             are_used = true;
+        } else if !are_known {
+            // Only the run knows who stays honest.
+            case.set_default(&path, &json!(Target::HONEST_HALF));
         }
     }
 

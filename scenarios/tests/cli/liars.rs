@@ -20,6 +20,12 @@ fn two_liars_split_four_agents_from_any_seats() {
 }
 
 #[test]
+fn two_drawn_liars_split_four_nodes_in_every_run() {
+    let desk = Desk::new("liars-drawn");
+    desk.says("bracha nodes=4 byzantine=2 seeds=30", 10, "different values in all 30 runs");
+}
+
+#[test]
 fn a_liar_deceives_the_collector() {
     let desk = Desk::new("liars-collector");
     for liar in 0..5 {

@@ -35,6 +35,16 @@ pub enum Target {
     All,
 }
 
+impl Target {
+    /// As the victims of a liar: half of the nodes that are honest when it is corrupted.
+    pub const HONEST_HALF: &str = "honest half";
+
+    /// The enum can get no further variant, so that target is a zone with a reserved name.
+    pub(crate) fn is_honest_half(&self) -> bool {
+        matches!(self, Self::Zone(name) if name == Self::HONEST_HALF)
+    }
+}
+
 impl FromStr for Target {
     type Err = String;
 
@@ -49,6 +59,7 @@ impl FromStr for Target {
             "majority" => Self::Majority,
             "all" => Self::All,
             "region of leader" => Self::LeaderRegion,
+            Self::HONEST_HALF => Self::Zone(text.to_owned()),
             _ => match (text.strip_suffix(" random").map(str::parse), text.strip_prefix("zone ")) {
                 (Some(Ok(count)), _) => Self::Random(count),
                 (_, Some(zone)) => Self::Zone(zone.to_owned()),
@@ -73,6 +84,7 @@ impl fmt::Display for Target {
             Self::Followers => f.write_str("followers"),
             Self::Random(1) => f.write_str("random"),
             Self::Random(count) => write!(f, "{count} random"),
+            Self::Zone(zone) if self.is_honest_half() => f.write_str(zone),
             Self::Zone(zone) => write!(f, "zone {zone}"),
             Self::LeaderRegion => f.write_str("region of leader"),
             Self::Third => f.write_str("third"),
@@ -88,7 +100,7 @@ crate::text_notation!(
     Target,
     "a target, such as \"n0\" or \"leader\"",
     "Target of a fault.",
-    "^(leader|followers|([0-9]+ )?random|third|minority|half|majority|all|n[0-9]+|zone .+|region of leader)$",
+    "^(leader|followers|([0-9]+ )?random|third|minority|(honest )?half|majority|all|n[0-9]+|zone .+|region of leader)$",
     &["n0", "leader", "2 random", "minority", "zone eu"]
 );
 

@@ -3,7 +3,7 @@
 use super::{World, instance_of};
 use crate::environment::adversary::{AdversaryView, AttackSpec, Sent, Strategy};
 use crate::environment::fault::FaultKind;
-use crate::environment::target::Targets;
+use crate::environment::target::{Target, Targets};
 use crate::interface::erased::{MessageId, Seen};
 use crate::kernel::nemesis::{DrawId, FaultOccurrence, Nemesis};
 use crate::kernel::node::Node;
@@ -32,6 +32,9 @@ impl World<'_> {
         let against = match &conduct.against {
             // Clients that are nodes have their sides too.
             None => (0..bodies).map(NodeId).filter(|node| node.0 % 2 == 1).collect(),
+            Some(against) if against.0.iter().any(Target::is_honest_half) => {
+                self.honest_half(&fresh)
+            }
             Some(against) => {
                 let view = self.view();
                 Nemesis::resolve(against, &view, view.up, &mut draw)
@@ -50,6 +53,21 @@ impl World<'_> {
         if conduct.strategy == Strategy::Split && !fresh.is_empty() {
             self.split(active, &against);
         }
+    }
+
+    /// Half of the nodes that stay honest: the odd ones if they are such a half, and otherwise every second one.
+    fn honest_half(&self, fresh: &NodeSet) -> NodeSet {
+        let is_odd = |node: &NodeId| node.0 % 2 == 1;
+        let is_honest = |node: &NodeId| !self.corrupt.contains(*node) && !fresh.contains(*node);
+        let honest = Vec::from_iter(self.setup.cluster().nodes().filter(is_honest));
+        let odd_bodies = (0..self.nodes.len() as u32).map(NodeId).filter(is_odd);
+
+        let odd = honest.iter().copied().filter(is_odd).count();
+        if odd > 0 && (2 * odd).abs_diff(honest.len()) <= 1 {
+            return odd_bodies.collect();
+        }
+        let clients = odd_bodies.filter(|node| node.0 >= self.setup.nodes);
+        honest.into_iter().rev().step_by(2).chain(clients).collect()
     }
 
     fn take_over(&mut self, instance: InstanceId, active: usize) {
