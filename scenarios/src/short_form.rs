@@ -27,8 +27,9 @@ use crate::base::typed::Line;
 use crate::load::arguments::Baselines;
 use crate::load::scenario::Overrides;
 use crate::load::word::Word;
-use crate::load::{catalog, mechanism, systems, use_case};
+use crate::load::{catalog, mechanism, use_case};
 use crate::runs::last_failure;
+use crate::systems;
 
 /// The command that a line without one stands for.
 const EVERYDAY: &str = "sweep";

@@ -101,8 +101,8 @@ fn first_steps(list: &str) -> Vec<String> {
 }
 
 /// The groups of `scenarios/src`, lowest first.
-const GROUPS: [&str; 9] =
-    ["base", "formats", "team", "load", "runs", "debug", "findings", "output", "study"];
+const GROUPS: [&str; 10] =
+    ["base", "formats", "team", "systems", "load", "runs", "debug", "findings", "output", "study"];
 
 /// Only then does the order of the root tell which layer a file of `scenarios` may use.
 #[test]

@@ -176,22 +176,18 @@ fn rename(
     }
 }
 
-/// The keys of a scenario file.
-pub(crate) const KEYS: [&str; 59] = [
+/// The keys of a scenario file, without the tables of systems.
+pub(crate) const KEYS: [&str; 45] = [
     "adapt",
     "adversary",
     "allow_unsafe",
     "answer",
     "append",
     "budget",
-    "cassandra",
     "chart",
     "check",
     "clock",
-    "cockroachdb",
-    "cometbft",
     "compared",
-    "consul",
     "corrections",
     "cost",
     "curve",
@@ -199,7 +195,6 @@ pub(crate) const KEYS: [&str; 59] = [
     "delta",
     "disk",
     "edition",
-    "etcd",
     "example",
     "expect",
     "expect_failure",
@@ -208,29 +203,20 @@ pub(crate) const KEYS: [&str; 59] = [
     "found",
     "gst",
     "horizon",
-    "kafka",
     "known",
-    "kubernetes",
     "limits",
     "linger",
     "liveness_timeout",
     "matrix",
     "mechanism",
-    "memberlist",
     "name",
     "network",
     "order",
     "patience",
-    "patroni",
     "per_year",
     "profile",
     "protocol",
     "recovery",
-    "riak",
-    "sentinel",
-    "serf",
-    "sqs",
-    "sui",
     "sweep",
     "team",
     "template",
@@ -238,15 +224,6 @@ pub(crate) const KEYS: [&str; 59] = [
     "title",
     "workload",
 ];
-
-/// Whether `WORD=VALUE` on the command line has a meaning of its own, so that it cannot stand for a key of the
-/// protocol or the workload.
-pub(crate) fn is_reserved(word: &str) -> bool {
-    KEYS.contains(&word)
-        || stored(word) != word
-        || ["at", "for", "every", "until", "lie", "kill", "stop", "tolerates"].contains(&word)
-        || sim_core::fault::FaultKind::ALL.iter().any(|info| info.name == word)
-}
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
 pub(crate) const LISTS: [&str; 29] = [

@@ -9,7 +9,8 @@ use crate::load::flags;
 use crate::load::form::LIE;
 use crate::load::phrase;
 use crate::load::places::PLACES;
-use crate::load::{systems, vocabulary};
+use crate::load::vocabulary;
+use crate::systems;
 
 /// The protocol whose defaults are shown for settings that all protocols have.
 const EXAMPLE: &str = "raft-kv";

@@ -149,7 +149,7 @@ mod tests {
     /// A new key must be given a topic, or be listed here.
     #[test]
     fn every_key_has_a_topic() {
-        let systems = crate::load::systems::names();
+        let systems = crate::systems::names();
         let mut keys = setting_names::KEYS.to_vec();
         keys.retain(|key| topic(key) == System && !systems.contains(key));
         let of_system = "adapt adversary allow_unsafe append check compared corrections defaults delta disk edition \

@@ -24,9 +24,9 @@ use crate::load::layers::{apply_set, key_of};
 use crate::load::point::{Point, at, entry, inline, plain, settings};
 use crate::load::program::seen_from;
 use crate::load::scenario::{self, Overrides, Scenario};
-use crate::load::systems;
 use crate::load::variant::{SET, Variant};
 use crate::runs::resolved;
+use crate::systems;
 
 /// Writes the file, unless there is one of that name.
 pub(super) fn save(

@@ -8,7 +8,6 @@ use sim_core::time::Duration;
 
 use crate::load::copies::{Copies, Nodes, leader};
 use crate::load::point::Point;
-use crate::load::systems::System;
 
 pub(crate) const LOST_WRITES: &str = Described::LOST_WRITES.metric.name;
 pub(crate) const LOST_SPAN: &str = Described::LOST_SPAN.metric.name;
@@ -148,7 +147,7 @@ pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
     let system = point.derived.system;
     // The page cache outlives a process.
     let loses_cache =
-        exit == Exit::Silent || exit != Exit::Stop && system.is_some_and(System::has_own_buffers);
+        exit == Exit::Silent || exit != Exit::Stop && system.is_some_and(|it| it.has_own_buffers);
 
     match protocol["flush"].as_str() {
         Some("never") if exit != Exit::Stop => Some(f64::INFINITY),
@@ -156,6 +155,6 @@ pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
         Some("background") => {
             protocol["flush_every"].as_str()?.parse().ok().map(Duration::as_millis_f64)
         }
-        _ => system?.unsynced_millis(),
+        _ => system?.unsynced_millis,
     }
 }

@@ -17,8 +17,9 @@ use crate::base::error::Error;
 use crate::base::overwrite::{self, LARGEST_SCENARIO};
 use crate::base::registry;
 use crate::base::sources::Sources;
+use crate::load::mechanism;
 use crate::load::variant::Variant;
-use crate::load::{mechanism, systems};
+use crate::systems;
 
 static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
 

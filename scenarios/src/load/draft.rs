@@ -64,7 +64,7 @@ const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
     point::apply_protocol_defaults,
     sites::seat_witnesses,
     sites::seat_voters,
-    sites::cap_copies,
+    sites::adjust_flags,
     point::place_clients,
     point::derive_settings,
     team::arm_liars,

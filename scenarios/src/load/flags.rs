@@ -1,37 +1,33 @@
 //! The settings of real systems under their own names, written out as settings of a scenario.
 
-mod flag;
-mod rules;
-mod tables;
-
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 
-use self::flag::{Flag, Given};
-use self::tables::TABLES;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, items, splice, take, text_of};
 use crate::base::values::{plain, settings_at};
 use crate::load::defaults::schemas;
 use crate::load::draft::compared::COMPARED;
+use crate::systems::flag::{Flag, Given};
+use crate::systems::{self, SYSTEMS, System};
 
 /// A flag as it was written: its name, where that stands, and its value.
 type Written = (String, Origin, Settings);
 
 /// The flags of a system.
 pub(crate) fn of(system: &str) -> &'static [Flag] {
-    TABLES.iter().find(|(name, _)| *name == system).map_or(&[], |(_, flags)| flags)
+    systems::find(system).map_or(&[], |system| system.flags)
 }
 
 /// The flag with this name, in any letter case.
 pub(crate) fn find(system: &str, name: &str) -> Option<&'static Flag> {
-    of(system).iter().find(|flag| flag.spelling(name).is_some())
+    systems::find(system)?.flag(name)
 }
 
 /// The name and the schema of each system's table.
 pub(crate) fn sections() -> impl Iterator<Item = (&'static str, Json)> {
-    TABLES.iter().map(|(system, flags)| {
+    SYSTEMS.iter().map(|System { name: system, flags, .. }| {
         let mut keys = json!({});
         for (flag, description) in flags.iter().filter_map(|flag| Some((flag, flag.description()?)))
         {
@@ -59,7 +55,7 @@ fn flatten(prefix: &str, table: &Settings, all: &mut Vec<Written>) {
 /// The path and the value of each flag in the tables of systems.
 pub(crate) fn written(root: &Settings) -> Vec<(String, &Settings)> {
     let mut open = Vec::from_iter(
-        TABLES.iter().filter_map(|(system, _)| Some(((*system).to_owned(), root.get(system)?))),
+        SYSTEMS.iter().filter_map(|it| Some((it.name.to_owned(), root.get(it.name)?))),
     );
     let mut all = Vec::new();
     while let Some((path, value)) = open.pop() {
@@ -99,7 +95,7 @@ pub(crate) fn apply(
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<[String; 2]> {
     let mut paths = Vec::new();
-    for (system, _) in TABLES {
+    for system in SYSTEMS.iter().map(|system| system.name) {
         let mut written = take_from_protocol(root, entry, system);
         if let Some(field) = take(root, system).filter(|_| !is_of_other_side(root, system)) {
             flatten("", &field.settings, &mut written);
@@ -214,15 +210,14 @@ mod tests {
     use crate::load::point::{build, settings};
 
     fn resolved(system: &str, flags: &Json) -> Result<Json, Vec<Diagnostic>> {
-        let kind = crate::load::systems::protocol(system).unwrap().name;
+        let kind = crate::systems::protocol(system).unwrap().name;
         let document = json!({ "protocol": { "kind": kind }, system: flags });
         Ok(build("", settings(&document), Vec::new())?.resolved()["protocol"].take())
     }
 
     #[test]
     fn the_default_of_each_flag_agrees_with_its_preset() {
-        assert_eq!(TABLES.map(|(system, _)| system).to_vec(), crate::load::systems::names());
-        for (system, flags) in TABLES {
+        for &System { name: system, flags, .. } in SYSTEMS {
             let preset = resolved(system, &json!({})).unwrap();
             for flag in flags.iter().filter(|flag| !flag.default.is_empty()) {
                 let restated = resolved(system, &json!({ flag.name(): flag.default })).unwrap();
@@ -238,7 +233,7 @@ mod tests {
 
         #[test]
         fn any_value_is_read_or_refused(text in "-?[0-9]{1,20}(ms|s|d)?|[a-zA-Z]{0,6}") {
-            for (_, flags) in TABLES {
+            for &System { flags, .. } in SYSTEMS {
                 for flag in flags {
                     let meaning = flag.read(&json!(text)).and_then(|value| {
                         flag.settings(&value, &Given { flags, values: vec![(flag, value.clone())], protocol: Json::Null })

@@ -10,7 +10,7 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_mut, splice, table, take, text_of, word};
-use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file, stored};
 use crate::base::sources::Sources;
 
 /// The target that stands for one point for each region.
@@ -70,7 +70,7 @@ fn is_names(settings: &Settings) -> bool {
 fn named(name: &mut Settings) {
     let is_free =
         |name: &&str| crate::base::registry::entries().iter().all(|entry| entry.name != *name);
-    *name = match text_of(name).filter(is_free).and_then(super::systems::protocol) {
+    *name = match text_of(name).filter(is_free).and_then(crate::systems::protocol) {
         Some(entry) => {
             let kind = Settings { value: Value::Text(entry.name.to_owned()), origin: name.origin };
             table(name.origin, [("kind", kind), ("like", name.clone())])
@@ -263,4 +263,13 @@ fn as_zone(target: &mut Settings, regions: &[String]) {
     {
         name.insert_str(0, "zone ");
     }
+}
+
+/// Whether `WORD=VALUE` on the command line has a meaning of its own, so that it cannot stand for a key of the
+/// protocol or the workload.
+pub(crate) fn is_reserved(word: &str) -> bool {
+    crate::systems::is_scenario_key(word)
+        || stored(word) != word
+        || ["at", "for", "every", "until", "lie", "kill", "stop", "tolerates"].contains(&word)
+        || FaultKind::ALL.iter().any(|info| info.name == word)
 }

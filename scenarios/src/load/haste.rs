@@ -9,7 +9,6 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::load::pace::{OUTLASTS, usual_round_trip};
 use crate::load::point::Point;
-use crate::load::preset_rules::{breaches, has_bounds};
 use crate::load::schema;
 
 /// A line for each timeout that is shorter than a round trip, at the point of each protocol with the longest one.
@@ -30,8 +29,8 @@ pub(crate) fn notes(points: &[Point]) -> Vec<String> {
 pub(crate) fn beyond_systems(points: &[Point]) -> Vec<String> {
     let (mut notes, mut named) = (Vec::new(), BTreeSet::new());
     for point in points {
-        let Some(system) = point.derived.system.filter(|it| has_bounds(it.name)) else { continue };
-        for (key, breach) in breaches(system.name, &point.resolved()["protocol"]) {
+        let Some(system) = point.derived.system else { continue };
+        for (key, breach) in system.breaches(point.simulation.as_ref()) {
             if named.insert((system.name, key)) {
                 notes.push(format!("like={}: {breach}", system.name));
             }

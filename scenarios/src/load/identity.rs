@@ -11,7 +11,7 @@ use sim_core::simulation::Entry;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::text_of;
 use crate::load::point::Point;
-use crate::load::systems::{self, System};
+use crate::systems::{self, System};
 
 /// The key of `[protocol]` that names the preset in a file with all settings. Unlike `like` it sets nothing, so that a
 /// later correction of the preset does not change the runs of the file.

@@ -2,7 +2,6 @@
 
 pub(crate) mod program;
 pub(crate) mod moved;
-pub(crate) mod systems;
 pub(crate) mod system_file;
 pub mod catalog;
 pub mod data;
@@ -15,7 +14,6 @@ pub mod grid;
 pub(crate) mod panels;
 pub(crate) mod places;
 pub(crate) mod regions;
-pub(crate) mod preset_rules;
 pub(crate) mod flags;
 pub(crate) mod presets;
 pub(crate) mod pace;

@@ -9,11 +9,8 @@ use crate::base::document::splice;
 use crate::base::values::{plain, text};
 use crate::load::data::settings_at;
 use crate::load::defaults::Defaults;
-use crate::load::preset_rules::{self, Follower};
-use crate::load::systems::{self, System};
-
-/// Names that presets had before, with those of today.
-const OLD_NAMES: [(&str, &str); 1] = [("cockroach", "cockroachdb")];
+use crate::systems::rules::Follower;
+use crate::systems::{self, System};
 
 /// Settings that presets have only since the fourth edition.
 const NEW_KEYS: [&str; 13] = [
@@ -30,13 +27,6 @@ const NEW_KEYS: [&str; 13] = [
     "hint_replay",
     "hint_capacity",
     "batch",
-];
-
-/// The values of presets up to the third edition, where they are others today.
-const OLD_VALUES: [(&str, &str); 3] = [
-    ("memberlist", "local_health = 8"),
-    ("serf", "local_health = 8\nincarnation = \"persisted\""),
-    ("cassandra", "hint_ttl = \"10800s\""),
 ];
 
 pub(super) fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
@@ -71,7 +61,8 @@ pub(crate) fn apply(
         return Err(Diagnostic::new("E0110", "wrong value for `protocol.like`", origin)
             .label(format!("one of: {}", names.join(", "))));
     };
-    let today = OLD_NAMES.iter().find(|(old, _)| old == name).map_or(name.as_str(), |(_, new)| new);
+    let renamed = systems::SYSTEMS.iter().find(|system| system.old_name == Some(name));
+    let today = renamed.map_or(name.as_str(), |system| system.name);
     let Some(preset) = entry.presets.iter().find(|preset| preset.name == today) else {
         let title = format!("unknown preset `{}` of {}", clean(name), entry.name);
         return Err(Diagnostic::unknown("E0110", title, origin, name, &names));
@@ -82,13 +73,12 @@ pub(crate) fn apply(
     let mut settings = table(preset.settings);
     // The values of a user's own presets are the user's.
     let system = systems::find(preset.name);
-    if is_old && system.is_some() {
+    if is_old && let Some(system) = system {
         settings.retain(|key, _| !NEW_KEYS.contains(&key.as_str()));
-        settings.extend(
-            OLD_VALUES.iter().filter(|(name, _)| *name == today).flat_map(|(_, old)| table(old)),
-        );
+        settings.extend(table(system.old_values));
     }
-    let followers = preset_rules::followers(today, &written, &settings.clone().into());
+    let followers =
+        system.map(|it| it.followers(&written, &settings.clone().into())).unwrap_or_default();
     let has_key = |key: &str| !is_old || key.starts_with("workers.") || settings.contains_key(key);
     let followers: Vec<_> = followers.into_iter().filter(|it| has_key(&it.key)).collect();
     let is_known = |(key, _): &(String, _)| defaults.presets(key);
@@ -107,7 +97,33 @@ pub(crate) fn apply(
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
+    use crate::load::defaults::schemas;
     use crate::load::point::{build, settings};
+
+    #[test]
+    fn a_preset_inherits_nothing_unchecked() {
+        for entry in protocols::REGISTRY {
+            for preset in entry.presets.iter().filter(|preset| preset.name != "paper") {
+                let system = crate::systems::find(preset.name).expect(preset.name);
+                let set: toml::Table = preset.settings.parse().unwrap();
+                let listed = [system.checked, system.not_applicable]
+                    .into_iter()
+                    .flat_map(str::split_whitespace);
+                let covered: BTreeSet<&str> =
+                    set.keys().map(String::as_str).chain(listed).collect();
+                let keys = schemas(entry);
+                assert_eq!(
+                    covered,
+                    keys.keys().map(String::as_str).collect(),
+                    "{} of {}",
+                    preset.name,
+                    entry.name
+                );
+            }
+        }
+    }
 
     #[test]
     fn an_old_name_of_a_preset_still_works() {

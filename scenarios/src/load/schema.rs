@@ -548,15 +548,13 @@ fn sweep() -> Json {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::setting_names;
 
     #[test]
     fn the_schema_has_the_keys_that_are_read() {
         let schema = of_scenarios(protocols::REGISTRY);
         let mut keys: Vec<_> = schema["properties"].as_object().unwrap().keys().collect();
         keys.sort();
-        let mut read: Vec<&str> = setting_names::KEYS
-            .into_iter()
+        let mut read: Vec<&str> = crate::systems::scenario_keys()
             .chain(SHORT.into_iter().chain(SHORT_IN_FILES).map(|it| it.0))
             .collect();
         read.sort_unstable();

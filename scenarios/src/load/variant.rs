@@ -15,9 +15,10 @@ use crate::base::registry;
 use crate::base::setting_names::{first_step, path_in_file, stored};
 use crate::base::values::{inline, settings};
 use crate::load::defaults::schemas;
+use crate::load::flags;
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::vocabulary::Vocabulary;
-use crate::load::{flags, systems};
+use crate::systems;
 
 pub(crate) const LABEL: &str = "label";
 

@@ -5,9 +5,11 @@ use sim_core::fault::FaultKind;
 use sim_core::simulation::Entry;
 use sim_core::workload::Pace;
 
-use crate::base::setting_names::{SHORT, first_step, is_reserved};
+use crate::base::setting_names::{SHORT, first_step};
+use crate::load::form::is_reserved;
 use crate::load::variant::accepts;
-use crate::load::{flags, schema, systems};
+use crate::load::{flags, schema};
+use crate::systems;
 
 /// The word for a link that is cut in both directions: `cut=frankfurt:london`.
 pub(crate) const CUT: &str = "cut";

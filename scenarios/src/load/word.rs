@@ -10,7 +10,6 @@ use super::fault_defaults::{defaults, names_leader, without_leader};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::registry::{self, services};
-use crate::base::setting_names::KEYS;
 use crate::base::setting_names::{first_step, short_setting, stored};
 use crate::base::typed::Generated;
 use crate::formats::answers::LISTS;
@@ -19,6 +18,7 @@ use crate::load::form::{LIE, TIMES, is_fault_key, kind, main_key};
 use crate::load::point::{Point, inline, text};
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{AGENTS, CUT, Vocabulary};
+use crate::systems::is_scenario_key;
 use crate::team::TEAM;
 use crate::team::panel::PANEL;
 
@@ -113,7 +113,7 @@ pub(crate) fn read(
         before.push(Word::Setting { path: "fault".to_owned(), value: "[]".to_owned() });
         return true;
     }
-    let is_setting = KEYS.contains(&first_step(key)) || key == crate::load::grid::TOLERATES;
+    let is_setting = is_scenario_key(first_step(key)) || key == crate::load::grid::TOLERATES;
     if !is_setting && is_limit {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
     } else if is_setting || stored(key) != key {

@@ -10,7 +10,8 @@ use rayon::prelude::*;
 
 use super::{Baselines, vocabulary_of, write_out_with};
 use crate::base::typed::Generated;
-use crate::load::{flags, systems};
+use crate::load::flags;
+use crate::systems;
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/vocabulary.tsv");
 

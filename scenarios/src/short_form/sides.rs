@@ -7,8 +7,8 @@ use sim_core::simulation::Entry;
 use crate::load::catalog::PROTOCOL;
 use crate::load::draft::compared::COMPARED;
 use crate::load::point::{Point, entry, inline};
-use crate::load::systems;
 use crate::load::variant::Variant;
+use crate::systems;
 
 /// The protocols of these names, and of a word `protocol=A,B`. Empty unless there are several sides, and each is a
 /// protocol or a system: scenarios keep their workloads.

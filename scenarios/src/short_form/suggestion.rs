@@ -15,9 +15,9 @@ use crate::base::diagnostic::{nearest, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::load::scenario::{self, Overrides};
-use crate::load::systems;
 use crate::load::vocabulary::Vocabulary;
 use crate::load::{form, phrase};
+use crate::systems;
 
 /// The most candidates that are loaded for one error.
 const MOST_LOADS: usize = 24;

@@ -447,8 +447,7 @@ fn load(
         let side = |(name, setting)| Ok((name, one(reference, vec![setting])?));
         return chosen.into_iter().map(side).collect();
     };
-    let system =
-        crate::load::systems::protocol(reference).filter(|_| known_protocol(reference).is_err());
+    let system = crate::systems::protocol(reference).filter(|_| known_protocol(reference).is_err());
     let kind = system.map_or(reference, |entry| entry.name);
     known_protocol(kind)?;
     let (original, _) = one(faults, Vec::new())?;

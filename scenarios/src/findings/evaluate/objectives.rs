@@ -44,7 +44,7 @@ pub(super) fn corrected(
         return found;
     };
     let estimate = system.estimated_recovery(point.simulation.as_ref());
-    let on_ring = if system.has_virtual_nodes() { without_quorum_millis(point) } else { 0.0 };
+    let on_ring = if system.has_virtual_nodes { without_quorum_millis(point) } else { 0.0 };
     let note = match estimate {
         Some(millis) if millis > limit => {
             format!(", without steps in which the real system may take up to {}", spoken(millis))

@@ -12,7 +12,7 @@ use crate::base::document::{items, take_at};
 use crate::base::registry;
 use crate::base::values::section;
 use crate::load::schema::own_keys;
-use crate::load::systems;
+use crate::systems;
 
 pub(crate) const COMPARED: &str = "compared";
 

@@ -216,23 +216,13 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     if draft.context.derived.system.is_some_and(|system| system.forwards) {
         draft.assume("workload.followers", &json!("forward"), "");
     }
-    // Bitcask and Cassandra's commit log acknowledge a write that is only in the page cache.
+    // Real stores with quorums acknowledge a write that is only in the page cache.
     if draft.context.has_preset
         && is_of_registers(draft)
         && draft.context.defaults.has(Change::Derives)
     {
         let kinds = json!({ "held": "0ms", "hint": "0ms", "dropped": "0ms" });
         draft.assume("disk.kinds", &kinds, "writes wait for no sync");
-    }
-    if draft
-        .context
-        .flags
-        .iter()
-        .any(|[path, flag]| path == "protocol.heartbeat" && flag.starts_with("patroni."))
-        && let Some(wait) =
-            draft.root.at("protocol.heartbeat").and_then(|it| it.read::<Duration>().ok())
-    {
-        draft.remark("loop_wait", format!("loop_wait in effect: {}", spoken(wait.as_millis_f64())));
     }
     // Last, since it only names a preset.
     match identity::resolved_from(&draft.root, entry) {

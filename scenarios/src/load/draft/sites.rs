@@ -191,24 +191,12 @@ pub(super) fn seat_voters(draft: &mut Draft<Context>) -> Step {
     Ok(())
 }
 
-/// Kafka asks for no more replicas than a partition has (`effectiveMinIsr`).
-pub(super) fn cap_copies(draft: &mut Draft<Context>) -> Step {
-    const NEEDED: &str = "protocol.min_in_sync";
-    let is_of_kafka =
-        draft.context.flags.iter().any(|[path, flag]| path == NEEDED && flag.starts_with("kafka."));
-    let witnesses = draft.root.at(WITHOUT_DATA).map_or(0, |it| items(it).len() as u32);
-    if let (true, Some(written), Some(nodes)) =
-        (is_of_kafka, draft.root.at(NEEDED).cloned(), size(&draft.root))
-        && let copies @ 1.. = nodes.saturating_sub(witnesses)
-        && written.read::<u32>().is_ok_and(|needed| needed > copies)
+pub(super) fn adjust_flags(draft: &mut Draft<Context>) -> Step {
+    let flagged = Vec::from_iter(draft.context.flags.iter().map(|[path, _]| path.as_str()));
+    if let Some(system) = draft.context.derived.system
+        && let Some((path, words)) = (system.adjust)(&mut draft.root, &flagged)
     {
-        let _ = splice(
-            &mut draft.root,
-            NEEDED,
-            written.origin,
-            settings_at(&json!(copies), written.origin),
-        );
-        draft.remark(NEEDED, format!("min.insync.replicas is capped at the {copies} replicas"));
+        draft.remark(path, words);
     }
     Ok(())
 }

@@ -11,13 +11,14 @@ use sim_core::settings::{Origin, Settings, Value};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, take_at, text_of};
 use crate::base::pool::all;
-use crate::base::setting_names::{KEYS, first_step};
+use crate::base::setting_names::first_step;
 use crate::base::sources::Sources;
 use crate::load::curve::{self, CURVE, RATE};
 use crate::load::form;
 use crate::load::grid::{self, Axis};
 use crate::load::identity::identity;
 use crate::load::point::{self, Document, Edit, Point, plain, text};
+use crate::systems::is_scenario_key;
 
 use super::points::push_new;
 
@@ -33,7 +34,7 @@ pub(super) fn labels(root: &Settings) -> BTreeSet<&str> {
     for point in root.at(LIST).map(items).unwrap_or_default() {
         if let Some(Value::Table(values)) = point.get("where").map(|it| &it.value) {
             labels.extend(
-                values.keys().map(String::as_str).filter(|key| !KEYS.contains(&first_step(key))),
+                values.keys().map(String::as_str).filter(|key| !is_scenario_key(first_step(key))),
             );
         }
     }

@@ -9,12 +9,13 @@ use super::DEFAULT_SEEDS;
 use crate::base::diagnostic::{Diagnostic, nearest};
 use crate::base::document::{items, text_of};
 use crate::base::seeds::Seeds;
-use crate::base::setting_names::{KEYS, SHORT, SHORT_IN_FILES};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES};
 use crate::load::draw::MOST_DRAWS;
 use crate::load::exclude::{self, Exclusion};
 use crate::load::grid::{self, Axis};
 use crate::load::point::{self, Point};
 use crate::load::vocabulary::Vocabulary;
+use crate::systems::{is_scenario_key, scenario_keys};
 
 /// How often each kind of fault happens in a year. Each is to be alone at some point, where its cost can be seen.
 pub(super) fn per_year(
@@ -47,13 +48,12 @@ pub(super) fn per_year(
 pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
     let Value::Table(fields) = &root.value else { return Vec::new() };
     let short = SHORT.into_iter().chain(SHORT_IN_FILES).map(|(name, _)| name);
-    let names: Vec<&str> = KEYS.into_iter().chain(short).collect();
+    let names: Vec<&str> = scenario_keys().chain(short).collect();
     let first = root.get("protocol").map(|it| items(it).first().unwrap_or(it));
     let entry = first.and_then(|it| text_of(it.get("kind")?)).and_then(point::entry);
     let labels = super::listed::labels(root);
-    let strange = fields
-        .iter()
-        .filter(|(key, _)| !KEYS.contains(&key.as_str()) && !labels.contains(key.as_str()));
+    let strange =
+        fields.iter().filter(|(key, _)| !is_scenario_key(key) && !labels.contains(key.as_str()));
     strange
         .map(|(key, field)| {
             let title = format!("unknown key `{}` at the top", crate::base::diagnostic::clean(key));

@@ -11,7 +11,7 @@ use crate::base::terminal::plural;
 use crate::load::identity::{identity, names_preset};
 use crate::load::label::key;
 use crate::load::point::Point;
-use crate::load::systems;
+use crate::systems;
 
 /// The most items of one kind that are named.
 const NAMED: usize = 3;

@@ -106,3 +106,9 @@ impl Case {
         }
     }
 }
+
+/// Few writes fall into a short lag, so a sample of runs can miss its loss.
+pub(super) const LOSES_THE_LAG: (Case, &str) = (
+    Case::Both(&Case::Set("acks", "1"), &Case::Of(&[Kind::Crash])),
+    "can lose its replication lag with any primary; lag= sets that of your cluster",
+);

@@ -4,7 +4,7 @@ use serde_json::{Map, Value as Json, json};
 use sim_core::time::Duration;
 
 /// How a value is written.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
     /// A time with its unit.
     Time,
@@ -29,22 +29,23 @@ pub(super) enum Form {
 /// Returns the keys that a value sets, as an object, or why the system refuses it. A key without a dot is the protocol's.
 pub(super) type Rule = fn(&Json, &Given) -> Result<Json, String>;
 
+#[derive(Debug)]
 pub(crate) struct Flag {
     /// Its spellings, with spaces between them.
     pub(super) names: &'static str,
     pub(super) form: Form,
     /// As the system writes it; empty if the preset does not follow a default.
-    pub(super) default: &'static str,
-    pub(super) sets: &'static str,
+    pub(crate) default: &'static str,
+    pub(crate) sets: &'static str,
     /// Without one, the value is that of the key in `sets`.
     pub(super) rule: Option<Rule>,
 }
 
 /// All that a scenario says of one system.
-pub(super) struct Given {
-    pub(super) flags: &'static [Flag],
-    pub(super) values: Vec<(&'static Flag, Json)>,
-    pub(super) protocol: Json,
+pub(crate) struct Given {
+    pub(crate) flags: &'static [Flag],
+    pub(crate) values: Vec<(&'static Flag, Json)>,
+    pub(crate) protocol: Json,
 }
 
 /// `Long.MAX_VALUE`, by which Kafka turns a limit off.
@@ -59,6 +60,24 @@ pub(super) fn time(value: &Json) -> Duration {
 pub(super) fn count(value: &Json) -> u64 {
     value.as_u64().unwrap_or(0)
 }
+
+pub(super) const fn flag(
+    names: &'static str,
+    form: Form,
+    default: &'static str,
+    sets: &'static str,
+) -> Flag {
+    Flag { names, form, default, sets, rule: None }
+}
+
+pub(super) const fn missing(names: &'static str, advice: &'static str) -> Flag {
+    flag(names, Form::NotModelled(advice), "", "")
+}
+
+pub(super) const REMOVE: &str = "leave it out";
+
+pub(super) const NO_SYNC: &str =
+    "sync=0ms gives the speed of a disk that is not synced, and disk-lie=all its losses";
 
 impl Given {
     /// The value of a flag: as it was written, as its key was, or its default.
@@ -97,7 +116,7 @@ impl Flag {
         Self { rule: Some(rule), ..self }
     }
 
-    pub(super) fn names(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
         self.names.split_whitespace()
     }
 
@@ -139,7 +158,7 @@ impl Flag {
     }
 
     /// The value as a scenario writes it. Configuration files often quote numbers and switches.
-    pub(super) fn read(&self, value: &Json) -> Result<Json, String> {
+    pub(crate) fn read(&self, value: &Json) -> Result<Json, String> {
         let text =
             value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_lowercase());
         let time = |unit: &str| {
@@ -167,7 +186,7 @@ impl Flag {
         read.ok_or_else(|| format!("the model takes {}", self.form.words()))
     }
 
-    pub(super) fn settings(
+    pub(crate) fn settings(
         &self,
         value: &Json,
         given: &Given,

@@ -1,0 +1,110 @@
+//! What is known of Consul.
+
+use serde_json::{Value as Json, json};
+use sim_core::fault::FaultKind as Kind;
+use sim_core::time::Duration;
+
+use super::case::Case::{Minor, Of, PerSync, Set, SeveralLost};
+use super::case::{Case, SLOW_DISKS};
+use super::flag::Form::{Count, Switch, Time};
+use super::flag::{Flag, Given, REMOVE, count, flag, missing, time};
+use super::rules::{Breaches, Followers, Meaning, election, part, shortest};
+use super::trials::{Trials, is_loss};
+use super::{OF_RAFT_USERS, System};
+
+pub(super) const SYSTEM: System = System {
+    name: "consul",
+    title: "Consul",
+    forwards: true,
+    flags: FLAGS,
+    differences: DIFFERENCES,
+    checked: "batch batch_delay catch_up max_entries_per_append member_changes member_changes_at members transfer \
+                  transfer_on_removal",
+    not_applicable: OF_RAFT_USERS,
+    trials: Some(TRIALS),
+    followers,
+    bounds: Some(bounds),
+    ..System::PLAIN
+};
+
+const TRIALS: Trials = Trials {
+    words: "Nomad 1.11.3 (the same Raft library) and Consul 1.7.3 on one machine: 3 and 5 nodes; kill. Their \
+            clients waited 0.3 to 1.2 s longer than the election took",
+    nodes: &[3, 5],
+    covers: is_loss,
+};
+
+const DIFFERENCES: &[(Case, &str)] = &[
+    // hashicorp/raft-autopilot, reconcile.go.
+    (
+        SeveralLost,
+        "removes a minority of dead servers (Autopilot), so it survives more failures one by one",
+    ),
+    // hashicorp/raft, raft.go: `GROUP_COMMIT_LOOP`.
+    (PerSync(65), "writes at most 65 entries in one sync, which this load can exceed"),
+    (
+        Set("reads", "read_index"),
+        "reads under a lease by default, a round trip sooner than this mode, `consistent`",
+    ),
+    (Of(&[Kind::Add]), "promotes a new server only after it has been stable for 10 s"),
+    (SLOW_DISKS, "answers heartbeats at a follower while that syncs"),
+    (Minor, "took a measured 0.3 to 1.2 s between an election and its first answer"),
+    (Minor, "sends empty appends every 50 to 100 ms while it is idle"),
+];
+
+const FLAGS: &[Flag] = &[
+    flag(
+        "raft_multiplier performance.raft_multiplier",
+        Count,
+        "5",
+        "election_timeout, heartbeat, leader_lease",
+    )
+    .by(raft_multiplier),
+    flag("HeartbeatTimeout ElectionTimeout", Time, "5s", "election_timeout")
+        .by(|it, _| Ok(election(time(it)))),
+    flag("LeaderLeaseTimeout", Time, "2500ms", "leader_lease"),
+    flag("MaxAppendEntries", Count, "64", "max_entries_per_append"),
+    flag("raft_snapshot_threshold", Count, "16384", "snapshot_after"),
+    flag("raft_trailing_logs", Count, "10240", "trailing_entries"),
+    flag("leave_on_terminate", Switch, "false", "transfer"),
+    flag("rpc_hold_timeout performance.rpc_hold_timeout", Time, "", "workload.timeout"),
+    missing("autopilot.cleanup_dead_servers", "the fault `remove` takes a dead server out"),
+    missing("autopilot.server_stabilization_time raft_snapshot_interval", REMOVE),
+];
+
+/// `DefaultConfig` of hashicorp/raft; a heartbeat takes a tenth of the timeout.
+fn raft_multiplier(value: &Json, _: &Given) -> Meaning {
+    let factor @ 1..=10 = count(value) else { return Err("Consul takes 1 to 10".to_owned()) };
+    let mut settings = election(Duration::from_secs(factor));
+    settings["heartbeat"] = json!(Duration::from_millis(100 * factor));
+    settings["leader_lease"] = json!(Duration::from_millis(500 * factor));
+    Ok(settings)
+}
+
+/// `raft_multiplier` scales all three times together.
+fn followers(written: &Json, all: &mut Followers<'_>) {
+    if written["transfer"] == true {
+        all.follow("transfer_on_stop", json!(true), "from `transfer`");
+    }
+    let Some(timeout) = shortest(&written["election_timeout"]) else { return };
+    let reason = "from `election_timeout`, as in Consul";
+    let (heartbeat, lease) = (part(timeout, 10), part(timeout, 2));
+    if !heartbeat.is_zero() {
+        all.follow("heartbeat", json!(heartbeat), reason);
+    }
+    // The protocol refuses a lease that ends between two heartbeats.
+    if lease > shortest(&written["heartbeat"]).unwrap_or(heartbeat) {
+        all.follow("leader_lease", json!(lease), reason);
+    }
+}
+
+/// The second bound is of `ValidateConfig` in hashicorp/raft.
+fn bounds(protocol: &Json, all: &mut Breaches) {
+    let Some(timeout) = shortest(&protocol["election_timeout"]) else { return };
+    let holds = (Duration::from_secs(1)..=Duration::from_secs(10)).contains(&timeout);
+    let bound = "Consul's raft_multiplier gives a shortest timeout of 1 to 10 s";
+    all.require(holds, "election_timeout", bound.to_owned());
+    let holds = shortest(&protocol["leader_lease"]).is_none_or(|lease| lease <= timeout);
+    let bound = format!("Consul takes at most the election timeout, {timeout}");
+    all.require(holds, "leader_lease", bound);
+}

@@ -1,0 +1,60 @@
+//! What is known of memberlist.
+
+use serde_json::json;
+
+use super::System;
+use super::case::Case::Minor;
+use super::case::{CUTS, Case};
+use super::flag::Form::{Count, Time};
+use super::flag::{Flag, REMOVE, count, flag, missing};
+use super::trials::{Trials, is_loss};
+
+pub(super) const SYSTEM: System = System {
+    name: "memberlist",
+    title: "memberlist",
+    flags: FLAGS,
+    differences: DIFFERENCES,
+    checked: "gossip_fanout in_step seeds targets",
+    not_applicable: "synchrony",
+    trials: Some(TRIALS),
+    old_values: "local_health = 8",
+    ..System::PLAIN
+};
+
+pub(super) const TRIALS: Trials = Trials {
+    words: "Serf 0.9.4 on one machine: 5 and 16 nodes; kill",
+    nodes: &[5, 16],
+    covers: is_loss,
+};
+
+const DIFFERENCES: &[(Case, &str)] = &[
+    // state.go: `pushPull`.
+    (
+        CUTS,
+        "stops contacting a member 30 s after declaring it dead: such sides stay apart until a Join",
+    ),
+    (Minor, "sends a second ping over TCP"),
+    (Minor, "also gossips to members that were declared dead in the last 30 s"),
+    (Minor, "learns of the other members by joining"),
+];
+
+pub(super) const FLAGS: &[Flag] = &[
+    flag("ProbeInterval probe_interval", Time, "1s", "period"),
+    flag("ProbeTimeout probe_timeout", Time, "500ms", "probe_timeout"),
+    flag("IndirectChecks", Count, "3", "proxies"),
+    flag("RetransmitMult retransmit_mult", Count, "4", "retransmit"),
+    // Where no confirmation is expected, the timeout starts at its minimum.
+    flag("SuspicionMult suspicion_mult", Count, "4", "suspicion, confirmations, suspicion_factor")
+        .by(|it, _| match count(it) {
+            ..=2 => Ok(json!({ "suspicion": it, "suspicion_factor": 1 })),
+            factor => Ok(json!({ "suspicion": it, "confirmations": factor - 2 })),
+        }),
+    flag("SuspicionMaxTimeoutMult", Count, "6", "suspicion_factor"),
+    flag("AwarenessMaxMultiplier", Count, "8", "local_health")
+        .by(|it, _| Ok(json!({ "local_health": count(it).saturating_sub(1) }))),
+    flag("GossipInterval gossip_interval", Time, "200ms", "gossip_interval"),
+    flag("GossipNodes gossip_nodes", Count, "3", "gossip_fanout"),
+    flag("PushPullInterval ReconnectInterval", Time, "30s", "protocol.sync"),
+    flag("UDPBufferSize", Count, "1400", "piggyback"),
+    missing("GossipToTheDeadTime DisableTcpPings ReconnectTimeout", REMOVE),
+];

@@ -1,0 +1,191 @@
+//! The real systems behind the presets. The module of each has its settings and their rules, what the model leaves out,
+//! and what was measured.
+
+pub(crate) mod flag;
+pub(crate) mod rules;
+mod case;
+mod trials;
+mod others;
+
+mod etcd;
+mod consul;
+mod cockroachdb;
+mod memberlist;
+mod serf;
+mod cassandra;
+mod riak;
+mod sqs;
+mod kubernetes;
+mod cometbft;
+mod sui;
+mod kafka;
+mod patroni;
+mod sentinel;
+
+use serde_json::{Value as Json, json};
+use sim_core::settings::Settings;
+use sim_core::simulation::{Entry, Simulation};
+
+use self::case::Case;
+use self::flag::Flag;
+pub(crate) use self::others::without_preset;
+use self::rules::{Breaches, Follower, Followers, Remark};
+use self::trials::Trials;
+use crate::base::values::text;
+
+pub(crate) const SYSTEMS: &[System] = &[
+    etcd::SYSTEM,
+    consul::SYSTEM,
+    cockroachdb::SYSTEM,
+    memberlist::SYSTEM,
+    serf::SYSTEM,
+    cassandra::SYSTEM,
+    riak::SYSTEM,
+    sqs::SYSTEM,
+    kubernetes::SYSTEM,
+    cometbft::SYSTEM,
+    sui::SYSTEM,
+    kafka::SYSTEM,
+    patroni::SYSTEM,
+    sentinel::SYSTEM,
+];
+
+/// The keys of primary-backup that describe a deployment.
+const OF_DEPLOYMENTS: &str = "clients_reach first_leader voters leading_voter voter_quorum without_data lag priority sync_priority nosync";
+
+/// The keys of Raft that a scenario chooses, or that a log does not have.
+const OF_RAFT_USERS: &str = "first_leader reads clock_drift_bound max_staleness ttl expiry";
+
+/// A system that `like` names.
+#[derive(Debug)]
+pub(crate) struct System {
+    pub(crate) name: &'static str,
+    title: &'static str,
+    /// Whether a follower passes a request on to the leader.
+    pub(crate) forwards: bool,
+    /// What the real system does otherwise, each to follow "real NAME", and when a screen says so.
+    differences: &'static [(Case, &'static str)],
+    /// The keys that the preset does not set, and whose defaults were compared with the system. Each agrees, or is among
+    /// the differences.
+    pub(crate) checked: &'static str,
+    /// The keys that describe no default of the system: its users' work, or mechanisms that it lacks.
+    pub(crate) not_applicable: &'static str,
+    pub(crate) trials: Option<Trials>,
+
+    /// Its settings under their own names.
+    pub(crate) flags: &'static [Flag],
+    /// Derives values from the written settings of the protocol.
+    followers: fn(&Json, &mut Followers<'_>),
+    /// Finds the resolved settings of the protocol that the system would refuse.
+    bounds: Option<fn(&Json, &mut Breaches)>,
+    /// Corrects or explains the paths that its flags have set, once the nodes are known.
+    pub(crate) adjust: fn(&mut Settings, &[&str]) -> Option<Remark>,
+
+    /// For how long a write can be unsynced, if its protocol has no setting for that.
+    pub(crate) unsynced_millis: Option<f64>,
+    /// Whether its unsynced writes are still in its own buffers, and not in the page cache.
+    pub(crate) has_own_buffers: bool,
+    /// Whether its ring has many tokens for each node.
+    pub(crate) has_virtual_nodes: bool,
+    estimated_recovery: Option<(Case, f64)>,
+
+    /// The name that its preset had before.
+    pub(crate) old_name: Option<&'static str>,
+    /// The values of its preset up to the third edition, as TOML, where they are others today.
+    pub(crate) old_values: &'static str,
+}
+
+impl System {
+    /// What a module need not state.
+    const PLAIN: Self = Self {
+        name: "",
+        title: "",
+        forwards: false,
+        differences: &[],
+        checked: "",
+        not_applicable: "",
+        trials: None,
+        flags: &[],
+        followers: |_, _| {},
+        bounds: None,
+        adjust: |_, _| None,
+        unsynced_millis: None,
+        has_own_buffers: false,
+        has_virtual_nodes: false,
+        estimated_recovery: None,
+        old_name: None,
+        old_values: "",
+    };
+
+    /// The flag with this name, in any letter case.
+    pub(crate) fn flag(&self, name: &str) -> Option<&'static Flag> {
+        self.flags.iter().find(|flag| flag.spelling(name).is_some())
+    }
+
+    /// The values that it derives from the `written` settings of the protocol. `preset` has its defaults.
+    pub(crate) fn followers(&self, written: &Json, preset: &Json) -> Vec<Follower> {
+        let mut followers = Followers { written, preset, all: Vec::new() };
+        (self.followers)(written, &mut followers);
+        followers.all
+    }
+
+    /// What it would refuse or do otherwise with the settings of a protocol, each with its key.
+    pub(crate) fn breaches(&self, simulation: &dyn Simulation) -> Vec<(&'static str, String)> {
+        let Some(bounds) = self.bounds else { return Vec::new() };
+        let (protocol, mut breaches) = (json!(simulation.config()), Breaches::default());
+        bounds(&protocol, &mut breaches);
+
+        for (key, words) in &mut breaches.0 {
+            *words = format!("{key} is {}, but {words}", text(&protocol[*key]));
+        }
+        breaches.0
+    }
+
+    fn sentence(&self, words: &str) -> String {
+        format!("Real {} {words}.", self.title)
+    }
+
+    pub(crate) fn differences(&self) -> Vec<String> {
+        self.differences.iter().map(|(_, words)| self.sentence(words)).collect()
+    }
+
+    /// The longest recovery in milliseconds by its makers' estimate, if the model leaves out a part of it.
+    pub(crate) fn estimated_recovery(&self, run: &dyn Simulation) -> Option<f64> {
+        self.estimated_recovery.filter(|(case, _)| case.holds(run)).map(|(_, millis)| millis)
+    }
+
+    /// The differences that concern the faults or the load of a run.
+    pub(crate) fn differences_in(&self, run: &dyn Simulation) -> Vec<String> {
+        self.differences
+            .iter()
+            .filter(|(case, _)| case.holds(run))
+            .map(|(_, words)| self.sentence(words))
+            .collect()
+    }
+}
+
+/// The protocol that the name of a system stands for: the first that has its preset.
+pub(crate) fn protocol(system: &str) -> Option<&'static Entry> {
+    find(system)?;
+    let has_preset = |entry: &&Entry| entry.presets.iter().any(|preset| preset.name == system);
+    crate::base::registry::entries().iter().find(has_preset)
+}
+
+/// The systems that can be named in place of a protocol.
+pub(crate) fn names() -> Vec<&'static str> {
+    SYSTEMS.iter().map(|system| system.name).filter(|name| protocol(name).is_some()).collect()
+}
+
+/// The system of a preset; `None` for one that follows a paper.
+pub(crate) fn find(preset: &str) -> Option<&'static System> {
+    SYSTEMS.iter().find(|system| system.name == preset)
+}
+
+/// The keys of a scenario file: the common ones, and a table for each system.
+pub(crate) fn scenario_keys() -> impl Iterator<Item = &'static str> {
+    crate::base::setting_names::KEYS.into_iter().chain(SYSTEMS.iter().map(|system| system.name))
+}
+
+pub(crate) fn is_scenario_key(key: &str) -> bool {
+    scenario_keys().any(|known| known == key)
+}

@@ -1,0 +1,168 @@
+//! What is known of PostgreSQL under Patroni.
+
+use serde_json::{Value as Json, json};
+use sim_core::fault::{Exit, FaultKind as Kind};
+use sim_core::settings::Settings;
+use sim_core::time::Duration;
+
+use super::case::Case::{Ends, Minor, Of};
+use super::case::{Case, LOSES_THE_LAG};
+use super::flag::Form::{Count, Millis, Seconds, Switch, SwitchOr, Word};
+use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
+use super::rules::{Followers, Meaning, Remark, shortest};
+use super::trials::{Trials, is_loss};
+use super::{OF_DEPLOYMENTS, System};
+use crate::base::numbers::spoken;
+
+pub(super) const SYSTEM: System = System {
+    name: "patroni",
+    title: "Patroni",
+    flags: FLAGS,
+    differences: DIFFERENCES,
+    checked: "max_in_sync flush_every",
+    not_applicable: OF_DEPLOYMENTS,
+    trials: Some(TRIALS),
+    followers,
+    has_own_buffers: true,
+    adjust: name_loop_wait,
+    ..System::PLAIN
+};
+
+const TRIALS: Trials = Trials {
+    words: "Patroni 3.0.2 with PostgreSQL 15 on one machine, without fsync: 2 and 3 nodes; crash, kill, stop, partition",
+    nodes: &[2, 3],
+    covers: |fault| is_loss(fault) || fault.exit() == Exit::Stop || fault.kind() == Kind::Partition,
+};
+
+const DIFFERENCES: &[(Case, &str)] = &[
+    (
+        Ends(Exit::Kill),
+        "restarts PostgreSQL within loop_wait if only that dies; here `kill` ends Patroni too",
+    ),
+    (Of(&[Kind::DiskStall]), "can keep renewing its key while the disk of PostgreSQL stalls"),
+    (Minor, "also needs time to replay the log at a promotion, and to rewind a former primary"),
+    LOSES_THE_LAG,
+    (Minor, "has a failsafe mode, and writes more bytes to its log than a request has"),
+];
+
+const FLAGS: &[Flag] = &[
+    flag("ttl", Seconds, "30", LEASED).by(patroni_times),
+    flag("loop_wait", Seconds, "10", LEASED).by(patroni_times),
+    flag("retry_timeout", Seconds, "10", LEASED).by(patroni_times),
+    flag("etcd3.hosts etcd.hosts", Count, "3", LEASED).by(patroni_times),
+    flag("synchronous_mode", SwitchOr("quorum"), "off", SYNCHRONOUS).by(STANDBYS),
+    flag("synchronous_mode_strict", Switch, "off", "min_in_sync").by(|it, all| {
+        let is_idle = it == true && all.get("synchronous_mode") == false;
+        if is_idle {
+            Err("this has no effect without synchronous_mode=on".to_owned())
+        } else {
+            STANDBYS(it, all)
+        }
+    }),
+    flag("synchronous_node_count", Count, "1", "max_in_sync, with synchronous_mode").by(STANDBYS),
+    flag(
+        "synchronous_commit",
+        Word(&["on", "remote_apply", "remote_write", "local", "off"]),
+        "on",
+        "acks, flush, flush_every",
+    )
+    .by(STANDBYS),
+    // 0 turns it off.
+    flag("wal_sender_timeout", Millis, "60000", "max_lag").by(|it, _| {
+        Ok(json!({ "max_lag": if time(it).is_zero() { Duration::LONGEST } else { time(it) } }))
+    }),
+    flag("maximum_lag_on_failover", Count, "1048576", "max_promotion_lag"),
+    flag("failsafe_mode", Switch, "false", "nothing, since only false is modelled").by(|it, _| {
+        let reason = "only false is modelled: the primary steps down whenever it loses etcd";
+        if it == true { Err(reason.to_owned()) } else { Ok(json!({})) }
+    }),
+    missing(
+        "tags.nofailover tags.failover_priority tags.nosync tags.sync_priority",
+        "give the tags of all members: priority=1,1,0, sync_priority=1,2,1 or nosync=n2",
+    ),
+    missing(
+        "primary_start_timeout master_start_timeout maximum_lag_on_syncnode synchronous_standby_names",
+        REMOVE,
+    ),
+];
+
+const LEASED: &str = "session, heartbeat, give_up_after";
+
+const SYNCHRONOUS: &str = "acks, promote, min_in_sync, max_in_sync";
+
+const STANDBYS: Rule = |_, all| Ok(patroni_standbys(all));
+
+/// The `retry_timeout` of Patroni.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long Patroni tries to reach so many silent hosts of etcd (`api_execute` in patroni/dcs/etcd.py). After each
+/// round it spends half of `retry_timeout` on a new list of hosts, without a look at its deadline.
+fn time_of_retries(retry_timeout: Duration, hosts: u64) -> Duration {
+    /// A pause of 0.1 to 0.9 s, and the shortest timeout of a connection; in milliseconds.
+    const SECOND_ROUND: u64 = 1_500;
+    let timeout = retry_timeout.as_nanos() / 1_000_000;
+    Duration::from_millis(match hosts {
+        // One attempt takes a third, and another round follows if it can begin in time.
+        0 | 1 if timeout / 6 >= SECOND_ROUND => timeout * 4 / 3 + SECOND_ROUND,
+        0 | 1 => timeout * 5 / 6,
+        2 => timeout,
+        _ => timeout + timeout / (2 * hosts),
+    })
+}
+
+/// Patroni raises times that are too short, and lowers those that do not fit into `ttl`
+/// (`_validate_and_adjust_timeouts` in patroni/config.py).
+fn patroni_times(_: &Json, given: &Given) -> Meaning {
+    let [ttl, wait, retry] = [("ttl", 20), ("loop_wait", 1), ("retry_timeout", 3)]
+        .map(|(name, least)| time(&given.get(name)).max(Duration::from_secs(least)));
+    let second = Duration::from_secs(1);
+    let (wait, retry) = match ttl.saturating_sub(retry).saturating_sub(retry) {
+        room if room >= second => (wait.min(room), retry),
+        _ => (second, Duration::from_secs((ttl.as_nanos() / second.as_nanos() - 1) / 2)),
+    };
+    let give_up = wait.saturating_add(time_of_retries(retry, count(&given.get("etcd3.hosts"))));
+    Ok(json!({ "session": ttl, "heartbeat": wait, "give_up_after": give_up }))
+}
+
+/// Only synchronous standbys are promoted, and a commit waits for them unless it is local.
+fn patroni_standbys(given: &Given) -> Json {
+    let (mode, commit) = (given.get("synchronous_mode"), given.get("synchronous_commit"));
+    let copies = count(&given.get("synchronous_node_count")).max(1) + 1;
+    let mut settings = match mode {
+        Json::Bool(false) => json!({}),
+        Json::Bool(true) => json!({ "promote": "in-sync", "max_in_sync": copies }),
+        _ => json!({ "promote": "quorum" }),
+    };
+    if mode != false && commit != "off" && commit != "local" {
+        settings["acks"] = if mode == true { json!("in-sync") } else { json!(copies) };
+        settings["min_in_sync"] =
+            json!(if given.get("synchronous_mode_strict") == true { 2 } else { 1 });
+        if commit == "remote_write" {
+            settings["flush"] = json!("primary-first");
+        }
+    } else if mode == "quorum" {
+        // No standby is known to have a write, so there is no quorum to wait for.
+        settings["promote"] = json!("longest");
+    }
+    // The window of loss is three times `wal_writer_delay`.
+    if commit == "off" {
+        (settings["flush"], settings["flush_every"]) = (json!("background"), json!("600ms"));
+    }
+    settings
+}
+
+/// Patroni may have lowered the written time.
+fn name_loop_wait(root: &mut Settings, flagged: &[&str]) -> Option<Remark> {
+    const WAIT: &str = "protocol.heartbeat";
+    let wait: Duration = root.at(WAIT).filter(|_| flagged.contains(&WAIT))?.read().ok()?;
+    Some(("loop_wait", format!("loop_wait in effect: {}", spoken(wait.as_millis_f64()))))
+}
+
+fn followers(written: &Json, all: &mut Followers<'_>) {
+    let Some(heartbeat) = shortest(&written["heartbeat"]) else { return };
+    all.follow(
+        "give_up_after",
+        json!(heartbeat.saturating_add(time_of_retries(RETRY_TIMEOUT, 3))),
+        "from `heartbeat`, as in Patroni",
+    );
+}

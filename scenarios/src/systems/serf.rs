@@ -1,0 +1,25 @@
+//! What is known of Serf, which builds on memberlist.
+
+use super::System;
+use super::case::Case;
+use super::case::Case::Minor;
+use super::memberlist::{FLAGS, TRIALS};
+
+pub(super) const SYSTEM: System = System {
+    name: "serf",
+    title: "Serf",
+    flags: FLAGS,
+    differences: DIFFERENCES,
+    checked: "gossip_fanout in_step seeds targets",
+    not_applicable: "synchrony",
+    trials: Some(TRIALS),
+    old_values: "local_health = 8\nincarnation = \"persisted\"",
+    ..System::PLAIN
+};
+
+const DIFFERENCES: &[(Case, &str)] = &[
+    (Minor, "reconnects to a random failed member every 30 s, for 24 h"),
+    (Minor, "sends a second ping over TCP"),
+    (Minor, "also gossips to members that were declared dead in the last 30 s"),
+    (Minor, "learns of the other members by joining"),
+];

@@ -1,0 +1,37 @@
+//! What is known of Sui.
+
+use sim_core::fault::FaultKind as Kind;
+
+use super::System;
+use super::case::Case;
+use super::case::Case::{Always, Minor, Of};
+use super::flag::Form::{Count, Time};
+use super::flag::{Flag, REMOVE, flag, missing};
+
+pub(super) const SYSTEM: System = System {
+    name: "sui",
+    title: "Sui",
+    flags: FLAGS,
+    differences: DIFFERENCES,
+    checked: "fetch_after submit",
+    ..System::PLAIN
+};
+
+const DIFFERENCES: &[(Case, &str)] = &[
+    (Always, "takes at least 50 ms for a round"),
+    (
+        Of(&[Kind::Crash, Kind::Partition, Kind::Corrupt]),
+        "replaces slow leaders every 300 commits, and does not double its leader timeout",
+    ),
+    (
+        Minor,
+        "weighs votes by stake, and has rules of its own for submitting and for fetching blocks",
+    ),
+];
+
+const FLAGS: &[Flag] = &[
+    flag("leader_timeout", Time, "200ms", "view_change_timeout"),
+    flag("mysticeti_num_leaders_per_round", Count, "1", "leaders"),
+    flag("consensus_max_num_transactions_in_block", Count, "512", "batch"),
+    missing("min_round_delay consensus_bad_nodes_stake_threshold", REMOVE),
+];
