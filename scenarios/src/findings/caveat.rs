@@ -184,11 +184,11 @@ fn constant_timeout(point: &Point) -> Option<DurationRange> {
 }
 
 /// How each system whose preset these points have differs from it, and what was measured of it.
-pub(super) fn of_presets<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
+pub(super) fn of_presets(points: &[Point], aggregates: &[Aggregate]) -> Vec<Caveat> {
     let (mut counts, mut caveats) = (BTreeMap::new(), Vec::new());
-    for point in points {
+    for (at, point) in points.iter().enumerate() {
         let Some(system) = point.derived.system else { continue };
-        for difference in system.differences_in(point.simulation.as_ref()) {
+        for difference in super::real_system::differences(point, aggregates.get(at)) {
             let caveat = Caveat::RealSystem { system: system.name, difference };
             if !caveats.contains(&caveat) {
                 caveats.push(caveat);
@@ -215,7 +215,7 @@ pub(crate) fn of_models(points: &[Point]) -> Vec<Caveat> {
             Caveat::EarlierRules | Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. }
         )
     });
-    all.extend(of_presets(points));
+    all.extend(of_presets(points, &[]));
     all
 }
 

@@ -8,6 +8,7 @@ mod blind;
 mod enough;
 mod limits;
 mod objectives;
+pub(crate) mod overturned;
 pub(crate) mod unjudged;
 pub(crate) mod watch;
 
@@ -112,11 +113,13 @@ pub(crate) struct Found {
     /// The text after the value, or in its place.
     pub(crate) note: String,
     pub(crate) remedy: Option<Remedy>,
+    /// The known differences that leave it open.
+    pub(crate) doubt: Option<crate::systems::difference::Doubt>,
 }
 
 impl Found {
     fn new(answer: Answer, note: impl Into<String>) -> Self {
-        Self { answer, value: None, note: note.into(), remedy: None }
+        Self { answer, value: None, note: note.into(), remedy: None, doubt: None }
     }
 
     fn of_value(answer: Answer, value: f64) -> Self {
@@ -205,6 +208,7 @@ pub(crate) fn evaluate_seeking(
         if let Some(settings) = points.get(point) {
             found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
             found = blind::corrected(found, &expectation.claim, settings, aggregates[point]);
+            found = overturned::corrected(found, &expectation.claim, settings, aggregates[point]);
         }
         cells.push(Cell { point, answer: found.answer, found: found.text() });
         details.push(found);

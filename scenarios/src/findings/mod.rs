@@ -2,6 +2,7 @@
 
 pub(crate) mod status;
 pub(crate) mod loss;
+pub(crate) mod real_system;
 pub mod evaluate;
 pub mod evidence;
 pub mod comparison;

@@ -426,7 +426,7 @@ impl<'a> Findings<'a> {
         }
         all.extend(caveat::not_guaranteed(aggregates));
         all.extend(caveat::of_settings(plan.points));
-        all.extend(caveat::of_presets(plan.points));
+        all.extend(caveat::of_presets(plan.points, aggregates));
         if plan.points.iter().zip(aggregates).any(|(point, it)| keeps_up(point, it) == Some(None)) {
             all.push(Caveat::LoadTooShort);
         }

@@ -188,31 +188,9 @@ pub(crate) struct Nodes {
 
 impl Nodes {
     pub(crate) fn of<'a>(point: &Point, targets: impl IntoIterator<Item = &'a Target>) -> Self {
-        let (setup, leader) = (point.simulation.setup(), leader(point));
-        let (regions, size) = (&setup.network.regions, setup.nodes as usize);
-
-        let mut lost = Self::default();
-        for target in targets {
-            match target {
-                Target::Node(node) => lost.named.push(*node),
-                // The second leader to be lost is another node.
-                Target::Leader if lost.named.contains(&leader) => lost.drawn += 1,
-                Target::Leader => lost.named.push(leader),
-                Target::Followers => {
-                    lost.named.extend(setup.cluster().nodes().filter(|node| *node != leader));
-                }
-                Target::Zone(name) => lost.named.extend(regions.get(name).into_iter().flatten()),
-                Target::LeaderRegion => lost
-                    .named
-                    .extend(regions.values().filter(|nodes| nodes.contains(&leader)).flatten()),
-                Target::Random(count) => lost.drawn += *count as usize,
-                Target::Third => lost.drawn += size.div_ceil(3) - 1,
-                Target::Minority => lost.drawn += size.div_ceil(2) - 1,
-                Target::Half => lost.drawn += size / 2,
-                Target::Majority => lost.drawn += size / 2 + 1,
-                Target::All => lost.drawn += size,
-            }
-        }
+        let regions = &point.simulation.setup().network.regions;
+        let (named, drawn) = crate::systems::runs::resolve(point.simulation.as_ref(), targets);
+        let mut lost = Self { named, drawn };
 
         // A ring spreads the copies of each key over the regions, so further nodes of one region have none of them.
         let copies = Copies::of(point);

@@ -47,6 +47,8 @@ pub(crate) struct Derived {
     pub(crate) timing: Option<Timing>,
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
+    /// What that system's own files say beside their settings.
+    pub(crate) server_file: crate::systems::server_file::ServerFile,
     /// The names of its nodes.
     pub(crate) names: crate::team::names::Names,
     /// What the user gave instead. All points of a scenario share it.

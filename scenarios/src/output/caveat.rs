@@ -64,13 +64,19 @@ impl fmt::Display for Caveat {
                 write!(f, "{protocol} hands nothing over, so stop acts as kill.")
             }
             Self::Measured { system, trials: None, .. } => {
-                write!(f, "like={system}: not measured for this case; these are only its settings.")
+                write!(
+                    f,
+                    "like={system}: never measured against a real cluster; these are only its settings."
+                )
             }
             Self::Measured { system, trials: Some(trials), covered, points } => {
                 match points - covered {
                     0 => write!(f, "like={system}: compared with {trials}."),
                     _ if *covered == 0 => {
-                        write!(f, "like={system}: not measured for this case, only with {trials}.")
+                        write!(
+                            f,
+                            "like={system}: not validated for this case; compared only with {trials}."
+                        )
                     }
                     others => write!(
                         f,

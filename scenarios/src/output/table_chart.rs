@@ -239,7 +239,12 @@ pub(super) fn fill(
             .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
         written.into_iter().for_each(|name| measure.name.clone_from(name));
     }
-    let setup = setup.split(" · ").map(without_ellipsis).collect::<Vec<_>>().join(" · ");
+    let mut setup = setup.split(" · ").map(without_ellipsis).collect::<Vec<_>>().join(" · ");
+    for validation in crate::findings::real_system::validations(points) {
+        if !setup.contains(&validation) {
+            setup += &format!(" · {validation}");
+        }
+    }
     let mut statistics: Vec<&str> =
         measures.iter().filter(|it| !it.is_violation).map(|it| it.statistic.as_str()).collect();
     statistics.dedup();

@@ -19,6 +19,7 @@ use crate::findings::sweep::{Findings, undecided_liveness};
 use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
 use crate::output::check;
+use crate::systems::difference::Doubt;
 
 pub(crate) struct Results<'a> {
     /// Those of each scenario, as a sweep of it alone would have them.
@@ -51,6 +52,8 @@ pub(crate) struct PointResult<'a> {
     pub(crate) status: Status,
     /// Why it has that status, unless its figures say so.
     pub(crate) reason: Option<String>,
+    /// The known differences that leave one of its limits undecided.
+    pub(crate) doubt: Option<Doubt>,
     aggregate: &'a Aggregate,
     evidence: &'a FailingSeeds,
 }
@@ -95,6 +98,11 @@ impl PointResult<'_> {
         Outage::of(self.point, self.aggregate)
     }
 
+    /// What the real system does otherwise in these runs.
+    pub(crate) fn differences(&self) -> Vec<String> {
+        crate::findings::real_system::differences(self.point, Some(self.aggregate))
+    }
+
     pub(crate) fn loss(&self) -> Loss {
         Loss::of(self.point, self.aggregate)
     }
@@ -134,6 +142,7 @@ impl PointResult<'_> {
             self.status = Status::Interrupted;
         }
         self.reason = self.explain(findings, at);
+        self.doubt = findings.unmet_at(at).and_then(|(_, found)| found.doubt.clone());
 
         if sought == Sought::Recovery {
             let expectations = &findings.plan.scenarios[0].expectations;
@@ -238,6 +247,7 @@ impl Study {
                     point: &plan.points[number],
                     status: Status::Undecided,
                     reason: None,
+                    doubt: None,
                     aggregate: &aggregates[number],
                     evidence: &runs.evidence[number],
                 };

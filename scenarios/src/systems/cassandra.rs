@@ -1,13 +1,19 @@
 //! What is known of Cassandra.
 
 use serde_json::json;
+use sim_core::fault::{Exit, FaultKind as Kind};
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{Both, Clocks, Minor, PowerFailure, SeveralLost};
+use super::case::Case::{Both, Clocks, Ends, Not, Of, Own, PowerFailure, SeveralLost, Silence};
+use super::case::{Case, ends};
+use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
+use super::difference::Figure::{Loss, Outage, Recovery, Unavailability};
+use super::difference::{Difference, differs, minor, starts_slowly};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
-use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
+use super::flag::{Flag, NO_SYNC, REMOVE, count, flag, missing};
 use super::rules::level;
+use super::runs::Runs;
+use super::trials::Trials;
 
 pub(super) const SYSTEM: System = System {
     name: "cassandra",
@@ -19,31 +25,42 @@ pub(super) const SYSTEM: System = System {
     old_values: "hint_ttl = \"10800s\"",
     // `commitlog_sync_period`.
     unsynced_millis: Some(10_000.0),
-    has_virtual_nodes: true,
+    trials: Some(Trials::disagreeing(
+        "Cassandra 5.0.9 on one machine, where 12 of 21 figures agreed",
+    )),
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    // `num_tokens`.
-    (
-        Both(&SeveralLost, &Case::Sharded),
-        "has 16 tokens per node, so nearly any two nodes share some keys; here only neighbours do",
-    ),
-    (
-        PowerFailure,
-        "syncs its commit log every 10 s, so a power failure can lose that much of acknowledged writes",
-    ),
-    // The manual of the Java driver, "Query timestamps".
-    (
-        Clocks,
-        "takes timestamps from its drivers, so the clients' clocks matter and not the servers'",
-    ),
-    (
-        Minor,
-        "stores a hint after 2 s, throttles hints in bytes, and stores none for a node that is down for 3 h",
-    ),
-    (Minor, "asks one replica for a read at ONE; here all are asked and the fastest answers"),
+const DIFFERENCES: &[Difference] = &[
+// `num_tokens`.
+differs("virtual nodes", Own(|runs| runs.without_quorum > 0.0), "has 16 tokens per node, so nearly any two nodes share some keys; here only neighbours do").worse(&[(Outage, Computed(|runs, _| runs.without_quorum))]),
+differs("unsynced writes", PowerFailure, "syncs its commit log every 10 s, so a power failure can lose that much of acknowledged writes"),
+// The manual of the Java driver, "Query timestamps".
+differs("the clients' clocks", Clocks, "takes timestamps from its drivers, so the clients' clocks matter and not the servers'").better(&[(Loss, Unknown)]),
+differs("copies for each data centre", Both(&Case::Sharded, &Own(loses_node_of_region)), "counts replication_factor in each data centre; here it counts the whole cluster").better(&[(Recovery, Unknown)]),
+differs("the Python driver's routing", Silence, "drivers differ: with one of three nodes silent, 41 % of the requests failed under Python and 0.1 % under Java").worse(&[(Unavailability, WholeFault)]),
+differs("timeouts of coordinators", Of(&[Kind::OneWay]), "coordinators report a timeout, which drivers do not retry at another node").worse(&[(Outage, WholeFault)]),
+differs("refused connections", Both(&Ends(Exit::Kill), &Not(&SeveralLost)), "drivers go to the next node at once if one refuses a connection").better(&[(Unavailability, Unknown)]),
+// `AbstractCommitLogService`.
+differs("unmarked log entries", Own(kills_write_quorum), "marks its commit log every 100 ms, and lost acknowledged writes when their replicas were killed").worse(&[(Loss, To(100.0))]),
+starts_slowly("took up to 29 s to start on a busy machine").worse(&[(Recovery, By(29_000.0))]),
+minor("stores a hint after 2 s, throttles hints in bytes, and stores none for a node that is down for 3 h"),
+minor("asks one replica for a read at ONE; here all are asked and the fastest answers"),
 ];
+
+fn loses_node_of_region(runs: &Runs<'_>) -> bool {
+    let has_regions = runs.simulation.setup().network.regions.len() > 1;
+    has_regions
+        && runs
+            .faults
+            .iter()
+            .any(|it| it.fault.kind() == Kind::Crash && !it.fault.is_loss_of_site())
+}
+
+fn kills_write_quorum(runs: &Runs<'_>) -> bool {
+    let killed = runs.hit(&runs.only(|spec| ends(spec, Exit::Kill)).faults).count();
+    u64::from(killed) >= count(&runs.protocol["write_quorum"]).max(1)
+}
 
 const FLAGS: &[Flag] = &[
     flag("replication_factor", Count, "3", "copies"),

@@ -5,7 +5,10 @@ use sim_core::fault::FaultKind as Kind;
 use sim_core::time::{Duration, DurationRange};
 
 use super::case::Case;
-use super::case::Case::{Clocks, Minor, Of, SeveralLost};
+use super::case::Case::{Both, Clocks, Of, SeveralLost};
+use super::difference::Bound::{To, WholeFault};
+use super::difference::Figure::Recovery;
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Switch, Time};
 use super::flag::{Flag, Given, REMOVE, count, flag, missing, time};
 use super::rules::{Followers, Meaning};
@@ -21,26 +24,31 @@ pub(super) const SYSTEM: System = System {
     not_applicable: OF_RAFT_USERS,
     followers,
     old_name: Some("cockroach"),
-    estimated_recovery: Some((Of(&[Kind::Crash, Kind::Partition, Kind::Pause]), 7_200.0)),
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        SeveralLost,
+const DIFFERENCES: &[Difference] = &[
+    differs(
+        "further ranges",
+        Both(&SeveralLost, &Case::Sharded),
         "has many ranges, and each stops that loses two of its three replicas; this is one range",
-    ),
+    )
+    .worse(&[(Recovery, WholeFault)]),
     // pkg/base/testdata/raft_config_recovery.
-    (
+    differs(
+        "range leases",
         Of(&[Kind::Crash, Kind::Partition, Kind::Pause]),
         "also waits for range leases after a failure, and estimates a recovery at 2 to 7.2 s",
-    ),
-    (Clocks, "bounds clock offsets by 500 ms, where the preset bounds drift"),
-    (Minor, "counts timeouts in ticks of 500 ms, and limits appends and logs in bytes"),
-    (
-        Minor,
-        "changes several members at once by joint consensus, and replaces a replica after 5 min",
-    ),
+    )
+    .worse(&[(Recovery, To(7_200.0))]),
+    differs(
+        "the bound on clock offsets",
+        Clocks,
+        "bounds clock offsets by 500 ms, where the preset bounds drift",
+    )
+    .worse(&[(Recovery, WholeFault)]),
+    minor("counts timeouts in ticks of 500 ms, and limits appends and logs in bytes"),
+    minor("changes several members at once by joint consensus, and replaces a replica after 5 min"),
 ];
 
 const FLAGS: &[Flag] = &[

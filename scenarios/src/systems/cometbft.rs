@@ -1,10 +1,14 @@
 //! What is known of CometBFT.
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{Always, Minor};
+use super::case::CUTS;
+use super::case::Case::{Always, Awaited};
+use super::difference::Bound::{By, Computed};
+use super::difference::Figure::{Latency, Recovery};
+use super::difference::{Difference, differs, minor, starts_slowly};
 use super::flag::Form::{Count, Time};
 use super::flag::{Flag, REMOVE, flag, missing};
+use super::trials::Trials;
 
 pub(super) const SYSTEM: System = System {
     name: "cometbft",
@@ -12,15 +16,19 @@ pub(super) const SYSTEM: System = System {
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "submit timeout_propose",
+    trials: Some(Trials::disagreeing(
+        "CometBFT 0.38.19 on one machine, where 5 of 30 figures agreed",
+    )),
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        Always,
-        "also makes empty blocks, so even a lone request waits half of timeout_commit on average",
-    ),
-    (Minor, "weighs votes, and gossips a transaction from one node to the others"),
+const DIFFERENCES: &[Difference] = &[
+differs("empty blocks", Always, "also makes empty blocks, so even a lone request waits half of timeout_commit on average").worse(&[(Latency, Computed(|runs, it| it + runs.millis("commit_pause")))]),
+// `flush_throttle_timeout` and `peer_gossip_sleep_duration`.
+differs("the delays of gossip", Always, "waits about 100 ms at each hop, which added up to 1.2 s to a request and 1.6 s to a recovery").worse(&[(Latency, By(1_200.0)), (Recovery, By(1_600.0))]),
+differs("TCP's backoff", Awaited(&CUTS), "waits for TCP's next retransmission after a partition, which can take as long again").worse(&[(Recovery, Computed(|runs, it| it + runs.longest_fault().min(120_000.0)))]),
+starts_slowly("took up to 10 s to dial its peers and leave block sync").worse(&[(Recovery, By(10_000.0))]),
+minor("weighs votes, and gossips a transaction from one node to the others"),
 ];
 
 const FLAGS: &[Flag] = &[

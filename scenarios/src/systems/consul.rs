@@ -4,11 +4,15 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::FaultKind as Kind;
 use sim_core::time::Duration;
 
-use super::case::Case::{Minor, Of, PerSync, Set, SeveralLost};
-use super::case::{Case, SLOW_DISKS};
+use super::case::Case::{Both, Of, OfLeader, Own, PerSync, Reads, Set, SeveralLost};
+use super::case::SLOW_DISKS;
+use super::difference::Bound::{By, Computed, Unknown};
+use super::difference::Figure::{Latency, Outage, Recovery};
+use super::difference::{Difference, differs, minor, with_further_fault};
 use super::flag::Form::{Count, Switch, Time};
 use super::flag::{Flag, Given, REMOVE, count, flag, missing, time};
 use super::rules::{Breaches, Followers, Meaning, election, part, shortest};
+use super::runs::Runs;
 use super::trials::{Trials, is_loss};
 use super::{OF_RAFT_USERS, System};
 
@@ -34,23 +38,56 @@ const TRIALS: Trials = Trials {
     covers: is_loss,
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
+const DIFFERENCES: &[Difference] = &[
     // hashicorp/raft-autopilot, reconcile.go.
-    (
-        SeveralLost,
+    differs(
+        "Autopilot",
+        Both(&SeveralLost, &Own(are_lost_in_turn)),
         "removes a minority of dead servers (Autopilot), so it survives more failures one by one",
-    ),
+    )
+    .better(&[(Recovery, Unknown)]),
     // hashicorp/raft, raft.go: `GROUP_COMMIT_LOOP`.
-    (PerSync(65), "writes at most 65 entries in one sync, which this load can exceed"),
-    (
+    differs(
+        "the limit of a batch",
+        PerSync(65),
+        "writes at most 65 entries in one sync, which this load can exceed",
+    )
+    .worse(&[(Latency, Unknown)]),
+    differs(
+        "reads under a lease",
         Set("reads", "read_index"),
         "reads under a lease by default, a round trip sooner than this mode, `consistent`",
-    ),
-    (Of(&[Kind::Add]), "promotes a new server only after it has been stable for 10 s"),
-    (SLOW_DISKS, "answers heartbeats at a follower while that syncs"),
-    (Minor, "took a measured 0.3 to 1.2 s between an election and its first answer"),
-    (Minor, "sends empty appends every 50 to 100 ms while it is idle"),
+    )
+    .better(&[(Latency, Computed(without_round_trip))]),
+    differs(
+        "the wait before a promotion",
+        Of(&[Kind::Add]),
+        "promotes a new server only after it has been stable for 10 s",
+    )
+    .worse(&[(Recovery, Computed(with_further_fault))]),
+    differs(
+        "heartbeats during a sync",
+        SLOW_DISKS,
+        "answers heartbeats at a follower while that syncs",
+    )
+    .better(&[(Recovery, Unknown)]),
+    differs(
+        "the wait for a first answer",
+        OfLeader(&Of(&[Kind::Crash, Kind::Partition, Kind::Pause])),
+        "took a measured 0.3 to 1.2 s between an election and its first answer",
+    )
+    .worse(&[(Outage, By(1_200.0))]),
+    minor("sends empty appends every 50 to 100 ms while it is idle"),
 ];
+
+fn are_lost_in_turn(runs: &Runs<'_>) -> bool {
+    runs.faults.iter().any(|spec| spec.when != runs.faults[0].when)
+}
+
+/// That round trip is a large part of a read, and of no write.
+fn without_round_trip(runs: &Runs<'_>, latency: f64) -> f64 {
+    if Reads.holds(runs) { 0.0 } else { latency }
+}
 
 const FLAGS: &[Flag] = &[
     flag(

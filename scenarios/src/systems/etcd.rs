@@ -4,8 +4,11 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
-use super::case::Case::{Minor, Of};
-use super::case::{Case, SLOW_DISKS};
+use super::case::Case::{Awaited, Of};
+use super::case::SLOW_DISKS;
+use super::difference::Bound::{Computed, Unknown, WholeFault};
+use super::difference::Figure::Recovery;
+use super::difference::{Difference, differs, minor, with_further_fault};
 use super::flag::Form::{Count, Millis, Switch, Time};
 use super::flag::{Flag, Given, NO_SYNC, REMOVE, flag, missing, time};
 use super::rules::{Breaches, Followers, Meaning, election, part, shortest};
@@ -36,24 +39,49 @@ const TRIALS: Trials = Trials {
     },
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
+const DIFFERENCES: &[Difference] = &[
     // etcdserver/server.go: `mayRemoveMember` and `mayAddMember`.
-    (Of(&[Kind::Remove]), "refuses a removal that would leave no connected quorum"),
-    (
+    differs(
+        "the check of member changes",
+        Of(&[Kind::Remove]),
+        "refuses a removal that would leave no connected quorum",
+    )
+    .better(&[(Recovery, Unknown)]),
+    differs(
+        "the check of member changes",
         Of(&[Kind::Add]),
         "refuses to add a voter while another is down; catch_up=true adds a learner first",
-    ),
-    (
+    )
+    .better(&[(Recovery, Unknown)]),
+    differs(
+        "the refusal to start empty",
         Of(&[Kind::Wipe]),
         "refuses to start a member without its data: it must be removed and added again",
-    ),
-    (SLOW_DISKS, "misses ticks at a follower while that syncs"),
-    (
-        Minor,
+    )
+    .worse(&[(Recovery, Computed(with_further_fault))]),
+    differs(
+        "ticks missed during a sync",
+        SLOW_DISKS,
+        "misses ticks at a follower while that syncs",
+    )
+    .worse(&[(Recovery, WholeFault)]),
+    differs(
+        "ticks during a pause",
+        Awaited(&Of(&[Kind::Pause])),
+        "counts no ticks in a pause, so woken members refuse votes for another election timeout",
+    )
+    .worse(&[(Recovery, Computed(|runs, it| it + 2.0 * runs.millis("election_timeout")))]),
+    differs(
+        "stalled connections",
+        Of(&[Kind::OneWay]),
+        "loses both directions of a connection if one is cut, and so elects sooner",
+    )
+    .better(&[(Recovery, Computed(|runs, it| it - runs.millis("election_timeout")))]),
+    minor(
         "ends a request after 5 s plus two election timeouts; timeout=7s gives a client that waits for that",
     ),
-    (Minor, "takes some time to begin its shutdown"),
-    (Minor, "limits an append to 1 MiB, and not to a number of entries"),
+    minor("takes some time to begin its shutdown"),
+    minor("limits an append to 1 MiB, and not to a number of entries"),
 ];
 
 const FLAGS: &[Flag] = &[

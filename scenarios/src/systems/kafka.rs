@@ -1,15 +1,22 @@
 //! What is known of one partition of Kafka.
 
 use serde_json::{Value as Json, json};
-use sim_core::fault::FaultKind as Kind;
+use sim_core::fault::{Exit, FaultKind as Kind, FaultSpec, When};
 use sim_core::settings::{Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
-use super::case::Case::{Both, Minor, Not, Of, PowerFailure, Reads, Set, SeveralLost, Silence};
-use super::case::{Case, LOSES_THE_LAG};
+use super::case::Case::{
+    Both, Not, Of, OfLeader, Own, PowerFailure, Reads, Set, SeveralLost, Silence,
+};
+use super::case::ends;
+use super::difference::Bound::{By, Computed, Unknown, WholeFault};
+use super::difference::Figure::{Latency, Loss, Outage, Recovery};
+use super::difference::{Difference, LOSES_THE_LAG, differs, minor, starts_slowly};
 use super::flag::Form::{Count, Millis, MillisOrNever, Switch, Word};
 use super::flag::{Flag, JAVA_NEVER, count, flag, missing, time};
 use super::rules::{Breaches, Remark};
+use super::runs::Runs;
+use super::trials::Trials;
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::document::{at_mut, items};
 
@@ -22,36 +29,58 @@ pub(super) const SYSTEM: System = System {
     not_applicable: OF_DEPLOYMENTS,
     bounds: Some(bounds),
     adjust: cap_copies,
+    trials: Some(Trials::disagreeing("Kafka 4.4.0 on one machine, where 10 of 23 set-ups agreed")),
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        Both(&Silence, &Case::RetryWithin(30)),
-        "clients wait 30 s for a silent broker by default: kafka.request.timeout.ms=30000 models that",
-    ),
-    (
-        Both(&SeveralLost, &PowerFailure),
-        "from 4.1 on prefers replicas that shut down cleanly (KIP-966), and can lose less",
-    ),
-    (
-        Of(&[Kind::DiskStall]),
-        "keeps sending heartbeats from a broker whose disk stalls, so that it stays the leader",
-    ),
-    (
-        Minor,
-        "has many partitions, returns them to their preferred leaders, and lets followers fetch in batches",
-    ),
-    LOSES_THE_LAG,
-    (
-        Both(&Not(&Set("acks", "in-sync")), &Reads),
-        "shows consumers only what all in-sync replicas have, and nothing new below min.insync.replicas",
-    ),
-    (
-        Set("acks", "0"),
-        "producers do not wait at all with acks=0; the latency here is that of acks=1",
-    ),
+const DIFFERENCES: &[Difference] = &[
+differs("the check for a clean shutdown", Both(&SeveralLost, &PowerFailure), "from 4.1 on prefers replicas that shut down cleanly (KIP-966), and can lose less"),
+differs("heartbeats past a stalled disk", OfLeader(&Of(&[Kind::DiskStall])), "keeps sending heartbeats from a broker whose disk stalls, so that it stays the leader").worse(&[(Recovery, WholeFault)]),
+LOSES_THE_LAG,
+differs("the high watermark", Both(&Not(&Set("acks","in-sync")), &Reads), "shows consumers only what all in-sync replicas have, and nothing new below min.insync.replicas"),
+differs("producers that do not wait", Set("acks","0"), "producers do not wait at all with acks=0; the latency here is that of acks=1").worse(&[(Loss, Unknown)]).better(&[(Latency, Unknown)]),
+differs("the producer's timeouts", Both(&OfLeader(&Silence), &Own(retries_before_failover)), "producers wait for a silent leader: 30 s by default (request.timeout.ms), and then 10 to 30 s for each new \
+         connection").worse(&[(Outage, Computed(with_one_more_wait))]),
+differs("followers that fetch", Both(&Of(&[Kind::Pause]), &Own(can_promote_stale_copy)), "followers fetch, so a paused one receives nothing more").worse(&[(Loss, Unknown)]),
+differs("combined controllers", Own(kills_voter), "loses a combined controller with its broker; here a voter outlives a kill").worse(&[(Recovery, Computed(without_killed_voters))]),
+differs("eligible leader replicas", Both(&Not(&Set("min_in_sync", "1")), &Own(waits_for_last_in_sync)), "from 4.1 on can elect a replica that left the in-sync set last (KIP-966)").better(&[(Recovery, Computed(|runs, _| runs.millis("session")))]),
+starts_slowly("took up to 11 s to start on a busy machine").worse(&[(Recovery, By(11_000.0))]),
+minor("has many partitions, returns them to their preferred leaders, and lets followers fetch in batches"),
 ];
+
+/// A producer that gives up on a request before there is a successor connects to the silent leader again.
+fn retries_before_failover(runs: &Runs<'_>) -> bool {
+    let failover = runs.millis("session") + 2.0 * runs.millis("voter_election");
+    runs.simulation.workload().timeout.as_millis_f64() < failover
+}
+
+/// No wait of a producer is longer than 30 s. After a short fault, TCP's next retransmission ends it.
+fn with_one_more_wait(runs: &Runs<'_>, outage: f64) -> f64 {
+    (outage + 30_000.0).min(2.0 * runs.longest_fault())
+}
+
+fn can_promote_stale_copy(runs: &Runs<'_>) -> bool {
+    runs.faults.len() > 1
+        && (runs.protocol["promote"] == "any" || runs.protocol["acks"] != "in-sync")
+}
+
+fn kills_voter(runs: &Runs<'_>) -> bool {
+    runs.hit(&runs.only(|spec| ends(spec, Exit::Kill)).faults).among(&runs.voters()) > 0
+}
+
+/// A new controller starts every session anew. Without a majority, there is none until the processes have started.
+fn without_killed_voters(runs: &Runs<'_>, outage: f64) -> f64 {
+    let wait = if runs.can_lack_majority() { runs.longest_fault() + 11_000.0 } else { 0.0 };
+    wait + outage + runs.millis("heartbeat") + 2.0 * runs.millis("voter_election")
+}
+
+/// The followers leave the set in one fault, and return while the leader is lost in another.
+fn waits_for_last_in_sync(runs: &Runs<'_>) -> bool {
+    let is_earlier = |one: &FaultSpec, other: &FaultSpec| matches!((one.when, other.when), (When::At(one), When::At(other)) if one.max < other.min);
+    let follows_return =
+        |spec: &FaultSpec| runs.faults.iter().any(|it| it.lasts.is_some() && is_earlier(it, spec));
+    Of(&[Kind::Crash]).holds(&runs.only(follows_return))
+}
 
 const FLAGS: &[Flag] = &[
     flag("replication.factor default.replication.factor replication-factor", Count, "", "nodes"),

@@ -5,8 +5,10 @@ use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::time::{Duration, DurationRange};
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{Clocks, Ends, Minor, Of};
+use super::case::Case::{Clocks, Ends, Of};
+use super::difference::Bound::{By, Unknown};
+use super::difference::Figure::{Metric, Recovery};
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::Time;
 use super::flag::{Flag, Given, REMOVE, flag, missing, time};
 use super::rules::{Breaches, Followers, Meaning, part, shortest};
@@ -23,14 +25,11 @@ pub(super) const SYSTEM: System = System {
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        Of(&[Kind::Pause]),
-        "lets a holder that wakes retry for its whole renew deadline (10 s), so two lead that much longer",
-    ),
-    (Ends(Exit::Stop), "hands over at the next poll if the holder has ReleaseOnCancel"),
-    (Clocks, "measures the lease on each candidate's own clock"),
-    (Minor, "lets a holder renew an expired lease that nobody took"),
+const DIFFERENCES: &[Difference] = &[
+differs("the retries of a woken holder", Of(&[Kind::Pause]), "lets a holder that wakes retry for its whole renew deadline (10 s), so two lead that much longer").worse(&[(Metric("two_holders_ms"), By(10_000.0))]),
+differs("ReleaseOnCancel", Ends(Exit::Stop), "hands over at the next poll if the holder has ReleaseOnCancel"),
+differs("the candidates' clocks", Clocks, "measures the lease on each candidate's own clock").worse(&[(Recovery, Unknown)]).better(&[(Recovery, Unknown)]),
+minor("lets a holder renew an expired lease that nobody took"),
 ];
 
 const FLAGS: &[Flag] = &[

@@ -3,8 +3,10 @@
 use serde_json::json;
 
 use super::System;
-use super::case::Case::Minor;
-use super::case::{CUTS, Case};
+use super::case::CUTS;
+use super::difference::Bound::Unknown;
+use super::difference::Figure::Metric;
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Time};
 use super::flag::{Flag, REMOVE, count, flag, missing};
 use super::trials::{Trials, is_loss};
@@ -27,15 +29,12 @@ pub(super) const TRIALS: Trials = Trials {
     covers: is_loss,
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    // state.go: `pushPull`.
-    (
-        CUTS,
-        "stops contacting a member 30 s after declaring it dead: such sides stay apart until a Join",
-    ),
-    (Minor, "sends a second ping over TCP"),
-    (Minor, "also gossips to members that were declared dead in the last 30 s"),
-    (Minor, "learns of the other members by joining"),
+const DIFFERENCES: &[Difference] = &[
+// state.go: `pushPull`.
+differs("forgotten members", CUTS, "stops contacting a member 30 s after declaring it dead: such sides stay apart until a Join").worse(&[(Metric("views_unequal_ms"), Unknown), (Metric("divergence_area_ms"), Unknown)]),
+minor("sends a second ping over TCP"),
+minor("also gossips to members that were declared dead in the last 30 s"),
+minor("learns of the other members by joining"),
 ];
 
 pub(super) const FLAGS: &[Flag] = &[

@@ -3,7 +3,10 @@
 
 pub(crate) mod flag;
 pub(crate) mod rules;
+pub(crate) mod server_file;
+pub(crate) mod runs;
 mod case;
+pub(crate) mod difference;
 mod trials;
 mod others;
 
@@ -26,11 +29,13 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::Settings;
 use sim_core::simulation::{Entry, Simulation};
 
-use self::case::Case;
+use self::difference::{Difference, Direction, Doubt, Figure};
 use self::flag::Flag;
 pub(crate) use self::others::without_preset;
 use self::rules::{Breaches, Follower, Followers, Remark};
+use self::runs::Runs;
 use self::trials::Trials;
+use crate::base::diagnostic::clean;
 use crate::base::values::text;
 
 pub(crate) const SYSTEMS: &[System] = &[
@@ -63,8 +68,7 @@ pub(crate) struct System {
     title: &'static str,
     /// Whether a follower passes a request on to the leader.
     pub(crate) forwards: bool,
-    /// What the real system does otherwise, each to follow "real NAME", and when a screen says so.
-    differences: &'static [(Case, &'static str)],
+    differences: &'static [Difference],
     /// The keys that the preset does not set, and whose defaults were compared with the system. Each agrees, or is among
     /// the differences.
     pub(crate) checked: &'static str,
@@ -85,9 +89,6 @@ pub(crate) struct System {
     pub(crate) unsynced_millis: Option<f64>,
     /// Whether its unsynced writes are still in its own buffers, and not in the page cache.
     pub(crate) has_own_buffers: bool,
-    /// Whether its ring has many tokens for each node.
-    pub(crate) has_virtual_nodes: bool,
-    estimated_recovery: Option<(Case, f64)>,
 
     /// The name that its preset had before.
     pub(crate) old_name: Option<&'static str>,
@@ -111,8 +112,6 @@ impl System {
         adjust: |_, _| None,
         unsynced_millis: None,
         has_own_buffers: false,
-        has_virtual_nodes: false,
-        estimated_recovery: None,
         old_name: None,
         old_values: "",
     };
@@ -141,26 +140,67 @@ impl System {
         breaches.0
     }
 
-    fn sentence(&self, words: &str) -> String {
-        format!("Real {} {words}.", self.title)
-    }
-
+    /// All that the model leaves out, with the figures that each moves.
     pub(crate) fn differences(&self) -> Vec<String> {
-        self.differences.iter().map(|(_, words)| self.sentence(words)).collect()
+        let mut all = Vec::new();
+        for difference in self.differences.iter().filter(|it| it.keys.is_empty()) {
+            let effects = difference.effects().join(", ");
+            let effects = if effects.is_empty() { effects } else { format!(" ({effects})") };
+            all.push(format!("Real {} {}{effects}.", self.title, difference.words));
+        }
+        all
     }
 
-    /// The longest recovery in milliseconds by its makers' estimate, if the model leaves out a part of it.
-    pub(crate) fn estimated_recovery(&self, run: &dyn Simulation) -> Option<f64> {
-        self.estimated_recovery.filter(|(case, _)| case.holds(run)).map(|(_, millis)| millis)
+    /// What its files showed, and the differences that concern these runs.
+    pub(crate) fn differences_in(&self, runs: &Runs<'_>) -> Vec<String> {
+        let mut all = Vec::from_iter(runs.file.findings.iter().map(|it| clean(it)));
+        for difference in self.differences {
+            let Some(cause) = difference.cause(runs) else { continue };
+            let real = if difference.keys.is_empty() {
+                "Real".to_owned()
+            } else {
+                format!("With {cause}, real")
+            };
+            all.push(format!("{real} {} {}.", self.title, difference.words));
+        }
+        if !runs.file.not_modelled.is_empty() {
+            all.push(clean(&format!("Not modelled: {}.", runs.file.not_modelled.join(", "))));
+        }
+        all
     }
 
-    /// The differences that concern the faults or the load of a run.
-    pub(crate) fn differences_in(&self, run: &dyn Simulation) -> Vec<String> {
-        self.differences
-            .iter()
-            .filter(|(case, _)| case.holds(run))
-            .map(|(_, words)| self.sentence(words))
-            .collect()
+    /// How far the known differences can move a figure from its simulated `value`; `None` if none moves it. Their effects
+    /// add up.
+    pub(crate) fn doubt(
+        &self,
+        runs: &Runs<'_>,
+        (figure, direction): (Figure, Direction),
+        value: f64,
+    ) -> Option<Doubt> {
+        let (mut real, mut causes) = (value, Vec::new());
+        for difference in self.differences {
+            let Some(cause) = difference.cause(runs) else { continue };
+            let moved = difference.moved((figure, direction), real, runs);
+            if moved.total_cmp(&real).is_ne() {
+                causes.push(cause);
+            }
+            real = moved;
+        }
+        let real = Some(real).filter(|it| it.is_finite() && *it > 0.0);
+        (!causes.is_empty()).then_some(Doubt { causes, figure, direction, real })
+    }
+
+    /// Whether its preset was ever compared with a real cluster, and whether in all these set-ups.
+    pub(crate) fn validation<'a>(
+        &self,
+        mut setups: impl Iterator<Item = &'a sim_core::setup::Setup>,
+    ) -> String {
+        let words = match &self.trials {
+            None => "never measured",
+            Some(trials) if setups.all(|setup| trials.cover(setup)) => "measured in this case",
+            Some(_) => "measured, not validated here",
+        };
+        format!("{} preset {words}", self.name)
     }
 }
 

@@ -5,11 +5,15 @@ use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::settings::Settings;
 use sim_core::time::Duration;
 
-use super::case::Case::{Ends, Minor, Of};
-use super::case::{Case, LOSES_THE_LAG};
+use super::case::Case::{Ends, Of, OfLeader, Own};
+use super::case::ends;
+use super::difference::Bound::{By, WholeFault};
+use super::difference::Figure::Recovery;
+use super::difference::{Difference, LOSES_THE_LAG, differs, minor, starts_slowly};
 use super::flag::Form::{Count, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, Remark, shortest};
+use super::runs::Runs;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::numbers::spoken;
@@ -34,16 +38,21 @@ const TRIALS: Trials = Trials {
     covers: |fault| is_loss(fault) || fault.exit() == Exit::Stop || fault.kind() == Kind::Partition,
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        Ends(Exit::Kill),
-        "restarts PostgreSQL within loop_wait if only that dies; here `kill` ends Patroni too",
-    ),
-    (Of(&[Kind::DiskStall]), "can keep renewing its key while the disk of PostgreSQL stalls"),
-    (Minor, "also needs time to replay the log at a promotion, and to rewind a former primary"),
-    LOSES_THE_LAG,
-    (Minor, "has a failsafe mode, and writes more bytes to its log than a request has"),
+const DIFFERENCES: &[Difference] = &[
+differs("a restart by Patroni", Ends(Exit::Kill), "restarts PostgreSQL within loop_wait if only that dies; here `kill` ends Patroni too"),
+differs("renewals past a stalled disk", Of(&[Kind::DiskStall]), "can keep renewing its key while the disk of PostgreSQL stalls").worse(&[(Recovery, WholeFault)]),
+LOSES_THE_LAG,
+// patroni#2997 and #1732.
+differs("restarts on a full disk", OfLeader(&Of(&[Kind::DiskFull])), "restarts a PostgreSQL whose disk is full, and does not fail over").worse(&[(Recovery, WholeFault)]),
+differs("a store that refuses", Own(kills_store), "gives up after exactly retry_timeout if etcd refuses connections, and demotes the primary sooner").worse(&[(Recovery, WholeFault)]),
+starts_slowly("took up to 22 s to recover and promote a restarted primary on a busy machine").worse(&[(Recovery, By(22_000.0))]),
+minor("also needs time to replay the log at a promotion, and to rewind a former primary"),
+minor("writes more bytes to its log than a request has"),
 ];
+
+fn kills_store(runs: &Runs<'_>) -> bool {
+    runs.of_controller.iter().any(|spec| ends(spec, Exit::Kill) || ends(spec, Exit::Stop))
+}
 
 const FLAGS: &[Flag] = &[
     flag("ttl", Seconds, "30", LEASED).by(patroni_times),

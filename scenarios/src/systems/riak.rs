@@ -4,7 +4,10 @@ use serde_json::{Value as Json, json};
 
 use super::System;
 use super::case::Case;
-use super::case::Case::{Minor, PowerFailure, SeveralLost, Silence};
+use super::case::Case::{PowerFailure, SeveralLost};
+use super::difference::Bound::{To, Unknown};
+use super::difference::Figure::{Outage, Recovery};
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Level, Millis, Switch, Time};
 use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
 use super::rules::{Followers, level};
@@ -19,22 +22,34 @@ pub(super) const SYSTEM: System = System {
     followers,
     // Bitcask never syncs. Every 5 s, Linux writes the pages that have been dirty for 30 s (mm/page-writeback.c).
     unsynced_millis: Some(35_000.0),
-    estimated_recovery: Some((Case::SilentQuorum, 75_000.0)),
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
+const DIFFERENCES: &[Difference] = &[
     // bitcask.schema.
-    (PowerFailure, "does not sync (Bitcask), so a power failure can lose acknowledged writes"),
+    differs(
+        "unsynced writes",
+        PowerFailure,
+        "does not sync (Bitcask), so a power failure can lose acknowledged writes",
+    ),
     // riak_core_node_watcher.erl, and Erlang's `net_ticktime`.
-    (Silence, "notices a silent node after 45 to 75 s; until then, keys without a quorum fail"),
+    differs(
+        "the detection of silent nodes",
+        Case::SilentQuorum,
+        "notices a silent node after 45 to 75 s; until then, keys without a quorum fail",
+    )
+    .worse(&[(Outage, To(75_000.0))]),
     // riak_core_apl.erl: `find_fallbacks`.
-    (SeveralLost, "lets one node stand in for several, so a single node can serve all keys"),
-    (
-        Minor,
+    differs(
+        "shared fallbacks",
+        SeveralLost,
+        "lets one node stand in for several, so a single node can serve all keys",
+    )
+    .better(&[(Recovery, Unknown)]),
+    minor(
         "compares one pair of partitions in an exchange of anti-entropy; here it is all keys of two nodes",
     ),
-    (Minor, "keeps siblings only in typed buckets, of which this is one"),
+    minor("keeps siblings only in typed buckets, of which this is one"),
 ];
 
 const FLAGS: &[Flag] = &[

@@ -1,14 +1,18 @@
 //! What is known of Redis under Sentinel.
 
 use serde_json::{Value as Json, json};
-use sim_core::fault::{Exit, FaultKind as Kind};
+use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
-use super::case::Case::{Both, Not, Restarts, Set, SeveralLost};
-use super::case::{CUTS, Case, LOSES_THE_LAG};
+use super::case::CUTS;
+use super::case::Case::{Both, Not, Of, Own, Restarts, Set};
+use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
+use super::difference::Figure::{Loss, Outage, Recovery};
+use super::difference::{Difference, LOSES_THE_LAG, differs, starts_slowly};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, shortest};
+use super::runs::Runs;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 
@@ -34,18 +38,43 @@ const TRIALS: Trials = Trials {
     },
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
-        Both(&CUTS, &Not(&Set("lookup", "never"))),
-        "clients may ask the Sentinel that is cut off, and then lose all writes until the partition ends",
-    ),
-    LOSES_THE_LAG,
-    (
-        Both(&Set("flush", "never"), &Restarts),
-        "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one",
-    ),
-    (SeveralLost, "waits 6 minutes after an election that got no majority of the Sentinels"),
+const DIFFERENCES: &[Difference] = &[
+differs("lookups at a cut-off Sentinel", Both(&CUTS, &Not(&Set("lookup","never"))), "clients may ask the Sentinel that is cut off, and then lose all writes until the partition ends").worse(&[(Loss, WholeFault), (Outage, WholeFault)]),
+LOSES_THE_LAG,
+differs("snapshots", Both(&Set("flush","never"), &Restarts), "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one").better(&[(Loss, To(60_000.0))]),
+differs("the wait after a failed election", Own(can_fail_election), "waits 6 minutes after an election that got no majority of the Sentinels").worse(&[(Recovery, By(360_000.0))]),
+differs("the suspicions of single Sentinels", Both(&Of(&[Kind::OneWay]), &Own(has_low_quorum)), "fails over once `quorum` Sentinels miss the primary, even if most still reach it").worse(&[(Loss, Unknown), (Recovery, WholeFault)]),
+differs("tilt mode", Own(can_tilt), "suspects nobody for 30 s after a Sentinel was paused (tilt mode)").worse(&[(Recovery, By(30_000.0))]),
+differs("the timers of single Sentinels", Own(regains_majority), "keeps counting the silence of a primary while the Sentinels have no majority").better(&[(Recovery, Computed(|runs, it| it - runs.millis("session")))]),
+starts_slowly("sends its replicas a full copy after a restart, which took up to 7 s").worse(&[(Recovery, By(7_000.0))]),
 ];
+
+/// Whether a minority of the Sentinels can declare the primary down.
+fn has_low_quorum(runs: &Runs<'_>) -> bool {
+    runs.protocol["voter_quorum"]
+        .as_u64()
+        .is_some_and(|quorum| 2 * quorum <= runs.voters().len() as u64)
+}
+
+/// Such a minority starts an election that it cannot win. That matters only if the primary does not return.
+fn can_fail_election(runs: &Runs<'_>) -> bool {
+    has_low_quorum(runs) && regains_majority(runs)
+}
+
+fn regains_majority(runs: &Runs<'_>) -> bool {
+    let faults = runs.all_faults();
+    let has_return = faults.iter().any(|spec| {
+        spec.lasts.is_some() || matches!(spec.fault, Fault::Heal | Fault::Restart { .. })
+    });
+    let was_out = runs.outage >= runs.millis("session");
+    faults.len() > 1 && has_return && was_out && runs.can_lack_majority()
+}
+
+/// A Sentinel tilts if its timer is more than 2 s late (`SENTINEL_TILT_TRIGGER`).
+fn can_tilt(runs: &Runs<'_>) -> bool {
+    let pauses = runs.only(|spec| spec.fault.kind() == Kind::Pause && spec.lasts.is_some());
+    runs.all_faults().len() > 1 && pauses.longest_fault() > 2_000.0
+}
 
 const FLAGS: &[Flag] = &[
     flag("down-after-milliseconds", Millis, "30000", "session"),

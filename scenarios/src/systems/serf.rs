@@ -1,8 +1,7 @@
 //! What is known of Serf, which builds on memberlist.
 
 use super::System;
-use super::case::Case;
-use super::case::Case::Minor;
+use super::difference::{Difference, minor};
 use super::memberlist::{FLAGS, TRIALS};
 
 pub(super) const SYSTEM: System = System {
@@ -17,9 +16,9 @@ pub(super) const SYSTEM: System = System {
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (Minor, "reconnects to a random failed member every 30 s, for 24 h"),
-    (Minor, "sends a second ping over TCP"),
-    (Minor, "also gossips to members that were declared dead in the last 30 s"),
-    (Minor, "learns of the other members by joining"),
+const DIFFERENCES: &[Difference] = &[
+    minor("reconnects to a random failed member every 30 s, for 24 h"),
+    minor("sends a second ping over TCP"),
+    minor("also gossips to members that were declared dead in the last 30 s"),
+    minor("learns of the other members by joining"),
 ];

@@ -5,8 +5,8 @@ use sim_core::fault::FaultKind as Kind;
 use sim_core::time::Duration;
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{Minor, Of};
+use super::case::Case::Of;
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Seconds};
 use super::flag::{Flag, REMOVE, flag, missing};
 use super::rules::{Breaches, shortest};
@@ -22,13 +22,13 @@ pub(super) const SYSTEM: System = System {
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (
+const DIFFERENCES: &[Difference] = &[
+    differs(
+        "a replicated queue",
         Of(&[Kind::Crash, Kind::Wipe, Kind::Pause, Kind::Churn]),
         "is replicated and does not fail like n0, the queue here; n1 and above are the consumers",
     ),
-    (
-        Minor,
+    minor(
         "may fail to delete with an old receipt handle, delivers rare duplicates, and has a retention period",
     ),
 ];

@@ -3,8 +3,10 @@
 use sim_core::fault::FaultKind as Kind;
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{Always, Minor, Of};
+use super::case::Case::{Always, Of};
+use super::difference::Bound::{By, Unknown};
+use super::difference::Figure::Latency;
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Time};
 use super::flag::{Flag, REMOVE, flag, missing};
 
@@ -17,16 +19,16 @@ pub(super) const SYSTEM: System = System {
     ..System::PLAIN
 };
 
-const DIFFERENCES: &[(Case, &str)] = &[
-    (Always, "takes at least 50 ms for a round"),
-    (
+const DIFFERENCES: &[Difference] = &[
+    differs("the least time of a round", Always, "takes at least 50 ms for a round")
+        .worse(&[(Latency, By(4.0 * 50.0))]),
+    differs(
+        "the replacement of slow leaders",
         Of(&[Kind::Crash, Kind::Partition, Kind::Corrupt]),
         "replaces slow leaders every 300 commits, and does not double its leader timeout",
-    ),
-    (
-        Minor,
-        "weighs votes by stake, and has rules of its own for submitting and for fetching blocks",
-    ),
+    )
+    .better(&[(Latency, Unknown)]),
+    minor("weighs votes by stake, and has rules of its own for submitting and for fetching blocks"),
 ];
 
 const FLAGS: &[Flag] = &[

@@ -3,7 +3,7 @@
 use sim_core::fault::{Exit, Fault};
 use sim_core::setup::Setup;
 
-/// The measurements of a system in `benches/clusters`.
+/// The measurements of a system. `docs/validation.md` has their method.
 #[derive(Debug)]
 pub(crate) struct Trials {
     /// The programs, the machine and the cases, in words.
@@ -14,6 +14,11 @@ pub(crate) struct Trials {
 }
 
 impl Trials {
+    /// Trials that showed too many differences to vouch for any case.
+    pub(super) const fn disagreeing(words: &'static str) -> Self {
+        Self { words, nodes: &[], covers: |_| false }
+    }
+
     /// Whether this is a measured size with one measured fault, in one place and without loss.
     pub(crate) fn cover(&self, setup: &Setup) -> bool {
         self.nodes.contains(&setup.nodes)

@@ -16,6 +16,7 @@ mod failover;
 mod failover_trials;
 mod review;
 mod system_files;
+mod known_differences;
 mod codec;
 mod compare;
 mod conclusions;

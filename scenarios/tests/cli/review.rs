@@ -161,15 +161,15 @@ fn a_later_review_leaves_the_files_of_earlier_ones() {
 #[test]
 fn the_saved_layout_is_a_test_that_can_fail() {
     let desk = Desk::new("review-saved");
-    let line = "review kafka rto<30s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
-    desk.says(line, 12, "Only 2 regions + witness meets RTO < 30 s, RPO 0 and write < 70 ms");
+    let line = "review kafka rto<45s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
+    desk.says(line, 12, "Only 2 regions + witness meets RTO < 45 s, RPO 0 and write < 70 ms");
     assert!(desk.text("grid.svg").contains("loses all"));
     let page = desk.text("results/review/report.html");
     desk.says(trace_command(&page, "layout-3-region.toml"), 0, "crash");
 
     desk.says("test ci.toml --junit ci.xml", 0, "");
     assert!(desk.text("ci.xml").contains("failure=region"));
-    desk.says("test ci.toml session=40s", 12, "outage");
+    desk.says("test ci.toml session=50s", 12, "outage");
 }
 
 #[test]
@@ -208,7 +208,7 @@ fn the_saved_test_notices_asynchronous_replication() {
     desk.put("k.properties", "acks=all\ndefault.replication.factor=3");
     let line =
         "review k.properties layouts=a:3 failures=node rpo=0 seeds=1 --no-figures --save k.toml";
-    desk.says(line, 0, "if clients retry quickly");
+    desk.says(line, 0, "meets RPO 0");
     desk.says("test k.toml", 0, "");
     desk.put("k.properties", "acks=1");
     desk.says("test k.toml", 12, "lost");

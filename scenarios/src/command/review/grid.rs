@@ -68,6 +68,7 @@ pub(super) struct Grid<'a> {
     pub(super) request: &'a Request,
     pub(super) plan: &'a Plan,
     pub(super) runs: u64,
+    pub(super) results: &'a [GroupResult<'a>],
     pub(super) rows: Vec<Row<'a>>,
 }
 
@@ -180,7 +181,7 @@ impl<'a> Grid<'a> {
             });
         }
         let runs = results.findings.iter().map(Findings::runs).sum();
-        Self { request, plan, runs, rows }
+        Self { request, plan, runs, results: &results.groups, rows }
     }
 
     /// The smallest layout that passes. One that is overloaded is chosen only if all are.

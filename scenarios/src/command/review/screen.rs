@@ -11,6 +11,7 @@ use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen};
 use crate::output::verdict::{exceeded, unseen_percent};
 use crate::runs::results::ENGINE;
+use crate::study::result::PointResult;
 
 /// The assumptions of the points that decide a review.
 const DECISIVE: [&str; 8] = [
@@ -98,15 +99,6 @@ pub(super) fn finding(grid: &Grid<'_>) -> String {
         (1, _) => format!("Only {} {verb}s {goal}", passing[0]),
         _ => format!("Only {} {verb} {goal}", and(&passing)),
     };
-    let conditions = distinct(
-        grid.rows
-            .iter()
-            .filter(|row| row.shown().passes())
-            .flat_map(|row| row.design.conditions.clone()),
-    );
-    if !conditions.is_empty() && !limits.is_empty() {
-        sentence += &format!(", if {}", and(&conditions));
-    }
     if !open.is_empty() {
         sentence += &format!("; undecided: {}", and(&open));
     }
@@ -150,14 +142,7 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
 
 /// What the real system does otherwise under these failures.
 pub(super) fn differences(grid: &Grid<'_>) -> Vec<String> {
-    let points = grid.plan.points.iter();
-    distinct(
-        points
-            .filter_map(|point| {
-                Some(point.derived.system?.differences_in(point.simulation.as_ref()))
-            })
-            .flatten(),
-    )
+    distinct(grid.results.iter().flat_map(|group| &group.points).flat_map(PointResult::differences))
 }
 
 /// The reasons and the counts that the cells have no room for.

@@ -61,8 +61,6 @@ pub(super) struct Design {
     pub(super) assumed: Vec<String>,
     /// Whether its clients also read, so that its latency is not that of a write.
     pub(super) has_reads: bool,
-    /// What a pass depends on, and the real system does not have by itself.
-    pub(super) conditions: Vec<String>,
 }
 
 impl Design {
@@ -178,17 +176,12 @@ impl<'a> System<'a> {
             cases: Vec::new(),
             assumed: Vec::new(),
             has_reads: false,
-            conditions: Vec::new(),
         };
         self.place(&mut design, &layout);
         self.assume(&mut design, &layout);
         let healthy = load(self.references, &design.overrides)?;
 
         let point = &healthy.points[0];
-        let is_kafka = point.derived.system.is_some_and(|system| system.name == "kafka");
-        if is_kafka && !is_given(point, "workload.timeout") {
-            design.conditions.push("clients retry quickly".to_owned());
-        }
         design.has_reads =
             point.resolved()["workload"]["reads"].as_str().is_some_and(|it| it != "0%");
         if design.has_reads && request.write.is_some() {

@@ -55,11 +55,8 @@ pub(super) fn words<'a>(
                 },
             );
         }
-        if let Some(system) = point.derived.system
-            && system.differences_in(point.simulation.as_ref()).is_empty()
-            && !system.trials.as_ref().is_some_and(|it| it.cover(point.simulation.setup()))
-        {
-            add(system.name, format!("{} preset, not validated here", system.name));
+        if let Some(system) = point.derived.system {
+            add(system.name, system.validation(std::iter::once(point.simulation.setup())));
         }
         if index < SHOWN {
             if merges_siblings(point) {

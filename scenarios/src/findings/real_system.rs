@@ -1,0 +1,83 @@
+//! What the known differences of a real system mean for the runs of its preset.
+
+use records::aggregate::Aggregate;
+use sim_core::fault::{Fault, FaultSpec, When};
+use sim_core::target::Target;
+
+use crate::load::copies::{Copies, Nodes};
+use crate::load::point::Point;
+use crate::systems::runs::Runs;
+
+pub(crate) fn runs<'a>(point: &'a Point, aggregate: Option<&Aggregate>) -> Runs<'a> {
+    let mut runs = Runs::new(point.simulation.as_ref(), &point.derived.server_file, aggregate);
+    if point.entry.problem == "register" {
+        runs.without_quorum = without_quorum_millis(point);
+    }
+    runs
+}
+
+/// The sentences on what the real system does otherwise.
+pub(crate) fn differences(point: &Point, aggregate: Option<&Aggregate>) -> Vec<String> {
+    point.derived.system.map(|it| it.differences_in(&runs(point, aggregate))).unwrap_or_default()
+}
+
+/// For each preset among these points, whether it was measured.
+pub(crate) fn validations(points: &[Point]) -> Vec<String> {
+    let mut all = Vec::new();
+    for system in crate::systems::SYSTEMS {
+        let own =
+            points.iter().filter(|it| it.derived.system.is_some_and(|own| own.name == system.name));
+        let mut setups = own.map(|point| point.simulation.setup()).peekable();
+        if setups.peek().is_some() {
+            all.push(system.validation(setups));
+        }
+    }
+    all
+}
+
+/// The longest time for which some key can lack a quorum, if any nodes share keys.
+fn without_quorum_millis(point: &Point) -> f64 {
+    let faults = &point.simulation.setup().faults;
+    let (copies, resolved) = (Copies::of(point), point.resolved());
+    let has_levels =
+        resolved["workload"]["read_levels"].as_object().is_some_and(|levels| !levels.is_empty());
+    let read_quorum =
+        resolved["protocol"]["read_quorum"].as_u64().filter(|_| !has_levels).unwrap_or(1);
+
+    let length =
+        |spec: &FaultSpec| spec.lasts.map_or(f64::INFINITY, |lasts| lasts.max.as_millis_f64());
+    let may_cover_start = |other: &FaultSpec, spec: &FaultSpec| match (&other.when, &spec.when) {
+        (When::At(from), When::At(at)) => {
+            from.min <= at.max && at.min.as_millis_f64() < from.max.as_millis_f64() + length(other)
+        }
+        _ => true,
+    };
+
+    let mut longest: f64 = 0.0;
+    for spec in faults.iter().filter(|spec| !silenced(spec).is_empty()) {
+        let together = Vec::from_iter(
+            faults.iter().filter(|other| may_cover_start(other, spec)).flat_map(silenced),
+        );
+        // Every key has its share of copies in each region, so the runs are right about whole regions.
+        let are_regions =
+            together.iter().all(|target| matches!(target, Target::Zone(_) | Target::LeaderRegion));
+        if !are_regions && copies.can_lack_quorum(&Nodes::of(point, together), read_quorum as usize)
+        {
+            longest = longest.max(length(spec));
+        }
+    }
+    longest
+}
+
+/// The nodes that a fault takes from the others.
+fn silenced(spec: &FaultSpec) -> &[Target] {
+    match &spec.fault {
+        Fault::Crash { target, .. } | Fault::Pause { target } => &target.0,
+        Fault::Partition { groups } => groups
+            .iter()
+            .map(|group| &group.0[..])
+            .min_by_key(|group| group.len())
+            .unwrap_or_default(),
+        _ => &[],
+    }
+}

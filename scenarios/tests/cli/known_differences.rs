@@ -1,0 +1,112 @@
+//! A limit that the real system could overturn is undecided. The real figures are those of `docs/validation.md`.
+
+use crate::driver::Desk;
+
+const SENTINEL: &str = "sentinel down-after-milliseconds=5000";
+
+fn check(cases: &[(&str, i32, &str)]) {
+    for (words, code, part) in cases {
+        let desk = Desk::new(&format!("known-{:x}", sim_core::digest::Digest::of(words)));
+        desk.says(&format!("{} seeds=2", words.replace("sentinel", SENTINEL)), *code, part);
+    }
+}
+
+#[test]
+fn a_limit_that_the_real_system_missed_is_undecided() {
+    check(&[
+        ("kafka disk-stall=leader for=2m rto<60s", 20, "lacks heartbeats past a stalled disk"),
+        ("kafka crash=leader rto<15s", 20, "lacks the producer's timeouts"),
+        ("kafka crash=leader request.timeout.ms=5000 rto<10s", 20, "lacks the producer's timeouts"),
+        (
+            "kafka voters=beside-nodes kill=[n0,n1] for=40s rto<55s",
+            20,
+            "lacks combined controllers",
+        ),
+        (
+            "kafka replication.factor=2 unclean.leader.election.enable=true pause=n1 at=20s for=20s kill=n0 at=35s for=30s rpo=0",
+            20,
+            "followers that fetch",
+        ),
+        ("patroni disk-full=leader for=10m rate=1/s rto<60s", 20, "lacks restarts on a full disk"),
+        ("patroni kill=leader for=5s rto<9s", 20, "lacks start-up time"),
+        (
+            "patroni nodes=2 etcd3.hosts=1 kill=controller for=14s rto<3s",
+            20,
+            "a store that refuses",
+        ),
+        (
+            "sentinel nodes=5 quorum=2 crash=n0 at=11s partition=[n1,n2] at=11s for=20s rto<60s",
+            20,
+            "waits 6 minutes",
+        ),
+        (
+            "sentinel nodes=5 quorum=2 cut=n0:n3 at=11s for=25s cut=n0:n4 at=11s for=25s rpo=0",
+            20,
+            "`quorum` Sentinels miss",
+        ),
+        ("sentinel pause=n1 at=11s for=3s crash=n0 at=16s rto<10s", 20, "lacks tilt mode"),
+        (
+            "sentinel min-replicas-to-write=1 appendonly=yes kill=leader for=2s rto<5s",
+            20,
+            "lacks start-up time",
+        ),
+        ("etcd nodes=3 pause=followers for=5s rto<6.2s", 20, "ticks during a pause"),
+        (
+            "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s rate=20/s availability>99%",
+            20,
+            "Python driver's routing",
+        ),
+        (
+            "cassandra nodes=3 consistency=QUORUM kill=all for=1s reads=0% rpo=0",
+            20,
+            "unmarked log entries",
+        ),
+        (
+            "cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s rto<40s",
+            20,
+            "TCP's backoff",
+        ),
+    ]);
+}
+
+#[test]
+fn a_limit_that_only_the_model_misses_is_undecided_too() {
+    check(&[
+        (
+            "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
+            20,
+            "may be smaller",
+        ),
+        (
+            "kafka min.insync.replicas=2 partition=[n1,n2] at=20s for=15s kill=n0 at=32s for=43s rto<5s",
+            12,
+            "max rto",
+        ),
+    ]);
+}
+
+#[test]
+fn a_limit_beyond_every_difference_is_decided() {
+    check(&[
+        ("kafka crash=leader rto<60s", 0, "kafka preset measured, not validated here"),
+        ("kafka crash=leader rto<5s", 12, "max rto"),
+        ("kafka crash=leader request.timeout.ms=30000 rto<35s", 0, "Limit met"),
+        ("kafka crash=leader failover<15s", 0, "Limit met"),
+        ("kafka crash=n1 rto<15s", 0, "Limit met"),
+        ("kafka kill=leader for=60s rto<15s", 0, "Limit met"),
+        ("etcd crash=leader rto<10s", 0, "etcd preset measured in this case"),
+        ("cockroachdb crash=leader rto<10s", 0, "cockroachdb preset never measured"),
+    ]);
+}
+
+#[test]
+fn a_warning_follows_from_what_happened() {
+    let desk = Desk::new("known-warnings");
+    for (words, absent) in [
+        (&*format!("{SENTINEL} nodes=5 quorum=2 crash=[n0,n1]"), &["6 minutes"][..]),
+        ("patroni kill=controller for=18s", &["restarts PostgreSQL", "with any primary"]),
+    ] {
+        let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset measured");
+        assert!(absent.iter().all(|part| !said.out.contains(part)), "{said:?}");
+    }
+}
