@@ -11,13 +11,25 @@ pub struct Voters {
     pub(crate) nodes: NodeSet,
     pub(crate) quorum: u32,
     pub(crate) first_leader: Option<NodeId>,
+    pub(crate) is_only_for_failover: bool,
 }
 
 impl Voters {
     /// Returns one voter beside each of these nodes. They need a majority, or `quorum` if that is more. Without a
     /// `first_leader`, the seed chooses one.
     pub fn new(nodes: NodeSet, quorum: u32, first_leader: Option<NodeId>) -> Self {
-        Self { quorum: quorum.max(nodes.len() / 2 + 1), nodes, first_leader }
+        Self {
+            quorum: quorum.max(nodes.len() / 2 + 1),
+            nodes,
+            first_leader,
+            is_only_for_failover: false,
+        }
+    }
+
+    /// Returns the same voters for a primary that serves its clients without them.
+    #[must_use]
+    pub fn only_for_failover(self) -> Self {
+        Self { is_only_for_failover: true, ..self }
     }
 }
 

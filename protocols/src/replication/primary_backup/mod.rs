@@ -181,7 +181,13 @@ impl Protocol for PrimaryBackup {
 
     fn voters(config: &Config, cluster: Cluster) -> Option<Voters> {
         let seats = config.seats(replicas(cluster))?;
-        Some(Voters::new(seats, config.voter_quorum.unwrap_or(0), config.leading_voter.map(NodeId)))
+        let voters =
+            Voters::new(seats, config.voter_quorum.unwrap_or(0), config.leading_voter.map(NodeId));
+        Some(if config.manager() == config::Manager::Monitors {
+            voters.only_for_failover()
+        } else {
+            voters
+        })
     }
 
     fn on_voters(&mut self, change: VoterChange, ctx: &mut Context<'_>) {

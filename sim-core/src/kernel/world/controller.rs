@@ -89,6 +89,23 @@ impl World<'_> {
         }
     }
 
+    /// Whether the primary is among these nodes, and needs no voters to serve with them. That counts only while no quorum
+    /// of voters can replace it.
+    pub(super) fn serves_without_voters(&self, nodes: &NodeSet) -> bool {
+        let is_unopposed = self
+            .seats
+            .as_ref()
+            .is_some_and(|it| it.voters.is_only_for_failover && it.leader.is_none());
+        if !is_unopposed || !self.ledger.claimants().any(|primary| nodes.contains(primary)) {
+            return false;
+        }
+        let in_use: NodeSet = nodes.iter().chain(self.controller()).collect();
+        self.protocol
+            .quorum_groups(&in_use)
+            .into_iter()
+            .all(|group| group.shortfall(&in_use).is_none())
+    }
+
     /// What the voters lack of their quorum, if only these nodes are in use.
     pub(super) fn shortfall_of_voters(&self, in_use: &NodeSet) -> Option<Shortfall> {
         let Voters { nodes, quorum, .. } = &self.seats.as_ref()?.voters;

@@ -57,7 +57,7 @@ impl World<'_> {
             all.push(Reach {
                 place,
                 nodes: Digest::of(&nodes),
-                has_quorum: self.shortfall(&nodes).is_none(),
+                has_quorum: self.shortfall(&nodes).is_none() || self.serves_without_voters(&nodes),
             });
         }
         self.sides.change(self.now, &all);
