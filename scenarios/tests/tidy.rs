@@ -289,6 +289,16 @@ fn old_rules_are_frozen() {
     assert_eq!(sim_core::corrections::Correction::ALL.len(), 11);
 }
 
+/// Each pass can undo another. A new feature belongs in a typed value, such as a team or a deployment, so this may only fall.
+const PASSES: usize = 34;
+
+#[test]
+fn the_loader_gets_no_further_pass() {
+    let source = &sources()["scenarios/src/load/draft.rs"];
+    let lists = source.split("-> Step] = &[").skip(1).map(|rest| rest.split("];").next().unwrap());
+    assert_eq!(lists.map(|list| list.matches("::").count()).sum::<usize>(), PASSES);
+}
+
 #[test]
 fn version_is_the_same_everywhere() {
     let version = env!("CARGO_PKG_VERSION");

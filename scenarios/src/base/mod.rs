@@ -10,6 +10,7 @@ pub mod setting_names;
 pub mod diagnostic;
 pub(crate) mod overwrite;
 pub mod text_file;
+pub(crate) mod names;
 pub(crate) mod numbers;
 pub(crate) mod values;
 pub(crate) mod assumed;

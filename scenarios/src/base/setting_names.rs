@@ -35,11 +35,12 @@ pub(crate) const SHORT: [(&str, &str); 18] = [
 
 /// Further short names, at the top of a file and in its matrix. On the command line they give way to the
 /// keys of a protocol.
-pub(crate) const SHORT_IN_FILES: [(&str, &str); 6] = [
+pub(crate) const SHORT_IN_FILES: [(&str, &str); 7] = [
     ("kilobyte_cost", "workload.kilobyte_cost"),
     ("payload", "workload.payload"),
     ("send_cost", "workload.send_cost"),
     ("warm_up", "workload.warm_up"),
+    ("layout", "network.layout"),
     ("witness", "network.witness"),
     ("zones", "network.zones"),
 ];
@@ -226,7 +227,7 @@ pub(crate) const KEYS: [&str; 45] = [
 ];
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-pub(crate) const LISTS: [&str; 29] = [
+pub(crate) const LISTS: [&str; 30] = [
     "team",
     "workload.truth.competence",
     "workload.values",
@@ -249,6 +250,7 @@ pub(crate) const LISTS: [&str; 29] = [
     "protocol.sync_priority",
     "protocol.nosync",
     "protocol.without_data",
+    "network.layout",
     "network.witness",
     "network.zones",
     "network.regions",

@@ -24,6 +24,13 @@ pub(crate) struct Range {
 }
 
 impl Histogram {
+    /// How a well-known metric misrepresents what it measures.
+    pub(crate) fn flaw(&self) -> Option<&'static str> {
+        (self.name == "etcd_network_peer_round_trip_time_seconds").then_some(
+            "etcd smooths these round trips, so their tail is too short; ping measures each",
+        )
+    }
+
     pub(crate) fn total(&self) -> f64 {
         self.buckets.iter().map(|bucket| bucket.count).sum()
     }

@@ -27,6 +27,7 @@ use crate::load::places::{self, PLACES};
 use crate::load::variant;
 use crate::load::{form, pace, regions};
 use crate::systems::System;
+use crate::systems::deployment::{Deployment, region_of};
 use crate::team::OPINIONS;
 use crate::team::calls::{readiness, slowest_call};
 use crate::team::panel::Seats;
@@ -49,6 +50,8 @@ pub(crate) struct Derived {
     pub(crate) system: Option<&'static System>,
     /// What that system's own files say beside their settings.
     pub(crate) server_file: crate::systems::server_file::ServerFile,
+    /// Its machines, if it has a layout, a witness or a controller.
+    pub(crate) deployment: Deployment,
     /// The names of its nodes.
     pub(crate) names: crate::team::names::Names,
     /// What the user gave instead. All points of a scenario share it.
@@ -224,7 +227,7 @@ impl Derivation<'_> {
         };
         let (mut trips, mut estimates) = (Vec::new(), 0);
         for (one, other) in regions::pairs(&names) {
-            let [from, to] = [one, other].map(|name| regions::without_zone(name));
+            let [from, to] = [one, other].map(|name| region_of(name));
             if from == to {
                 trips.push((one, other, regions::BETWEEN_ZONES));
                 estimates += 1;
@@ -250,7 +253,7 @@ impl Derivation<'_> {
         }
         for name in &names {
             // The zones of one region need no place.
-            let Ok(place) = place(regions::without_zone(name)) else { continue };
+            let Ok(place) = place(region_of(name)) else { continue };
             let (name, place) = (name.to_lowercase(), place.name);
             if name != place {
                 words += &format!(", {name} as {place}");

@@ -12,6 +12,7 @@ use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_mut, splice, table, take, text_of, word};
 use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file, stored};
 use crate::base::sources::Sources;
+use crate::systems::deployment::region_of;
 
 /// The target that stands for one point for each region.
 pub(crate) const EACH_REGION: &str = "each region";
@@ -189,7 +190,7 @@ pub(crate) fn regions(root: &Settings) -> Vec<String> {
     match root.at("network.regions").map(|it| &it.value) {
         Some(Value::Table(regions)) => regions.keys().cloned().collect(),
         Some(Value::List(names)) => names.iter().filter_map(text_of).map(str::to_owned).collect(),
-        _ => Vec::new(),
+        _ => super::regions::other_sites(root),
     }
 }
 
@@ -246,23 +247,27 @@ pub(crate) fn faults(root: &mut Settings) {
                 *target = word(&format!("{count} random"), target.origin);
             }
             as_zone(target, &regions);
-            items_mut(target).iter_mut().for_each(|one| as_zone(one, &regions));
         }
         for group in entry_mut(fault, "groups").map(items_mut).unwrap_or_default() {
             as_zone(group, &regions);
-            items_mut(group).iter_mut().for_each(|one| as_zone(one, &regions));
         }
     }
 }
 
-/// A region that is called like a role, such as `all`, still needs its `zone`.
-fn as_zone(target: &mut Settings, regions: &[String]) {
-    if let Value::Text(name) = &mut target.value
-        && regions.contains(name)
-        && name.parse::<sim_core::target::Target>().is_err()
-    {
-        name.insert_str(0, "zone ");
+/// Replaces the name of a site or a region by its sites. One that is called like a role, such as `all`, still needs its
+/// `zone`.
+fn as_zone(target: &mut Settings, sites: &[String]) {
+    let mut all = Vec::new();
+    for one in super::regions::one_or_more(target) {
+        let name = text_of(one).filter(|it| it.parse::<sim_core::target::Target>().is_err());
+        let inside =
+            sites.iter().filter(|site| name == Some(site) || name == Some(region_of(site)));
+        let zones = Vec::from_iter(inside.map(|site| word(&format!("zone {site}"), one.origin)));
+        all.extend(if zones.is_empty() { vec![one.clone()] } else { zones });
     }
+
+    let is_single = all.len() == 1 && !matches!(target.value, Value::List(_));
+    target.value = if is_single { all.remove(0).value } else { Value::List(all) };
 }
 
 /// Whether `WORD=VALUE` on the command line has a meaning of its own, so that it cannot stand for a key of the

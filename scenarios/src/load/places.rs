@@ -119,7 +119,10 @@ enum Part {
 
 /// The place that has this name or alias, in any letter case.
 pub(crate) fn find(name: &str) -> Option<&'static Place> {
-    PLACES.iter().find(|place| place.names().any(|known| known.eq_ignore_ascii_case(name)))
+    // Azure shows `eastus` as "East US".
+    let spellings = [name.replace(' ', ""), name.replace(' ', "-")];
+    let is_it = |known: &str| spellings.iter().any(|it| known.eq_ignore_ascii_case(it));
+    PLACES.iter().find(|place| place.names().any(is_it))
 }
 
 impl Place {

@@ -10,6 +10,34 @@ use sim_core::time::{Duration, DurationRange};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, text_of};
 use crate::base::numbers::spoken_range;
+use crate::systems::deployment::region_of;
+
+pub(crate) const LAYOUT: &str = "network.layout";
+pub(crate) const ZONES: &str = "network.zones";
+
+/// The items of a list, or a single value.
+pub(crate) fn one_or_more(setting: &Settings) -> &[Settings] {
+    if let Value::List(items) = &setting.value { items } else { std::slice::from_ref(setting) }
+}
+
+/// The names that the setting `zones` stands for.
+pub(crate) fn zones(written: &Settings) -> Option<Vec<String>> {
+    match one_or_more(written) {
+        [Settings { value: Value::Integer(count @ 1..=26), .. }] => {
+            Some(('a'..='z').take(*count as usize).map(String::from).collect())
+        }
+        names => names.iter().map(|it| text_of(it).map(str::to_owned)).collect(),
+    }
+}
+
+/// The names of the sites of a document that has `zones` or a `layout`.
+pub(crate) fn other_sites(root: &Settings) -> Vec<String> {
+    let mut names = root.at(ZONES).and_then(zones).unwrap_or_default();
+    for part in root.at(LAYOUT).map(one_or_more).unwrap_or_default().iter().filter_map(text_of) {
+        names.extend(part.rsplit_once(':').map(|(name, _)| name.trim().to_owned()));
+    }
+    names
+}
 
 /// Writes `regions = ["eu", "us"]` out as a table: the nodes go to the regions in turn. Anything else
 /// stays as it is.
@@ -58,29 +86,24 @@ const USUAL_MOST: Duration = Duration::from_millis(5);
 /// The round trip between two zones of one region.
 pub(crate) const BETWEEN_ZONES: Duration = Duration::from_millis(2);
 
-/// The region of a zone such as `us-east-1a` or `europe-west1-b`; any other name as it is.
-pub(crate) fn without_zone(name: &str) -> &str {
-    let region = name
-        .strip_suffix(|letter: char| letter.is_ascii_lowercase())
-        .map(|it| it.trim_end_matches('-'));
-    region
-        .filter(|it| it.contains('-') && it.ends_with(|digit: char| digit.is_ascii_digit()))
-        .unwrap_or(name)
-}
-
 /// Each two of these names.
 pub(crate) fn pairs(names: &[String]) -> impl Iterator<Item = (&String, &String)> {
     names.iter().enumerate().flat_map(|(at, one)| names[at + 1..].iter().map(move |it| (one, it)))
 }
 
-/// Writes `round_trip = "80ms"` out for each two regions.
+/// Writes `round_trip = "80ms"` out for each two regions. It is the time between zones only if all are in one region.
 pub(crate) fn all_alike(document: &mut Settings) {
     let names = crate::load::form::regions(document);
     let trip = entry_mut(document, "network").and_then(|it| entry_mut(it, "round_trip"));
     if let Some(trip) = trip.filter(|_| (2..=MOST_ALIKE).contains(&names.len()))
         && let Some(time) = text_of(trip)
     {
-        let all = pairs(&names).map(|(one, other)| serde_json::json!([one, other, time]));
+        let has_regions = names.iter().any(|name| region_of(name) != region_of(&names[0]));
+        let near = BETWEEN_ZONES.to_string();
+        let all = pairs(&names).map(|(one, other)| {
+            let are_near = has_regions && region_of(one) == region_of(other);
+            serde_json::json!([one, other, if are_near { &near } else { time }])
+        });
         *trip = crate::load::data::settings_at(&all.collect(), trip.origin);
     }
 }

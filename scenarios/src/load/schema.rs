@@ -146,6 +146,10 @@ fn allow_files(definitions: &mut Map<String, Json>) {
             "description": "Number or names of the zones of one region. They act as regions with a round trip of 2 ms.",
             "type": ["integer", "array"],
         });
+        network["properties"]["layout"] = json!({
+            "description": "Machines of each region or zone, as in `east:2` or `third:witness`. It replaces `nodes`, `regions` and `witness`.",
+            "type": ["string", "array"],
+        });
         network["properties"]["witness"] = json!({
             "description": "Regions or nodes that vote and have no clients. Beside a controller they keep no copy.",
             "type": ["string", "array"],

@@ -19,7 +19,7 @@ pub(crate) const AGENTS: &str = "agents";
 
 /// Terms that screens print or that the field uses, with what they stand for. Of several rows with one term, the
 /// first that the protocol has applies.
-const SYNONYMS: [(&str, &str); 27] = [
+const SYNONYMS: [(&str, &str); 28] = [
     ("byzantine liars traitors malicious", "lie"),
     ("crashes", "crash"),
     ("freeze", "pause"),
@@ -44,6 +44,7 @@ const SYNONYMS: [(&str, &str); 27] = [
     ("thinking", "protocol.takes"),
     ("runs", "seeds"),
     ("preset", "like"),
+    ("layout", "network.layout"),
     ("zones", "network.zones"),
     ("witness arbiter", "network.witness"),
     ("failover_priority", "protocol.priority"),
@@ -60,7 +61,7 @@ const VALUE_SYNONYMS: [(&str, &str); 5] = [
 
 /// A word in lower case, without the separators of its parts.
 fn folded(word: &str) -> String {
-    word.replace(['-', '_', ' '], "").to_ascii_lowercase()
+    word.replace(['-', '.', ' ', ':', '/', '@'], "").to_ascii_lowercase()
 }
 
 /// What a term can stand for, with `-` or `_` between its parts.
@@ -140,8 +141,8 @@ impl Vocabulary {
         Some(format!("{path}{}", &key[head.len()..]))
     }
 
-    /// The path of a system's own flag that is spelt like a key, but means something else: etcd's `election-timeout` is
-    /// the shortest of a range. A flag also gets the values that the key cannot take, such as Kafka's `acks=-1`.
+    /// The path of a system's own flag that is spelt like a key, but means something else: `election-timeout` can be
+    /// the shortest of a range. A flag also gets the values that the key cannot take, such as `acks=-1`.
     pub(crate) fn flag(&self, key: &str, values: &str) -> Option<String> {
         let system = self.system?;
         let (flag, entry) = (flags::find(system, key)?, systems::protocol(system)?);

@@ -256,7 +256,7 @@ impl Charts<'_> {
                 .iter()
                 .flat_map(|point| point.simulation.setup().network.regions.keys());
             for region in regions {
-                let word = region.replace(['-', '.', ' '], "_").to_lowercase();
+                let word = region.replace(['-', '.', ' ', ':', '/', '@'], "_").to_lowercase();
                 asked
                     .spec
                     .y

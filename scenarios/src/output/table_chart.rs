@@ -235,8 +235,9 @@ pub(super) fn fill(
     let regions =
         || points.iter().flat_map(|point| point.simulation.setup().network.regions.keys());
     for measure in measures.iter_mut().filter(|measure| of_place(&measure.metric).is_some()) {
-        let written = regions()
-            .find(|name| name.to_lowercase().replace(['-', '.', ' '], "_") == measure.name);
+        let written = regions().find(|name| {
+            name.to_lowercase().replace(['-', '.', ' ', ':', '/', '@'], "_") == measure.name
+        });
         written.into_iter().for_each(|name| measure.name.clone_from(name));
     }
     let mut setup = setup.split(" · ").map(without_ellipsis).collect::<Vec<_>>().join(" · ");

@@ -4,6 +4,7 @@
 pub(crate) mod flag;
 pub(crate) mod rules;
 pub(crate) mod server_file;
+pub(crate) mod deployment;
 pub(crate) mod runs;
 mod case;
 pub(crate) mod difference;

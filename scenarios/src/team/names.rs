@@ -7,8 +7,7 @@ use sim_core::id::NodeId;
 use sim_core::simulation::Entry;
 use sim_core::target::Target;
 
-/// The longest name, in characters.
-const LONGEST: usize = 64;
+use crate::base::names::is_of_name;
 
 /// Words for targets that `Target` does not know.
 const RESERVED: [&str; 6] = ["last", "none", "each", "each region", "copies", "zone"];
@@ -24,17 +23,10 @@ pub(crate) fn services(entry: &Entry) -> [&'static [&'static str]; 2] {
     }
 }
 
-fn is_of_name(c: char) -> bool {
-    c.is_alphanumeric() || "_-.:/@".contains(c)
-}
-
 /// Why a text cannot be the name of an agent.
 pub(crate) fn flaw(name: &str) -> Option<String> {
-    let is_word = |word: &str| !word.is_empty() && word.chars().all(is_of_name);
-    if !name.is_empty() && !name.split(' ').all(is_word) || name.chars().count() > LONGEST {
-        return Some(format!(
-            "a name has up to {LONGEST} letters, digits and any of _ - . : / @, with single spaces between its words"
-        ));
+    if let Some(flaw) = crate::base::names::flaw(name).filter(|_| !name.is_empty()) {
+        return Some(flaw);
     }
     if !name.chars().any(char::is_alphabetic) {
         return Some("a name needs a letter".to_owned());

@@ -58,7 +58,7 @@ fn metrics_of(region: &str) -> [&'static OfPlace; 3] {
         return *metrics;
     }
     let leak = |text: String| -> &'static str { Box::leak(text.into_boxed_str()) };
-    let word = leak(region.replace(['-', '.', ' '], "_").to_lowercase());
+    let word = leak(region.replace(['-', '.', ' ', ':', '/', '@'], "_").to_lowercase());
     let metric = |what, name: String, of: &str, may_be_censored, better, words: &str| {
         let summary = leak(format!("`{of}` of the clients in region `{region}`"));
         let metric = Metric { name: leak(name), summary, may_be_censored };

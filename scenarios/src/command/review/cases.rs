@@ -4,12 +4,12 @@ use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::time::{Duration, DurationRange};
 
-use super::layout::{Layout, Region};
-use super::request::{Failure, Request};
+use super::request::{Failure, Level, Request};
 use crate::load::copies::{self, Copies};
 use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
 use crate::load::written::Written;
+use crate::systems::deployment::{Deployment, Machine, Region, nodes};
 
 /// The label of the cases without a fault.
 pub(super) const NO_FAILURE: &str = "none";
@@ -45,33 +45,61 @@ impl Case {
     }
 }
 
-/// `healthy` is the layout without a fault.
-pub(super) fn of(
-    layout: &Layout,
-    request: &Request,
-    healthy: &Point,
-    written: &Written,
-) -> Vec<Case> {
-    let leader = copies::leader(healthy);
-    let home =
-        layout.regions.iter().find(|it| it.nodes.contains(&leader)).unwrap_or(&layout.regions[0]);
-    let copies = Copies::of(healthy);
+/// The first machine of a region that has clients, and its site.
+pub(super) fn home(region: &Region) -> Option<(NodeId, &str)> {
+    region
+        .zones()
+        .find_map(|zone| Some((zone.machines.iter().find(|it| it.has_clients)?.node, &*zone.site)))
+}
 
-    // The latency is measured beside the leader, with the standbys in each region in turn.
+/// The cases that measure the latency beside the leader. A cluster that elects its leader may do so in any region.
+fn without_failure(healthy: &Point, written: &Written) -> Vec<Case> {
+    const FIRST_LEADER: &str = "protocol.first_leader";
+    let (deployment, first) = (&healthy.derived.deployment, copies::leader(healthy));
+    let elects = healthy.simulation.controller().is_none()
+        && healthy.resolved()["protocol"]["first_leader"].is_number()
+        && !written.has(FIRST_LEADER);
+
+    let mut leaders = vec![first];
+    if elects {
+        leaders.extend(deployment.regions[1..].iter().filter_map(home).map(|(node, _)| node));
+    }
+    let mut cases = Vec::new();
+    for leader in leaders {
+        let zone = deployment.zones().find(|zone| nodes(&zone.machines).contains(&leader));
+        let (label, settings) = match zone.filter(|_| !written.has(PLACEMENT)) {
+            Some(zone) => (format!("clients in {}", zone.site), json!({ PLACEMENT: [zone.site] })),
+            None => ("clients as placed".to_owned(), json!({})),
+        };
+        let case = Case { failures: Vec::new(), label, hit: Vec::new(), settings };
+        cases.push(if leader == first {
+            case
+        } else {
+            case.with(&format!("leader {leader}"), FIRST_LEADER, json!(leader.0))
+        });
+    }
+    cases
+}
+
+/// `healthy` is the layout without a fault.
+pub(super) fn of(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
+    let (deployment, copies) = (&healthy.derived.deployment, Copies::of(healthy));
+
+    // The latency is measured with the standbys in each region in turn.
     let mut all = Vec::new();
     let mut choices = Vec::from_iter(
-        layout.regions.iter().flat_map(|region| copies.extreme_standbys(&region.nodes)),
+        deployment
+            .regions
+            .iter()
+            .flat_map(|region| copies.extreme_standbys(&nodes(region.machines()))),
     );
     choices.sort();
     choices.dedup();
-    let (label, settings) = match written.has(PLACEMENT) {
-        true => ("clients as placed".to_owned(), json!({})),
-        false => (format!("clients in {}", home.name), json!({ PLACEMENT: [home.name] })),
-    };
-    let baseline = Case { failures: Vec::new(), label, hit: Vec::new(), settings };
-    all.extend(with_standbys(baseline, &choices, healthy));
+    for case in without_failure(healthy, written) {
+        all.extend(with_standbys(case, &choices, healthy));
+    }
 
-    for case in targets(layout, request) {
+    for case in targets(request, healthy, written) {
         let choices = copies.extreme_standbys(&case.hit);
         for case in with_standbys(case, &choices, healthy) {
             all.extend(with_leading_voters(case, healthy));
@@ -113,10 +141,10 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
         let (lasts, turns) = match case.failures[..] {
             [] => (Duration::ZERO, 1),
             // What a cut-off primary still accepts depends on its last heartbeat, and no other case shows that.
-            [Failure::Cut] if case.hit.contains(&leader) && protocol["acks"] == 1 => {
+            [Failure::Cut(_), ..] if case.hit.contains(&leader) && protocol["acks"] == 1 => {
                 (request.cut, PHASES)
             }
-            [Failure::Cut] => (request.cut, 1),
+            [Failure::Cut(_), ..] => (request.cut, 1),
             _ => (until_noticed, 1),
         };
         for _ in 0..turns {
@@ -136,34 +164,72 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
     timed
 }
 
-fn targets(layout: &Layout, request: &Request) -> Vec<Case> {
+/// The label, the target of a fault and the nodes of each part at one level. Only a region takes its clients with it.
+fn parts(level: Level, deployment: &Deployment) -> Vec<(String, Json, Vec<NodeId>)> {
+    let mut parts = Vec::new();
+    for region in &deployment.regions {
+        let all = nodes(region.machines());
+        match level {
+            Level::Node => {
+                parts.extend(all.iter().map(|node| (node.to_string(), json!([node]), vec![*node])))
+            }
+            Level::Zone => {
+                for zone in region.zones() {
+                    let hit = nodes(&zone.machines);
+                    let label =
+                        if zone.site == region.name { joined(&hit) } else { zone.site.clone() };
+                    parts.push((label, json!(hit), hit));
+                }
+            }
+            Level::Region => {
+                let sites = region.sites().into_iter().map(|site| format!("zone {site}"));
+                parts.push((region.name.clone(), sites.collect(), all));
+            }
+        }
+    }
+    parts
+}
+
+fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
+    let deployment = &healthy.derived.deployment;
     let mut all: Vec<Case> = Vec::new();
     for &failure in &request.failures {
-        for region @ Region { name, nodes, .. } in &layout.regions {
-            let site = [format!("zone {name}")];
-            let crash =
-                |hit: Vec<NodeId>| (joined(&hit), json!({ "kind": "crash", "target": hit }), hit);
-            let whole = |fault: Json| vec![(name.clone(), fault, nodes.clone())];
-            let faults = match failure {
-                Failure::Node => nodes.iter().map(|node| crash(vec![*node])).collect(),
-                Failure::Zone => region.zones().map(crash).collect(),
-                Failure::Region => whole(json!({ "kind": "crash", "target": site })),
-                Failure::Cut if layout.regions.len() == 1 => Vec::new(),
-                Failure::Cut => {
-                    whole(json!({ "kind": "partition", "groups": [site], "for": request.cut }))
+        let Some(level) = failure.level(deployment) else { continue };
+        for (label, target, hit) in parts(level, deployment) {
+            let fault = match failure {
+                Failure::Lost(_) => json!({ "kind": "crash", "target": target }),
+                Failure::Cut(_) => {
+                    json!({ "kind": "partition", "groups": [target], "for": request.cut })
                 }
             };
+            let mut settings = json!({ "fault": [fault] });
 
-            for (label, fault, hit) in faults {
-                let settings = json!({ "fault": [fault] });
-                match all.iter_mut().find(|case| case.settings == settings) {
-                    Some(same) => same.failures.push(failure),
-                    None => all.push(Case { failures: vec![failure], label, hit, settings }),
-                }
+            // A cut within a region has clients on both sides, or nobody would write to a primary that is cut off.
+            if failure.is_cut() && level != Level::Region && !written.has(PLACEMENT) {
+                let places = on_both_sides(deployment, &hit);
+                settings["workload.clients"] =
+                    json!(healthy.simulation.workload().clients.max(places.len() as u32));
+                settings[PLACEMENT] = json!(places);
+            }
+            match all.iter_mut().find(|case| case.settings == settings) {
+                Some(same) => same.failures.push(failure),
+                None => all.push(Case { failures: vec![failure], label, hit, settings }),
             }
         }
     }
     all
+}
+
+/// In each region that has clients, a node that is hit and one that is not.
+fn on_both_sides(deployment: &Deployment, hit: &[NodeId]) -> Vec<NodeId> {
+    let mut places = Vec::new();
+    for region in deployment.regions.iter().filter(|region| home(region).is_some()) {
+        for is_hit in [true, false] {
+            let is_there = |it: &&Machine| hit.contains(&it.node) == is_hit;
+            places.extend(region.machines().find(is_there).map(|it| it.node));
+        }
+    }
+    places
 }
 
 /// A case for each choice of standbys, which get a priority above all others.

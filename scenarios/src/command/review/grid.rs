@@ -188,7 +188,7 @@ impl<'a> Grid<'a> {
     pub(super) fn chosen(&self) -> Option<&'a Design> {
         let passing = self.rows.iter().filter(|row| row.shown().passes());
         passing
-            .min_by_key(|row| (row.is_overloaded(), row.design.layout.size()))
+            .min_by_key(|row| (row.is_overloaded(), row.points[0].derived.deployment.size()))
             .map(|row| row.design)
     }
 

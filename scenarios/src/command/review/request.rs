@@ -11,30 +11,77 @@ use crate::base::error::Error;
 use crate::base::numbers::spoken;
 use crate::load::expect::{as_written, limits};
 use crate::load::limit;
+use crate::systems::deployment::Deployment;
 
 pub(super) const EXAMPLE: &str =
     "synod review etcd 'rto<30s' rpo=0 layouts='east:3;east:2,west:2,third:witness'";
 
 const MOST_LAYOUTS: usize = 8;
 
-/// A column of the grid.
+/// A part of a deployment that can fail as a whole.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Failure {
+pub(super) enum Level {
     Node,
     Zone,
     Region,
-    Cut,
 }
 
-impl Failure {
-    const ALL: [Self; 4] = [Self::Node, Self::Zone, Self::Region, Self::Cut];
-
+impl Level {
     pub(super) const fn word(self) -> &'static str {
         match self {
             Self::Node => "node",
             Self::Zone => "zone",
             Self::Region => "region",
-            Self::Cut => "cut",
+        }
+    }
+
+    /// How many of these a deployment has.
+    fn count(self, deployment: &Deployment) -> usize {
+        match self {
+            Self::Node => deployment.machines().count(),
+            Self::Zone => deployment.zones().count(),
+            Self::Region => deployment.regions.len(),
+        }
+    }
+}
+
+/// A row of the grid.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Failure {
+    Lost(Level),
+    /// Without a level, the largest of which a layout has several.
+    Cut(Option<Level>),
+}
+
+impl Failure {
+    /// The first four are the default.
+    const ALL: [(&str, Self); 7] = [
+        ("node", Self::Lost(Level::Node)),
+        ("zone", Self::Lost(Level::Zone)),
+        ("region", Self::Lost(Level::Region)),
+        ("cut", Self::Cut(None)),
+        ("node-cut", Self::Cut(Some(Level::Node))),
+        ("zone-cut", Self::Cut(Some(Level::Zone))),
+        ("region-cut", Self::Cut(Some(Level::Region))),
+    ];
+
+    pub(super) fn word(self) -> &'static str {
+        Self::ALL.iter().find(|(_, it)| *it == self).expect("all are listed").0
+    }
+
+    pub(super) const fn is_cut(self) -> bool {
+        matches!(self, Self::Cut(_))
+    }
+
+    /// What it hits in a deployment; `None` if a cut would have no other side.
+    pub(super) fn level(self, deployment: &Deployment) -> Option<Level> {
+        let has_several = |level: &Level| level.count(deployment) > 1;
+        match self {
+            Self::Lost(level) => Some(level),
+            Self::Cut(Some(level)) => Some(level).filter(has_several),
+            Self::Cut(None) => {
+                [Level::Region, Level::Zone, Level::Node].into_iter().find(has_several)
+            }
         }
     }
 }
@@ -53,7 +100,8 @@ pub(crate) struct Request {
     pub(super) settings: Vec<String>,
     pub(super) layouts: Option<Vec<Layout>>,
     pub(super) failures: Vec<Failure>,
-    /// How long a region is cut off.
+    pub(super) names_failures: bool,
+    /// How long a cut lasts.
     pub(super) cut: Duration,
     /// The upper limits, in milliseconds.
     pub(super) rto: Option<f64>,
@@ -70,7 +118,8 @@ impl Request {
             command: format!("{} {}", crate::base::registry::program(), typed.join(" ")),
             layouts: None,
             settings: Vec::new(),
-            failures: Failure::ALL.to_vec(),
+            failures: Failure::ALL[..4].iter().map(|(_, failure)| *failure).collect(),
+            names_failures: false,
             cut: Duration::from_secs(60),
             rto: None,
             rpo: None,
@@ -134,10 +183,14 @@ impl Request {
             }
             ("failures", names) => {
                 let names = Vec::from_iter(names.split(',').map(str::trim));
-                self.failures =
-                    Failure::ALL.into_iter().filter(|it| names.contains(&it.word())).collect();
+                let named = Failure::ALL.into_iter().filter(|(word, _)| names.contains(word));
+                (self.failures, self.names_failures) =
+                    (named.map(|(_, failure)| failure).collect(), true);
                 if self.failures.len() != names.len() {
-                    return Err("choose among node, zone, region and cut".to_owned());
+                    return Err(format!(
+                        "choose among {}",
+                        Failure::ALL.map(|(word, _)| word).join(", ")
+                    ));
                 }
             }
             _ => return Ok(false),
@@ -146,9 +199,11 @@ impl Request {
     }
 
     pub(super) fn heading(&self, failure: Failure) -> String {
+        let time = spoken(self.cut.as_millis_f64());
         match failure {
-            Failure::Cut => format!("cut {}", spoken(self.cut.as_millis_f64())),
-            _ => format!("{} lost", failure.word()),
+            Failure::Lost(level) => format!("{} lost", level.word()),
+            Failure::Cut(None) => format!("cut {time}"),
+            Failure::Cut(Some(level)) => format!("{} cut {time}", level.word()),
         }
     }
 

@@ -177,9 +177,7 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
             "lag: the writes that no surviving node has yet, taken as those of {times}."
         ));
     }
-    if grid.request.failures.contains(&Failure::Cut)
-        && grid.rows.iter().any(|row| row.design.layout.regions.len() > 1)
-    {
+    if grid.request.failures.iter().copied().any(Failure::is_cut) {
         notes.push(
             "cut: clients without a quorum wait until it ends, and count only if all do."
                 .to_owned(),

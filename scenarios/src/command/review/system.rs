@@ -1,6 +1,6 @@
 //! The system under review, and its scenario in each layout.
 
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 use sim_core::settings::Origin;
 
 use super::cases::{self, Case, NO_FAILURE};
@@ -13,17 +13,21 @@ use crate::cli::SweepArgs;
 use crate::command::honoured;
 use crate::load::defaults::schemas;
 use crate::load::layers::key_of;
+use crate::load::places;
 use crate::load::point::{Point, inline};
+use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::written::{CommandDefault, Written};
-use crate::load::{places, regions};
+use crate::systems::deployment::Deployment;
+use crate::systems::server_file::ServerFile;
 
 const ROUND_TRIP: &str = "network.round_trip";
 
 const BY_LAYOUTS: &str = "layouts= gives the regions and the copies in each";
 
 /// The settings that a review makes itself, and what to write instead.
-const RESERVED: [(&str, &str); 5] = [
+const RESERVED: [(&str, &str); 6] = [
+    (LAYOUT, BY_LAYOUTS),
     ("network.regions", BY_LAYOUTS),
     ("network.zones", BY_LAYOUTS),
     ("network.witness", BY_LAYOUTS),
@@ -34,14 +38,13 @@ const RESERVED: [(&str, &str); 5] = [
 /// The settings that count the copies. A file may have them, and each layout must then agree.
 const COPIES: [&str; 3] = ["protocol.nodes", "protocol.copies", "protocol.members"];
 
-/// The flags of systems that stand for these.
-const FLAGS_OF_COPIES: [&str; 5] = [
-    "cassandra.replication_factor",
-    "riak.n_val",
-    "cockroachdb.num_replicas",
-    "kafka.replication.factor",
-    "kafka.default.replication.factor",
-];
+/// Whether a path is one of those, or a system's flag that stands for one.
+fn counts_copies(path: &str) -> bool {
+    let flag =
+        path.split_once('.').and_then(|(system, name)| crate::systems::find(system)?.flag(name));
+    COPIES.contains(&path)
+        || flag.is_some_and(|flag| COPIES.contains(&&*format!("protocol.{}", flag.sets)))
+}
 
 pub(super) struct System<'a> {
     references: &'a [String],
@@ -81,20 +84,26 @@ fn is_given(point: &Point, path: &str) -> bool {
 
 impl<'a> System<'a> {
     pub(super) fn read(args: &'a SweepArgs) -> Result<Self, Error> {
-        let mut points = load(&args.scenarios, &Overrides::default())?.points;
+        let overrides = args.laid.overrides();
+        let written = Written::read(&args.scenarios[0], &overrides)?;
+
+        // A server's file may have only a default, or a placeholder, for its number of copies.
+        let has_file = written.has(ServerFile::KEY);
+        let counts =
+            Vec::from_iter(overrides.set.iter().filter(|it| counts_copies(key_of(it))).cloned());
+        let own = Overrides {
+            set: if has_file { counts.clone() } else { Vec::new() },
+            ..Overrides::default()
+        };
+        let mut points = load(&args.scenarios, &own)?.points;
         if args.scenarios.len() > 1 || !args.over.is_empty() || points.len() != 1 {
             return Err(usage(
                 "a review takes one system, with one value of each setting".to_owned(),
                 EXAMPLE,
             ));
         }
-        let overrides = args.laid.overrides();
-        let system = Self {
-            references: &args.scenarios,
-            written: Written::read(&args.scenarios[0], &overrides)?,
-            overrides,
-            alone: points.swap_remove(0),
-        };
+        let system =
+            Self { references: &args.scenarios, written, overrides, alone: points.swap_remove(0) };
 
         let entry = system.alone.entry;
         if !["log", "kv", "register"].contains(&entry.problem) {
@@ -104,8 +113,11 @@ impl<'a> System<'a> {
             ));
         }
 
-        let typed =
-            COPIES.into_iter().chain(FLAGS_OF_COPIES).find(|it| system.written.is_typed(it));
+        let typed = COPIES
+            .into_iter()
+            .find(|it| system.written.is_typed(it))
+            .or(counts.first().map(|it| key_of(it)))
+            .filter(|_| !has_file);
         let reserved = RESERVED.into_iter().find(|(path, _)| system.written.has(path));
         if let Some((path, instead)) = typed.map(|path| (path, BY_LAYOUTS)).or(reserved) {
             let key = path.split_once('.').map_or(path, |(_, key)| key);
@@ -131,7 +143,7 @@ impl<'a> System<'a> {
     }
 
     fn copies(&self) -> Option<u32> {
-        self.counts().first().copied()
+        self.counts().first().copied().or(self.alone.derived.server_file.copies)
     }
 
     pub(super) fn usual_layouts(&self) -> Vec<Layout> {
@@ -159,15 +171,20 @@ impl<'a> System<'a> {
         request: &Request,
         terminal: Option<&Terminal>,
     ) -> Result<(Design, Scenario), Error> {
-        let without_data =
-            self.alone.simulation.controller().map_or(0, |_| layout.names(true).len() as u32);
-        let copies = layout.size() - without_data;
+        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let copies = deployment.copies();
         if let Some(written) = self.copies().filter(|written| *written != copies) {
-            let message = format!(
-                "{} has {copies} copies, but the file's replication factor is {written}",
-                layout.name
-            );
-            return Err(usage(message, "give layouts= with that many copies, or change the file"));
+            let message =
+                format!("{} has {copies} copies, but the configuration has {written}", layout.name);
+            let other = if self.written.has(ServerFile::KEY) {
+                format!("add nodes={copies}")
+            } else {
+                "change the file".to_owned()
+            };
+            return Err(usage(
+                message,
+                &format!("give layouts= with that many copies, or {other}"),
+            ));
         }
 
         let mut design = Design {
@@ -177,8 +194,8 @@ impl<'a> System<'a> {
             assumed: Vec::new(),
             has_reads: false,
         };
-        self.place(&mut design, &layout);
-        self.assume(&mut design, &layout);
+        self.place(&mut design, &deployment);
+        self.assume(&mut design, &deployment);
         let healthy = load(self.references, &design.overrides)?;
 
         let point = &healthy.points[0];
@@ -189,13 +206,14 @@ impl<'a> System<'a> {
             return Err(usage(message, "the same command with reads=0%"));
         }
 
-        design.cases = cases::of(&layout, request, point, &self.written);
-        if design.cases.iter().all(|case| case.failures.is_empty()) {
-            return Err(usage(
-                format!("{} has one region, so no cut can test it", layout.name),
-                "add a failure, or leave that layout out",
-            ));
+        let impossible =
+            request.failures.iter().find(|it| it.level(&point.derived.deployment).is_none());
+        if let Some(failure) = impossible.filter(|_| request.names_failures) {
+            let message =
+                format!("{} has nothing on the other side of a {}", layout.name, failure.word());
+            return Err(usage(message, "choose other failures=, or leave that layout out"));
         }
+        design.cases = cases::of(request, point, &self.written);
         design.set("sweep.point", &design.cases.iter().map(Case::point).collect());
 
         let mut expected =
@@ -218,11 +236,8 @@ impl<'a> System<'a> {
         Ok((design, scenario))
     }
 
-    fn place(&self, design: &mut Design, layout: &Layout) {
-        // A saved test must notice if its file gets another number.
-        if self.copies() != Some(layout.size()) || !is_given(&self.alone, COPIES[0]) {
-            design.set("protocol.nodes", &json!(layout.size()));
-        }
+    fn place(&self, design: &mut Design, layout: &Deployment) {
+        design.set(LAYOUT, &json!(design.layout.parts));
         for key in ["copies", "members"] {
             if schemas(self.alone.entry).contains_key(key) {
                 design.set(&format!("protocol.{key}"), &json!(layout.size()));
@@ -230,19 +245,14 @@ impl<'a> System<'a> {
         }
         design.assumed.push("a copy on each node".to_owned());
 
-        let regions =
-            Map::from_iter(layout.regions.iter().map(|it| (it.name.clone(), json!(it.nodes))));
-        design.set("network.regions", &regions.into());
-        if !layout.names(true).is_empty() {
-            design.set("network.witness", &json!(layout.names(true)));
-        }
         if layout.regions.len() == 1 {
             design.overrides.set.retain(|argument| key_of(argument) != ROUND_TRIP);
         }
     }
 
-    fn assume(&self, design: &mut Design, layout: &Layout) {
-        let with_clients = layout.names(false);
+    fn assume(&self, design: &mut Design, layout: &Deployment) {
+        let with_clients =
+            Vec::from_iter(layout.regions.iter().filter_map(cases::home).map(|(_, site)| site));
         let default = CommandDefault::new;
         let mut defaults = vec![
             default("sweep.seeds", json!("0..10"), ""),
@@ -254,8 +264,7 @@ impl<'a> System<'a> {
             default("workload.think", json!("100ms"), "100 ms between a client's writes")
                 .unless(&["workload.rate", "workload.operations", "workload.thinking"]),
         ];
-        let are_known =
-            layout.regions.iter().all(|it| places::find(regions::without_zone(&it.name)).is_some());
+        let are_known = layout.regions.iter().all(|it| places::find(&it.name).is_some());
         if layout.regions.len() > 1 && !are_known {
             defaults.insert(2, default(ROUND_TRIP, json!("60ms"), "60 ms between regions"));
         }

@@ -147,11 +147,8 @@ fn of_histogram(input: &Input<'_>, options: &Delays, used: Use) -> Result<Json, 
     if name.is_empty() && options.unit.is_none() {
         input.note(0, "the histogram has no name, and its bounds are taken as seconds");
     }
-    if name == "etcd_network_peer_round_trip_time_seconds" {
-        input.note(
-            0,
-            "etcd smooths these round trips, so their tail is too short; ping measures each",
-        );
+    if let Some(flaw) = histogram.flaw() {
+        input.note(0, flaw);
     }
     let named = if words(name).is_empty() { nanos_of("s") } else { unit_in(name) };
     let nanos = unit(options, named, &format!("`{}`", clean(name)))?;

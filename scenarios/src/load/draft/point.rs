@@ -7,7 +7,7 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::{Draft, LayerError, POINT, Step, compared};
+use super::{Draft, LayerError, POINT, Step, sites};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, text_of};
 use crate::base::numbers::spoken;
@@ -17,7 +17,8 @@ use crate::load::curve;
 use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::load::{form, identity, placement, presets, program, regions, variant};
+use crate::load::{form, identity, presets, program, variant};
+use crate::systems::server_file::ServerFile;
 
 /// What the passes over a point find out.
 pub(crate) struct Context {
@@ -121,13 +122,6 @@ pub(super) fn apply_first_defaults(draft: &mut Draft<Context>) -> Step {
     Ok(())
 }
 
-pub(super) fn assign_regions(draft: &mut Draft<Context>) -> Step {
-    regions::all_alike(&mut draft.root);
-    regions::choose_diagonal(&mut draft.root);
-    regions::deal_out(&mut draft.root);
-    Ok(())
-}
-
 pub(super) fn expand_faults(draft: &mut Draft<Context>) -> Step {
     // Screens call the leader of a lease its holder. An agent or a region of that name keeps it.
     let is_name = ["team", "network.regions"]
@@ -138,28 +132,6 @@ pub(super) fn expand_faults(draft: &mut Draft<Context>) -> Step {
         entry_mut(&mut draft.root, "fault").into_iter().for_each(holder_as_leader);
     }
     form::faults(&mut draft.root);
-    refuse_counted_region(&draft.root)
-}
-
-/// `regions=a:2,b:1` makes a region called `a:2`. A fault of `a` shows that a number of nodes was meant.
-fn refuse_counted_region(root: &Settings) -> Step {
-    let Some(regions) = root.at("network.regions") else { return Ok(()) };
-    for region in form::regions(root) {
-        if let Some((name, count)) = region.rsplit_once(':')
-            && count.parse::<u32>().is_ok()
-            && name.parse::<sim_core::target::Target>().is_err()
-            && root
-                .get("fault")
-                .is_some_and(|faults| plain(faults).to_string().contains(&format!("{name:?}")))
-        {
-            let error =
-                Diagnostic::new("E0110", "wrong value for `regions`".to_owned(), regions.origin);
-            return Err(vec![error.label(
-                "a region takes no count; list its nodes, as in 'network.regions.a=[n0,n1]'",
-            )]
-            .into());
-        }
-    }
     Ok(())
 }
 
@@ -174,28 +146,21 @@ fn holder_as_leader(setting: &mut Settings) {
     }
 }
 
-pub(super) fn find_protocol(draft: &mut Draft<Context>) -> Step {
-    match program::protocol_of(&draft.root) {
-        Ok(entry) => draft.context.entry = Some(entry),
-        Err(error) => draft.errors.push(error),
+/// Finds the protocol, and writes what its variant, its system's flags and its system's files say as its own keys.
+pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
+    let Draft { root, errors, context } = draft;
+    context.derived.server_file = section(root, ServerFile::KEY, errors).unwrap_or_default();
+    match program::protocol_of(root) {
+        Ok(entry) => {
+            variant::apply(root, entry, errors);
+            (context.entry, context.flags) = (Some(entry), flags::apply(root, entry, errors));
+        }
+        Err(error) => errors.push(error),
     }
-    Ok(())
+    sites::count_machines(draft)
 }
 
-pub(super) fn apply_variant(draft: &mut Draft<Context>) -> Step {
-    if let Some(entry) = draft.context.entry {
-        variant::apply(&mut draft.root, entry, &mut draft.errors);
-    }
-    Ok(())
-}
-
-pub(super) fn apply_flags(draft: &mut Draft<Context>) -> Step {
-    if let Some(entry) = draft.context.entry {
-        draft.context.flags = flags::apply(&mut draft.root, entry, &mut draft.errors);
-    }
-    Ok(())
-}
-
+/// Fills the protocol's open keys from its preset, and then from the version of the defaults.
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
     let assumed = &mut draft.context.derived.assumed;
@@ -229,34 +194,18 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
         Ok(system) => draft.context.derived.system = draft.context.derived.system.or(system),
         Err(error) => draft.errors.push(error),
     }
+    apply_protocol_defaults(draft, entry);
     Ok(())
 }
 
 /// Sets the keys of the protocol whose default in this version is not that of its `Config`.
-pub(super) fn apply_protocol_defaults(draft: &mut Draft<Context>) -> Step {
-    let Some(entry) = draft.context.entry else { return Ok(()) };
+fn apply_protocol_defaults(draft: &mut Draft<Context>, entry: &Entry) {
     for (key, schema) in schemas(entry).iter() {
         let is_derived = key == "batch" && curve::is_asked(&draft.root);
         if let Some(value) = draft.context.defaults.value(schema).filter(|_| !is_derived) {
             draft.set_default(&format!("protocol.{key}"), value);
         }
     }
-    Ok(())
-}
-
-/// Puts the clients beside nodes, where any other place would hide what a partition does.
-pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
-    // Unknown sides have been reported once.
-    let Some(entry) = draft.context.entry.filter(|_| draft.errors.is_empty()) else {
-        return Ok(());
-    };
-    let sides = compared::sides(draft);
-    if placement::can_cut(&draft.root)
-        && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
-    {
-        draft.assume(placement::PLACEMENT, &json!(rule), words);
-    }
-    Ok(())
 }
 
 /// Derives nodes, distances, costs, timeouts and times from what the scenario says.

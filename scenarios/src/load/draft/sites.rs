@@ -1,22 +1,28 @@
-//! The passes that put a deployment on its sites: zones, witnesses, the voters of a controller, and the lag between copies.
+//! The pass that reads a point's layout, regions, zones, witnesses and voters into one [`Deployment`], and applies it.
 
-use serde_json::json;
+use serde_json::{Map, json};
 use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::{MAX_NODES, NetworkSpec};
+use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
 use super::point::{Context, has_faults};
-use super::{Draft, Step};
+use super::{Draft, Step, compared};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, splice, take_at, text_of};
+use crate::base::names;
 use crate::base::numbers::spoken;
 use crate::base::registry::has_controller;
-use crate::base::values::{plain, settings_at};
+use crate::base::values::{plain, settings_at, text};
 use crate::load::defaults::{Change, schemas};
-use crate::load::placement::PLACEMENT;
+use crate::load::placement::{self, PLACEMENT};
+use crate::load::regions::{LAYOUT, ZONES, one_or_more};
 use crate::load::{derived, form, regions};
+use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes, region_of};
+use crate::systems::server_file::{Seats, ServerFile};
 
+const WITNESS: &str = "network.witness";
 const NODES: &str = "protocol.nodes";
 const REGIONS: &str = "network.regions";
 const VOTERS: &str = "protocol.voters";
@@ -27,11 +33,6 @@ const BESIDE_NODES: &str = "beside-nodes";
 
 fn invalid(key: &str, origin: Origin, label: String) -> Vec<Diagnostic> {
     vec![Diagnostic::new("E0111", format!("invalid `{key}`"), origin).label(label)]
-}
-
-/// The items of a list, or a single value.
-fn one_or_more(setting: &Settings) -> &[Settings] {
-    if let Value::List(items) = &setting.value { items } else { std::slice::from_ref(setting) }
 }
 
 fn size(root: &Settings) -> Option<u32> {
@@ -50,53 +51,190 @@ fn is_stored(root: &Settings) -> bool {
     root.get("corrections").is_some()
 }
 
-pub(super) fn zones_as_regions(draft: &mut Draft<Context>) -> Step {
-    let Some(zones) = take_at(&mut draft.root, "network.zones").map(|it| it.settings) else {
-        return Ok(());
-    };
-    let refuse = |label: &str| Err(invalid("zones", zones.origin, label.to_owned()).into());
-    if draft.root.at(REGIONS).is_some() {
-        return refuse(
-            "with several regions, list each zone: regions=us-east-1a,us-east-1b,us-west-2a",
-        );
-    }
-    let names: Vec<String> = match one_or_more(&zones) {
-        [Settings { value: Value::Integer(count @ 1..=26), .. }] => {
-            ('a'..='z').take(*count as usize).map(String::from).collect()
-        }
-        names if names.iter().all(|it| text_of(it).is_some()) => {
-            names.iter().filter_map(text_of).map(str::to_owned).collect()
-        }
-        _ => return refuse("write a number from 1 to 26, or the names of the zones"),
-    };
+fn set(root: &mut Settings, path: &str, value: impl serde::Serialize, origin: Origin) {
+    // A section that is no table is reported where it is read.
+    let _ = splice(root, path, origin, settings_at(&json!(value), origin));
+}
 
-    let _ =
-        splice(&mut draft.root, REGIONS, zones.origin, settings_at(&json!(names), zones.origin));
-    if names.len() > 1 {
-        draft.assume(
-            "network.round_trip",
-            &json!(regions::BETWEEN_ZONES),
-            "round trips of 2 ms between zones",
-        );
+/// Sets the number of nodes that a layout or a server's file implies. Teams and presets need it before [`deploy`].
+pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
+    let file = draft.context.derived.server_file.clone();
+    let has_open_voters = has_key(draft, "voters") && draft.root.at(VOTERS).is_none();
+    let mut deployment = Deployment::default();
+
+    if let Some(layout) = draft.root.at(LAYOUT) {
+        let refuse = |label: String| invalid("layout", layout.origin, label);
+        if [REGIONS, ZONES, WITNESS].iter().any(|path| draft.root.at(path).is_some()) {
+            return Err(refuse(
+                "it replaces regions, zones and witness: leave these out".to_owned(),
+            )
+            .into());
+        }
+        let parts = Vec::from_iter(one_or_more(layout).iter().map(|it| text(&plain(it))));
+        deployment =
+            Deployment::of_layout(&parts, has_key(draft, "without_data")).map_err(refuse)?;
+
+        let (copies, written) = (deployment.copies(), size(&draft.root));
+        if let Some(stated) =
+            written.or(file.copies).filter(|it| *it != copies && written != Some(deployment.size()))
+        {
+            return Err(refuse(format!(
+                "it has {copies} copies, but the settings have {stated}: change either"
+            ))
+            .into());
+        }
+        if has_open_voters {
+            deployment.seat_voters(&file);
+        }
+        set(&mut draft.root, NODES, deployment.size(), Origin(0));
+        draft.context.derived.deployment = deployment;
+    } else if let (Some(copies), None) = (file.copies, draft.root.at(NODES)) {
+        // Machines of their own matter only where a site can fail, and a table of regions has no place for them.
+        let is_table = draft.root.at(REGIONS).is_some_and(|it| matches!(it.value, Value::Table(_)));
+        let matter = file.seats == Seats::WithData || !form::regions(&draft.root).is_empty();
+        deployment.add("", "", (0..copies.min(MOST_MACHINES)).map(NodeId).map(Machine::member));
+        if has_open_voters && matter && !is_table {
+            deployment.seat_voters(&file);
+        }
+        draft.set_default(NODES, &json!(deployment.size().max(copies)));
+        if deployment.size() > copies {
+            draft.set_default(
+                WITHOUT_DATA,
+                &json!(nodes(deployment.machines().filter(|it| !it.has_data))),
+            );
+        }
     }
     Ok(())
 }
 
-/// The nodes that a list of places stands for: a node, a region, or the first nodes of one, as in `east:2`.
-fn nodes_at(root: &Settings, key: &str, places: &Settings) -> Result<Vec<NodeId>, Vec<Diagnostic>> {
-    let mut nodes = Vec::new();
+pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
+    let has_zones = draft.root.at(ZONES).is_some();
+    write_sites(draft)?;
+    let Some(entry) = draft.context.entry else { return Ok(()) };
+
+    let witness = take_at(&mut draft.root, WITNESS).map(|field| field.settings);
+    if witness.is_some() {
+        draft.context.derived.assumed.extend(derived::fill_in_nodes(&mut draft.root, entry));
+    }
+    let mut deployment = std::mem::take(&mut draft.context.derived.deployment);
+    if deployment.regions.is_empty() && (witness.is_some() || has_key(draft, "voters")) {
+        deployment = of_sites(&draft.root, has_zones);
+    }
+
+    seat_witnesses(draft, &mut deployment, witness.as_ref())?;
+    if has_key(draft, "voters") {
+        seat_voters(draft, &mut deployment)?;
+    }
+    draft.context.derived.deployment = deployment;
+
+    let flagged = Vec::from_iter(draft.context.flags.iter().map(|[path, _]| path.as_str()));
+    if let Some(system) = draft.context.derived.system
+        && let Some((path, words)) = (system.adjust)(&mut draft.root, &flagged)
+    {
+        draft.remark(path, words);
+    }
+    place_clients(draft, entry);
+    Ok(())
+}
+
+/// Writes the sites as the network takes them: with their nodes, and with a round trip for each two.
+fn write_sites(draft: &mut Draft<Context>) -> Step {
+    if let Some(layout) = take_at(&mut draft.root, LAYOUT) {
+        let deployment = &draft.context.derived.deployment;
+        let sites = deployment
+            .sites()
+            .into_iter()
+            .map(|site| (site.to_owned(), json!(nodes(deployment.at(site)))));
+        set(&mut draft.root, REGIONS, Map::from_iter(sites), layout.settings.origin);
+    }
+    if let Some(zones) = take_at(&mut draft.root, ZONES).map(|field| field.settings) {
+        let refuse = |label: &str| Err(invalid("zones", zones.origin, label.to_owned()).into());
+        if draft.root.at(REGIONS).is_some() {
+            return refuse(
+                "with several regions, list each zone: regions=us-east-1a,us-east-1b,us-west-2a",
+            );
+        }
+        let Some(names) = regions::zones(&zones) else {
+            return refuse("write a number from 1 to 26, or the names of the zones");
+        };
+        set(&mut draft.root, REGIONS, &names, zones.origin);
+        if names.len() > 1 {
+            draft.assume(
+                "network.round_trip",
+                &json!(regions::BETWEEN_ZONES),
+                "round trips of 2 ms between zones",
+            );
+        }
+    }
+
+    for name in form::regions(&draft.root) {
+        let has_count = name
+            .rsplit_once(':')
+            .is_some_and(|(_, it)| it == "witness" || it.parse::<u32>().is_ok());
+        let count = has_count
+            .then(|| "a region takes no count, but a layout does: layout=east:2,west:1".to_owned());
+        if let Some(label) = count.or_else(|| names::flaw(&name)) {
+            return Err(invalid(
+                "regions",
+                draft.root.at(REGIONS).map_or(Origin(0), |it| it.origin),
+                label,
+            )
+            .into());
+        }
+    }
+    regions::all_alike(&mut draft.root);
+    regions::choose_diagonal(&mut draft.root);
+    regions::deal_out(&mut draft.root);
+    Ok(())
+}
+
+/// The deployment of a point without a layout. `are_zones` says that all its sites are in one region.
+fn of_sites(root: &Settings, are_zones: bool) -> Deployment {
+    let listed =
+        |it: Option<&Settings>| it.and_then(|it| it.read::<Vec<NodeId>>().ok()).unwrap_or_default();
+    let (size, without_data) = (size(root).unwrap_or(0), listed(root.at(WITHOUT_DATA)));
+    let machine =
+        |node| Machine { has_data: !without_data.contains(&node), ..Machine::member(node) };
+
+    let mut sites = Vec::new();
+    for site in form::regions(root) {
+        sites.push((listed(root.at(REGIONS).and_then(|all| all.get(&site))), site));
+    }
+    if sites.is_empty() {
+        sites.push(((0..size).map(NodeId).collect(), String::new()));
+    }
+    sites.sort();
+
+    let mut deployment = Deployment::default();
+    for (nodes, site) in sites {
+        let region = if are_zones { "" } else { region_of(&site) };
+        deployment.add(region, &site, nodes.into_iter().filter(|node| node.0 < size).map(machine));
+    }
+    deployment
+}
+
+/// The nodes that a list of places stands for: a node, a zone, a region, or the first nodes of one, as in `east:2`.
+fn nodes_at(
+    deployment: &Deployment,
+    key: &str,
+    places: &Settings,
+) -> Result<Vec<NodeId>, Vec<Diagnostic>> {
+    let mut all = Vec::new();
     for place in one_or_more(places) {
-        let text = crate::base::values::text(&plain(place));
-        let (name, count) =
-            text.split_once(':').map_or((&*text, None), |(name, count)| (name, Some(count)));
-        let region = root.at(REGIONS).and_then(|all| all.get(name)?.read::<Vec<NodeId>>().ok());
-        let node = name.parse().ok().filter(|node: &NodeId| Some(node.0) < size(root));
-        let Some(mut there) = region.or(node.map(|node| vec![node])) else {
-            let known: String =
-                form::regions(root).iter().map(|name| format!(", or {name}")).collect();
+        let text = text(&plain(place));
+        let counted = text.rsplit_once(':').filter(|_| deployment.at(&text).is_empty());
+        let (name, count) = counted.map_or((&*text, None), |(name, count)| (name, Some(count)));
+        let mut there = nodes(deployment.at(name));
+        if name.is_empty() || there.is_empty() && !deployment.sites().contains(&name) {
+            let known: String = deployment
+                .sites()
+                .iter()
+                .filter(|it| !it.is_empty())
+                .map(|name| format!(", or {name}"))
+                .collect();
             let label = format!("`{text}` is no place: write a node such as n0{known}");
             return Err(invalid(key, places.origin, clean(&label)));
-        };
+        }
 
         match count.map(str::parse::<usize>) {
             None => {}
@@ -107,31 +245,37 @@ fn nodes_at(root: &Settings, key: &str, places: &Settings) -> Result<Vec<NodeId>
                 return Err(invalid(key, places.origin, clean(&label)));
             }
         }
-        nodes.extend(there);
+        all.extend(there);
     }
-    Ok(nodes)
+    Ok(all)
 }
 
 /// Keeps the clients away from witnesses, and the data too if a controller has their votes.
-pub(super) fn seat_witnesses(draft: &mut Draft<Context>) -> Step {
-    let (Some(written), Some(entry)) =
-        (take_at(&mut draft.root, "network.witness"), draft.context.entry)
-    else {
+fn seat_witnesses(
+    draft: &mut Draft<Context>,
+    deployment: &mut Deployment,
+    written: Option<&Settings>,
+) -> Step {
+    let has_controller = has_key(draft, "without_data");
+    if let Some(written) = written {
+        let named = nodes_at(deployment, "witness", written)?;
+        for machine in deployment.machines_mut().filter(|it| named.contains(&it.node)) {
+            *machine = Machine::witness(machine.node, has_controller);
+        }
+    }
+    if deployment.machines().all(|machine| machine.has_clients) {
         return Ok(());
-    };
-    let origin = written.settings.origin;
-    draft.context.derived.assumed.extend(derived::fill_in_nodes(&mut draft.root, entry));
-    let witnesses = nodes_at(&draft.root, "witness", &written.settings)?;
+    }
 
+    let origin = written.map_or(Origin(0), |it| it.origin);
     let mut places = form::regions(&draft.root);
     if places.is_empty() {
-        places.extend((0..size(&draft.root).unwrap_or(0)).map(|node| NodeId(node).to_string()));
+        places.extend(
+            nodes(deployment.machines().filter(|it| it.has_clients)).iter().map(NodeId::to_string),
+        );
+    } else {
+        places.retain(|place| deployment.at(place).iter().any(|it| it.has_clients));
     }
-    places.retain(|place| {
-        let there = nodes_at(&draft.root, "witness", &settings_at(&json!(place), origin))
-            .unwrap_or_default();
-        there.iter().any(|node| !witnesses.contains(node))
-    });
     if places.is_empty() {
         return Err(
             invalid("witness", origin, "at least one node must be no witness".to_owned()).into()
@@ -139,9 +283,13 @@ pub(super) fn seat_witnesses(draft: &mut Draft<Context>) -> Step {
     }
     draft.assume(PLACEMENT, &json!(places), "no clients at a witness");
 
-    if has_key(draft, "without_data") {
-        let _ =
-            splice(&mut draft.root, WITHOUT_DATA, origin, settings_at(&json!(witnesses), origin));
+    if has_controller {
+        set(
+            &mut draft.root,
+            WITHOUT_DATA,
+            nodes(deployment.machines().filter(|it| !it.has_data)),
+            origin,
+        );
     } else {
         draft.remark("witness", "a witness is a full member".to_owned());
     }
@@ -161,44 +309,72 @@ fn is_controller_placed(root: &Settings) -> bool {
         || sides.any(|side| has_it(side) && items(side).len() > 1)
 }
 
-/// Decides where the voters of a controller stand, and replaces regions by their nodes.
-pub(super) fn seat_voters(draft: &mut Draft<Context>) -> Step {
-    if !has_key(draft, "voters") {
-        return Ok(());
-    }
-    regions::deal_out(&mut draft.root);
-    if let Some(written) = draft.root.at(VOTERS).cloned() {
-        let value = match one_or_more(&written) {
-            [rule] if matches!(text_of(rule), Some(APART | BESIDE_NODES)) => plain(rule),
-            _ => json!(nodes_at(&draft.root, "voters", &written)?),
-        };
-        let _ =
-            splice(&mut draft.root, VOTERS, written.origin, settings_at(&value, written.origin));
-        return Ok(());
+/// Decides where the voters of a controller stand: as the user wrote, as a server's file says, or by default.
+fn seat_voters(draft: &mut Draft<Context>, deployment: &mut Deployment) -> Step {
+    match draft.root.at(VOTERS).cloned() {
+        Some(written) => {
+            let value = match one_or_more(&written) {
+                [rule] if matches!(text_of(rule), Some(APART | BESIDE_NODES)) => plain(rule),
+                _ => json!(nodes_at(deployment, "voters", &written)?),
+            };
+            set(&mut draft.root, VOTERS, value, written.origin);
+        }
+        None if is_controller_placed(&draft.root) => {}
+        None => assume_voters(draft, deployment),
     }
 
-    let root = &draft.root;
-    if is_controller_placed(root) {
-        return Ok(());
-    }
-    let has_monitors = root.at("protocol.managed_by").and_then(text_of) == Some("monitors");
-    let has_sites = !form::regions(root).is_empty() || root.at(WITHOUT_DATA).is_some();
-    if (has_monitors || has_sites) && !is_stored(root) {
-        draft.assume(VOTERS, &json!(BESIDE_NODES), "a voter of the controller beside each node");
-    } else if has_faults(root) {
-        draft.remark(VOTERS, "the controller stands apart, with most replicas".to_owned());
+    let voters = draft.root.at(VOTERS);
+    let listed: Vec<NodeId> = voters.and_then(|it| it.read().ok()).unwrap_or_default();
+    for machine in deployment.machines_mut() {
+        machine.votes =
+            voters.and_then(text_of) == Some(BESIDE_NODES) || listed.contains(&machine.node);
     }
     Ok(())
 }
 
-pub(super) fn adjust_flags(draft: &mut Draft<Context>) -> Step {
-    let flagged = Vec::from_iter(draft.context.flags.iter().map(|[path, _]| path.as_str()));
-    if let Some(system) = draft.context.derived.system
-        && let Some((path, words)) = (system.adjust)(&mut draft.root, &flagged)
-    {
-        draft.remark(path, words);
+fn assume_voters(draft: &mut Draft<Context>, deployment: &Deployment) {
+    let (root, file) = (&draft.root, &draft.context.derived.server_file);
+    let has_monitors = root.at("protocol.managed_by").and_then(text_of) == Some("monitors");
+    let has_witness = root.at(WITHOUT_DATA).is_some();
+    let has_sites = !form::regions(root).is_empty() || has_witness;
+
+    // The user has fixed the machines, so voters that would have their own must share those of a site.
+    let seats = if has_sites || has_monitors { Seats::WithData } else { file.seats };
+    let mut stated = deployment.clone();
+    stated.seat_voters(&ServerFile { seats, ..file.clone() });
+
+    if file.voters.is_some() && stated.size() == deployment.size() {
+        let voters = nodes(stated.machines().filter(|it| it.votes));
+        let place = if file.seats == Seats::WithData || !has_witness {
+            ""
+        } else {
+            " on machines of their own,"
+        };
+        let words =
+            format!("the file's voters ({}),{place} spread as widely as possible", voters.len());
+        draft.assume(VOTERS, &json!(voters), &words);
+    } else if file.seats == Seats::Outside && !has_witness {
+        draft
+            .remark(VOTERS, "the lock is kept elsewhere, and outlives a node or a zone".to_owned());
+    } else if (has_monitors || has_sites) && !is_stored(root) {
+        draft.assume(VOTERS, &json!(BESIDE_NODES), "a voter of the controller beside each node");
+    } else if has_faults(root) {
+        draft.remark(VOTERS, "the controller stands apart, with most replicas".to_owned());
     }
-    Ok(())
+}
+
+/// Puts the clients beside nodes, where any other place would hide what a partition does.
+fn place_clients(draft: &mut Draft<Context>, entry: &Entry) {
+    // Unknown sides have been reported once.
+    if !draft.errors.is_empty() {
+        return;
+    }
+    let sides = compared::sides(draft);
+    if placement::can_cut(&draft.root)
+        && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
+    {
+        draft.assume(PLACEMENT, &json!(rule), words);
+    }
 }
 
 /// The least that an asynchronous copy is behind: what is on its way when a site is lost.

@@ -304,16 +304,20 @@ impl NetworkSpec {
 
     /// Names of regions go into tables and folders, and a node stands in one place.
     fn check_regions(&self, reject: &mut impl FnMut(String, String)) {
-        let plain = |c: char| c.is_ascii_alphanumeric() || "_.- ".contains(c);
+        let plain = |c: char| {
+            c.is_ascii_alphanumeric()
+                || "_.-:/@ ".contains(c)
+                || !(c.is_ascii() || c.is_control() || c.is_whitespace())
+        };
         let mut placed: BTreeMap<NodeId, &str> = BTreeMap::new();
         for (region, nodes) in &self.regions {
             let mut wrong = |reason| reject(format!("network.regions.{region}"), reason);
-            if !(1..=64).contains(&region.len())
+            if !(1..=64).contains(&region.chars().count())
                 || !region.chars().all(plain)
                 || region.trim() != region
             {
                 wrong(
-                    "the name of a region must have 1 to 64 letters, digits, `_`, `.`, `-` and inner spaces"
+                    "the name of a region must have 1 to 64 letters, digits, `_`, `.`, `-`, `:`, `/`, `@` and inner spaces"
                         .into(),
                 );
             }
