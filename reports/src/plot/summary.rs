@@ -6,6 +6,7 @@ mod labels;
 mod bars;
 mod grid;
 mod histograms;
+mod layouts;
 mod lines;
 mod scatter;
 mod stacked;
@@ -24,6 +25,7 @@ use crate::error::Error;
 use crate::stats::is_share;
 
 pub use histograms::Histogram;
+pub use layouts::{Layout, Machine};
 
 /// The most panels of a chart.
 const PANELS: usize = 6;
@@ -52,6 +54,12 @@ pub struct Summary {
     /// How to read a grid whose rows have their own [cells](Row::cell).
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub caption: String,
+    /// The machines of each series of such a grid, which are drawn above its cells.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub layouts: Vec<Layout>,
+    /// What a reader of these cells must know. Unlike the caption, it is also on a slide.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub footnote: String,
 }
 
 /// A configuration.
@@ -305,6 +313,9 @@ impl Summary {
     }
 
     fn form(&self, canvas: f64) -> Option<Form<'_>> {
+        if !self.layouts.is_empty() {
+            return Some(layouts::form(self, canvas));
+        }
         if self.rows.iter().any(|row| row.cell.is_some()) {
             return Some(Form { caption: self.caption.clone(), ..grid::form(self, canvas) });
         }
@@ -421,6 +432,9 @@ impl Summary {
         let row = |(at, row): (usize, &Row)| {
             let [verdict, count] = row.verdict();
             let values = self.measures.iter().map(|it| format!(", {}", it.description(at)));
+            if row.cell.is_some() {
+                return format!("{}: {verdict}, {count}.", row.label);
+            }
             format!("{}: {verdict} in {count} runs{}.", row.label, values.collect::<String>())
         };
         self.rows.iter().enumerate().take(TOLD).map(row).collect::<Vec<_>>().join(" ")

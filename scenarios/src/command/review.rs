@@ -12,6 +12,8 @@ mod screen;
 #[cfg(feature = "charts")]
 mod folder;
 #[cfg(feature = "charts")]
+mod slide;
+#[cfg(feature = "charts")]
 mod page;
 
 use self::grid::{Grid, Row};
@@ -23,6 +25,7 @@ use crate::cli::{Format, SweepArgs};
 use crate::findings::status::Status;
 use crate::runs::plan::Plan;
 use crate::study::further::MOST_WORK;
+use crate::study::latency::LatencyAfter;
 use crate::study::run::Runner;
 
 fn usage(message: String, next: &str) -> Error {
@@ -56,7 +59,7 @@ pub(crate) fn review(
     }
 
     let runner = Runner::new(jobs, terminal);
-    let mut runs = study.run(&runner, &mut ())?;
+    let mut runs = study.run(&runner, &mut LatencyAfter)?;
     if chooses_seeds {
         study.run_further(&runner, &mut runs)?;
     }

@@ -116,6 +116,12 @@ pub(crate) enum Report<'a> {
     Other,
 }
 
+/// Whether the voters of a controller have a quorum from this step on, if it says so.
+pub(crate) fn has_quorum(step: &Step) -> Option<bool> {
+    let change = step.what.strip_prefix("the voters ").filter(|_| step.kind == StepKind::Fault)?;
+    Some(change != "have no quorum")
+}
+
 impl<'a> Event<'a> {
     pub(crate) fn of(step: &'a Step) -> Self {
         let text = step.what.as_str();

@@ -6,6 +6,7 @@
 
 pub(crate) mod aggregates;
 pub(crate) mod run;
+pub(crate) mod latency;
 pub(crate) mod figure;
 pub(crate) mod further;
 pub(crate) mod result;

@@ -19,7 +19,7 @@ use crate::findings::sweep::{Findings, undecided_liveness};
 use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
 use crate::output::check;
-use crate::systems::difference::Doubt;
+use crate::systems::difference::{self, Direction, Doubt};
 
 pub(crate) struct Results<'a> {
     /// Those of each scenario, as a sweep of it alone would have them.
@@ -67,6 +67,11 @@ impl PointResult<'_> {
         Figure::of(metric, stat, self.point, self.aggregate)
     }
 
+    /// The highest value of a measure that only some runs have.
+    pub(crate) fn highest(&self, measure: &str) -> Option<f64> {
+        self.aggregate.samples.get(measure)?.iter().map(|seen| seen.value).reduce(f64::max)
+    }
+
     /// The runs in which a metric is above zero.
     pub(crate) fn hits(&self, metric: &str) -> u64 {
         self.aggregate
@@ -101,6 +106,16 @@ impl PointResult<'_> {
     /// What the real system does otherwise in these runs.
     pub(crate) fn differences(&self) -> Vec<String> {
         crate::findings::real_system::differences(self.point, Some(self.aggregate))
+    }
+
+    /// The known differences by which its outage can be longer in the real system, whatever the limits are.
+    pub(crate) fn longer_outage(&self) -> Option<Doubt> {
+        let (Outage::None(millis) | Outage::Of(millis)) = self.outage() else { return None };
+        let (system, runs) = (
+            self.point.derived.system?,
+            crate::findings::real_system::runs(self.point, Some(self.aggregate)),
+        );
+        system.doubt(&runs, (difference::Figure::Outage, Direction::Worse), millis)
     }
 
     pub(crate) fn loss(&self) -> Loss {

@@ -163,8 +163,11 @@ fn the_saved_layout_is_a_test_that_can_fail() {
     let desk = Desk::new("review-saved");
     let line = "review kafka rto<45s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
     desk.says(line, 12, "Only 2 regions + witness meets RTO < 45 s, RPO 0 and write < 70 ms");
-    assert!(desk.text("grid.svg").contains("loses all"));
+    assert!(desk.text("grid.svg").contains("all data lost"));
     let page = desk.text("results/review/report.html");
+    assert!(
+        page.contains("down: no quorum") && page.contains("It does not recover: 2 of 4 voters")
+    );
     desk.says(trace_command(&page, "layout-3-region.toml"), 0, "crash");
 
     desk.says("test ci.toml --junit ci.xml", 0, "");
@@ -182,7 +185,7 @@ fn what_a_review_would_ignore_is_refused() {
         ("etcd outage<1s", "rto, rpo and write"),
         ("etcd loss=1%,2%", "one value"),
         ("etcd layouts=east", "REGION:NODES"),
-        ("etcd layouts=east:3 failures=cut", "no cut can test it"),
+        ("etcd layouts=east:3 failures=node,region-cut", "nothing on the other side"),
         ("etcd rto<30", "invalid `rto<30`"),
     ] {
         desk.says(&format!("review {words}"), 2, part);
@@ -216,7 +219,7 @@ fn the_saved_test_notices_asynchronous_replication() {
 
     // A layout never overrides the file's number of copies.
     desk.put("k.properties", "min.insync.replicas=2\ndefault.replication.factor=2");
-    desk.says("test k.toml", 11, "never recovers");
+    desk.says("test k.toml", 3, "it has 3 copies, but the settings have 2");
     desk.says(line, 2, "has 3 copies");
     desk.says(
         "review k.properties failures=node rto<60s seeds=1 --no-figures",
@@ -236,4 +239,92 @@ fn missing_copies_are_not_called_voters() {
     let words = "kafka min.insync.replicas=2 layouts=a:2,b:1,c:witness voters=a:1,b,c failures=region seeds=1";
     let reason = review(words, 0)[0]["failures"]["region"]["reason"].to_string();
     assert!(reason.contains("1 of 3 copies remain"), "{reason}");
+}
+
+#[test]
+fn named_zones_belong_to_their_region() {
+    let two = review("consul layouts=us-east-1a:3,us-east-1b:2 failures=zone rto<60s seeds=1", 12);
+    let reason = two[0]["failures"]["zone"]["reason"].to_string();
+    assert!(reason.contains("2 of 5 voters remain (target: us-east-1a)"), "{reason}");
+
+    let three =
+        review("consul layouts=us-east-1a:2,us-east-1b:2,us-east-1c:1 rto<60s rpo=0 seeds=1", 12);
+    let cells = &three[0]["failures"];
+    assert!(
+        cells["region"]["loss"] == "all"
+            && cells["zone"]["passes"] == true
+            && cells["cut"]["passes"] == true,
+        "{cells}"
+    );
+
+    // The round trip between regions is not that between their zones.
+    let near = review(
+        "etcd first_leader=n0 layouts=a/1:1,a/2:1,b:1 round_trip=80ms failures=region seeds=1",
+        0,
+    );
+    assert!(near[0]["write_ms"][1].as_f64().unwrap() < 10.0, "{near}");
+    Desk::new("review-region").says(
+        "etcd layout=a/1:1,a/2:1,b:1 round_trip=9ms crash=a seeds=1",
+        11,
+        "1 of 3 voters",
+    );
+}
+
+#[test]
+fn each_level_can_be_cut_off() {
+    let layouts =
+        review("sentinel layouts=east:3 failures=node,zone,cut,node-cut rpo<1s seeds=1", 12);
+    for failure in ["cut", "node-cut"] {
+        // The whole cut, and the time until the Sentinels demote the old primary.
+        let lost = layouts[0]["failures"][failure]["rpo_ms"].as_f64().unwrap();
+        assert!((60_000.0..72_000.0).contains(&lost), "{lost}");
+    }
+}
+
+#[test]
+fn the_latency_covers_each_leader_and_each_failure() {
+    let words =
+        "etcd layouts=us-east-1:1,us-east-2:1,ap-northeast-1:1 failures=region write<30ms seeds=1";
+    let layout = review(words, 12)[0].take();
+    assert!(layout["write_ms"][0].as_f64().unwrap() < 30.0, "{layout}");
+    for far in [&layout["write_ms"][1], &layout["failures"]["region"]["write_ms"]] {
+        assert!((150.0..190.0).contains(&far.as_f64().unwrap()), "{layout}");
+    }
+}
+
+#[test]
+fn a_cut_stops_only_a_primary_that_needs_its_voters() {
+    review("sentinel layouts=east:2,west:2;east:2,west:1 failures=cut rto<30s seeds=1", 0);
+    let layouts = review("etcd layouts=a:2,b:2;a:1,b:1,c:1 failures=cut for=20s seeds=1", 0);
+    assert_eq!(
+        [0, 1].map(|at| layouts[at]["failures"]["cut"]["waits_for_heal"] == true),
+        [true, false]
+    );
+}
+
+#[test]
+fn layouts_places_and_agents_take_the_same_names() {
+    let desk = Desk::new("review-names");
+    for name in ["East US", "Zürich", "Zu\u{308}rich", "दिल्ली", "เชียงใหม่"]
+    {
+        let layouts = format!("layouts={name}={name}:2,b:1");
+        let said = desk
+            .synod(&["review", "raft", &layouts, "failures=region", "seeds=1", "--no-figures"])
+            .exits(0);
+        assert!(said.out.contains(&format!("{name}, region lost")), "{said:?}");
+        desk.synod(&["voting", &format!("agents={name},b,c"), "seeds=1"]).exits(0);
+    }
+    desk.says("review raft layouts=a&b:3", 2, "a name has up to 64");
+}
+
+#[test]
+#[ignore = "long: the default review of seven systems"]
+fn the_default_review_of_each_measured_system_is_decided() {
+    for system in ["etcd", "consul", "patroni", "sentinel", "kafka", "cassandra", "cometbft"] {
+        for limits in ["rto<5m rpo<5m write<10s", "rto<1ms"] {
+            let layouts = review(&format!("{system} {limits} seeds=1"), 12);
+            assert!(!layouts.to_string().contains("the model lacks"), "{system}: {layouts}");
+            assert_eq!(layouts[0]["failures"]["node"]["passes"], limits != "rto<1ms", "{system}");
+        }
+    }
 }

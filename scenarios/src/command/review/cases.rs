@@ -171,7 +171,7 @@ fn parts(level: Level, deployment: &Deployment) -> Vec<(String, Json, Vec<NodeId
         let all = nodes(region.machines());
         match level {
             Level::Node => {
-                parts.extend(all.iter().map(|node| (node.to_string(), json!([node]), vec![*node])))
+                parts.extend(all.iter().map(|node| (node.to_string(), json!([node]), vec![*node])));
             }
             Level::Zone => {
                 for zone in region.zones() {

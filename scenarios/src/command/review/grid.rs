@@ -16,8 +16,10 @@ use crate::load::point::Point;
 use crate::runs::plan::Plan;
 use crate::study::figure::Figure;
 pub(super) use crate::study::figure::Outage;
+use crate::study::latency::LatencyAfter;
 use crate::study::result::{GroupResult, PointResult, Results};
 use crate::study::{Group, Sought, Study};
+use crate::systems::difference::Doubt;
 
 /// For each layout, a group of the cases without a failure, and then one for each failure.
 pub(super) fn study(request: &Request, designs: &[Design], plan: Plan) -> Study {
@@ -43,6 +45,14 @@ pub(super) struct Cell<'a> {
     pub(super) loss: Loss,
     pub(super) status: Status,
     pub(super) is_overloaded: bool,
+    /// Whether the service returned only because the cut ended.
+    pub(super) waits_for_heal: bool,
+    /// The highest latency beside the leader once the service has recovered, while the failure lasts.
+    pub(super) latency: Option<f64>,
+    /// The known differences that leave it undecided.
+    pub(super) doubt: Option<&'a Doubt>,
+    /// Those by which its recovery can take longer.
+    pub(super) longer_outage: Option<Doubt>,
     /// The case with that outage, and its seed.
     pub(super) case: &'a Case,
     pub(super) result: &'a PointResult<'a>,
@@ -73,7 +83,7 @@ pub(super) struct Grid<'a> {
 }
 
 /// Why a case never recovers.
-fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
+pub(super) fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
     let ([left, size], voters) = (lost.nodes.map(u64::from), point.voters());
     let setting = |key: &str| point.resolved()["protocol"][key].as_u64().unwrap_or(0);
     let quorum = setting("voter_quorum").max(voters.len() as u64 / 2 + 1);
@@ -89,6 +99,11 @@ fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
     } else {
         format!("{left} of {size} {} remain", lost.members(point))
     }
+}
+
+pub(super) fn widest<'a>(doubts: impl Iterator<Item = &'a Doubt>) -> Option<&'a Doubt> {
+    let real = |doubt: &Doubt| doubt.real.unwrap_or(f64::INFINITY);
+    doubts.max_by(|one, other| real(one).total_cmp(&real(other)))
 }
 
 impl<'a> Cell<'a> {
@@ -114,7 +129,22 @@ impl<'a> Cell<'a> {
             (Outage::Never(lost), _) => Some((shortfall(lost, case, longest.point), case)),
             (_, reason) => reason.clone().map(|reason| (reason, case_of(worst))),
         };
+
+        // Clients notice a cut only with their next request.
+        let cut = longest.point.simulation.setup().faults.first().and_then(|spec| spec.lasts);
+        let waits_for_heal = matches!((outage, cut), (Outage::Of(millis), Some(cut)) if millis >= 0.95 * cut.min.as_millis_f64());
+        let recovers = matches!(outage, Outage::None(_) | Outage::Of(_)) && !waits_for_heal;
+        let latencies =
+            group.points.iter().filter_map(|result| result.highest(LatencyAfter::METRIC));
+        let longer = Vec::from_iter(group.points.iter().filter_map(PointResult::longer_outage));
         Some(Self {
+            longer_outage: widest(longer.iter()).filter(|_| recovers).cloned(),
+            waits_for_heal,
+            latency: latencies.reduce(f64::max).filter(|_| recovers),
+            doubt: worst
+                .doubt
+                .as_ref()
+                .and_then(|_| widest(group.points.iter().filter_map(|it| it.doubt.as_ref()))),
             outage,
             loss,
             status: worst.status,
@@ -131,6 +161,8 @@ impl<'a> Cell<'a> {
     pub(super) fn shown(&self) -> Status {
         if matches!(self.outage, Outage::Never(_)) {
             self.status.max(Status::Missed)
+        } else if self.waits_for_heal {
+            self.status.max(Status::Permitted)
         } else {
             self.status
         }

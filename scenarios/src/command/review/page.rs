@@ -3,13 +3,11 @@
 use std::path::Path;
 
 use reports::page::Writer;
-use reports::plot::summary::{self, Summary};
 use reports::plot::{Frame, Picture, run};
-use sim_core::outcome::Verdict;
 
 use super::folder::ReviewFolder;
-use super::grid::{Cell, Grid, Loss, Outage};
-use super::screen;
+use super::grid::{Cell, Grid, Outage};
+use super::{screen, slide};
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
@@ -17,64 +15,10 @@ use crate::base::{registry, text_file};
 use crate::cli::SweepArgs;
 use crate::debug::course::Recorder;
 use crate::findings::pictured;
-use crate::findings::status::Status;
 use crate::load::identity::identity;
 use crate::load::scenario::{Scenario, resolved_point};
 use crate::output::brief::{Brief, Story};
 use crate::output::{deployment, figure, outcome};
-
-fn lines(cell: &Cell<'_>) -> [String; 2] {
-    let [outage, loss] = screen::figures(cell);
-    let outage = match cell.outage {
-        Outage::None(_) if !cell.is_overloaded => "no outage".to_owned(),
-        Outage::Never(_) => "no recovery".to_owned(),
-        _ => outage,
-    };
-    match cell.loss {
-        Loss::None => [outage, "no loss".to_owned()],
-        Loss::Lag(_) => [outage, "loses the lag".to_owned()],
-        Loss::Span { .. } | Loss::All => [outage, format!("loses {loss}")],
-    }
-}
-
-fn chart(grid: &Grid<'_>) -> Summary {
-    let mut chart = Summary::default();
-    (chart.title, chart.subtitle) = (
-        screen::finding(grid),
-        format!("Longest outage and lost writes, simulated · {}", screen::setup(grid)),
-    );
-    chart.by = "layout and failure".to_owned();
-    chart.caption = "Each cell has the longest time until writes succeed again, and the acknowledged writes that are lost. \
-                     A cut isolates one region. Simulated, not measured.".to_owned();
-
-    for row in &grid.rows {
-        let latency = [screen::latency(row), "median".to_owned()];
-        let mut cells = vec![(
-            format!("{}, no failure", screen::measured(grid)),
-            latency,
-            row.healthy.status(),
-        )];
-        for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
-            cells.extend(
-                cell.as_ref()
-                    .map(|cell| (grid.request.heading(*failure), lines(cell), cell.shown())),
-            );
-        }
-
-        for (heading, lines, status) in cells {
-            let mut drawn = summary::Row::default();
-            (drawn.series, drawn.tick) = (row.design.layout.name.replace(',', ", "), heading);
-            (drawn.id, drawn.label) =
-                (format!("p{}", chart.rows.len()), format!("{}, {}", drawn.series, drawn.tick));
-            let verdict =
-                if status <= Status::Undecided { Verdict::Inconclusive.word() } else { "missed" };
-            (drawn.cell, drawn.failed) =
-                (Some(lines), (status > Status::Permitted).then(|| (verdict.to_owned(), 0)));
-            chart.rows.push(drawn);
-        }
-    }
-    chart
-}
 
 /// Writes the chart if one is asked for, and the page unless it is not.
 pub(super) fn write(
@@ -82,7 +26,7 @@ pub(super) fn write(
     args: &SweepArgs,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
-    let chart = chart(grid);
+    let chart = slide::chart(grid, &grid.rows);
     if let Some(file) = &args.keep.chart {
         let (_, slide) =
             Frame::PRESETS.into_iter().find(|(name, _)| *name == "slide").expect("a preset");
@@ -118,11 +62,23 @@ pub(super) fn write(
 
     for (number, (row, scenario)) in (1..).zip(grid.rows.iter().zip(&grid.plan.scenarios)) {
         page.heading(&row.design.layout.name);
-        let layout = deployment::picture(&row.points[..1]);
-        show(&mut page, dir, &format!("layout-{number}"), |frame| layout.picture(frame))?;
+        let mut own = slide::chart(grid, std::slice::from_ref(row));
+        (own.title, own.caption, own.footnote) =
+            ("The machines".to_owned(), String::new(), String::new());
+        own.rows.clear();
+        show(&mut page, dir, &format!("layout-{number}"), |frame| {
+            Ok(own.picture("", frame)?.expect("it has a layout"))
+        })?;
+        if row.points[0].derived.deployment.regions.len() > 1 {
+            let distances = deployment::picture(&row.points[..1]);
+            show(&mut page, dir, &format!("layout-{number}-distances"), |frame| {
+                distances.picture(frame)
+            })?;
+        }
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
-            let summary = format!("{}: {}", grid.request.heading(*failure), lines(cell).join(", "));
+            let summary =
+                format!("{}: {}", grid.request.heading(*failure), screen::figures(cell).join(", "));
             let name = format!("layout-{number}-{}", failure.word());
             page.fold(&summary, |page| worst_run(page, dir, &name, (scenario, cell)))?;
         }
@@ -156,11 +112,18 @@ fn worst_run(
         records::guard::shielded(|| cell.result.point.simulation.stream(cell.seed, &mut recorder))
     {
         let (course, experience) = pictured::finish(recorder, cell.result.point, &result);
-        let lanes = course.chart(
+        let mut lanes = course.chart(
             &format!("seed {}", cell.seed),
             outcome::title(&experience),
             course.overview(),
         );
+        // The review asked whether it recovers, so that is an answer and no violation.
+        if let Outage::Never(lost) = cell.outage {
+            lanes.finding = format!(
+                "It does not recover: {}",
+                super::grid::shortfall(lost, cell.case, cell.result.point)
+            );
+        }
         show(page, dir, name, |frame| run::picture(&lanes, &cell.case.label, None, frame))?;
     }
 

@@ -2,9 +2,11 @@
 
 use serde_json::{Value as Json, json};
 
-use super::grid::{Cell, Grid, Loss, Outage, Row};
-use super::request::Failure;
+use super::grid::{Cell, Grid, Loss, Outage, Row, widest};
+use super::request::{Failure, Level};
 use crate::base::numbers::{and, spoken};
+use crate::findings::evaluate::overturned;
+use crate::findings::real_system::validations;
 use crate::findings::status::Status;
 use crate::load::identity::identity;
 use crate::output::outcome::Mark;
@@ -34,18 +36,68 @@ pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
     let outage = match cell.outage {
         // Under a growing backlog, every wait is long, and none stands out.
         Outage::None(_) if cell.is_overloaded => "overloaded".to_owned(),
-        Outage::None(_) => "none".to_owned(),
-        Outage::Of(millis) => spoken(millis),
-        Outage::Unfinished(_) => "no end".to_owned(),
-        Outage::Never(_) => "never".to_owned(),
+        Outage::None(_) => "no outage".to_owned(),
+        Outage::Of(_) if cell.waits_for_heal => "out the whole cut".to_owned(),
+        Outage::Of(millis) => format!("out for {}", spoken(millis)),
+        Outage::Unfinished(_) => "no end seen".to_owned(),
+        Outage::Never(_) => "does not recover".to_owned(),
     };
     let loss = match cell.loss {
-        Loss::None => "0".to_owned(),
-        Loss::Lag(_) => "lag".to_owned(),
-        Loss::Span { millis, .. } => spoken(millis),
-        Loss::All => "all".to_owned(),
+        Loss::None => "no loss".to_owned(),
+        Loss::Lag(_) => "last writes lost".to_owned(),
+        Loss::Span { millis, .. } => format!("{} of data lost", spoken(millis)),
+        Loss::All => "all data lost".to_owned(),
     };
     [outage, loss]
+}
+
+fn rounded(millis: f64) -> String {
+    if millis < 1.0 { format!("{millis:.2}") } else { format!("{millis:.0}") }
+}
+
+/// The latency after the failure of a cell.
+pub(super) fn latency_after(cell: &Cell<'_>) -> Option<String> {
+    cell.latency.map(|millis| format!("{} ms", rounded(millis)))
+}
+
+/// A sentence for each set of known differences that leaves some cell undecided.
+pub(super) fn doubts(grid: &Grid<'_>) -> Vec<String> {
+    let mut all = Vec::new();
+    for row in &grid.rows {
+        all.extend(row.healthy.worst().and_then(|worst| worst.doubt.as_ref()));
+        all.extend(row.cells.iter().flatten().filter_map(|cell| cell.doubt));
+    }
+    if all.is_empty() {
+        // A reader takes the figures away even where no limit is near.
+        let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
+        let longer = cells.filter_map(|cell| cell.longer_outage.as_ref());
+        return Vec::from_iter(
+            widest(longer).map(|doubt| format!("Where it recovers, {}.", overturned::words(doubt))),
+        );
+    }
+    let alike = all.iter().filter_map(|one| {
+        widest(
+            all.iter().copied().filter(|it| (it.figure, &it.causes) == (one.figure, &one.causes)),
+        )
+    });
+    distinct(alike.map(|doubt| format!("Undecided (?), since {}.", overturned::words(doubt))))
+}
+
+/// What the plain cut isolates in each layout.
+pub(super) fn meaning_of_cut(grid: &Grid<'_>) -> Option<String> {
+    let cut = grid.request.failures.iter().find(|it| **it == Failure::Cut(None))?;
+    let used = Vec::from_iter(
+        grid.rows.iter().filter_map(|row| cut.level(&row.points[0].derived.deployment)),
+    );
+    let mut levels =
+        [Level::Region, Level::Zone, Level::Node].into_iter().filter(|it| used.contains(it));
+
+    let mut text = format!("A cut isolates one {}", levels.next()?.word());
+    for level in levels {
+        let larger = if level == Level::Zone { "region" } else { "zone" };
+        text += &format!(", or one {} of a single {larger}", level.word());
+    }
+    Some(text + ".")
 }
 
 pub(super) fn latency(row: &Row<'_>) -> String {
@@ -53,9 +105,7 @@ pub(super) fn latency(row: &Row<'_>) -> String {
         Ok(ends) => ends,
         Err(reason) => return reason.to_owned(),
     };
-    match ends
-        .map(|millis| if millis < 1.0 { format!("{millis:.2}") } else { format!("{millis:.0}") })
-    {
+    match ends.map(rounded) {
         [lowest, highest] if lowest == highest => format!("{highest} ms"),
         [lowest, highest] => format!("{lowest}–{highest} ms"),
     }
@@ -115,7 +165,7 @@ pub(super) fn finding(grid: &Grid<'_>) -> String {
 pub(super) fn setup(grid: &Grid<'_>) -> String {
     let (first, settings) = (&grid.plan.points[0], grid.request.settings.join(" "));
     let runs = format!("worst of {} runs in {} cases", grid.runs, grid.plan.points.len());
-    let parts = [identity(first), settings, runs];
+    let parts = [identity(first), settings, runs, validations(&grid.plan.points).join(" · ")];
     Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join(" · ")
 }
 
@@ -147,11 +197,12 @@ pub(super) fn differences(grid: &Grid<'_>) -> Vec<String> {
 
 /// The reasons and the counts that the cells have no room for.
 fn notes(grid: &Grid<'_>) -> Vec<String> {
-    let (mut notes, mut lags) = (Vec::new(), Vec::new());
+    let (mut notes, mut lags) = (doubts(grid), Vec::new());
     for row in &grid.rows {
         // The first sentence names an overload.
         let is_told = |status: Status| status == Status::Permitted && row.is_overloaded();
-        let healthy = row.healthy.worst().filter(|worst| !is_told(worst.status));
+        let healthy =
+            row.healthy.worst().filter(|worst| !is_told(worst.status) && worst.doubt.is_none());
         if let Some(reason) = healthy.and_then(|worst| worst.reason.as_ref()) {
             notes.push(format!("{}, no failure: {reason}.", row.design.layout.name));
         }
@@ -167,20 +218,21 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
                 }
                 Loss::None | Loss::All => {}
             }
-            let reason = cell.reason.as_ref().filter(|_| !is_told(cell.shown()));
+            let reason =
+                cell.reason.as_ref().filter(|_| !is_told(cell.shown()) && cell.doubt.is_none());
             notes.extend(reason.map(|reason| format!("{place}: {reason}.")));
         }
     }
     if !lags.is_empty() {
         let times = distinct(lags.into_iter()).join(" or ");
         notes.push(format!(
-            "lag: the writes that no surviving node has yet, taken as those of {times}."
+            "Last writes: those that no surviving node has yet, taken as those of {times}."
         ));
     }
     if grid.request.failures.iter().copied().any(Failure::is_cut) {
+        let clients = "Clients without a quorum wait until a cut ends, and count only if all do.";
         notes.push(
-            "cut: clients without a quorum wait until it ends, and count only if all do."
-                .to_owned(),
+            meaning_of_cut(grid).map_or(clients.to_owned(), |cut| format!("{cut} {clients}")),
         );
     }
     notes.extend(bound(grid));
@@ -212,6 +264,33 @@ fn bound(grid: &Grid<'_>) -> Option<String> {
     Some(text)
 }
 
+/// A column for each layout, and for each failure the lines of its outage, its loss and the latency that it leaves.
+fn table(grid: &Grid<'_>, layouts: &[Row<'_>]) -> Vec<Vec<String>> {
+    let line = |name: &str, text: &dyn Fn(&Row<'_>) -> String| {
+        Vec::from_iter(std::iter::once(name.to_owned()).chain(layouts.iter().map(text)))
+    };
+    let healthy = |row: &Row<'_>| match row.healthy.status() {
+        Status::Pass if grid.request.write.is_none() => latency(row),
+        status => format!("{} {}", mark(status), latency(row)),
+    };
+
+    let mut lines =
+        vec![line("layout", &|row| row.design.layout.name.clone()), line(measured(grid), &healthy)];
+    for (at, failure) in grid.request.failures.iter().enumerate() {
+        let mut add = |name: &str, text: fn(&Cell<'_>) -> Option<String>| {
+            lines.push(line(name, &|row| {
+                row.cells[at].as_ref().and_then(text).unwrap_or_else(|| "–".to_owned())
+            }));
+        };
+        add(&grid.request.heading(*failure), |cell| {
+            Some(format!("{} {}", mark(cell.shown()), figures(cell)[0]))
+        });
+        add("  data", |cell| Some(figures(cell)[1].clone()));
+        add(&format!("  {}", measured(grid)), latency_after);
+    }
+    lines
+}
+
 pub(super) fn of(grid: &Grid<'_>) -> Screen {
     let mut screen = Screen::default();
     screen.add(Block::Setup(setup(grid)));
@@ -220,28 +299,11 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
         !grid.request.limits().is_empty() || status > Status::Permitted || is_overloaded;
     screen.say(if is_judged { mark(status) } else { "→" }, &format!("{}.", finding(grid)));
 
-    let mut header = vec!["outage, loss".to_owned(), measured(grid).to_owned()];
-    header.extend(grid.request.failures.iter().map(|failure| grid.request.heading(*failure)));
-    let mut rows = vec![header];
-    for row in &grid.rows {
-        let healthy = row.healthy.status();
-        let is_marked = grid.request.write.is_some() || healthy != Status::Pass;
-        let judged = if is_marked { format!("{} ", mark(healthy)) } else { String::new() };
-        let mut line = vec![row.design.layout.name.clone(), judged + &latency(row)];
-        for cell in &row.cells {
-            line.push(cell.as_ref().map_or("–".to_owned(), |cell| {
-                format!("{} {}", mark(cell.shown()), figures(cell).join(", "))
-            }));
-        }
-        rows.push(line);
+    // The cells of more layouts would not fit side by side.
+    for layouts in grid.rows.chunks(3) {
+        screen.gap();
+        screen.add(Block::Table { kept: 1 + layouts.len(), rows: table(grid, layouts) });
     }
-    // With few layouts, the table is narrower when they are its columns.
-    if rows.len() < rows[0].len() {
-        rows =
-            (0..rows[0].len()).map(|at| rows.iter().map(|row| row[at].clone()).collect()).collect();
-    }
-    screen.gap();
-    screen.add(Block::Table { kept: rows[0].len(), rows });
     screen.notes(notes(grid));
 
     for difference in differences(grid) {
@@ -273,6 +335,9 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 "status": cell.shown().word(),
                 "recovers": recovers,
                 "rto_ms": rto,
+                "waits_for_heal": cell.waits_for_heal,
+                "write_ms": cell.latency,
+                "model_lacks": cell.doubt.map(|doubt| &doubt.causes),
                 "loss": loss,
                 "rpo_ms": cell.loss.millis(),
                 "lost_writes": writes,
@@ -299,6 +364,7 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
         "exit_code": grid.status().code(),
         "layouts": layouts,
         "limits_exceeded": bound(grid),
+        "validation": validations(&grid.plan.points).first(),
         "assumed": assumed(grid),
         "caveats": differences(grid),
     })

@@ -21,6 +21,8 @@ pub(super) struct NodeLog {
     byzantine: NodeSet,
     /// Whether leaders are primaries, which need no majority and act until they learn of a successor.
     has_primaries: bool,
+    /// When the voters of their controller had no quorum.
+    without_quorum: Vec<[u64; 2]>,
 }
 
 #[derive(Clone, Default)]
@@ -68,7 +70,13 @@ impl Node {
 impl NodeLog {
     pub(super) fn new(count: u32, has_primaries: bool) -> Self {
         let nodes = vec![Node::default(); count as usize];
-        Self { nodes, leaders: Vec::new(), byzantine: NodeSet::EMPTY, has_primaries }
+        Self {
+            nodes,
+            leaders: Vec::new(),
+            byzantine: NodeSet::EMPTY,
+            has_primaries,
+            without_quorum: Vec::new(),
+        }
     }
 
     pub(super) fn is_byzantine(&self, node: NodeId) -> bool {
@@ -84,6 +92,11 @@ impl NodeLog {
 
     pub(super) fn take(&mut self, step: &Step, event: &Event<'_>) {
         let at = step.at.as_nanos();
+        match (crate::debug::event::has_quorum(step), self.without_quorum.last_mut()) {
+            (Some(false), _) => self.without_quorum.push([at, u64::MAX]),
+            (Some(true), Some([_, until])) => *until = at.min(*until),
+            _ => {}
+        }
         match event {
             Event::FaultStart(Injected::Down(victims)) => {
                 for victim in victims.iter() {
@@ -165,6 +178,10 @@ impl NodeLog {
             let leads = node.leads.iter().map(|times| Period::new(*times, State::Leading, verb));
             let downs = node.downs.iter().map(|times| Period::new(*times, State::Down, "down"));
             periods.push(leads.chain(downs).collect::<Vec<_>>());
+        }
+        if let Some(controller) = point.simulation.controller() {
+            let down = |times: &[u64; 2]| Period::new(*times, State::Down, "down: no quorum");
+            periods[controller.index()].extend(self.without_quorum.iter().map(down));
         }
         let setup = point.simulation.setup();
         let mut faults = Vec::new();
