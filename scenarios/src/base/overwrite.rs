@@ -60,14 +60,11 @@ pub(crate) fn note_input(path: &Path) {
     }
 }
 
-/// The system whose configuration files have this ending.
-pub(crate) fn system_of(path: &Path) -> Option<&'static str> {
-    match path.extension()?.to_str()?.to_lowercase().as_str() {
-        "yml" | "yaml" => Some("patroni"),
-        "properties" => Some("kafka"),
-        "conf" => Some("sentinel"),
-        _ => None,
-    }
+/// Whether a file has the ending of a server's configuration, or of a template of one.
+pub(crate) fn has_server_ending(path: &Path) -> bool {
+    const ENDINGS: [&str; 10] =
+        ["yml", "yaml", "properties", "conf", "env", "j2", "tpl", "tmpl", "template", "erb"];
+    ENDINGS.iter().any(|known| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(known)))
 }
 
 /// Whether a text is a scenario, which may have any ending.
@@ -78,7 +75,7 @@ pub(crate) fn is_scenario(text: &str) -> bool {
 
 /// Whether this file has the ending of a server's configuration, and is neither empty nor a scenario.
 pub(crate) fn is_server_file(path: &Path) -> bool {
-    if system_of(path).is_none() || !path.is_file() {
+    if !has_server_ending(path) || !path.is_file() {
         return false;
     }
 

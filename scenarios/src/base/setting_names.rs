@@ -178,7 +178,7 @@ fn rename(
 }
 
 /// The keys of a scenario file, without the tables of systems.
-pub(crate) const KEYS: [&str; 45] = [
+pub(crate) const KEYS: [&str; 46] = [
     "adapt",
     "adversary",
     "allow_unsafe",
@@ -218,6 +218,7 @@ pub(crate) const KEYS: [&str; 45] = [
     "profile",
     "protocol",
     "recovery",
+    "server_file",
     "sweep",
     "team",
     "template",

@@ -32,6 +32,8 @@ pub struct Sources {
     places: Vec<Place>,
     /// What data files had that was not used.
     pub(crate) notes: Vec<String>,
+    /// The path and the place of each value that a server's files leave open, and why.
+    pub(crate) open_values: Vec<(String, Origin, String)>,
     /// Whether data files are read as they were before the correction `whole-files`.
     pub(crate) reads_as_stored: bool,
     /// Whether recorded answers are copies that a release up to format 4 stored.

@@ -16,7 +16,7 @@ pub(crate) enum Added {
 const OF_REVIEWS: [&str; 8] =
     ["seeds", "set", "jobs", "out", "chart", "save", "no_figures", "dry_run"];
 
-const WORDS_OF_REVIEWS: &str = "A log or store, a system, or its configuration file; then its settings, the limits \
+const WORDS_OF_REVIEWS: &str = "A log or store, a system, or its configuration files; then its settings, the limits \
     'rto<30s', rpo=0 and 'write<20ms', and layouts='east:3;east:2,west:2,third:witness'. failures=node,zone,region,cut \
     chooses the failures, and for=60s is the length of the cut";
 

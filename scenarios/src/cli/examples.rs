@@ -36,7 +36,7 @@ const EXAMPLES: &[(&str, &[(&str, &str)])] = &[
     ]),
     ("review", &[
         ("review etcd", "three layouts under four failures"),
-        ("review kafka 'rto<30s' rpo=0 failures=node,zone --save ci.toml", "keep the best as a test"),
+        ("review kafka 'rto<60s' rpo=0 failures=node,zone --save ci.toml", "keep the best as a test"),
     ]),
     ("curve", &[
         ("curve raft pbft nodes=4 payload=512B uplink=100Mbit", "peak throughput, and what limits it"),

@@ -78,7 +78,9 @@ fn require_scenario_file(file: &str) -> Result<(), Error> {
         return Err(Error::Usage { message, next: "synod fmt FILE, or a folder".into() });
     }
 
-    let kind = if overwrite::is_server_file(path) {
+    let is_of_server =
+        catalog::find(file, None).is_ok_and(|it| crate::load::system_file::is_packed(&it.text));
+    let kind = if is_of_server || overwrite::is_server_file(path) {
         "a server's configuration"
     } else if catalog::is_table(path) {
         "a table of answers"

@@ -149,12 +149,11 @@ mod tests {
     /// A new key must be given a topic, or be listed here.
     #[test]
     fn every_key_has_a_topic() {
-        let systems = crate::systems::names();
         let mut keys = setting_names::KEYS.to_vec();
-        keys.retain(|key| topic(key) == System && !systems.contains(key));
+        keys.retain(|key| topic(key) == System);
         let of_system = "adapt adversary allow_unsafe append check compared corrections defaults delta disk edition \
                          example expect_failure extends found gst limits liveness_timeout matrix mechanism name order patience profile \
-                         protocol recovery sweep team template timing title workload";
+                         protocol recovery server_file sweep team template timing title workload";
         assert_eq!(keys.join(" "), of_system);
         assert!(KEYS.iter().all(|(topic, _)| SWEEP.has(*topic) || COMPARE.has(*topic)));
     }

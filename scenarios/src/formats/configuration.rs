@@ -1,90 +1,223 @@
 //! The syntax of the configuration files of servers: YAML, Java's properties, and the directives of Redis.
+//!
+//! All become one kind of tree. A file within a file, as in a `ConfigMap`, becomes a part of that tree.
 
-use yaml_rust2::parser::{Event, Parser};
+mod template;
+mod yaml;
 
+use self::template::{PLACEHOLDER, Template};
 use super::sheet::Wrong;
 
-/// The deepest nesting of YAML, and its longest key. Each value has its whole path, so these bound the memory.
-const DEEPEST: usize = 16;
-const LONGEST_PATH: usize = 500;
+/// How deep files may stand within files.
+const MOST_FILES: usize = 3;
 
-/// One value of a file. Each item of a list is a setting with the key of that list.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Setting {
-    pub(crate) line: usize,
-    /// With dots between the names of nested tables.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Syntax {
+    #[default]
+    Yaml,
+    Properties,
+    Directives,
+}
+
+/// A setting, a section or a whole document. The items of a list have no key.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Node {
     pub(crate) key: String,
-    pub(crate) value: String,
+    pub(crate) text: String,
+    pub(crate) children: Vec<Self>,
+    /// The number of its file among those that are read together, and its line there.
+    pub(crate) file: usize,
+    pub(crate) line: usize,
+    pub(crate) syntax: Syntax,
+    pub(crate) is_quoted: bool,
+    /// Whether a template has it only under some condition.
+    pub(crate) is_conditional: bool,
 }
 
-/// A table or a list whose end has not been read.
-struct Open {
-    path: String,
-    is_table: bool,
-    /// The key whose value comes next.
-    key: Option<String>,
-}
+impl Node {
+    /// In all three syntaxes, the last one of a key counts.
+    pub(crate) fn get(&self, key: &str) -> Option<&Self> {
+        self.children.iter().rfind(|child| child.key == key)
+    }
 
-/// Reads YAML. An alias has the value `*`, since it is not expanded.
-pub(crate) fn yaml(text: &str) -> Result<Vec<Setting>, Wrong> {
-    let mut parser = Parser::new_from_str(text);
-    let (mut open, mut settings) = (Vec::<Open>::new(), Vec::new());
-    loop {
-        let (event, mark) = parser
-            .next_token()
-            .map_err(|error| (error.marker().line(), format!("invalid YAML: {}", error.info())))?;
-        let (line, is_table) = (mark.line(), matches!(event, Event::MappingStart(..)));
-        let value = match event {
-            Event::StreamEnd => return Ok(settings),
-            Event::DocumentStart if !settings.is_empty() => {
-                return Err((
-                    line,
-                    "a second document begins: keep only the configuration".to_owned(),
-                ));
-            }
-            Event::MappingEnd | Event::SequenceEnd => {
-                open.pop();
-                continue;
-            }
-            Event::Scalar(value, ..) => Some(value),
-            Event::Alias(_) => Some("*".to_owned()),
-            Event::MappingStart(..) | Event::SequenceStart(..) => None,
-            _ => continue,
-        };
+    /// Follows keys that have dots between them.
+    pub(crate) fn at(&self, path: &str) -> Option<&Self> {
+        path.split('.').try_fold(self, |node, key| node.get(key))
+    }
 
-        let path = match open.last_mut() {
-            None => String::new(),
-            Some(list) if !list.is_table => list.path.clone(),
-            Some(table) => match table.key.take() {
-                Some(key) if table.path.is_empty() => key,
-                Some(key) => format!("{}.{key}", table.path),
-                None => {
-                    table.key = Some(value.ok_or_else(|| {
-                        (
-                            line,
-                            "a key must be text; if this is a template, fill it in first"
-                                .to_owned(),
-                        )
-                    })?);
-                    continue;
-                }
-            },
-        };
-        if open.len() > DEEPEST || path.len() > LONGEST_PATH {
-            return Err((
-                line,
-                format!("a key may have {DEEPEST} levels and {LONGEST_PATH} bytes"),
-            ));
+    pub(crate) fn text_at(&self, path: &str) -> &str {
+        self.at(path).map_or("", |node| &node.text)
+    }
+
+    pub(crate) fn children_at(&self, path: &str) -> &[Self] {
+        self.at(path).map_or(&[], |node| &node.children)
+    }
+
+    /// The last child with one of these keys, which have spaces between them.
+    pub(crate) fn any(&self, keys: &str) -> Option<&Self> {
+        self.children.iter().rfind(|child| child.is(keys))
+    }
+
+    pub(crate) fn is(&self, keys: &str) -> bool {
+        keys.split_whitespace().any(|key| key == self.key)
+    }
+
+    /// Itself and all that it contains, from the top.
+    pub(crate) fn walk(&self) -> Vec<&Self> {
+        let (mut all, mut open) = (Vec::new(), vec![self]);
+        while let Some(node) = open.pop() {
+            all.push(node);
+            open.extend(node.children.iter().rev());
         }
-        match value {
-            Some(value) => settings.push(Setting { line, key: path, value }),
-            None => open.push(Open { path, is_table, key: None }),
+        all
+    }
+
+    /// Another setting at the same place.
+    pub(crate) fn with(&self, key: &str, text: &str) -> Self {
+        Self { key: key.to_owned(), text: text.to_owned(), children: Vec::new(), ..*self }
+    }
+
+    /// Whether a template or a script is still to fill its value in.
+    pub(crate) fn is_open(&self) -> bool {
+        let text = &self.text;
+        let is_variable =
+            text.contains('_') && text.chars().all(|c| c.is_ascii_uppercase() || c == '_');
+        self.is_conditional
+            || is_variable
+            || text.contains([PLACEHOLDER, '$'])
+            || text.starts_with(['<', '%', '@', '_'])
+    }
+
+    /// Whether a template puts unknown settings here.
+    pub(crate) fn is_insertion(&self) -> bool {
+        self.key.starts_with(PLACEHOLDER) || self.key == "<<"
+    }
+
+    /// The items of a list, or of a text with commas.
+    pub(crate) fn items(&self) -> Vec<&str> {
+        let texts = self.children.iter().chain([self]).flat_map(|node| node.text.split(','));
+        texts.map(str::trim).filter(|item| !item.is_empty()).collect()
+    }
+}
+
+/// The documents of the file with this number and name.
+pub(crate) fn read(file: usize, name: &str, text: &str) -> Result<Vec<Node>, Wrong> {
+    const MOST_REPAIRS: usize = 20;
+    let mut template = Template::of(text);
+    let mut parsed = parse(name, &template.text);
+
+    // The branches of a condition need not be valid together.
+    for _ in 0..MOST_REPAIRS {
+        match parsed {
+            Err((line, _)) if template.is_conditional(line) => template.hide(line),
+            _ => break,
+        }
+        parsed = parse(name, &template.text);
+    }
+    let documents = parsed.map_err(|(line, reason)| {
+        let advice =
+            if template.text.contains(PLACEHOLDER) { "; render this template first" } else { "" };
+        (line, reason + advice)
+    })?;
+
+    let mut root = Node { children: documents, ..Node::default() };
+    open_files(&mut root, MOST_FILES);
+    for &line in &template.insertions {
+        insert(&mut root, line);
+    }
+    for_each(&mut root, &mut |node| {
+        (node.file, node.is_conditional) = (file, template.is_conditional(node.line));
+    });
+    Ok(root.children)
+}
+
+fn for_each(node: &mut Node, change: &mut dyn FnMut(&mut Node)) {
+    change(node);
+    for child in &mut node.children {
+        for_each(child, change);
+    }
+}
+
+fn parse(name: &str, text: &str) -> Result<Vec<Node>, Wrong> {
+    let syntax = syntax_of(name, text);
+    let children = match syntax {
+        Syntax::Yaml => return yaml::read(text),
+        Syntax::Properties => properties(text),
+        Syntax::Directives => directives(text),
+    };
+    Ok(vec![Node { children, line: 1, syntax, ..Node::default() }])
+}
+
+/// Properties may look like either of the others, so their ending counts. Otherwise most lines decide.
+fn syntax_of(name: &str, text: &str) -> Syntax {
+    let has_ending =
+        |endings: [&str; 2]| name.to_lowercase().split('.').skip(1).any(|it| endings.contains(&it));
+    if has_ending(["yml", "yaml"]) {
+        return Syntax::Yaml;
+    }
+    if has_ending(["properties", "sh"]) {
+        return Syntax::Properties;
+    }
+
+    // Indented lines may be those of a file within it.
+    let mut votes = [(0, Syntax::Directives), (0, Syntax::Properties), (0, Syntax::Yaml)];
+    for line in text.lines().filter(|line| !line.starts_with([' ', '\t', '#']) && !line.is_empty())
+    {
+        let (first, rest) = line.split_once(' ').unwrap_or((line, ""));
+        let is_yaml = first.ends_with(':') || first.starts_with(['-', '{', '}']);
+        let is_property = first.contains('=') || rest.trim_start().starts_with('=');
+        votes[if is_yaml { 2 } else { usize::from(is_property) }].0 += 1;
+    }
+    votes.into_iter().max_by_key(|(count, _)| *count).map_or(Syntax::Yaml, |(_, syntax)| syntax)
+}
+
+/// Reads each text of several lines as a file, and each list of a container's variables as a table.
+fn open_files(node: &mut Node, mut depth: usize) {
+    if node.is("env environment extraEnv extraEnvVars") {
+        for item in node.children.iter_mut().filter(|item| item.key.is_empty()) {
+            *item = match (item.get("name"), item.get("value"), item.text.split_once('=')) {
+                (Some(name), Some(value), _) => value.with(&name.text, &value.text),
+                (Some(name), None, _) => name.with(&name.text, &PLACEHOLDER.to_string()),
+                (None, _, Some((key, text))) => item.with(key, text),
+                (None, _, None) => item.with(&item.text, &PLACEHOLDER.to_string()),
+            };
+        }
+    }
+
+    if depth > 0 && node.text.contains('\n') {
+        depth -= 1;
+        // Most such texts are scripts, certificates or prose.
+        for mut document in parse(&node.key, &node.text).unwrap_or_default() {
+            // In quotes, all of it stands on one line.
+            for_each(&mut document, &mut |inner| {
+                inner.line = node.line + if node.is_quoted { 0 } else { inner.line }
+            });
+            node.syntax = document.syntax;
+            node.children.extend(document.children);
+        }
+    }
+    for child in &mut node.children {
+        open_files(child, depth);
+    }
+}
+
+/// Notes unknown settings in the innermost section that is open at this line.
+fn insert(node: &mut Node, line: usize) {
+    let before = node.children.partition_point(|child| child.line <= line);
+    let is_section = |it: &&mut Node| {
+        !it.children.is_empty() || it.syntax == Syntax::Yaml && it.text.trim().is_empty()
+    };
+    match node.children[..before].last_mut().filter(is_section) {
+        Some(section) => insert(section, line),
+        None => {
+            let unknown = PLACEHOLDER.to_string();
+            node.children.insert(before, Node { line, ..node.with(&unknown, &unknown) });
         }
     }
 }
 
 /// Reads properties: `=`, `:` or a space follows a key, and a backslash at the end continues a line.
-pub(crate) fn properties(text: &str) -> Vec<Setting> {
+fn properties(text: &str) -> Vec<Node> {
     let mut settings = Vec::new();
     let mut lines = (1..).zip(text.lines().map(str::trim));
     while let Some((line, mut part)) = lines.next() {
@@ -100,34 +233,32 @@ pub(crate) fn properties(text: &str) -> Vec<Setting> {
 
         let (key, rest) = whole.split_at(whole.find(['=', ':', ' ', '\t']).unwrap_or(whole.len()));
         let value = rest.trim_start().strip_prefix(['=', ':']).unwrap_or(rest).trim();
-        settings.push(Setting { line, key: key.to_owned(), value: value.to_owned() });
+        settings.push(Node {
+            line,
+            syntax: Syntax::Properties,
+            ..Node::default().with(key, value)
+        });
     }
     settings
 }
 
-/// Reads the directives of Redis and Sentinel. Those of Sentinel lose the name of their primary.
-pub(crate) fn directives(text: &str) -> Result<Vec<Setting>, Wrong> {
-    let (mut settings, mut monitored) = (Vec::new(), None);
-    for (line, text) in (1..).zip(text.to_lowercase().lines()) {
-        let words: Vec<&str> =
-            text.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
-        let (key, values) = match &words[..] {
-            [] => continue,
-            [first, ..] if first.starts_with('#') => continue,
-            ["sentinel", "monitor", name, _, _, quorum @ ..] => {
-                if monitored.replace((*name).to_owned()).is_some_and(|other| other != *name) {
-                    return Err((
-                        line,
-                        "a second primary is monitored: keep only the lines of one".to_owned(),
-                    ));
-                }
-                ("quorum", quorum)
-            }
-            ["sentinel", key, _, values @ ..] | [key, values @ ..] => (*key, values),
-        };
-        settings.push(Setting { line, key: key.to_owned(), value: values.join(" ") });
+/// Reads the directives of Redis, whose names have any letter case.
+fn directives(text: &str) -> Vec<Node> {
+    let mut settings = Vec::new();
+    for (line, text) in (1..).zip(text.lines()) {
+        let words =
+            Vec::from_iter(text.split_whitespace().map(|word| word.trim_matches(['"', '\''])));
+        if let [key, values @ ..] = &words[..]
+            && !key.starts_with('#')
+        {
+            settings.push(Node {
+                line,
+                syntax: Syntax::Directives,
+                ..Node::default().with(&key.to_lowercase(), &values.join(" "))
+            });
+        }
     }
-    Ok(settings)
+    settings
 }
 
 #[cfg(test)]
@@ -141,19 +272,37 @@ mod tests {
 
         #[test]
         fn a_setting_is_found_on_its_line(key in "k[a-z_-]{1,9}", value in "[a-z0-9]{1,9}", comments in 0..4_usize, end in "\r?\n", sign in " ?[=: ] ?") {
-            let above = format!("# {key} 1{end}").repeat(comments);
-            let found = |key: String, below: usize| vec![Setting { line: comments + below, key, value: value.clone() }];
-            prop_assert_eq!(properties(&format!("{above}{key}{sign}\\{end}  {value}{end}")), found(key.clone(), 1));
-            prop_assert_eq!(directives(&format!("{above}SENTINEL {key} m \"{value}\"{end}")), Ok(found(key.clone(), 1)));
-            prop_assert_eq!(yaml(&format!("{above}a:{end}  {key}: '{value}' # x{end}")), Ok(found(format!("a.{key}"), 2)));
+            for (name, text, line) in [
+                ("a.properties", format!("{key}{sign}\\\n  {value}\n"), 1),
+                ("a", format!("{} \"{value}\"\n", key.to_uppercase()), 1),
+                ("a", format!("a:\n  {key}: '{value}' # x\n"), 2),
+                ("a.yml", format!("a: &a\n  {key}: {value}\nb:\n  <<: *a\n"), 2),
+                ("a.yml", format!("data:\n  b: |-\n\n    x=1\n    {key}={value}\n"), 5),
+                ("a.yml", format!("data:\n  b: |-\n    {key} {value}\n"), 3),
+                ("a.j2", format!("a: {{{{ b }}}}\n{{% if c %}}\nd: 1\n{{% endif %}}\n{key}: {value}\n"), 5),
+            ] {
+                let text = (format!("# {key} 1\n").repeat(comments) + &text).replace('\n', &end);
+                let documents = read(0, name, &text).unwrap();
+                let found = documents[0].walk().into_iter().rfind(|node| node.key == key).expect(&text);
+                prop_assert_eq!((found.line, &found.text, found.is_open()), (comments + line, &value, false), "{}", text);
+            }
         }
 
         #[test]
-        fn any_text_is_read_or_refused_at_a_line(text in "([-a:=#&*\\\\'\"{}\\[\\]é \n]|sentinel |monitor ){0,40}") {
-            for read in [yaml(&text), directives(&text), Ok(properties(&text))] {
-                let lines = read.map_or_else(|(line, _)| vec![line], |all| all.iter().map(|it| it.line).collect());
-                prop_assert!(lines.iter().all(|line| (1..=text.lines().count() + 2).contains(line)));
+        fn any_text_is_read_or_refused_at_a_line(text in "([-a:=#&*|$%\\\\'\"{}\\[\\]é \n]|\\{\\{|\\}\\}|\\{% if %\\}|\\{\\{ end \\}\\}|<<: |env: ){0,40}") {
+            for name in ["a", "a.yml", "a.properties"] {
+                let lines = read(0, name, &text).map_or_else(|(line, _)| vec![line], |all| all.iter().flat_map(Node::walk).map(|it| it.line).collect());
+                prop_assert!(lines.iter().all(|line| (1..=text.lines().count() + 3).contains(line)));
             }
         }
+    }
+
+    #[test]
+    fn aliases_cannot_multiply_without_bound() {
+        let levels: String =
+            (1..20).map(|it| format!("a{it}: &a{it} [*a{0}, *a{0}, *a{0}]\n", it - 1)).collect();
+        assert!(
+            read(0, "a.yml", &format!("a0: &a0 x\n{levels}")).unwrap_err().1.contains("aliases")
+        );
     }
 }

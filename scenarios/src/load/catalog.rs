@@ -17,8 +17,8 @@ use crate::base::error::Error;
 use crate::base::overwrite::{self, LARGEST_SCENARIO};
 use crate::base::registry;
 use crate::base::sources::Sources;
-use crate::load::mechanism;
 use crate::load::variant::Variant;
+use crate::load::{mechanism, system_file};
 use crate::systems;
 
 static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
@@ -140,6 +140,9 @@ fn look_up(reference: &str, beside: Option<&Path>) -> Result<Option<Found>, Erro
         return text("stdin".into(), "stdin".into(), bytes, None).map(Some);
     }
     let path = beside.map_or_else(|| PathBuf::from(reference), |folder| folder.join(reference));
+    if let Some(paths) = system_file::parts(reference, beside).filter(|_| !path.is_file()) {
+        return server_files(&paths).map(Some);
+    }
     let named =
         by_name(reference).or_else(|| by_protocol(reference)).or_else(|| by_mechanism(reference));
     match fs::metadata(&path) {
@@ -285,21 +288,35 @@ fn file(path: &Path) -> Result<Found, Error> {
             toml::Value::from(path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         format!("protocol = \"voting\"\nworkload.answers = {name}\n").into_bytes()
     } else {
-        as_scenario(read_limited(file, &shown, path)?, &shown, path)?
+        let bytes = read_limited(file, &shown, path)?;
+        if !shown.ends_with(RESOLVED)
+            && system_file::is_one(path, &crate::base::text_file::text(&bytes))
+        {
+            return server_files(&[path.to_owned()]);
+        }
+        bytes
     };
     text(shown, stem, bytes, Some(path.parent().unwrap_or(Path::new("")).to_owned()))
 }
 
-/// The scenario of a system's own configuration; any other file as it is.
-fn as_scenario(bytes: Vec<u8>, shown: &str, path: &Path) -> Result<Vec<u8>, Error> {
-    let Some(system) = overwrite::system_of(path) else { return Ok(bytes) };
-    let text = crate::base::text_file::text(&bytes);
-    if overwrite::is_scenario(&text) {
-        return Ok(bytes);
+/// A server's own files, which are read together.
+fn server_files(paths: &[PathBuf]) -> Result<Found, Error> {
+    let mut files = Vec::new();
+    for path in paths {
+        overwrite::note_input(path);
+        let bytes = read_limited(
+            fs::File::open(path).map_err(Error::io("read", path))?,
+            &shown(path),
+            path,
+        )?;
+        let text = crate::base::text_file::text(&bytes).replace("\r\n", "\n").replace('\r', "\n");
+        files.push([shown(path), text]);
     }
-    super::system_file::scenario(system, &text).map(String::into_bytes).map_err(|(line, reason)| {
-        let help = format!("synod explain {system} lists its settings");
-        refusal(&format!("{shown}:{line}"), ["cannot read this configuration", &reason], &help)
+    Ok(Found {
+        shown: Vec::from_iter(paths.iter().map(|path| shown(path))).join(system_file::AND),
+        stem: paths[0].file_stem().unwrap_or_default().to_string_lossy().into_owned(),
+        text: system_file::pack(&files),
+        folder: paths[0].parent().map(Path::to_owned),
     })
 }
 

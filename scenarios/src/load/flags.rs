@@ -157,6 +157,7 @@ fn write_out(
     let mut given = Given {
         flags: of(system),
         values: Vec::new(),
+        has_file: root.get(systems::server_file::ServerFile::KEY).is_some(),
         protocol: root.get("protocol").map(plain).unwrap_or_default(),
     };
     for one @ (name, origin, value) in written {
@@ -236,7 +237,7 @@ mod tests {
             for &System { flags, .. } in SYSTEMS {
                 for flag in flags {
                     let meaning = flag.read(&json!(text)).and_then(|value| {
-                        flag.settings(&value, &Given { flags, values: vec![(flag, value.clone())], protocol: Json::Null })
+                        flag.settings(&value, &Given { flags, values: vec![(flag, value.clone())], protocol: Json::Null, has_file: false })
                     });
                     match meaning {
                         Ok(settings) => prop_assert!(settings.keys().all(|key| flag.sets.contains(key)), "{}", flag.name()),

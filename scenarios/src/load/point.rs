@@ -42,6 +42,7 @@ use crate::load::template::{self, Template};
 use crate::load::tolerance::Tolerance;
 use crate::load::variant;
 use crate::load::{form, presets, regions};
+use crate::systems::server_file::ServerFile;
 use crate::team::{liars, panel};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
@@ -284,6 +285,11 @@ impl Point {
         }
         if let Some(system) = self.derived.system {
             resolved["protocol"][RESOLVED_FROM] = json!(system.name);
+        }
+        // Its numbers have become nodes and voters, but a verdict still depends on the rest.
+        let file = ServerFile { copies: None, voters: None, ..self.derived.server_file.clone() };
+        if file != ServerFile::default() {
+            resolved[ServerFile::KEY] = json!(file);
         }
         if let agents @ [_, ..] = self.derived.names.agents(self.entry) {
             resolved["team"] = json!(agents);

@@ -68,6 +68,10 @@ pub(crate) fn place(reference: &str, beside: Option<&Path>) -> Result<String, Er
 
 /// How a file names a path, so that both can move together.
 pub(crate) fn seen_from(file: &Path, path: &str) -> String {
+    if let Some(parts) = super::system_file::parts(path, None) {
+        return Vec::from_iter(parts.iter().map(|it| seen_from(file, &it.to_string_lossy())))
+            .join(super::system_file::AND);
+    }
     let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
     let (Ok(folder), Ok(target)) = (fs::canonicalize(folder), fs::canonicalize(path)) else {
         return path.to_owned();

@@ -38,7 +38,7 @@ use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
 use crate::load::panels;
 use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
-use crate::load::{form, identity, mechanism, phrase};
+use crate::load::{form, identity, mechanism, phrase, system_file};
 use crate::team::TEAM;
 use sim_core::edition::Edition;
 
@@ -130,6 +130,21 @@ pub fn load(
 ) -> Result<(Vec<Scenario>, Sources), Error> {
     let references = references.iter().map(|reference| (&**reference, Files::Found));
     load_with(references, overrides, Profiles::Everywhere, coloured)
+}
+
+/// Reads a scenario only to see what it is, before the arguments that may complete it are understood.
+pub(crate) fn probe(
+    reference: &str,
+    overrides: &Overrides,
+    coloured: bool,
+) -> Result<Scenario, Error> {
+    let (mut all, _) = load_with(
+        std::iter::once((reference, Files::Probed)),
+        overrides,
+        Profiles::Everywhere,
+        coloured,
+    )?;
+    Ok(all.swap_remove(0))
 }
 
 /// Reads the scenarios of a suite: a profile is laid over those that have it.
@@ -279,6 +294,8 @@ pub(crate) fn share_timing<E>(
 enum Files<'a> {
     /// From the disk and the catalogue.
     Found,
+    /// The same, but the values that a server's files leave open have their defaults.
+    Probed,
     /// From these copies, in the order in which they were found.
     Kept(&'a [Found]),
     /// The scenario is this one, and what it names is found.
@@ -307,7 +324,11 @@ fn read(
             })?,
             _ => catalog::find(reference, beside)?,
         };
-        files.push(found.clone());
+        let mut copy = found.clone();
+        if system_file::is_packed(&found.text) && !reference.starts_with(catalog::DATA) {
+            copy.text = system_file::stored(&found.text);
+        }
+        files.push(copy);
         Ok(found)
     };
     let variant = Variant::of(reference);
@@ -401,6 +422,16 @@ fn read(
             Err(more) => errors.extend(more),
         }
     }
+    let is_given = |path: &str| {
+        let is_quoted = path
+            .split_once('.')
+            .is_some_and(|(table, key)| root.get(table).is_some_and(|it| it.get(key).is_some()));
+        matches!(kept, Files::Probed)
+            || is_quoted
+            || root.at(path).is_some()
+            || axes.iter().any(|axis| axis.path == path)
+    };
+    errors.extend(system_file::unanswered(sources, &is_given));
     panels::add_axes(&root, &mut axes);
     let sweeps = |path: &str| axes.iter().find(|axis| axis.path == path);
     if let (Some(_), Some(axis)) = (sweeps("protocol.nodes"), sweeps(grid::TOLERATES)) {
@@ -448,7 +479,9 @@ fn read(
         let idle = exclusions.iter().zip(&counts).filter(|(_, count)| **count == 0);
         errors.extend(idle.map(|(exclusion, _)| exclusion.without_effect()));
     }
-    let mut notes = chain.notes;
+    let mut notes =
+        Vec::from_iter(files.iter().filter_map(|it| system_file::note(&it.shown, &it.text)));
+    notes.extend(chain.notes);
     if !excluded.is_empty() {
         let out = (excluded.len(), grid::count(&axes));
         notes.push(exclude::summary(&exclusions, &counts, out, sources));

@@ -21,6 +21,7 @@ use crate::load::defaults::NEWEST;
 use crate::load::expect;
 use crate::load::flags;
 use crate::load::need::{NEEDS, PACE_NEEDS};
+use crate::systems::server_file::ServerFile;
 
 /// The schema, in draft 7, which editors understand.
 pub fn of_scenarios(entries: &[Entry]) -> Json {
@@ -478,6 +479,7 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "type": "object",
         "description": "Settings of a built-in use case that hold for any number of agents.",
     });
+    keys[ServerFile::KEY] = generator.subschema_for::<ServerFile>().to_value();
     for (system, schema) in flags::sections() {
         keys[system] = schema;
     }

@@ -1,119 +1,229 @@
-//! The scenario that the configuration file of Patroni, Kafka or Sentinel stands for.
+//! A server's own files as the lowest layer of a scenario. Each setting keeps its place in the user's text.
 //!
-//! It has only the settings that the model knows, so no password reaches a folder of results.
+//! That text may have passwords, so results keep only the settings that were read from it.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use crate::base::diagnostic::clean;
-use crate::base::overwrite::system_of;
-use crate::formats::configuration::{self, Setting};
-use crate::formats::sheet::Wrong;
-use crate::load::flags;
+use serde_json::json;
+use sim_core::settings::{Origin, Settings};
 
-/// What the last line of such a scenario begins with. The rest of it says which keys were used.
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::splice;
+use crate::base::numbers::and;
+use crate::base::overwrite;
+use crate::base::sources::Sources;
+use crate::base::values::{inline, plain, settings_at};
+use crate::formats::configuration::{self, Node};
+use crate::systems::SYSTEMS;
+use crate::systems::reading::{self, COPIES, Reading, VOTERS};
+use crate::systems::server_file::ServerFile;
+
+/// Joins the names of files that are read together.
+pub(crate) const AND: &str = "+";
+
+/// A `Found` has one text. That of a server's files has the name and the text of each, with this between them. No
+/// scenario contains it.
+const SEPARATOR: &str = "\0";
+
+/// What the last line of the stored settings begins with. The rest of it says which keys were used.
 const NOTE: &str = "# read as ";
 
-/// What people should know of a scenario that was made from such a file.
-pub(crate) fn note(shown: &str, scenario: &str) -> Option<String> {
-    system_of(Path::new(shown))?;
-    Some(format!("note: {shown} is read as {}", scenario.lines().last()?.strip_prefix(NOTE)?))
+/// Whether a file is a server's, by its content. One with a server's ending is too, so that its errors are not about TOML.
+pub(crate) fn is_one(path: &Path, text: &str) -> bool {
+    if path.extension().is_some_and(|it| it == "toml") || overwrite::is_scenario(text) {
+        return false;
+    }
+    let name = [path.to_string_lossy().into_owned()];
+    overwrite::has_server_ending(path)
+        || documents(0, &name[0], text).is_ok_and(|all| !reading::read(&name, &all).is_empty())
 }
 
-/// Gives Patroni's settings the names of their flags. The last one of a name counts.
-fn of_patroni(mut settings: Vec<Setting>) -> Result<Vec<Setting>, Wrong> {
-    const DYNAMIC: &str = "bootstrap.dcs.";
-    const HOSTS: [&str; 6] =
-        ["etcd3.hosts", "etcd3.host", "etcd3.url", "etcd.hosts", "etcd.host", "etcd.url"];
-    const SECTIONS: [&str; 5] = ["<<", "bootstrap", "dcs", "postgresql", "parameters"];
+fn documents(
+    file: usize,
+    path: &str,
+    text: &str,
+) -> Result<Vec<Node>, crate::formats::sheet::Wrong> {
+    configuration::read(
+        file,
+        &Path::new(path).file_name().unwrap_or_default().to_string_lossy(),
+        text,
+    )
+}
 
-    // The output of `patronictl show-config` has the dynamic settings at the top. In a member's file they have no effect there.
-    let is_of_member =
-        settings.iter().any(|it| it.key == "scope" || it.key.starts_with("bootstrap."));
-    // Patroni asks a single host for the others, so only a list tells their number.
-    let hosts: usize = settings
-        .iter()
-        .filter(|it| HOSTS.contains(&&*it.key))
-        .map(|it| it.value.split(',').count())
-        .sum();
-    // A member's own parameters override the dynamic ones.
-    settings.sort_by_key(|it| !it.key.starts_with(DYNAMIC));
-
-    for Setting { line, key, value } in &mut settings {
-        if value == "*" && key.split('.').all(|step| SECTIONS.contains(&step)) {
-            return Err((*line, "an alias may hide settings: write them out, or use the output of patronictl show-config".to_owned()));
-        }
-        let dynamic = key.strip_prefix(DYNAMIC).or((!is_of_member).then_some(key));
-        *key = match dynamic.unwrap_or(key).strip_prefix("postgresql.parameters.").or(dynamic) {
-            _ if HOSTS.contains(&key.as_str()) && hosts > 1 => {
-                *value = hosts.to_string();
-                HOSTS[0].to_owned()
-            }
-            Some(name) if !HOSTS.contains(&name) => name.to_owned(),
-            _ if key.starts_with("tags.") && value != "false" => continue,
-            _ => format!("local.{key}"),
-        };
-        if key == "pause" && is_on(value) {
-            return Err((*line, "a paused cluster never fails over: remove `pause`".to_owned()));
+/// The files of a reference such as `server.properties+producer.properties`, if it is one. A name may have a `+` too.
+pub(crate) fn parts(reference: &str, beside: Option<&Path>) -> Option<Vec<PathBuf>> {
+    let (mut files, mut pieces) = (Vec::new(), Vec::new());
+    for piece in reference.split(AND).take(if reference.contains(AND) { usize::MAX } else { 0 }) {
+        pieces.push(piece);
+        let path = beside.unwrap_or(Path::new("")).join(pieces.join(AND));
+        if path.is_file() {
+            files.push(path);
+            pieces.clear();
         }
     }
-    Ok(settings)
+    (pieces.is_empty() && files.len() > 1).then_some(files)
 }
 
-fn is_on(value: &str) -> bool {
-    ["true", "on", "yes"].contains(&value.to_lowercase().as_str())
+pub(crate) fn pack(files: &[[String; 2]]) -> String {
+    Vec::from_iter(files.iter().flatten().map(|text| text.replace(SEPARATOR, " "))).join(SEPARATOR)
 }
 
-/// The text of the scenario. Each setting keeps its line, so that an error names the right one.
-pub(crate) fn scenario(system: &str, text: &str) -> Result<String, Wrong> {
-    let settings = match system {
-        "patroni" => of_patroni(configuration::yaml(text)?)?,
-        "kafka" => configuration::properties(text),
-        _ => configuration::directives(text)?,
+pub(crate) fn is_packed(text: &str) -> bool {
+    text.contains(SEPARATOR)
+}
+
+/// The place of a value in a source, or of its line if the value is not written there.
+fn place(sources: &mut Sources, source: usize, (line, value): (usize, &str)) -> Origin {
+    let mut lines = sources.text(source).split_inclusive('\n');
+    let start: usize = lines.by_ref().take(line.saturating_sub(1)).map(str::len).sum();
+    let own = lines.next().unwrap_or_default().trim_end();
+    let (from, to) = match own.find(value).filter(|_| !value.is_empty()) {
+        Some(at) => (at, at + value.len()),
+        None => (own.len() - own.trim_start().len(), own.len()),
     };
+    sources.place(source, start + from..start + to)
+}
 
-    let (mut used, mut missing, mut ignored) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
-    for setting in &settings {
-        let is_failsafe = setting.key == "failsafe_mode" && is_on(&setting.value);
-        match flags::find(system, &setting.key) {
-            Some(flag) if flag.advice().is_some() || is_failsafe => {
-                _ = missing.insert(setting.key.as_str());
-            }
-            Some(flag) => _ = used.insert(flag.name(), setting),
-            None => _ = ignored.insert(setting.key.as_str()),
-        }
+/// Returns the reading, and the number of each file among the sources.
+fn read(packed: &str, sources: &mut Sources) -> Result<(Reading, Vec<usize>), Vec<Diagnostic>> {
+    let (mut names, mut numbers, mut all) = (Vec::new(), Vec::new(), Vec::new());
+    for (file, pair) in Vec::from_iter(packed.split(SEPARATOR)).chunks_exact(2).enumerate() {
+        names.push(pair[0].to_owned());
+        numbers.push(sources.add(pair[0], pair[1]));
+        all.extend(documents(file, pair[0], pair[1]).map_err(|(line, reason)| {
+            vec![
+                Diagnostic::new(
+                    "E0100",
+                    "cannot read this configuration",
+                    place(sources, numbers[file], (line, "")),
+                )
+                .label(reason),
+            ]
+        })?);
     }
-    let usual = ["local.scope", "broker.id", "node.id", "log.dirs", "bootstrap.servers"];
-    if used.is_empty() && missing.is_empty() && !usual.iter().any(|key| ignored.contains(key)) {
-        return Err((
-            1,
-            format!(
-                "a file with this ending is read as the configuration of {system}, but it has none of its settings"
-            ),
+
+    let refuse = |title: String, label: &str| {
+        vec![Diagnostic::new("E0100", clean(&title), Origin(0)).label(label)]
+    };
+    let mut readings = reading::read(&names, &all);
+    if let Some(file) =
+        (0..names.len()).find(|file| readings.iter().all(|it| !it.recognised.contains(file)))
+    {
+        let known =
+            Vec::from_iter(SYSTEMS.iter().filter(|it| it.reader.is_some()).map(|it| it.title));
+        let title = format!(
+            "{} has none of the settings by which the files of {} are recognised",
+            names[file],
+            and(&known)
+        );
+        let error = refuse(title, "name the system, and type its settings").remove(0);
+        return Err(vec![error.help("synod explain SYSTEM lists them")]);
+    }
+    if readings.len() > 1 {
+        let titles = Vec::from_iter(readings.iter().map(|it| it.system.title));
+        return Err(refuse(
+            format!("{} describes both {}", names.join(AND), and(&titles)),
+            "keep only the part of one",
         ));
     }
+    Ok((readings.remove(0), numbers))
+}
 
-    let mut used = Vec::from_iter(used);
-    used.sort_by_key(|(_, setting)| setting.line);
-    let mut lines = Vec::new();
-    for (name, Setting { line, value, .. }) in &used {
-        lines.resize(lines.len().max(line - 1), String::new());
-        lines.push(match value.parse::<u32>() {
-            // Under this name, a command line or a layout can replace it.
-            Ok(copies) if *name == "replication.factor" => format!("nodes = {copies}"),
-            _ => format!("{system}.{name} = {}", toml::Value::from(clean(value))),
-        });
-    }
-
-    let names = Vec::from_iter(used.iter().map(|(_, setting)| setting.key.as_str()));
-    let mut note = format!(
-        "{NOTE}{system}. Used: {}.",
-        if names.is_empty() { "no key".to_owned() } else { names.join(", ") }
+/// The settings of packed files. The values that they leave open are added to `sources`.
+pub(crate) fn settings(packed: &str, sources: &mut Sources) -> Result<Settings, Vec<Diagnostic>> {
+    let (reading, numbers) = read(packed, sources)?;
+    let system = reading.system.name;
+    let whole = sources.add(packed.split(SEPARATOR).next().unwrap_or_default(), "");
+    let mut root = settings_at(
+        &json!({ "protocol": system, ServerFile::KEY: reading.file }),
+        sources.place(whole, 0..0),
     );
-    if !missing.is_empty() {
-        note += &format!(" Not modelled: {}.", Vec::from_iter(missing).join(", "));
+
+    let mut errors = Vec::new();
+    for (node, reason) in reading.errors.iter().take(20) {
+        let origin = place(sources, numbers[node.file], (node.line, &node.text));
+        errors
+            .push(Diagnostic::new("E0110", "cannot use this configuration", origin).label(reason));
     }
-    lines
-        .push(format!("protocol = \"{system}\"\n{note} Other keys, ignored: {}.\n", ignored.len()));
-    Ok(lines.join("\n"))
+    for (&flag, stated) in &reading.flags {
+        let origin =
+            place(sources, numbers[stated.node.file], (stated.node.line, &stated.node.text));
+        let is_count = [COPIES, VOTERS].contains(&flag);
+        let path = format!("{}.{flag}", if is_count { ServerFile::KEY } else { system });
+        match &stated.value {
+            Ok(text) => {
+                let value = if is_count { json!(text.parse::<u32>().ok()) } else { json!(text) };
+                splice(&mut root, &path, origin, settings_at(&value, origin))
+                    .expect("no flag is a part of another");
+            }
+            Err(reason) => sources.open_values.push((path, origin, reason.clone())),
+        }
+    }
+    if errors.is_empty() { Ok(root) } else { Err(errors) }
+}
+
+/// An error for each value that the files leave open, and that nothing else gives. `is_given` knows the paths.
+pub(crate) fn unanswered(
+    sources: &mut Sources,
+    is_given: &dyn Fn(&str) -> bool,
+) -> Vec<Diagnostic> {
+    let mut errors = Vec::new();
+    for (path, origin, reason) in std::mem::take(&mut sources.open_values) {
+        let (system, name) = path.split_once('.').expect("a table and its key");
+        let flag = crate::systems::find(system).and_then(|it| it.flag(name));
+        let (word, key) = match (name, flag) {
+            (COPIES, _) => ("nodes", "nodes"),
+            (_, Some(flag)) => (&*path, flag.sets),
+            _ => (&*path, name),
+        };
+
+        // The model's own key answers it too, and so does any flag that sets only that key.
+        let mut answers = vec![path.clone(), format!("protocol.{key}")];
+        for system in SYSTEMS {
+            let alike = system
+                .flags
+                .iter()
+                .filter(|it| it.name() == name || it.sets == "nodes" && name == COPIES);
+            answers.extend(
+                alike.flat_map(|it| it.names()).map(|name| format!("{}.{name}", system.name)),
+            );
+        }
+        if !answers.iter().any(|path| is_given(path)) {
+            let usual = flag
+                .map(|it| it.default)
+                .filter(|it| !it.is_empty())
+                .map(|it| format!("; the server's default is {it}"));
+            let error =
+                Diagnostic::new("E0109", format!("the value of `{name}` is not known"), origin)
+                    .label(clean(&reason));
+            errors.push(error.help(format!("add {word}=VALUE{}", usual.unwrap_or_default())));
+        }
+    }
+    errors
+}
+
+/// The scenario that results keep in place of packed files; empty if these cannot be read.
+pub(crate) fn stored(packed: &str) -> String {
+    let sources = &mut Sources::default();
+    let (Ok(root), Ok((reading, _))) = (settings(packed, sources), read(packed, sources)) else {
+        return String::new();
+    };
+
+    let mut text = String::new();
+    for (key, value) in plain(&root).as_object().into_iter().flatten() {
+        text += &format!("{key} = {}\n", inline(value));
+    }
+    let used = reading
+        .flags
+        .iter()
+        .filter_map(|(flag, it)| Some(format!("{flag}={}", it.value.as_ref().ok()?)));
+    let used = Some(Vec::from_iter(used).join(", "))
+        .filter(|it| !it.is_empty())
+        .unwrap_or_else(|| "no key".to_owned());
+    text + &format!("{NOTE}{}. Used: {used}.\n", reading.system.name)
+}
+
+/// What people should know of a scenario that was made from such files.
+pub(crate) fn note(shown: &str, stored: &str) -> Option<String> {
+    Some(clean(&format!("note: {shown} is read as {}", stored.lines().last()?.strip_prefix(NOTE)?)))
 }

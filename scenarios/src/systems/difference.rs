@@ -173,3 +173,11 @@ pub(crate) struct Doubt {
 pub(super) fn with_further_fault(runs: &Runs<'_>, outage: f64) -> f64 {
     if runs.faults.len() > 1 { f64::INFINITY } else { outage }
 }
+
+/// An included file, or a part of a template, can change any setting.
+pub(super) const HIDDEN: Difference = key(
+    "include",
+    Case::Always,
+    "has further settings; put them into the file, or add 'server_file.not_modelled=[]' if none matters",
+)
+.worse(&[(Figure::Recovery, Bound::Unknown), (Figure::Loss, Bound::Unknown), (Figure::Latency, Bound::Unknown)]);

@@ -15,6 +15,8 @@ pub(super) enum Form {
     /// A number of seconds, or a time.
     Seconds,
     Count,
+    /// A number that may need more than 32 bits.
+    Large,
     Switch,
     /// A switch with this third position.
     SwitchOr(&'static str),
@@ -46,6 +48,8 @@ pub(crate) struct Given {
     pub(crate) flags: &'static [Flag],
     pub(crate) values: Vec<(&'static Flag, Json)>,
     pub(crate) protocol: Json,
+    /// Whether some are from a server's file, which may well have settings without an effect.
+    pub(crate) has_file: bool,
 }
 
 /// `Long.MAX_VALUE`, by which Kafka turns a limit off.
@@ -101,7 +105,7 @@ impl Form {
             Self::Millis => "milliseconds".to_owned(),
             Self::MillisOrNever => format!("milliseconds, or {JAVA_NEVER} for never"),
             Self::Seconds => "seconds".to_owned(),
-            Self::Count => "a whole number".to_owned(),
+            Self::Count | Self::Large => "a whole number".to_owned(),
             Self::Switch => "true or false".to_owned(),
             Self::SwitchOr(word) => format!("true, false or {word}"),
             Self::Word(words) => words.join(" or "),
@@ -116,7 +120,7 @@ impl Flag {
         Self { rule: Some(rule), ..self }
     }
 
-    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> + Clone {
         self.names.split_whitespace()
     }
 
@@ -175,6 +179,7 @@ impl Flag {
             Form::Millis | Form::MillisOrNever => time("ms"),
             Form::Seconds => time("s"),
             Form::Count => number,
+            Form::Large => text.parse::<i64>().ok().filter(|it| *it >= 0).map(Json::from),
             Form::SwitchOr(third) if text == third => Some(json!(third)),
             Form::Switch | Form::SwitchOr(_) => word(&["true", "on", "yes"])
                 .and(Some(json!(true)))

@@ -1,18 +1,22 @@
 //! What is known of one partition of Kafka.
 
+mod wrappers;
+mod reader;
+
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind, FaultSpec, When};
 use sim_core::settings::{Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
 use super::case::Case::{
-    Both, Not, Of, OfLeader, Own, PowerFailure, Reads, Set, SeveralLost, Silence,
+    Always, Both, Faults, Not, Of, OfLeader, Own, PowerFailure, Reads, Restarts, Set, SeveralLost,
+    Silence,
 };
 use super::case::ends;
 use super::difference::Bound::{By, Computed, Unknown, WholeFault};
 use super::difference::Figure::{Latency, Loss, Outage, Recovery};
-use super::difference::{Difference, LOSES_THE_LAG, differs, minor, starts_slowly};
-use super::flag::Form::{Count, Millis, MillisOrNever, Switch, Word};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, starts_slowly};
+use super::flag::Form::{Count, Large, Millis, MillisOrNever, Switch, Word};
 use super::flag::{Flag, JAVA_NEVER, count, flag, missing, time};
 use super::rules::{Breaches, Remark};
 use super::runs::Runs;
@@ -30,6 +34,7 @@ pub(super) const SYSTEM: System = System {
     bounds: Some(bounds),
     adjust: cap_copies,
     trials: Some(Trials::disagreeing("Kafka 4.4.0 on one machine, where 10 of 23 set-ups agreed")),
+    reader: Some(reader::read),
     ..System::PLAIN
 };
 
@@ -46,6 +51,17 @@ differs("combined controllers", Own(kills_voter), "loses a combined controller w
 differs("eligible leader replicas", Both(&Not(&Set("min_in_sync", "1")), &Own(waits_for_last_in_sync)), "from 4.1 on can elect a replica that left the in-sync set last (KIP-966)").better(&[(Recovery, Computed(|runs, _| runs.millis("session")))]),
 starts_slowly("took up to 11 s to start on a busy machine").worse(&[(Recovery, By(11_000.0))]),
 minor("has many partitions, returns them to their preferred leaders, and lets followers fetch in batches"),
+// A tick is 3 s by default, and an election took 10.7 s.
+key("zookeeper.connect", Faults, "ends a session only at a tick of ZooKeeper, whose own election takes longer").worse(&[(Recovery, By(14_000.0))]),
+key("controller.quorum.election.timeout.ms>1000 controller.quorum.election.backoff.max.ms>1000 \
+         controller.quorum.request.timeout.ms>2000 replica.fetch.backoff.ms>1000 replica.socket.timeout.ms>30000 \
+         controller.socket.timeout.ms>30000", Faults, "servers wait longer during a failover").worse(&[(Recovery, Unknown)]),
+key("retry.backoff.ms>1000 retry.backoff.max.ms>1000 reconnect.backoff.ms>1000 reconnect.backoff.max.ms>1000 \
+         socket.connection.setup.timeout.ms>30000 socket.connection.setup.timeout.max.ms>30000", Faults, "clients wait longer between their attempts").worse(&[(Outage, Unknown)]),
+key("transactional.id", Faults, "producers also need their transaction coordinator").worse(&[(Outage, Unknown)]),
+key("linger.ms>0 replica.fetch.min.bytes>1", Always, "holds a write back until it has a batch").worse(&[(Latency, Unknown)]),
+key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models that").worse(&[(Loss, Unknown)]),
+HIDDEN,
 ];
 
 /// A producer that gives up on a request before there is a successor connects to the silent leader again.
@@ -103,14 +119,9 @@ const FLAGS: &[Flag] = &[
     flag("broker.session.timeout.ms", Millis, "9000", "session"),
     flag("unclean.leader.election.enable", Switch, "false", "promote")
         .by(|it, _| Ok(json!({ "promote": if it == true { "any" } else { "in-sync" } }))),
-    // Where Kafka never syncs, the operating system still writes its pages back.
-    flag(
-        "flush.messages log.flush.interval.messages",
-        Word(&["1", JAVA_NEVER]),
-        JAVA_NEVER,
-        "flush",
-    )
-    .by(|it, _| Ok(if it == "1" { json!({ "flush": "before-ack" }) } else { json!({}) })),
+    // Where Kafka never syncs, the operating system still writes its pages back. A larger count bounds no time.
+    flag("flush.messages log.flush.interval.messages", Large, JAVA_NEVER, "flush")
+        .by(|it, _| Ok(if it == 1 { json!({ "flush": "before-ack" }) } else { json!({}) })),
     flag("flush.ms log.flush.interval.ms", MillisOrNever, JAVA_NEVER, "flush_every").by(|it, _| {
         Ok(if time(it) < Duration::LONGEST { json!({ "flush_every": it }) } else { json!({}) })
     }),

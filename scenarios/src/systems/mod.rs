@@ -1,5 +1,5 @@
 //! The real systems behind the presets. The module of each has its settings and their rules, what the model leaves out,
-//! and what was measured.
+//! what was measured, and the reader of its files.
 
 pub(crate) mod flag;
 pub(crate) mod rules;
@@ -9,6 +9,7 @@ pub(crate) mod runs;
 mod case;
 pub(crate) mod difference;
 mod trials;
+pub(crate) mod reading;
 mod others;
 
 mod etcd;
@@ -33,11 +34,13 @@ use sim_core::simulation::{Entry, Simulation};
 use self::difference::{Difference, Direction, Doubt, Figure};
 use self::flag::Flag;
 pub(crate) use self::others::without_preset;
+use self::reading::Reading;
 use self::rules::{Breaches, Follower, Followers, Remark};
 use self::runs::Runs;
 use self::trials::Trials;
 use crate::base::diagnostic::clean;
 use crate::base::values::text;
+use crate::formats::configuration::Node;
 
 pub(crate) const SYSTEMS: &[System] = &[
     etcd::SYSTEM,
@@ -66,7 +69,7 @@ const OF_RAFT_USERS: &str = "first_leader reads clock_drift_bound max_staleness 
 #[derive(Debug)]
 pub(crate) struct System {
     pub(crate) name: &'static str,
-    title: &'static str,
+    pub(crate) title: &'static str,
     /// Whether a follower passes a request on to the leader.
     pub(crate) forwards: bool,
     differences: &'static [Difference],
@@ -79,6 +82,8 @@ pub(crate) struct System {
 
     /// Its settings under their own names.
     pub(crate) flags: &'static [Flag],
+    /// Finds them in the documents of its own files.
+    pub(crate) reader: Option<fn(&[Node], &mut Reading)>,
     /// Derives values from the written settings of the protocol.
     followers: fn(&Json, &mut Followers<'_>),
     /// Finds the resolved settings of the protocol that the system would refuse.
@@ -108,6 +113,7 @@ impl System {
         not_applicable: "",
         trials: None,
         flags: &[],
+        reader: None,
         followers: |_, _| {},
         bounds: None,
         adjust: |_, _| None,

@@ -1,19 +1,27 @@
 //! What is known of PostgreSQL under Patroni.
 
+mod values;
+mod reader;
+
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::settings::Settings;
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
-use super::case::Case::{Ends, Of, OfLeader, Own};
+use super::case::Case::{
+    Always, Both, Ends, Faults, Of, OfLeader, Own, PowerFailure, Restarts, Set,
+};
 use super::case::ends;
-use super::difference::Bound::{By, WholeFault};
-use super::difference::Figure::Recovery;
-use super::difference::{Difference, LOSES_THE_LAG, differs, minor, starts_slowly};
-use super::flag::Form::{Count, Millis, Seconds, Switch, SwitchOr, Word};
+use super::deployment::region_of;
+use super::difference::Bound::{By, Unknown, WholeFault};
+use super::difference::Figure::{Latency, Loss, Recovery};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, starts_slowly};
+use super::flag::Form::{Count, Large, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, Remark, shortest};
 use super::runs::Runs;
+use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::numbers::spoken;
@@ -29,6 +37,7 @@ pub(super) const SYSTEM: System = System {
     followers,
     has_own_buffers: true,
     adjust: name_loop_wait,
+    reader: Some(reader::read),
     ..System::PLAIN
 };
 
@@ -48,7 +57,41 @@ differs("a store that refuses", Own(kills_store), "gives up after exactly retry_
 starts_slowly("took up to 22 s to recover and promote a restarted primary on a busy machine").worse(&[(Recovery, By(22_000.0))]),
 minor("also needs time to replay the log at a promotion, and to rewind a former primary"),
 minor("writes more bytes to its log than a request has"),
+differs("the sites of the lock", Own(can_lose_unplaced_store), "needs the service that keeps its lock, which may be in the region that fails; voters= or a witness places it").worse(&[(Recovery, WholeFault)]),
+key("failsafe_mode", Own(|runs| !runs.of_controller.is_empty() && runs.faults.is_empty()), "keeps its primary without the lock, while all members answer it").better(&[(Recovery, Unknown)]),
+key("standby_cluster", Always, "only follows another cluster, and takes no writes").worse(&[(Recovery, Unknown), (Loss, Unknown), (Latency, Unknown)]),
+key("fsync!true full_page_writes!true", PowerFailure, "can lose commits or corrupt its data in a power failure").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+key("wal_writer_delay>200", Both(&Set("flush", "background"), &Restarts), "can lose three times that delay").worse(&[(Loss, Unknown)]),
+key("commit_delay>0", Always, "waits before each sync").worse(&[(Latency, Unknown)]),
+key("synchronous_standby_names", Set("acks", "1"), "lets commits wait for these standbys, but may promote another").worse(&[(Recovery, Unknown), (Latency, Unknown)]).better(&[(Loss, Unknown)]),
+key("recovery_min_apply_delay>0 pre_promote primary_race_backoff>0", OfLeader(&Faults), "waits before a promotion").worse(&[(Recovery, Unknown)]),
+key("primary_start_timeout>300 master_start_timeout>300", Ends(Exit::Kill), "tries that long to restart PostgreSQL before a failover").worse(&[(Recovery, Unknown)]),
+key("tags.nofailover tags.failover_priority<1", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "never promotes this member; priority=1,1,0 says which it is").worse(&[(Recovery, Unknown)]),
+key("tags.nosync tags.sync_priority<1", Own(has_open_standbys), "never makes this member a synchronous standby; nosync=n2 says which it is").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+key("tags.replicatefrom tags.nostream", Faults, "does not feed this member from the primary").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+// The preset of Consul takes up to 14.5 s, and ZooKeeper took 10.7 s.
+key("consul zookeeper exhibitor raft", Own(|runs| runs.hit(&runs.all_faults()).among(&runs.voters()) > 0), "keeps its lock in a store whose election can take longer than etcd's").worse(&[(Recovery, By(15_000.0))]),
+HIDDEN,
 ];
+
+fn can_lose_unplaced_store(runs: &Runs<'_>) -> bool {
+    let sites = &runs.simulation.setup().network.regions;
+    let has_regions = sites
+        .keys()
+        .any(|site| Some(region_of(site)) != sites.keys().next().map(|it| region_of(it)));
+    let mut targets = runs.faults.iter().flat_map(|spec| spec.fault.targets());
+    let hits_site = targets.any(|target| matches!(target, Target::Zone(_) | Target::LeaderRegion));
+    runs.file.seats == Seats::Outside
+        && runs.protocol["voters"].is_null()
+        && has_regions
+        && hits_site
+}
+
+fn has_open_standbys(runs: &Runs<'_>) -> bool {
+    let is_tagged = !runs.protocol["nosync"].is_null()
+        || runs.protocol["sync_priority"].as_array().is_some_and(|all| all.contains(&json!(0)));
+    runs.protocol["acks"] != 1 && !is_tagged
+}
 
 fn kills_store(runs: &Runs<'_>) -> bool {
     runs.of_controller.iter().any(|spec| ends(spec, Exit::Kill) || ends(spec, Exit::Stop))
@@ -62,7 +105,7 @@ const FLAGS: &[Flag] = &[
     flag("synchronous_mode", SwitchOr("quorum"), "off", SYNCHRONOUS).by(STANDBYS),
     flag("synchronous_mode_strict", Switch, "off", "min_in_sync").by(|it, all| {
         let is_idle = it == true && all.get("synchronous_mode") == false;
-        if is_idle {
+        if is_idle && !all.has_file {
             Err("this has no effect without synchronous_mode=on".to_owned())
         } else {
             STANDBYS(it, all)
@@ -80,7 +123,7 @@ const FLAGS: &[Flag] = &[
     flag("wal_sender_timeout", Millis, "60000", "max_lag").by(|it, _| {
         Ok(json!({ "max_lag": if time(it).is_zero() { Duration::LONGEST } else { time(it) } }))
     }),
-    flag("maximum_lag_on_failover", Count, "1048576", "max_promotion_lag"),
+    flag("maximum_lag_on_failover", Large, "1048576", "max_promotion_lag"),
     flag("failsafe_mode", Switch, "false", "nothing, since only false is modelled").by(|it, _| {
         let reason = "only false is modelled: the primary steps down whenever it loses etcd";
         if it == true { Err(reason.to_owned()) } else { Ok(json!({})) }

@@ -1,14 +1,16 @@
 //! What is known of Redis under Sentinel.
 
+mod reader;
+
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
 use super::case::CUTS;
-use super::case::Case::{Both, Not, Of, Own, Restarts, Set};
+use super::case::Case::{Both, Faults, Not, Of, Own, PowerFailure, Restarts, Set};
 use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
-use super::difference::{Difference, LOSES_THE_LAG, differs, starts_slowly};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, starts_slowly};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, shortest};
@@ -25,6 +27,7 @@ pub(super) const SYSTEM: System = System {
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
+    reader: Some(reader::read),
     ..System::PLAIN
 };
 
@@ -47,6 +50,13 @@ differs("the suspicions of single Sentinels", Both(&Of(&[Kind::OneWay]), &Own(ha
 differs("tilt mode", Own(can_tilt), "suspects nobody for 30 s after a Sentinel was paused (tilt mode)").worse(&[(Recovery, By(30_000.0))]),
 differs("the timers of single Sentinels", Own(regains_majority), "keeps counting the silence of a primary while the Sentinels have no majority").better(&[(Recovery, Computed(|runs, it| it - runs.millis("session")))]),
 starts_slowly("sends its replicas a full copy after a restart, which took up to 7 s").worse(&[(Recovery, By(7_000.0))]),
+key("failover-timeout!180000", Own(can_fail_election), "waits twice that time after a failed election").worse(&[(Recovery, Unknown)]),
+key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority=1,1,0 keeps n2 from being promoted").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+key("rename-command", Faults, "cannot fail over unless Sentinel knows the new name").worse(&[(Recovery, Unknown)]),
+key("no-appendfsync-on-rewrite!no", PowerFailure, "does not sync during a rewrite").worse(&[(Loss, To(35_000.0))]),
+key("repl-diskless-sync-delay>5", Restarts, "waits that long before a full copy").worse(&[(Recovery, Unknown)]),
+key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models that").worse(&[(Loss, Unknown)]),
+HIDDEN,
 ];
 
 /// Whether a minority of the Sentinels can declare the primary down.
@@ -105,6 +115,7 @@ fn redis_replicas(given: &Given) -> Json {
 fn redis_log(_: &Json, given: &Given) -> Meaning {
     match (given.get("appendonly") == true, given.get("appendfsync").as_str()) {
         (false, Some("everysec")) => Ok(json!({})),
+        (false, _) if given.has_file => Ok(json!({})),
         (false, _) => Err("appendfsync has no effect without appendonly=yes".to_owned()),
         (true, Some("always")) => Ok(json!({ "flush": "before-ack" })),
         (true, Some("everysec")) => Ok(json!({ "flush": "background", "flush_every": "1s" })),

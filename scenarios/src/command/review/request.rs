@@ -126,10 +126,19 @@ impl Request {
             write: None,
         };
 
-        let mut taken = 0;
+        let (mut taken, mut first_file) = (0, None);
         for place in plain {
             let word = words[place - taken].to_string_lossy().into_owned();
-            if request
+            if std::path::Path::new(&word).is_file() {
+                // The files of one cluster are read together.
+                request.settings.push(clean(&word));
+                let first = *first_file.get_or_insert(place - taken);
+                if first < place - taken {
+                    words[first].push(format!("{}{word}", crate::load::system_file::AND));
+                    words.remove(place - taken);
+                    taken += 1;
+                }
+            } else if request
                 .read(&word)
                 .map_err(|reason| usage(format!("invalid `{}`: {reason}", clean(&word)), EXAMPLE))?
             {

@@ -95,7 +95,8 @@ impl<'a> System<'a> {
             set: if has_file { counts.clone() } else { Vec::new() },
             ..Overrides::default()
         };
-        let mut points = load(&args.scenarios, &own)?.points;
+        let mut points =
+            scenario::probe(&args.scenarios[0], &own, Terminal::colours_errors())?.points;
         if args.scenarios.len() > 1 || !args.over.is_empty() || points.len() != 1 {
             return Err(usage(
                 "a review takes one system, with one value of each setting".to_owned(),
@@ -137,6 +138,11 @@ impl<'a> System<'a> {
         let count = |path: &str| self.alone.document().at(path)?.read::<u32>().ok();
         let given = COPIES.into_iter().filter(|path| is_given(&self.alone, path));
         let mut counts = Vec::from_iter(given.filter_map(count));
+        for (path, value) in crate::load::flags::written(&self.alone.document()) {
+            let count =
+                crate::base::values::text(&crate::base::values::plain(value)).parse::<u32>();
+            counts.extend(count.ok().filter(|_| counts_copies(&path)));
+        }
         counts.sort_unstable();
         counts.dedup();
         counts

@@ -57,5 +57,5 @@ pub(crate) fn load(reference: &str, set: Vec<String>) -> Option<Scenario> {
         return None;
     }
     let overrides = Overrides { set, ..Overrides::default() };
-    scenario::load(&[reference.to_owned()], &overrides, false).ok()?.0.pop()
+    scenario::probe(reference, &overrides, false).ok()
 }

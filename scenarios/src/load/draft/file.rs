@@ -17,8 +17,8 @@ use crate::base::sources::Sources;
 use crate::load::catalog::{self, Find, Found};
 use crate::load::defaults::NEWEST;
 use crate::load::form;
-use crate::load::placement;
 use crate::load::variant::Variant;
+use crate::load::{placement, system_file};
 
 /// How many files may extend each other.
 const LONGEST_CHAIN: usize = 16;
@@ -54,8 +54,12 @@ pub fn extended(
     chain: &mut Chain,
     find: Find<'_>,
 ) -> Result<Settings, LayerError> {
-    let source = sources.add(found.shown.clone(), &*found.text);
-    let root = sources.parse(source)?;
+    let root = if system_file::is_packed(&found.text) {
+        system_file::settings(&found.text, sources)?
+    } else {
+        let source = sources.add(found.shown.clone(), &*found.text);
+        sources.parse(source)?
+    };
     let context = Context { found, is_short: form::is_new(&root), sources, chain, find };
     Ok(Draft::run(root, context, FILE)?.root)
 }
@@ -126,7 +130,6 @@ pub(super) fn read_data_files(draft: &mut Draft<Context<'_>>) -> Step {
 pub(super) fn merge_extended_file(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { found, sources, chain, find, .. } = &mut draft.context;
     chain.files.push(found.shown.clone());
-    chain.notes.extend(crate::load::system_file::note(&found.shown, &found.text));
     if let Some(extends) = take(&mut draft.root, "extends") {
         let base = extended_by(&extends, found.folder.as_deref(), sources, chain, find)?;
         chain.notes.extend(replaced_faults(&base, &draft.root, sources));
