@@ -220,7 +220,7 @@ pub(crate) fn stored(packed: &str) -> String {
     let used = Some(Vec::from_iter(used).join(", "))
         .filter(|it| !it.is_empty())
         .unwrap_or_else(|| "no key".to_owned());
-    text + &format!("{NOTE}{}. Used: {used}.\n", reading.system.name)
+    text + &format!("{NOTE}{}. Used: {used}. Arguments replace these.\n", reading.system.name)
 }
 
 /// What people should know of a scenario that was made from such files.

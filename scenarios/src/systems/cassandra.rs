@@ -38,7 +38,7 @@ differs("unsynced writes", PowerFailure, "syncs its commit log every 10 s, so a 
 // The manual of the Java driver, "Query timestamps".
 differs("the clients' clocks", Clocks, "takes timestamps from its drivers, so the clients' clocks matter and not the servers'").better(&[(Loss, Unknown)]),
 differs("copies for each data centre", Both(&Case::Sharded, &Own(loses_node_of_region)), "counts replication_factor in each data centre; here it counts the whole cluster").better(&[(Recovery, Unknown)]),
-differs("the Python driver's routing", Silence, "drivers differ: with one of three nodes silent, 41 % of the requests failed under Python and 0.1 % under Java").worse(&[(Unavailability, WholeFault)]),
+differs("the Python driver's routing", Silence, "drivers differ: with one of three nodes silent, Python's failed 41 % of its calls, and Java's 0.1 %").worse(&[(Unavailability, WholeFault)]),
 differs("timeouts of coordinators", Of(&[Kind::OneWay]), "coordinators report a timeout, which drivers do not retry at another node").worse(&[(Outage, WholeFault)]),
 differs("refused connections", Both(&Ends(Exit::Kill), &Not(&SeveralLost)), "drivers go to the next node at once if one refuses a connection").better(&[(Unavailability, Unknown)]),
 // `AbstractCommitLogService`.

@@ -205,7 +205,8 @@ impl System {
         let words = match &self.trials {
             None => "never measured",
             Some(trials) if setups.all(|setup| trials.cover(setup)) => "measured in this case",
-            Some(_) => "measured, not validated here",
+            Some(trials) if trials.nodes.is_empty() => "measured, and often off",
+            Some(_) => "measured in other cases",
         };
         format!("{} preset {words}", self.name)
     }

@@ -273,6 +273,15 @@ fn settings_are_found_within_other_files() {
             0,
             "meets",
         ),
+        ("a.yaml", "kraft: {enabled: false}\nzookeeper: {enabled: true}", "FILE", 0, "voters=1"),
+        (
+            "a.yaml",
+            "config: {min.insync.replicas: 2}\npool: {replicas: 1, roles: [controller]}",
+            "FILE",
+            0,
+            "voters=1",
+        ),
+        ("a.yaml", "args: |\n  echo \"sentinel monitor m $HOST 1 3\" >> a", "FILE", 0, "quorum=3"),
         ("settings", MEMBER, "FILE", 0, "is read as patroni"),
         ("a.yml.tpl", template, "FILE", 3, "4 | ttl: ${TTL}"),
         (

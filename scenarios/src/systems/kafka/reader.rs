@@ -81,10 +81,17 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
         of_role(Role::Server).next().filter(|_| !reading.flags.contains_key(COPIES))
     {
         reading.default(COPIES, server, "1");
-        reading.report("Without default.replication.factor, a topic has one copy; replication.factor=3 describes one that was created with more.".to_owned());
+        reading.report("default.replication.factor is absent, so a topic has one copy unless you give replication.factor.".to_owned());
     }
     if !reading.flags.contains_key(VOTERS) {
         reading.file.seats = Seats::WithData;
+        reading.report("No file states the number of controllers, so it is assumed unless you give server_file.voters.".to_owned());
+    }
+    if !reading.flags.contains_key("acks") {
+        reading.report(
+            "No file states the producers' acks, so it is `all` unless you give kafka.acks."
+                .to_owned(),
+        );
     }
 }
 
@@ -149,7 +156,10 @@ fn voters(servers: &[&Node], reading: &mut Reading) {
         };
         reading.count(VOTERS, list, list.items().len());
         if list.items().len() == 1 && list.key != "controller.quorum.voters" && !list.is_open() {
-            reading.report(format!("`{}` has one address, which is taken as one voter; server_file.voters=3 gives their number.", list.key));
+            reading.report(format!(
+                "`{}` has one address, which is one voter unless you give server_file.voters.",
+                list.key
+            ));
         }
     }
 }

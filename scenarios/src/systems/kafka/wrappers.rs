@@ -40,6 +40,7 @@ pub(super) fn sections(documents: &[Node], reading: &mut Reading) -> Vec<(Role, 
     let mut all = Vec::new();
     let (manifests, others): (Vec<&Node>, Vec<&Node>) =
         documents.iter().partition(|it| it.text_at("apiVersion").starts_with("kafka.strimzi.io"));
+    pools(documents, reading);
     strimzi(&manifests, reading, &mut all);
 
     for document in others {
@@ -139,17 +140,31 @@ fn gather_prefixed(node: &Node, path: &str, all: &mut Vec<(usize, Node)>) {
     }
 }
 
-fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
-    let mut controllers = Vec::new();
+/// The pools of nodes that have the role of a controller, in a manifest or in the values that make one.
+fn pools(documents: &[Node], reading: &mut Reading) {
+    let mut sizes = Vec::new();
     reading.file.seats = Seats::OwnMachines;
+    for pool in documents.iter().flat_map(Node::walk).filter(|it| it.text_at("enabled") != "false")
+    {
+        let roles = pool.get("roles").map(Node::items).unwrap_or_default();
+        if roles.contains(&"controller") {
+            sizes.extend(pool.get("replicas").cloned());
+            if roles.len() > 1 {
+                reading.file.seats = Seats::WithData;
+            }
+        }
+    }
+    reading.sum(VOTERS, &sizes);
+}
+
+fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
     for manifest in manifests {
         let mut config = manifest.children_at("spec.kafka.config").to_vec();
-        let roles = manifest.at("spec.roles").map(Node::items).unwrap_or_default();
         match manifest.text_at("kind") {
             "Kafka" => {
                 if let Some(ensemble) = manifest.at("spec.zookeeper.replicas") {
                     config.push(ensemble.with("zookeeper.connect", ""));
-                    controllers.push(ensemble.clone());
+                    reading.sum(VOTERS, std::slice::from_ref(ensemble));
                 }
                 all.push((Role::Server, section(manifest, config)));
             }
@@ -160,22 +175,13 @@ fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node
                 );
                 all.push((Role::Topic, section(manifest, config)));
             }
-            "KafkaNodePool" => {
-                reading.recognised.insert(manifest.file);
-                controllers.extend(
-                    manifest.at("spec.replicas").filter(|_| roles.contains(&"controller")).cloned(),
-                );
-                if roles.len() > 1 {
-                    reading.file.seats = Seats::WithData;
-                }
-            }
+            "KafkaNodePool" => _ = reading.recognised.insert(manifest.file),
             _ => continue,
         }
         if manifest.walk().iter().any(|it| it.key == "type" && it.text == "ephemeral") {
             reading.lacks("ephemeral");
         }
     }
-    reading.sum(VOTERS, &controllers);
 }
 
 /// The values of a chart, such as Bitnami's. Its sections of Kafka's own keys are found like any others.
@@ -185,7 +191,12 @@ fn chart(document: &Node, reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
         ["image.repository", "image"].iter().any(|path| values.text_at(path).ends_with("kafka"));
     let has_pools = values.at("controller.replicaCount").is_some()
         && values.any("broker kraft listeners").is_some();
-    if !has_image && !has_pools {
+    let has_ensemble = values.at("zookeeper.enabled").is_some()
+        && values
+            .walk()
+            .iter()
+            .any(|it| it.key.starts_with("KAFKA_") || it.is("kraft defaultReplicationFactor"));
+    if !has_image && !has_pools && !has_ensemble {
         return;
     }
 
@@ -198,6 +209,7 @@ fn chart(document: &Node, reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
     if let Some(zookeeper) = values.get("zookeeper").filter(|it| it.text_at("enabled") == "true") {
         config.push(zookeeper.with("zookeeper.connect", ""));
         reading.sum(VOTERS, zookeeper.get("replicaCount").cloned().as_slice());
+        reading.default(VOTERS, zookeeper, "1");
     } else {
         reading.sum(VOTERS, values.at("controller.replicaCount").cloned().as_slice());
         if values.text_at("controller.controllerOnly") != "true" {

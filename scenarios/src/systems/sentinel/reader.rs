@@ -72,11 +72,24 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     }
 }
 
+/// The directives of a file, with those that a script writes by `echo`.
+fn as_written(file: &Node) -> Node {
+    let mut written = file.with("", "");
+    for node in file.children.iter().filter(|node| node.syntax != Syntax::Yaml) {
+        let echoed = node.text.split('>').next().unwrap_or_default().trim_matches([' ', '"', '\'']);
+        match echoed.split_once(' ').filter(|_| node.key == "echo") {
+            Some((key, text)) => written.children.push(node.with(key, text)),
+            None if node.syntax == Syntax::Directives => written.children.push(node.clone()),
+            None => {}
+        }
+    }
+    written
+}
+
 fn directives(file: &Node, reading: &mut Reading) {
     let is_of_data = |node: &Node| OF_DATA.iter().any(|(_, names, _)| node.is(names));
-    if file.syntax != Syntax::Directives {
-        return;
-    } else if file.get("sentinel").is_some() {
+    let file = &as_written(file);
+    if file.get("sentinel").is_some() {
         sentinel(file, reading);
         for node in file.children.iter().filter(|node| is_of_data(node)) {
             reading.misplaced(node, "in a Sentinel's file; give redis.conf as a further file");
