@@ -157,6 +157,14 @@ impl<'a> Cell<'a> {
         })
     }
 
+    /// Whether its loss misses a limit, while its outage misses none.
+    pub(super) fn fails_by_loss(&self, request: &Request) -> bool {
+        let is_in_time = matches!(self.outage, Outage::None(millis) | Outage::Of(millis) if request.rto.is_none_or(|limit| millis <= limit));
+        self.status == Status::Missed
+            && is_in_time
+            && request.rpo.is_some_and(|limit| self.loss.millis() > limit)
+    }
+
     /// The status that it shows. A layout that never recovers is no choice, although without a limit it is an answer.
     pub(super) fn shown(&self) -> Status {
         if matches!(self.outage, Outage::Never(_)) {

@@ -45,7 +45,7 @@ pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
     let loss = match cell.loss {
         Loss::None => "no loss".to_owned(),
         Loss::Lag(_) => "last writes lost".to_owned(),
-        Loss::Span { millis, .. } => format!("{} of data lost", spoken(millis)),
+        Loss::Span { millis, .. } => format!("last {} lost", spoken(millis)),
         Loss::All => "all data lost".to_owned(),
     };
     [outage, loss]
@@ -277,16 +277,20 @@ fn table(grid: &Grid<'_>, layouts: &[Row<'_>]) -> Vec<Vec<String>> {
     let mut lines =
         vec![line("layout", &|row| row.design.layout.name.clone()), line(measured(grid), &healthy)];
     for (at, failure) in grid.request.failures.iter().enumerate() {
-        let mut add = |name: &str, text: fn(&Cell<'_>) -> Option<String>| {
+        let mut add = |name: &str, text: &dyn Fn(&Cell<'_>) -> Option<String>| {
             lines.push(line(name, &|row| {
                 row.cells[at].as_ref().and_then(text).unwrap_or_else(|| "–".to_owned())
             }));
         };
-        add(&grid.request.heading(*failure), |cell| {
-            Some(format!("{} {}", mark(cell.shown()), figures(cell)[0]))
-        });
-        add("  data", |cell| Some(figures(cell)[1].clone()));
-        add(&format!("  {}", measured(grid)), latency_after);
+        // The mark stands beside the figure that it is about.
+        let marked = |cell: &Cell<'_>, line: usize| {
+            let (text, has_mark) =
+                (&figures(cell)[line], line == usize::from(cell.fails_by_loss(grid.request)));
+            Some(if has_mark { format!("{} {text}", mark(cell.shown())) } else { text.clone() })
+        };
+        add(&grid.request.heading(*failure), &|cell| marked(cell, 0));
+        add("  data", &|cell| marked(cell, 1));
+        add(&format!("  {}", measured(grid)), &latency_after);
     }
     lines
 }

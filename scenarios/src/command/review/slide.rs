@@ -4,6 +4,7 @@ use reports::plot::summary::{self, Summary};
 use sim_core::outcome::Verdict;
 
 use super::grid::{Grid, Row};
+use super::request::{Failure, Level};
 use super::screen;
 use crate::findings::status::Status;
 use crate::load::copies;
@@ -56,6 +57,9 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
                      the latency beside the leader afterwards.".to_owned();
 
     let (mut notes, first) = (screen::doubts(grid), &rows[0].points[0]);
+    if !grid.request.failures.contains(&Failure::Lost(Level::Region)) {
+        notes.push("The loss of a region was not tried.".to_owned());
+    }
     notes.extend(screen::meaning_of_cut(grid));
     if rows.iter().any(|row| row.points[0].derived.deployment.machines().all(|it| !it.votes)) {
         notes.push("Voters that are not drawn run elsewhere, and do not fail here.".to_owned());
@@ -73,6 +77,9 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
             let mut lines = screen::figures(cell);
+            if cell.fails_by_loss(grid.request) {
+                lines.reverse();
+            }
             lines[1].extend(
                 screen::latency_after(cell).map(|time| format!(" · then {measured} {time}")),
             );

@@ -183,7 +183,7 @@ impl<'a> System<'a> {
             let message =
                 format!("{} has {copies} copies, but the configuration has {written}", layout.name);
             let other = if self.written.has(ServerFile::KEY) {
-                format!("add nodes={copies}")
+                format!("add nodes={copies} if the same data is really on {copies} nodes")
             } else {
                 "change the file".to_owned()
             };
