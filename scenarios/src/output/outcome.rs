@@ -134,10 +134,15 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             format!("The property {property} is not guaranteed{}", labels.at(point))
         }
         Fact::Outage { outage: Outage::None, apart: None, .. } => "No outage".to_owned(),
-        Fact::Outage { outage: Outage::None, apart: Some((ref apart, point)), .. } => {
+        Fact::Outage {
+            outage: Outage::None,
+            apart: Some((ref apart, point)),
+            is_of_writes,
+            ..
+        } => {
             format!(
                 "{}{}; the others had no outage",
-                capitalised(&of_apart(apart)),
+                capitalised(&of_apart(apart, is_of_writes)),
                 labels.at(point)
             )
         }
@@ -151,7 +156,7 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
                 outage => format!(" for {}", length(outage, labels)),
             };
             if let Some((apart, point)) = apart {
-                words += &format!("; {}{}", of_apart(apart), labels.at(*point));
+                words += &format!("; {}{}", of_apart(apart, is_of_writes), labels.at(*point));
             }
             words
         }
@@ -177,7 +182,7 @@ fn failed_share(shares: [f64; 2], kinds: Option<[f64; 2]>) -> Option<String> {
     }
 }
 
-fn of_apart(apart: &Apart) -> String {
+fn of_apart(apart: &Apart, is_of_writes: bool) -> String {
     let who = match &apart.regions[..] {
         [] => "clients that were cut off".to_owned(),
         regions => format!("clients in {}", and(regions)),
@@ -185,6 +190,9 @@ fn of_apart(apart: &Apart) -> String {
     let who = if apart.is_rare { format!("in the worst run, {who}") } else { who };
     match apart.outage {
         Observation { censored: true, .. } => format!("{who} waited until the run ended"),
+        outage if is_of_writes => {
+            format!("{who} got no write through for {}", value(UNAVAILABLE, outage))
+        }
         outage => format!("{who} were not served for {}", value(UNAVAILABLE, outage)),
     }
 }

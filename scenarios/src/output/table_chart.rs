@@ -287,6 +287,9 @@ fn without_absent(mut measures: Vec<Measure>, rows: &[Row]) -> Vec<Measure> {
         occurs(measure) || !measure.metric.ends_with("_ms") || is_outage(measure) && has_outage
     });
 
+    // During an outage, the traffic is mostly retries, and says nothing of the usual cost.
+    measures.retain(|measure| !has_outage || !measure.metric.contains("msgs"));
+
     // A failover or a tail latency that only repeats the outage needs no panel of its own.
     if let Some(outage) =
         measures.iter().find(|it| it.metric == UNAVAILABLE).map(|it| it.values.clone())

@@ -88,7 +88,7 @@ fn a_limit_that_only_the_model_misses_is_undecided_too() {
 #[test]
 fn a_limit_beyond_every_difference_is_decided() {
     check(&[
-        ("kafka crash=leader rto<60s", 0, "kafka preset measured, not validated here"),
+        ("kafka crash=leader rto<60s", 0, "kafka preset measured, and often off"),
         ("kafka crash=leader rto<5s", 12, "max rto"),
         ("kafka crash=leader request.timeout.ms=30000 rto<35s", 0, "Limit met"),
         ("kafka crash=leader failover<15s", 0, "Limit met"),
@@ -109,4 +109,20 @@ fn a_warning_follows_from_what_happened() {
         let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset measured");
         assert!(absent.iter().all(|part| !said.out.contains(part)), "{said:?}");
     }
+}
+
+#[test]
+fn a_chart_of_a_fault_shows_what_its_title_says() {
+    let desk = Desk::new("known-charts");
+    desk.says(
+        "cassandra consistency=ONE,ALL nodes=3 crash=1 for=30s rate=20/s seeds=2 --chart a.svg",
+        0,
+        "",
+    );
+    let chart = desk.text("a.svg");
+    assert!(chart.contains("preset measured") && !chart.contains("messages/op"), "{chart}");
+
+    // The old primary still answers reads.
+    let cut = "patroni synchronous_mode=on regions=frankfurt,paris,london partition=frankfurt for=90s rate=5/s seeds=2";
+    desk.says(cut, 0, "clients in frankfurt got no write through");
 }

@@ -50,11 +50,18 @@ pub(crate) fn of(
         #[cfg(feature = "charts")]
         fault_delay: course.fault_delay,
         #[cfg(feature = "charts")]
-        chart: Some(course.chart(
-            &run,
-            crate::output::outcome::title(&pictured.1),
-            course.overview(),
-        )),
+        chart: Some(
+            course.chart(
+                &[
+                    vec![run.clone()],
+                    crate::findings::real_system::validations(findings.plan.points),
+                ]
+                .concat()
+                .join(" · "),
+                crate::output::outcome::title(&pictured.1),
+                course.overview(),
+            ),
+        ),
     })
 }
 
