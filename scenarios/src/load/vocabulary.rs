@@ -61,7 +61,7 @@ const VALUE_SYNONYMS: [(&str, &str); 5] = [
 
 /// A word in lower case, without the separators of its parts.
 fn folded(word: &str) -> String {
-    word.replace(['-', '.', ' ', ':', '/', '@'], "").to_ascii_lowercase()
+    word.replace(['-', '_', ' '], "").to_ascii_lowercase()
 }
 
 /// What a term can stand for, with `-` or `_` between its parts.
