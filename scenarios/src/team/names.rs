@@ -168,7 +168,7 @@ mod tests {
             "choose(2, n2, n1, n0)"
         );
         assert_eq!(names.to_nodes("code reviewers"), "n0 reviewers");
-        for name in ["2 random", "each region", "zone eu", "a  b", " a"] {
+        for name in ["2 random", "each region", "zone eu", "a\tb", " a"] {
             assert!(flaw(name).is_some(), "{name}");
         }
     }

@@ -69,7 +69,7 @@ fn a_misspelt_key_at_the_top_is_found() {
             4 | limit = 3
               | ^^^^^ did you mean `limits`?
               |
-              = note: expected one of: adapt, adversary, allow_unsafe, answer, append, batch, budget, bug, cassandra, chart, check, clients, clock, cockroachdb, cometbft, compared, consul, corrections, cost, curve, defaults, delta, disk, duration, edition, etcd, example, expect, expect_failure, extends, fault, found, gst, horizon, kafka, keys, kilobyte_cost, known, kubernetes, latency, like, limits, linger, liveness_timeout, loss, matrix, mechanism, memberlist, message_cost, name, network, nodes, order, patience, patroni, payload, per_year, profile, protocol, rate, reads, recovery, regions, riak, round_trip, seeds, send_cost, sentinel, serf, sqs, sui, sweep, sync, team, template, timeout, timing, title, uplink, warm_up, witness, workload, zones
+              = note: expected one of: adapt, adversary, allow_unsafe, answer, append, batch, budget, bug, cassandra, chart, check, clients, clock, cockroachdb, cometbft, compared, consul, corrections, cost, curve, defaults, delta, disk, duration, edition, etcd, example, expect, expect_failure, extends, fault, found, gst, horizon, kafka, keys, kilobyte_cost, known, kubernetes, latency, layout, like, limits, linger, liveness_timeout, loss, matrix, mechanism, memberlist, message_cost, name, network, nodes, order, patience, patroni, payload, per_year, profile, protocol, rate, reads, recovery, regions, riak, round_trip, seeds, send_cost, sentinel, serf, server_file, sqs, sui, sweep, sync, team, template, timeout, timing, title, uplink, warm_up, witness, workload, zones
               = help: after the fix: synod explain vote.toml
 
             1 error. Nothing was run.

@@ -187,7 +187,7 @@ fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
     desk.says(
         "k.toml regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",
         0,
-        "clients in a were not served for 30",
+        "clients in a got no write through for 30",
     );
     desk.says(
         "etcd election-timeout=2500 seeds=0..1 --no-figures",
@@ -247,7 +247,7 @@ fn voters_are_lost_with_their_machines() {
                 "two primaries",
             ),
             (
-                "kafka think=1s zones=3 witness=c crash=a rto<12s rpo=0",
+                "kafka think=1s zones=3 witness=c crash=a failover<12s rto<42s rpo=0",
                 0,
                 "no clients at a witness",
             ),

@@ -253,11 +253,14 @@ fn check(turn: u64) {
             12,
             &format!("expected max {limit} <"),
         );
-        desk.says(
-            &format!("{sweep} {limit}<{above}ms --no-figures --no-extra-runs"),
-            0,
-            "Limit met",
-        );
+
+        // The model meets it. Only a known difference of the real system may leave it open.
+        let line = format!("{sweep} {limit}<{above}ms --no-figures --no-extra-runs");
+        let said = desk.synod(&Vec::from_iter(line.split_whitespace()));
+        let text = Vec::from_iter(said.out.split_whitespace()).join(" ");
+        let may_be_longer = text.contains("the real outage may be up to");
+        assert!(may_be_longer || text.contains("Limit met"), "{text}");
+        said.exits(if may_be_longer { 20 } else { 0 });
     }
 }
 
@@ -303,7 +306,7 @@ fn keys_without_a_quorum_are_an_outage_however_their_clients_wait() {
                 "% of the requests failed for",
             ),
             (&format!("cassandra {half} fail_after=never"), 12, "it is 10"),
-            ("cassandra crash=1 outage<1s availability>95%", 0, "Limit met"),
+            ("cassandra crash=1 outage<1s availability>95%", 20, "Limit met: max outage"),
         ],
     );
 }
@@ -535,7 +538,7 @@ fn nodes_that_are_apart_on_the_ring_share_keys_in_cassandra() {
         &[
             (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<4s"), 20, "16 tokens"),
             (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 20, "up to 8 s"),
-            (&format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"), 20, "may never"),
+            (&format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"), 20, "may be greater"),
             (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<12s"), 0, "met"),
             (&format!("{ring} consistency=one crash=[n0,n3] for=8s outage<4s"), 0, "met"),
             (
@@ -597,8 +600,8 @@ fn the_harm_of_a_store_is_named_and_drawn() {
         ),
         (riak.to_owned(), 0, "No outage"),
         (riak.to_owned(), 0, "stale reads ▃"),
-        (format!("{riak} outage<5s"), 20, "may take up to 75 s"),
-        (format!("{riak} availability>95%"), 20, "may take up to 75 s"),
+        (format!("{riak} outage<5s"), 20, "may be up to 75 s"),
+        (format!("{riak} availability>95%"), 20, "may be up to 75 s"),
         ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),
     ] {
         desk.says(&format!("{line} seeds=3 --no-figures"), code, part);
@@ -610,6 +613,6 @@ fn a_count_after_a_region_is_not_blamed_on_the_fault() {
     let listed = "etcd network.regions.a=[n0,n1] network.regions.b=[n2] round_trip=9ms crash=b";
     says(
         "service-counted",
-        &[("etcd regions=a:2,b:1 crash=a", 3, "list its nodes"), (listed, 0, "3 nodes")],
+        &[("etcd regions=a:2,b:1 crash=a", 3, "a layout does"), (listed, 0, "3 nodes")],
     );
 }

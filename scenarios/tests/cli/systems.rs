@@ -148,14 +148,18 @@ fn an_answer_with_a_preset_says_what_was_measured() {
             "raft like=etcd nodes=3 kill=leader",
             "like=etcd: compared with etcd 3.5.16 on one machine",
         ),
-        ("raft like=etcd nodes=7 kill=leader", "not measured for this case"),
+        ("raft like=etcd nodes=7 kill=leader", "not validated for this case"),
         ("raft like=etcd nodes=3,7 kill=leader", "Not measured for 1 of 2 cases"),
-        ("quorum-store like=riak", "not measured for this case"),
+        ("quorum-store like=riak", "never measured"),
         ("compare raft like=paper,etcd --by like nodes=3 kill=leader", "like=etcd: compared with"),
     ] {
         desk.says(&format!("{words} rate=5/s seeds=0..2 -v"), 0, part);
     }
-    desk.says("raft like=etcd nodes=7 rate=5/s seeds=0..2", 0, "etcd preset, not validated here");
+    desk.says(
+        "raft like=etcd nodes=7 rate=5/s seeds=0..2",
+        0,
+        "etcd preset measured in other cases",
+    );
     for entry in protocols::REGISTRY {
         for preset in entry.presets.iter().filter(|preset| preset.name != "paper") {
             desk.says(&format!("explain {} like={}", entry.name, preset.name), 0, "differs");

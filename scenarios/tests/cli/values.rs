@@ -65,9 +65,9 @@ fn a_cut_has_two_sides_and_a_node_one_place() {
             "n0 is on both sides of this partition",
         ),
         ("[network.regions]\na = [\"n0\"]\nb = [\"n0\"]", "but can be in only one"),
-        ("[network.regions]\n\"a\\u202eb\" = [\"n0\"]", "1 to 64 letters"),
-        ("[network.regions]\n\"<script>\" = [\"n0\"]", "1 to 64 letters"),
-        ("[network.regions]\n\"\" = [\"n0\"]", "1 to 64 letters"),
+        ("[network.regions]\n\"a\\u202eb\" = [\"n0\"]", "up to 64 letters"),
+        ("[network.regions]\n\"<script>\" = [\"n0\"]", "up to 64 letters"),
+        ("[network.regions]\n\"\" = [\"n0\"]", "up to 64 letters"),
     ] {
         with(&desk, lines);
         let said = desk.synod(&["run", "vote.toml"]).exits(3);
