@@ -50,7 +50,7 @@ fn name(point: &Point, with_protocol: bool) -> String {
     }
 }
 
-/// Gives the long form, such as `raft-kv like=etcd`, to the points whose preset another protocol has too.
+/// Gives the long form, such as `raft-kv like=SYSTEM`, to the points whose preset another protocol has too.
 pub(crate) fn tell_apart(points: &mut [Point]) {
     let mut protocols: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for point in points.iter().filter(|point| names_preset(point)) {
