@@ -39,8 +39,11 @@ pub(crate) fn review(
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     let system = System::read(args)?;
+    let layouts = request.layouts.clone().unwrap_or_else(|| system.usual_layouts());
+    let request = &system.with_telling_cut(request, &layouts[0])?;
+
     let (mut designs, mut scenarios) = (Vec::new(), Vec::new());
-    for layout in request.layouts.clone().unwrap_or_else(|| system.usual_layouts()) {
+    for layout in layouts {
         let (design, scenario) =
             system.design(layout, request, designs.is_empty().then_some(&*terminal))?;
         designs.push(design);

@@ -271,6 +271,12 @@ fn named_zones_belong_to_their_region() {
 }
 
 #[test]
+fn the_default_cut_outlasts_the_detection() {
+    let words = "review sentinel down-after-milliseconds=60000 layouts=east:3 failures=cut rpo<5s";
+    Desk::new("review-long-cut").says(&format!("{words} seeds=2 --no-figures"), 12, "cut 120 s");
+}
+
+#[test]
 fn each_level_can_be_cut_off() {
     let layouts =
         review("sentinel layouts=east:3 failures=node,zone,cut,node-cut rpo<1s seeds=1", 12);

@@ -93,6 +93,7 @@ pub(super) fn phrase(statistic: &str, millis: f64) -> String {
     format!("{statistic} {} {time}", if is_strict { "<" } else { "<=" })
 }
 
+#[derive(Clone)]
 pub(crate) struct Request {
     /// The whole line, for a shell.
     pub(super) command: String,
@@ -103,6 +104,7 @@ pub(crate) struct Request {
     pub(super) names_failures: bool,
     /// How long a cut lasts.
     pub(super) cut: Duration,
+    pub(super) names_cut: bool,
     /// The upper limits, in milliseconds.
     pub(super) rto: Option<f64>,
     pub(super) rpo: Option<f64>,
@@ -121,6 +123,7 @@ impl Request {
             failures: Failure::ALL[..4].iter().map(|(_, failure)| *failure).collect(),
             names_failures: false,
             cut: Duration::from_secs(60),
+            names_cut: false,
             rto: None,
             rpo: None,
             write: None,
@@ -175,6 +178,7 @@ impl Request {
                 let millis = limit::time(time).ok().filter(|millis| *millis > 0.0);
                 let millis = millis.ok_or("write a time above 0, such as 60s")?;
                 self.cut = Duration::from_nanos((millis * 1e6).round() as u64);
+                self.names_cut = true;
             }
             ("layouts" | "layout", texts) => {
                 let layouts = self.layouts.get_or_insert_default();

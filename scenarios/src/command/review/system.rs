@@ -13,11 +13,11 @@ use crate::cli::SweepArgs;
 use crate::command::honoured;
 use crate::load::defaults::schemas;
 use crate::load::layers::key_of;
-use crate::load::places;
 use crate::load::point::{Point, inline};
 use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::written::{CommandDefault, Written};
+use crate::load::{pace, places};
 use crate::systems::deployment::Deployment;
 use crate::systems::server_file::ServerFile;
 
@@ -168,6 +168,27 @@ impl<'a> System<'a> {
             ..Layout::read(text).expect("a valid layout")
         })
         .into()
+    }
+
+    /// Lets a cut outlast the system's timeouts, unless the user has given its length. A cut that ends before anybody acts
+    /// would hide what a failover loses.
+    pub(super) fn with_telling_cut(
+        &self,
+        request: &Request,
+        layout: &Layout,
+    ) -> Result<Request, Error> {
+        let mut request = request.clone();
+        if request.names_cut || !request.failures.iter().any(|it| it.is_cut()) {
+            return Ok(request);
+        }
+
+        let calm = Request { failures: Vec::new(), ..request.clone() };
+        let (_, scenario) = self.design(layout.clone(), &calm, None)?;
+        let point = &scenario.points[0];
+        for (_, timeout) in pace::timeouts(point.entry, &point.resolved()["protocol"]) {
+            request.cut = request.cut.max(timeout.max.saturating_add(timeout.max));
+        }
+        Ok(request)
     }
 
     /// With a `terminal`, it also prints the notes on the user's settings.
