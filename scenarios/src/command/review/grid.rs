@@ -59,6 +59,8 @@ pub(super) struct Cell<'a> {
     pub(super) seed: u64,
     /// The runs of the case that has the fewest. Cases share their seeds, so their runs are not independent.
     pub(super) trials: u64,
+    /// What a case that never recovers lacks.
+    pub(super) shortfall: Option<String>,
     /// Why it does not recover, or has its status.
     pub(super) reason: Option<String>,
 }
@@ -124,9 +126,13 @@ impl<'a> Cell<'a> {
         }
 
         let (outage, case, worst) = (longest.outage(), case_of(longest), group.worst()?);
-        let reason = match (outage, &worst.reason) {
+        let shortfall = match outage {
+            Outage::Never(lost) => Some(shortfall(lost, case, longest.point)),
+            _ => None,
+        };
+        let reason = match (&shortfall, &worst.reason) {
             (_, Some(reason)) if !worst.status.passes() => Some((reason.clone(), case_of(worst))),
-            (Outage::Never(lost), _) => Some((shortfall(lost, case, longest.point), case)),
+            (Some(shortfall), _) => Some((shortfall.clone(), case)),
             (_, reason) => reason.clone().map(|reason| (reason, case_of(worst))),
         };
 
@@ -153,6 +159,7 @@ impl<'a> Cell<'a> {
             result: longest,
             seed: longest.worst_seed(UNAVAILABLE),
             trials: group.points.iter().map(PointResult::runs).min()?,
+            shortfall,
             reason: reason.map(|(reason, case)| format!("{reason} (target: {})", case.label)),
         })
     }

@@ -3,7 +3,7 @@
 use reports::plot::summary::{self, Summary};
 use sim_core::outcome::Verdict;
 
-use super::grid::{Grid, Row};
+use super::grid::{Grid, Loss, Row};
 use super::request::{Failure, Level};
 use super::screen;
 use crate::findings::status::Status;
@@ -83,6 +83,11 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
             lines[1].extend(
                 screen::latency_after(cell).map(|time| format!(" · then {measured} {time}")),
             );
+            // A cell has room for what remains, but not for what would be needed.
+            if let Some(shortfall) = cell.shortfall.as_ref().filter(|_| cell.loss != Loss::All) {
+                let remaining = shortfall.split_once(", ").map_or(shortfall.as_str(), |it| it.0);
+                lines[1] += &format!(" · {remaining}");
+            }
             cells.push((
                 grid.request.heading(*failure),
                 lines,
