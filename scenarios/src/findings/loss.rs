@@ -53,13 +53,17 @@ impl Loss {
         let mut is_exposed = false;
         let mut unsynced = 0.0;
         for first in faults {
+            if copies.are_all_among(&crashed(&|spec| spec.when == first.when && is_wipe(spec))) {
+                return Self::All;
+            }
+
             let takes_data = |spec: &FaultSpec| {
-                let is_wipe =
-                    matches!(spec.fault, Fault::Crash { loss: fault::Loss::Everything, .. });
                 let hands_over = spec.fault.exit() == Exit::Stop && point.simulation.hands_over();
                 spec.when == first.when
                     && !hands_over
-                    && (is_wipe || is_for_good(spec) || replaces_primary(point, &copies, spec))
+                    && (is_wipe(spec)
+                        || is_for_good(spec)
+                        || replaces_primary(point, &copies, spec))
             };
             is_exposed |= copies.can_be_only_on(&crashed(&takes_data));
 
@@ -109,6 +113,10 @@ impl Loss {
             Self::All => f64::INFINITY,
         }
     }
+}
+
+const fn is_wipe(spec: &FaultSpec) -> bool {
+    matches!(spec.fault, Fault::Crash { loss: fault::Loss::Everything, .. })
 }
 
 /// Whether a run lost a write. A quorum store's metric would also count the writes that concurrent ones overwrite.

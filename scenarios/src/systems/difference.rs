@@ -114,7 +114,8 @@ impl Difference {
         let name = if self.keys.is_empty() {
             self.name.to_owned()
         } else {
-            format!("`{}`", runs.file.not_modelled.iter().find(|key| self.rule_of(key).is_some())?)
+            let key = runs.file.not_modelled.iter().find(|key| self.rule_of(key).is_some())?;
+            if self.name.is_empty() { format!("`{key}`") } else { self.name.to_owned() }
         };
         self.case.holds(runs).then_some(name)
     }
@@ -175,9 +176,12 @@ pub(super) fn with_further_fault(runs: &Runs<'_>, outage: f64) -> f64 {
 }
 
 /// An included file, or a part of a template, can change any setting.
-pub(super) const HIDDEN: Difference = key(
-    "include",
-    Case::Always,
-    "has further settings; put them into the file, or add 'server_file.not_modelled=[]' if none matters",
-)
+pub(super) const HIDDEN: Difference = Difference {
+    keys: "include",
+    ..differs(
+        "the settings that the file inserts",
+        Case::Always,
+        "may behave otherwise; put them into the file, or add 'server_file.not_modelled=[]' if none matters",
+    )
+}
 .worse(&[(Figure::Recovery, Bound::Unknown), (Figure::Loss, Bound::Unknown), (Figure::Latency, Bound::Unknown)]);

@@ -13,7 +13,6 @@ use super::case::Case::{
     Always, Both, Ends, Faults, Of, OfLeader, Own, PowerFailure, Restarts, Set,
 };
 use super::case::ends;
-use super::deployment::region_of;
 use super::difference::Bound::{By, Unknown, WholeFault};
 use super::difference::Figure::{Latency, Loss, Recovery};
 use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, starts_slowly};
@@ -75,15 +74,11 @@ HIDDEN,
 ];
 
 fn can_lose_unplaced_store(runs: &Runs<'_>) -> bool {
-    let sites = &runs.simulation.setup().network.regions;
-    let has_regions = sites
-        .keys()
-        .any(|site| Some(region_of(site)) != sites.keys().next().map(|it| region_of(it)));
     let mut targets = runs.faults.iter().flat_map(|spec| spec.fault.targets());
     let hits_site = targets.any(|target| matches!(target, Target::Zone(_) | Target::LeaderRegion));
     runs.file.seats == Seats::Outside
         && runs.protocol["voters"].is_null()
-        && has_regions
+        && runs.has_regions()
         && hits_site
 }
 

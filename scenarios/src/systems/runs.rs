@@ -8,6 +8,7 @@ use sim_core::id::{NodeId, NodeSet};
 use sim_core::simulation::Simulation;
 use sim_core::target::Target;
 
+use super::deployment::region_of;
 use super::rules::shortest;
 use super::server_file::ServerFile;
 
@@ -105,6 +106,13 @@ impl<'a> Runs<'a> {
     /// A time of the protocol, in milliseconds.
     pub(super) fn millis(&self, key: &str) -> f64 {
         shortest(&self.protocol[key]).unwrap_or_default().as_millis_f64()
+    }
+
+    /// Whether the nodes are in several regions, and not only in the zones of one.
+    pub(super) fn has_regions(&self) -> bool {
+        let mut regions = self.simulation.setup().network.regions.keys().map(|it| region_of(it));
+        let first = regions.next();
+        regions.any(|region| Some(region) != first)
     }
 
     /// The nodes that have a voter of the controller beside them.

@@ -7,7 +7,7 @@ use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
 use super::case::CUTS;
-use super::case::Case::{Both, Faults, Not, Of, Own, PowerFailure, Restarts, Set};
+use super::case::Case::{Both, Faults, Not, Of, OfLeader, Own, PowerFailure, Restarts, Set};
 use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
 use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, starts_slowly};
@@ -47,6 +47,8 @@ LOSES_THE_LAG,
 differs("snapshots", Both(&Set("flush","never"), &Restarts), "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one").better(&[(Loss, To(60_000.0))]),
 differs("the wait after a failed election", Own(can_fail_election), "waits 6 minutes after an election that got no majority of the Sentinels").worse(&[(Recovery, By(360_000.0))]),
 differs("the suspicions of single Sentinels", Both(&Of(&[Kind::OneWay]), &Own(has_low_quorum)), "fails over once `quorum` Sentinels miss the primary, even if most still reach it").worse(&[(Loss, Unknown), (Recovery, WholeFault)]),
+differs("split votes", Both(&OfLeader(&Faults), &Own(can_split_votes)), "can split its votes where a minority may start an election, and then waits 6 minutes").worse(&[(Recovery, By(360_000.0))]),
+differs("failovers that outlast their cause", OfLeader(&Own(ends_during_failover)), "completes a failover even if the primary returns meanwhile").worse(&[(Loss, Unknown)]),
 differs("tilt mode", Own(can_tilt), "suspects nobody for 30 s after a Sentinel was paused (tilt mode)").worse(&[(Recovery, By(30_000.0))]),
 differs("the timers of single Sentinels", Own(regains_majority), "keeps counting the silence of a primary while the Sentinels have no majority").better(&[(Recovery, Computed(|runs, it| it - runs.millis("session")))]),
 starts_slowly("sends its replicas a full copy after a restart, which took up to 7 s").worse(&[(Recovery, By(7_000.0))]),
@@ -69,6 +71,19 @@ fn has_low_quorum(runs: &Runs<'_>) -> bool {
 /// Such a minority starts an election that it cannot win. That matters only if the primary does not return.
 fn can_fail_election(runs: &Runs<'_>) -> bool {
     has_low_quorum(runs) && regains_majority(runs)
+}
+
+/// Over slow links, several Sentinels start an election before they hear of each other.
+fn can_split_votes(runs: &Runs<'_>) -> bool {
+    has_low_quorum(runs) && runs.has_regions() && runs.voters().len() > 2
+}
+
+/// The primary can return after the Sentinels have declared it down, and before they have promoted another.
+fn ends_during_failover(runs: &Runs<'_>) -> bool {
+    let earliest = runs.millis("session");
+    let latest = earliest + runs.millis("heartbeat") + runs.millis("promotion");
+    let mut lengths = runs.faults.iter().filter_map(|spec| spec.lasts);
+    lengths.any(|it| it.max.as_millis_f64() >= earliest && it.min.as_millis_f64() <= latest)
 }
 
 fn regains_majority(runs: &Runs<'_>) -> bool {

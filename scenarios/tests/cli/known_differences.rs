@@ -44,6 +44,12 @@ fn a_limit_that_the_real_system_missed_is_undecided() {
             20,
             "`quorum` Sentinels miss",
         ),
+        (
+            "sentinel regions=a,b,c round_trip=60ms quorum=1 crash=leader rto<20s",
+            20,
+            "lacks split votes",
+        ),
+        ("sentinel partition=leader for=5100ms rpo<2s", 20, "failovers that outlast their cause"),
         ("sentinel pause=n1 at=11s for=3s crash=n0 at=16s rto<10s", 20, "lacks tilt mode"),
         (
             "sentinel min-replicas-to-write=1 appendonly=yes kill=leader for=2s rto<5s",
@@ -94,6 +100,7 @@ fn a_limit_beyond_every_difference_is_decided() {
         ("kafka crash=leader failover<15s", 0, "Limit met"),
         ("kafka crash=n1 rto<15s", 0, "Limit met"),
         ("kafka kill=leader for=60s rto<15s", 0, "Limit met"),
+        ("kafka wipe=all rpo=0", 12, "every copy of some data is lost"),
         ("etcd crash=leader rto<10s", 0, "etcd preset measured in this case"),
         ("cockroachdb crash=leader rto<10s", 0, "cockroachdb preset never measured"),
     ]);

@@ -182,7 +182,7 @@ fn a_key_counts_only_where_its_server_reads_it() {
             "sentinel monitor m a 1 2\ninclude b.conf",
             "FILE crash=leader rto<60s",
             20,
-            "lacks `include`",
+            "lacks the settings that the file inserts",
         ),
     ]);
 }
