@@ -125,6 +125,8 @@ pub(crate) enum Action {
     Log(u32),
     /// The shutdown is complete.
     Exit,
+    /// The connection to this peer is closed.
+    HangUp(NodeId),
 }
 
 /// What is the same for all nodes of a run.
@@ -229,6 +231,7 @@ pub(crate) struct Facts {
     pub(crate) detects_disk_loss: bool,
     /// Whether a deployment stops nodes gracefully.
     pub(crate) deploys_gracefully: bool,
+    pub(crate) clients_keep_connections: bool,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,

@@ -9,6 +9,7 @@ pub mod placement;
 pub mod call_failures;
 pub mod providers;
 pub mod giving_up;
+pub mod process;
 pub mod model_calls;
 pub mod benchmark;
 pub mod problem;

@@ -116,6 +116,16 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         false
     }
 
+    /// Whether a scenario can give its nodes a start-up time and connections, with the keys of
+    /// [`Process`](crate::process::Process).
+    const HAS_PROCESSES: bool = false;
+
+    /// Returns whether a client sends to each node over a TCP connection. What it sends to a node that is cut off or
+    /// has crashed then waits for a retransmission, until it [hangs up](Context::hang_up).
+    fn clients_keep_connections(_config: &Self::Config) -> bool {
+        false
+    }
+
     /// Whether an operator can change the members of the cluster; see
     /// [`on_member_change`](Self::on_member_change).
     const CHANGES_MEMBERS: bool = false;

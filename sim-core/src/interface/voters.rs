@@ -12,6 +12,7 @@ pub struct Voters {
     pub(crate) quorum: u32,
     pub(crate) first_leader: Option<NodeId>,
     pub(crate) is_only_for_failover: bool,
+    pub(crate) share_processes: bool,
 }
 
 impl Voters {
@@ -23,6 +24,7 @@ impl Voters {
             nodes,
             first_leader,
             is_only_for_failover: false,
+            share_processes: false,
         }
     }
 
@@ -30,6 +32,12 @@ impl Voters {
     #[must_use]
     pub fn only_for_failover(self) -> Self {
         Self { is_only_for_failover: true, ..self }
+    }
+
+    /// Returns the same voters as parts of their nodes' processes, so that a kill or a stop ends both.
+    #[must_use]
+    pub fn in_the_same_process(self) -> Self {
+        Self { share_processes: true, ..self }
     }
 }
 

@@ -152,6 +152,8 @@ pub(crate) struct Clients {
     pub(crate) refusal_is_result: bool,
     /// Whether the service has faults, which can stop some of its requests while others are answered.
     pub(crate) has_groups: bool,
+    /// Whether each client waits for a connection of its own, so that one can be served long before another.
+    pub(crate) keep_connections: bool,
     /// Whether requests for different keys need different nodes.
     pub(crate) has_replica_groups: bool,
     /// How long a client waits for a request in all; `None` if until it is answered.
@@ -247,6 +249,7 @@ impl Clients {
             can_be_split: false,
             refusal_is_result: false,
             has_groups: false,
+            keep_connections: false,
             has_replica_groups: false,
             fail_after: None,
             lost: Vec::new(),

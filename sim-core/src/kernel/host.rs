@@ -247,6 +247,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             properties: P::Problem::PROPERTIES,
             detects_disk_loss: P::DETECTS_DISK_LOSS,
             deploys_gracefully: P::deploys_gracefully(&self.config),
+            clients_keep_connections: P::clients_keep_connections(&self.config),
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),

@@ -100,7 +100,7 @@ impl Record<'_> {
     pub(crate) fn served(&self) -> Served {
         let mut deadlines = Deadlines::new(self.first, self.clients);
         let (mut load, mut of_regions) = (Tally::default(), vec![Tally::default(); self.regions]);
-        let (mut is_used, mut bound) = (false, OutageBound::default());
+        let (mut is_used, mut bound) = (false, OutageBound::new(self.clients.keep_connections));
         let requests = self.requests(None).inspect(|request| {
             is_used = true;
             deadlines.add(request);

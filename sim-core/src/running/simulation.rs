@@ -19,6 +19,7 @@ use crate::interface::giving_up::GivingUp;
 use crate::interface::message::{Message as _, Record as _};
 use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
+use crate::interface::process::Process;
 use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
@@ -304,7 +305,10 @@ impl Entry {
                 for keys in load_keys::<P::Problem>() {
                     load = ExtraKeys::describe(Some(keys), load, generator);
                 }
-                [ExtraKeys::describe(P::EXTRA_KEYS, config, generator), load]
+                for keys in protocol_keys::<P>() {
+                    config = ExtraKeys::describe(Some(keys), config, generator);
+                }
+                [config, load]
             },
             build: build::<P>,
         }
@@ -360,7 +364,8 @@ impl<P: Protocol> Experiment<P> {
             changes_members: P::CHANGES_MEMBERS,
         };
         let Self { config, workload, load, setup } = self;
-        let own = P::config_errors_with(config, cluster, extras);
+        let mut own = P::config_errors_with(config, cluster, extras);
+        own.extend(extras.get::<Process>().and_then(Process::error));
         let protocol = [own, bounds::violated(config)];
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
         if extras.edition() >= Edition::V4 {
@@ -691,8 +696,14 @@ fn build<P: Protocol>(
     let without_controller = P::HAS_CONTROLLER.then(|| Box::new(setup.clone()));
     setup.nodes = setup.nodes.saturating_add(P::HAS_CONTROLLER.into());
     let mut extras = Extras::of(&setup.corrections);
-    let in_protocol = |error| ExtraKeys::suggest(P::EXTRA_KEYS, error).under("protocol");
-    let (protocol, more_config) = extras.take(P::EXTRA_KEYS, protocol).map_err(in_protocol)?;
+    let suggest = |error, keys| ExtraKeys::suggest(Some(keys), error);
+    let in_protocol = |error| protocol_keys::<P>().fold(error, suggest).under("protocol");
+    let (mut protocol, mut more_config) = (protocol.clone(), Map::new());
+    for keys in protocol_keys::<P>() {
+        let (others, more) = extras.take(Some(keys), &protocol).map_err(in_protocol)?;
+        protocol = others;
+        more_config.extend(more);
+    }
     let mut experiment = Experiment::<P>::new(protocol.read().map_err(in_protocol)?, setup);
     let Experiment { workload: general, load, setup, .. } = &mut experiment;
     if let Some(replicas) = &without_controller {
@@ -706,13 +717,16 @@ fn build<P: Protocol>(
             own = others;
             more_load.extend(more);
         }
-        let suggest = |error, keys| ExtraKeys::suggest(Some(keys), error);
         *load = own.read().map_err(|error| load_keys::<P::Problem>().fold(error, suggest))?;
         Ok(())
     })?;
     let (config, load) =
         (merged(&experiment.config, more_config), merged(&experiment.load, more_load));
     Ok(Box::new(Configured { experiment, extras, config, load, without_controller }))
+}
+
+fn protocol_keys<P: Protocol>() -> impl Iterator<Item = ExtraKeys> {
+    P::EXTRA_KEYS.into_iter().chain(P::HAS_PROCESSES.then_some(Process::KEYS))
 }
 
 fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {

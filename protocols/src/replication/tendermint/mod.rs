@@ -101,11 +101,12 @@ impl Protocol for Tendermint {
         &[CoverageMark::VIEW_CHANGED, CoverageMark::LEADER_CHANGED, CoverageMark::RETRY_ANSWERED];
     const RISING: &'static [RisingNumber] = &[HEIGHT, ROUND];
     const CLIENTS_ON_NETWORK: bool = true;
+    const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "cometbft",
-        source: "CometBFT 0.38, config/config.go; no empty blocks are made",
+        source: "CometBFT 0.38, config/config.go; no empty blocks are made; under load, only Linux gives up on a peer",
         settings: "view_change_timeout = \"3s\"\ntimeout_prevote = \"1s\"\ntimeout_precommit = \"1s\"\n\
-                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000",
+                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000\npeer_timeout = \"924600ms\"",
     }];
     const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);

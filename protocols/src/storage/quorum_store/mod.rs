@@ -116,6 +116,7 @@ impl Protocol for QuorumStore {
             breaks: &[LEVEL_REGULARITY],
         },
     ];
+    const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = presets::PRESETS;
     const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);

@@ -320,6 +320,11 @@ impl<P: Protocol> Context<'_, P> {
         self.push(Action::Exit);
     }
 
+    /// Closes the connection to `peer`, and drops the messages that wait in it. The next message opens another.
+    pub fn hang_up(&mut self, peer: NodeId) {
+        self.push(Action::HangUp(peer));
+    }
+
     /// Sends a message as from a thread of its own: it waits for no write, not even on a stalled disk.
     pub fn send_past_disk(&mut self, to: NodeId, message: P::Message) {
         let needed = std::mem::replace(&mut self.call.needed, DiskMark::PAST_DISK);

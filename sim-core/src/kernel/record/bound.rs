@@ -27,6 +27,11 @@ pub(super) struct OutageBound {
 }
 
 impl OutageBound {
+    /// For requests that form several groups however alike they are, if `has_several_groups`.
+    pub(super) fn new(has_several_groups: bool) -> Self {
+        Self { has_several_groups, ..Self::default() }
+    }
+
     pub(super) fn add(&mut self, request: &Recorded, end: Time) {
         let Wait { asked, over, fate, unanswered_attempts, .. } = request.wait;
         self.has_failures |=

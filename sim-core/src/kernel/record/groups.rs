@@ -2,7 +2,7 @@
 //!
 //! Any answer ends an outage of the whole service, so that alone would miss a fault that stops only some requests. A
 //! fault affects requests alike that come from one region and side, need the same replicas, and all read or all write.
-//! Each such group is therefore followed by itself too.
+//! Each such group is therefore followed by itself too. So is each client that has a connection of its own.
 
 use super::Record;
 use crate::checking::service::Outage;
@@ -38,13 +38,14 @@ impl Among {
     }
 }
 
-/// Requests that a fault affects alike. `None` stands for all keys, or for reads and writes together.
+/// Requests that a fault affects alike. `None` stands for all keys, for all clients, or for reads and writes together.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Group {
     region: Option<usize>,
     side: u64,
     is_write: Option<bool>,
     replicas: Option<u32>,
+    client: Option<ClientId>,
 }
 
 /// Of equal ones, the first.
@@ -237,9 +238,11 @@ impl Record<'_> {
         let (region, side) = (request.region, self.sides.side(request.place));
         let keys =
             std::iter::once(None).chain(self.clients.has_replica_groups.then_some(Some(replicas)));
-        keys.flat_map(move |replicas| {
-            [None, Some(is_write)].map(|is_write| Group { region, side, is_write, replicas })
-        })
+        let all = Group { region, side, is_write: None, replicas: None, client: None };
+        let own = Group { client: Some(request.client), ..all };
+        let groups = keys.map(move |replicas| Group { replicas, ..all });
+        let groups = groups.chain(self.clients.keep_connections.then_some(own));
+        groups.flat_map(move |group| [group, Group { is_write: Some(is_write), ..group }])
     }
 
     /// The outage of a part, with the share of the load that failed during it.

@@ -50,11 +50,11 @@ impl World<'_> {
             return;
         };
 
-        // A voter is a process of its own, so it outlives the kill of its neighbour, but no fault of their machine.
         let (idle, dead_links) =
             (self.idle_nodes(&|active| !active.over), self.dead_links(&|_| true));
         let runs = |node: &NodeId| {
-            (self.up.contains(*node) || self.is_refusing(*node)) && !idle.contains(*node)
+            (self.up.contains(*node) || self.outlives(&seats.voters, *node))
+                && !idle.contains(*node)
         };
         let running: NodeSet = seats.voters.nodes.iter().filter(runs).collect();
         let followers = |leader: NodeId| -> NodeSet {
@@ -89,6 +89,12 @@ impl World<'_> {
         }
     }
 
+    /// Whether a node is down while its voter runs. One with a process of its own outlives a kill, but no fault of
+    /// their machine.
+    fn outlives(&self, voters: &Voters, node: NodeId) -> bool {
+        !voters.share_processes && self.is_refusing(node)
+    }
+
     /// Whether the primary is among these nodes, and needs no voters to serve with them. That counts only while no quorum
     /// of voters can replace it.
     pub(super) fn serves_without_voters(&self, nodes: &NodeSet) -> bool {
@@ -108,9 +114,9 @@ impl World<'_> {
 
     /// What the voters lack of their quorum, if only these nodes are in use.
     pub(super) fn shortfall_of_voters(&self, in_use: &NodeSet) -> Option<Shortfall> {
-        let Voters { nodes, quorum, .. } = &self.seats.as_ref()?.voters;
-        let machines =
-            nodes.iter().filter(|node| in_use.contains(*node) || self.is_refusing(*node)).collect();
+        let voters @ Voters { nodes, quorum, .. } = &self.seats.as_ref()?.voters;
+        let runs = |node: &NodeId| in_use.contains(*node) || self.outlives(voters, *node);
+        let machines = nodes.iter().filter(runs).collect();
         QuorumGroup::new("voters", nodes.clone(), *quorum).shortfall(&machines)
     }
 }

@@ -75,7 +75,12 @@ impl World<'_> {
         let counts = betrays && is_limited;
         let mut forgetful = if counts { self.forgetful.clone() } else { NodeSet::EMPTY };
         forgetful.extend(self.removed());
-        let view = self.view();
+        let with_starting: NodeSet;
+        let mut view = self.view();
+        if matches!(fault, Fault::Crash { .. }) && !self.starting.is_empty() {
+            with_starting = self.up.iter().chain(self.starting.keys().copied()).collect();
+            view.up = &with_starting;
+        }
         let mut draw = self.nemesis.draw(strike, DrawId::Targets);
         let chosen = Nemesis::resolve(target, &view, view.up, &mut draw);
         let chosen = self.nemesis.each(strike, chosen);
@@ -119,7 +124,7 @@ impl World<'_> {
             Fault::Deploy { target, down, pause, .. } => {
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
                 let nodes = Nemesis::resolve(target, &self.view(), &self.up, &mut draw).len();
-                Some((down.max + *pause) * u64::from(nodes))
+                Some((down.max + self.process.start_up() + *pause) * u64::from(nodes))
             }
             _ => self.nemesis.length(strike),
         };
@@ -222,18 +227,15 @@ impl World<'_> {
                 nodes.iter().for_each(|node| self.plan_clog(active, strike, node));
             }
             Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
-                let victims = self.victims(active, strike, target);
-                self.write_on(active, &victims);
-                self.nemesis.active_faults[active].held = victims;
+                self.nemesis.active_faults[active].held =
+                    self.crash_victims(active, strike, target);
             }
             Fault::Crash { target, after_sends: None | Some(0), .. } => {
-                let victims = self.victims(active, strike, target);
-                self.write_on(active, &victims);
+                let victims = self.crash_victims(active, strike, target);
                 self.crash(&victims, active);
             }
             Fault::Crash { target, after_sends: Some(sends), .. } => {
-                let victims = self.victims(active, strike, target);
-                self.write_on(active, &victims);
+                let victims = self.crash_victims(active, strike, target);
                 for node in victims.iter() {
                     let delayed_crash = DelayedCrash { left: *sends, blown: false, active };
                     self.nodes[node.index()].node_faults().delayed_crash = Some(delayed_crash);
@@ -275,7 +277,8 @@ impl World<'_> {
                 let nodes = self.struck(active, strike, target);
                 self.write(active, Clone::clone);
                 for (turn, node) in (0..).zip(nodes.iter()) {
-                    let start = (down.max + *pause) * turn;
+                    // An operator waits until a node is ready.
+                    let start = (down.max + self.process.start_up() + *pause) * turn;
                     self.after(start, Occurrence::Churn { active, node, turn: 0 });
                 }
             }
@@ -312,6 +315,18 @@ impl World<'_> {
                 self.send_away(active, *clients);
             }
         }
+    }
+
+    /// The running nodes that a crash takes down. It ends those at once that are still starting.
+    fn crash_victims(
+        &mut self,
+        active: usize,
+        strike: FaultOccurrence,
+        target: &Targets,
+    ) -> NodeSet {
+        let victims = self.victims(active, strike, target);
+        self.write_on(active, &victims);
+        self.interrupt_start_ups(active, victims)
     }
 
     /// Draws when a node is clogged and when it is let go.
@@ -424,6 +439,10 @@ impl World<'_> {
         if self.setup.gst != Gst::Auto || self.gst.is_some() {
             return;
         }
+        // No protocol can make progress before its processes and connections are back.
+        if !self.starting.is_empty() || self.resuming().next().is_some() {
+            return;
+        }
         let is_over = match self.has_span {
             true => self.nemesis.is_over_but_for(|fault| self.is_idle(fault)),
             false => self.nemesis.is_over(),
@@ -453,6 +472,10 @@ impl World<'_> {
             .filter(|active| !self.nemesis.active_faults[*active].permanent)
             .collect();
         ending.into_iter().for_each(|active| self.undo(active));
+        for node in Vec::from_iter(self.starting.keys().copied()) {
+            self.end_start_up(node);
+        }
+        self.resume_all();
     }
 
     /// A core that is as small as liveness allows is drawn; whoever is not of it stays away for

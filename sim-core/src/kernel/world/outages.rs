@@ -41,6 +41,7 @@ impl World<'_> {
     pub(super) fn take_down(&mut self, victims: &NodeSet, loss: Loss, keeps: Option<CrashKeeps>) {
         let owned = |instance: InstanceId| victims.contains(NodeId(instance.0));
         self.queue.retain_timers(|(instance, _)| !owned(*instance));
+        self.close_connections_of(victims);
         for identity in victims.iter() {
             let instance = instance_of(identity);
             let node = &mut self.nodes[instance.index()];
@@ -100,25 +101,20 @@ impl World<'_> {
     }
 
     pub(super) fn restart(&mut self, instance: InstanceId) {
-        let node = &mut self.nodes[instance.index()];
-        if node.is_up() {
+        let identity = self.nodes[instance.index()].identity;
+        if self.nodes[instance.index()].is_up() || self.starting.contains_key(&identity) {
             return;
         }
-        node.incarnation += 1;
-        self.ledger.recover();
-        let was_killed = node.has_faults() && std::mem::take(&mut node.node_faults().is_refusing);
-        let identity = node.identity;
+        if !self.is_refusing(identity) {
+            self.lost_power.insert(identity);
+        }
         // Whoever took it down has no more claim to it.
         for active in &mut self.nemesis.active_faults {
             if active.downed.remove(identity) && active.downed.is_empty() {
                 active.record.ended.get_or_insert(self.now);
             }
         }
-        self.common.has_lost_power = !was_killed;
-        self.boot(instance);
-        self.common.has_lost_power = false;
-        self.review_leader();
-        self.review_reach();
+        self.begin_start_up(identity);
     }
 
     /// Keeps account of whether safety's assumptions still hold; they never come back.
@@ -154,7 +150,7 @@ impl World<'_> {
     }
 
     /// Takes records off a disk beside what a crash takes.
-    fn lose_records(&mut self, node: NodeId, loss: Loss) {
+    pub(super) fn lose_records(&mut self, node: NodeId, loss: Loss) {
         if self.nodes[node.index()].disk.lose(loss) > 0 {
             self.count_lost_records(node);
         }

@@ -10,6 +10,7 @@ use crate::values::id::{NodeId, NodeSet};
 impl World<'_> {
     /// Notes what a change of the faults means for the service.
     pub(super) fn review_reach(&mut self) {
+        self.review_stalls();
         self.review_voters();
         if self.clients.has_groups {
             self.review_sites();

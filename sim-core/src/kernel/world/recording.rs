@@ -226,6 +226,8 @@ impl World<'_> {
                 Occurrence::GiveUp { .. } => (EventKind::Patience, None),
                 Occurrence::Strike(_) => (EventKind::Strike, None),
                 Occurrence::StrikeEnd { .. } => (EventKind::StrikeEnd, None),
+                Occurrence::Started { node } => (EventKind::Churn, Some(node)),
+                Occurrence::Resumed { from, .. } => (EventKind::Clog, Some(from)),
                 Occurrence::Disarm => (EventKind::Disarm, None),
                 Occurrence::Gst => (EventKind::Gst, None),
             },

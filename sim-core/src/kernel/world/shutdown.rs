@@ -64,6 +64,11 @@ impl World<'_> {
             for peer in self.setup.cluster().others(node) {
                 self.refuse_message(node, peer);
             }
+            if self.facts.clients_keep_connections {
+                for client in Vec::from_iter(self.clients.ids()) {
+                    self.refuse_message(node, self.common.cluster.node_of(client));
+                }
+            }
         }
         let waiting = self.clients.requests(false).filter(|request| !request.is_answered);
         for request in waiting.filter(|request| gone.contains(request.node)).collect::<Vec<_>>() {
