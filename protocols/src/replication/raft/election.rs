@@ -19,6 +19,9 @@ impl<M: Machine> Raft<M> {
         if self.stopping.is_some() {
             return ctx.exit();
         }
+        if self.has_missed_ticks(ctx) {
+            return;
+        }
         if self.had_contact(ctx) {
             return self.arm_election_timer(ctx);
         }

@@ -24,10 +24,12 @@ presets![
     ],
     [
         "etcd",
-        "etcd 3.6, server/embed/config.go; its library go.etcd.io/raft applies changes of members late",
+        "etcd 3.6, server/embed/config.go and rafthttp; its library go.etcd.io/raft applies changes of members late; \
+         the start-up was measured",
         "election_timeout = \"1s..2s\"\nheartbeat = \"100ms\"\npre_vote = true\ncheck_quorum = true\n\
          snapshot_after = 10000\ntrailing_entries = 5000\nmember_changes_at = \"apply\"\n\
-         timers = \"ticks\"\nleader_writes = \"blocking\"\ntransfer = true\ntransfer_on_removal = false\ncatch_up = false",
+         timers = \"ticks\"\nleader_writes = \"blocking\"\ntransfer = true\ntransfer_on_removal = false\ncatch_up = false\n\
+         start_up = \"78ms\"\npeer_timeout = \"5s\"\ndial_timeout = \"2s\"",
         "reads = \"read_index\""
     ],
     [

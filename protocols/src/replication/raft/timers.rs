@@ -20,6 +20,10 @@ pub(super) struct Watch {
     phase: Duration,
     /// With ticks: how many make the election timeout.
     ticks: u64,
+    /// With ticks: when the last of them is due.
+    due: Option<Time>,
+    /// With ticks: when a message showed that this time had passed unnoticed.
+    woke: Option<Time>,
     /// With a free-running timer: when it last heard a leader or gave its vote.
     contact: Time,
 }
@@ -61,12 +65,36 @@ impl<M: Machine> Raft<M> {
 
     /// Sets the election timer to the last tick of its timeout.
     #[inline(never)]
-    fn count_ticks(&self, ctx: &mut Context<'_, M>) {
+    fn count_ticks(&mut self, ctx: &mut Context<'_, M>) {
         let tick = ctx.config().heartbeat;
         let last = self.last_tick(ctx.elapsed(), tick);
         let due = (last + self.watch.ticks.max(1)) * tick.as_nanos();
         let now = ctx.elapsed().as_nanos() + self.watch.phase.as_nanos();
-        ctx.set_timer(Timer::Election, Duration::from_nanos(due.saturating_sub(now)));
+        let after = Duration::from_nanos(due.saturating_sub(now));
+
+        if self.is_overdue(ctx) {
+            self.watch.woke = Some(ctx.elapsed());
+        }
+        self.watch.due = ctx.elapsed().checked_add(after);
+        ctx.set_timer(Timer::Election, after);
+    }
+
+    fn is_overdue(&self, ctx: &Context<'_, M>) -> bool {
+        self.watch.due.is_some_and(|due| ctx.elapsed().since(due) > ctx.config().heartbeat)
+    }
+
+    /// Whether the election timer has fired only because the process stood still, in which case it begins anew. Go's
+    /// ticker drops the ticks that nobody takes, so a server that wakes has counted none of them.
+    pub(super) fn has_missed_ticks(&mut self, ctx: &mut Context<'_, M>) -> bool {
+        let woke = self.watch.woke.take();
+        let has_just_woken =
+            woke.is_some_and(|woke| ctx.elapsed().since(woke) < ctx.config().heartbeat);
+        if !has_just_woken && !self.is_overdue(ctx) {
+            return false;
+        }
+        self.watch.due = None;
+        self.count_ticks(ctx);
+        true
     }
 
     /// The number of the last tick up to this time.
