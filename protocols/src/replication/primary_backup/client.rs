@@ -1,10 +1,13 @@
 //! A client: stays with the primary that it knows until a request fails or a lookup names a later one.
 
+mod connection;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::coverage::CoverageMark;
 use sim_core::id::{NodeId, OpId};
 
+use self::connection::Connection;
 use super::config::{Acks, ReadFrom};
 use super::message::{Message, Timer, is_read};
 use super::replica::repeat;
@@ -22,6 +25,8 @@ pub(super) struct Client {
     lookups: u32,
     /// The requests whose last attempt the primary answered with an error. That is no reason to look for another.
     rejected: BTreeSet<OpId>,
+    /// If it has one, that finds the primary and sends it the requests.
+    connection: Option<Connection>,
 }
 
 impl Client {
@@ -36,6 +41,7 @@ impl Client {
             overdue: None,
             lookups: 0,
             rejected: BTreeSet::new(),
+            connection: ctx.config().client_policy().map(|policy| Connection::new(policy, ctx)),
         }
     }
 
@@ -47,10 +53,14 @@ impl Client {
         {
             // Its application has long taken the write for done, and nobody repeats it.
             self.search(ctx);
-            return self.receive(&Message::Reply(op, Response::Written), ctx);
+            return self.answer(op, Response::Written, ctx);
         }
         self.pending.insert(op, (request, retries));
         let is_local = is_read(request) && ctx.config().read_from == ReadFrom::Any;
+        if let Some(connection) = self.connection.as_mut().filter(|_| !is_local) {
+            return connection.submit(op, request, ctx);
+        }
+
         let node = if is_local {
             NodeId((ctx.nearest(op.client).0 + retries) % replicas(ctx.cluster()).n)
         } else {
@@ -62,17 +72,31 @@ impl Client {
         }
     }
 
-    pub(super) fn receive(&mut self, message: &Message, ctx: &mut Context<'_>) {
+    fn answer(&mut self, op: OpId, response: Response, ctx: &mut Context<'_>) {
+        if self.pending.remove(&op).is_none() {
+            return;
+        }
+        self.overdue.take_if(|overdue| *overdue == op);
+        self.rejected.remove(&op);
+        if let Some(connection) = &mut self.connection {
+            connection.on_answer(op);
+        }
+
+        if matches!(response, Response::Value(_)) && ctx.config().read_from != ReadFrom::Log {
+            ctx.announce(CoverageMark::LOCAL_READ.reached());
+        }
+        ctx.answer(op, Indication::Answered(response));
+    }
+
+    pub(super) fn receive(&mut self, from: NodeId, message: &Message, ctx: &mut Context<'_>) {
+        if let Message::Reply(op, response) = *message {
+            return self.answer(op, response, ctx);
+        }
+        if let Some(connection) = &mut self.connection {
+            return connection.receive(from, message, ctx);
+        }
+
         match *message {
-            Message::Reply(op, response) if self.pending.remove(&op).is_some() => {
-                self.overdue.take_if(|overdue| *overdue == op);
-                self.rejected.remove(&op);
-                if matches!(response, Response::Value(_)) && ctx.config().read_from != ReadFrom::Log
-                {
-                    ctx.announce(CoverageMark::LOCAL_READ.reached());
-                }
-                ctx.answer(op, Indication::Answered(response));
-            }
             Message::Primary(epoch, primary) if epoch > self.epoch => {
                 (self.epoch, self.primary) = (epoch, primary);
                 for (op, (request, _)) in &self.pending {
@@ -86,19 +110,26 @@ impl Client {
     }
 
     pub(super) fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
-        if peer == self.primary {
+        if let Some(connection) = &mut self.connection {
+            connection.on_refused(peer, ctx);
+        } else if peer == self.primary {
             self.search(ctx);
         }
     }
 
     fn search(&mut self, ctx: &mut Context<'_>) {
-        if self.overdue.is_none() {
+        if let Some(connection) = &mut self.connection {
+            connection.look_up(ctx);
+        } else if self.overdue.is_none() {
             self.overdue = self.pending.keys().next().copied();
             self.on_timer(Timer::Retry, ctx);
         }
     }
 
     pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        if let Some(connection) = &mut self.connection {
+            return connection.on_timer(timer, ctx);
+        }
         if timer == Timer::Retry {
             if self.overdue.is_none() {
                 return;

@@ -11,6 +11,7 @@ use sim_core::schema;
 use sim_core::time::{Duration, DurationRange};
 
 use super::seating::Seating;
+use crate::support::client_policy::ClientPolicy;
 use crate::support::config_errors::ConfigErrors;
 
 /// The settings of replicas, controller and clients. The defaults lose no acknowledged write.
@@ -126,6 +127,53 @@ pub struct Config {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
     pub nosync: Vec<NodeId>,
+    /// Whether backups fetch their entries, so that only one append is on its way to each. Otherwise the primary
+    /// streams them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false))]
+    pub fetch: bool,
+    /// Whether a replica goes on sending heartbeats while its disk is stalled.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false))]
+    pub heartbeat_past_disk: bool,
+    /// Whether each voter is a part of its node's process, so that a kill or a stop ends both.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "voters"))]
+    pub combined_voters: bool,
+    /// Whether a replica that leaves an in-sync set of fewer than `min_in_sync` may still be promoted, unless it
+    /// restarts uncleanly. No write was acknowledged without it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "min_in_sync!=1"))]
+    pub eligible_leaders: bool,
+    /// The same as `give_up_after`, if the controller refuses connections. Default: that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "give_up_after!=never"))]
+    pub give_up_refused: Option<Duration>,
+    /// Whether a primary that has lost the controller stays for as long as all replicas answer it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "give_up_after!=never"))]
+    pub failsafe: bool,
+    /// Time after which a primary that has restarted and kept its role serves its backups again. Default: 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "on_restart=resume"))]
+    pub full_copy_delay: Option<Duration>,
+    /// How a client finds the primary. Default: by polling.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub client: Option<ClientKind>,
+    /// Time without an answer after which a client closes its connection. Default: `session`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    pub request_timeout: Option<Duration>,
+    /// The first and the longest time that a client waits for a new connection; it doubles with each that fails.
+    /// Default: `request_timeout`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    pub connect_timeout: Option<DurationRange>,
+    /// The first and the longest pause of a client after a failure; it doubles too. Default: `retransmit`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    pub client_backoff: Option<DurationRange>,
 }
 
 impl Default for Config {
@@ -161,6 +209,17 @@ impl Default for Config {
             priority: Vec::new(),
             sync_priority: Vec::new(),
             nosync: Vec::new(),
+            fetch: false,
+            heartbeat_past_disk: false,
+            combined_voters: false,
+            eligible_leaders: false,
+            give_up_refused: None,
+            failsafe: false,
+            full_copy_delay: None,
+            client: None,
+            request_timeout: None,
+            connect_timeout: None,
+            client_backoff: None,
         }
     }
 }
@@ -176,6 +235,17 @@ pub enum Manager {
     Replicas,
     /// Monitors without a standing leader, as in Redis Sentinel. A replaced primary goes on until they reconfigure it.
     Monitors,
+}
+
+/// How a client finds the primary.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ClientKind {
+    /// Once a request is overdue, it asks the controller and the replicas until it is served.
+    Polling,
+    /// It keeps a connection to the primary. Each time that fails, it asks one replica, like Kafka's producer.
+    Connected,
 }
 
 /// From when the silence of a replica counts.
@@ -340,6 +410,18 @@ impl Config {
         self.managed_by.unwrap_or(Manager::Controller)
     }
 
+    /// The times of a connected client; `None` for one that polls.
+    pub(super) fn client_policy(&self) -> Option<ClientPolicy> {
+        let request_timeout = self.request_timeout.unwrap_or(self.session);
+        (self.client == Some(ClientKind::Connected)).then_some(ClientPolicy {
+            request_timeout,
+            connect_timeout: self
+                .connect_timeout
+                .unwrap_or(DurationRange::exactly(request_timeout)),
+            backoff: self.client_backoff.unwrap_or(DurationRange::exactly(self.retransmit)),
+        })
+    }
+
     /// Whether every replica that may become the primary has each acknowledged write on its disk.
     pub(super) fn is_durable(&self) -> bool {
         let has_all = self.promote == Promote::Never
@@ -376,8 +458,18 @@ impl Config {
         }
         errors.need_within("first_leader", 0..=replicas - 1, self.first_leader);
         self.check_seating(replicas, &mut errors);
+        if let Some(policy) = self.client_policy() {
+            errors.need_time("request_timeout", policy.request_timeout, "30s");
+            errors.need_time("connect_timeout", policy.connect_timeout.min, "10s..30s");
+            errors.need_time("client_backoff", policy.backoff.min, "100ms..1s");
+        }
         let session = (self.detection == Detection::LastHeartbeat).then_some(self.session);
-        for (key, time) in [("session", session), ("give_up_after", self.give_up_after.0)] {
+        let limits = [
+            ("session", session),
+            ("give_up_after", self.give_up_after.0),
+            ("give_up_refused", self.give_up_refused),
+        ];
+        for (key, time) in limits {
             if let Some(time) = time.filter(|time| !time.is_zero() && *time <= self.heartbeat) {
                 let heartbeat = self.heartbeat;
                 errors.refuse(

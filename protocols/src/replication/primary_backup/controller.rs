@@ -15,6 +15,7 @@ use sim_core::time::{Duration, DurationRange, Time};
 use self::election::Election;
 use super::config::{Detection, Manager, OnRestart, Promote};
 use super::delays::EXPIRY_POLL;
+use super::eligible::Eligible;
 use super::message::{Heartbeat, Life, Message, Record, Timer, View};
 use super::{Context, marks, replicas};
 
@@ -34,6 +35,10 @@ pub(super) struct Controller {
     refusing: NodeSet,
     /// The replicas that may not be promoted, by their last heartbeats.
     barred: NodeSet,
+    /// `None` unless `eligible_leaders` is set.
+    eligible_leaders: Option<Eligible>,
+    /// The last life of each replica that was heard, unless it has ended with a stop.
+    lives: Vec<Option<Life>>,
 }
 
 /// Starts a session anew, and adds `grace` to it.
@@ -79,7 +84,12 @@ fn first_view(ctx: &mut Context<'_>) -> View {
 
 impl Controller {
     pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
+        let mut eligible = Eligible::default();
         let view = match disk.last() {
+            Some(Stored::Intact(Record::Eligible(stored))) => {
+                eligible = stored.1.clone();
+                stored.0.clone()
+            }
             Some(Stored::Intact(Record::View(view))) => (**view).clone(),
             _ => {
                 let view = first_view(ctx);
@@ -90,6 +100,7 @@ impl Controller {
                 view
             }
         };
+        eligible.revise(&view.in_sync, ctx.config().min_in_sync);
         let controller = Self {
             view,
             sessions: vec![None; replicas(ctx.cluster()).n as usize],
@@ -99,6 +110,8 @@ impl Controller {
             last_primary: None,
             refusing: NodeSet::EMPTY,
             barred: NodeSet::EMPTY,
+            eligible_leaders: ctx.config().eligible_leaders.then_some(eligible),
+            lives: vec![None; replicas(ctx.cluster()).n as usize],
         };
         controller.renew_all(Duration::ZERO, ctx);
         controller
@@ -155,7 +168,13 @@ impl Controller {
                 (self.view.in_sync, self.is_changed) = (in_sync, true);
             }
             Message::Change(..) => ctx.send(from, Message::View(self.view.clone(), None)),
-            Message::Leave(life) if self.life(from) == Some(life) => self.fence(from, ctx),
+            Message::Leave(life) if self.life(from) == Some(life) => {
+                self.lives[from.index()] = None;
+                self.fence(from, ctx);
+            }
+            Message::Sustain(primary) if self.view.primary == Some(primary) => {
+                renew(primary, Duration::ZERO, ctx);
+            }
             _ => {}
         }
         self.publish(ctx);
@@ -167,6 +186,13 @@ impl Controller {
         if has_restarted && ctx.config().on_restart == OnRestart::Rejoin {
             return;
         }
+        let last_life = self.lives[from.index()].replace(heartbeat.life);
+        if let Some(eligible) = &mut self.eligible_leaders
+            && last_life.is_some_and(|life| life != heartbeat.life)
+        {
+            eligible.on_unclean_restart(from);
+        }
+
         self.sessions[from.index()] = Some((heartbeat, ctx.elapsed()));
         self.refusing.remove(from);
         renew(from, Duration::ZERO, ctx);
@@ -232,6 +258,9 @@ impl Controller {
     }
 
     fn appoint(&mut self, primary: Option<NodeId>) {
+        if let Some((eligible, primary)) = self.eligible_leaders.as_mut().zip(primary) {
+            eligible.on_promotion(primary);
+        }
         self.view.epoch += 1;
         (self.view.primary, self.view.life) = (primary, primary.and_then(|node| self.life(node)));
         if primary.is_some_and(|node| !self.view.in_sync.contains(node)) {
@@ -247,7 +276,14 @@ impl Controller {
         }
         if std::mem::take(&mut self.is_changed) {
             self.view.version += 1;
-            ctx.compact(Record::View(Box::new(self.view.clone())));
+            let record = match &mut self.eligible_leaders {
+                None => Record::View(Box::new(self.view.clone())),
+                Some(eligible) => {
+                    eligible.revise(&self.view.in_sync, ctx.config().min_in_sync);
+                    Record::Eligible(Box::new((self.view.clone(), eligible.clone())))
+                }
+            };
+            ctx.compact(record);
             ctx.broadcast(Message::View(self.view.clone(), None));
         }
     }

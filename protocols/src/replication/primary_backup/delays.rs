@@ -9,6 +9,9 @@ pub(super) const LONGEST_POLL: Duration = Duration::from_secs(2);
 /// of it is `STOP_POLLING_INTERVAL`.
 pub(super) const HANDOVER: Duration = Duration::from_millis(1_310);
 
+/// Two attempts of 2 s: Patroni's `call_failsafe_member`.
+pub(super) const FAILSAFE_POLL: Duration = Duration::from_secs(4);
+
 /// How often Patroni looks whether PostgreSQL is promoted: `_wait_promote`.
 pub(super) const STATE_POLL: Duration = Duration::from_secs(1);
 

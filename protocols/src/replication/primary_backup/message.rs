@@ -4,6 +4,7 @@ use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::message;
 use sim_core::time::Time;
 
+use super::eligible::Eligible;
 use crate::problem::kv::{Request, Response};
 
 /// A random number that tells one process of a replica from its earlier ones.
@@ -101,6 +102,18 @@ pub enum Message {
     Detached(Heartbeat),
     /// The primary has too few backups for this write.
     Rejected(OpId),
+    /// A client opens a connection.
+    Connect,
+    /// Its receiver accepts it.
+    Connected,
+    /// The receiver of a lookup knows of no primary.
+    NoPrimary,
+    /// The primary of this epoch has lost the controller, and asks whether it may stay.
+    Failsafe(u64),
+    /// The replica agrees.
+    Accepted(u64),
+    /// A replica has agreed, so it will not replace this primary for another session.
+    Sustain(NodeId),
 }
 
 pub(super) const fn is_read(request: Request) -> bool {
@@ -124,10 +137,10 @@ impl message::Message for Message {
     sim_core::kinds! {
         Self::Request(..) => "request",
         Self::Reply(..) | Self::Rejected(_) => "reply",
-        Self::Lookup => "lookup",
-        Self::Primary(..) => "primary",
-        Self::NotPrimary => "not-primary",
-        Self::Heartbeat(_) | Self::Detached(_) => "heartbeat",
+        Self::Lookup | Self::Connect => "lookup",
+        Self::Primary(..) | Self::Connected => "primary",
+        Self::NotPrimary | Self::NoPrimary => "not-primary",
+        Self::Heartbeat(_) | Self::Detached(_) | Self::Failsafe(_) | Self::Accepted(_) | Self::Sustain(_) => "heartbeat",
         Self::View(..) => "view",
         Self::Change(..) => "change",
         Self::Leave(_) => "leave",
@@ -156,11 +169,13 @@ pub enum Record {
     Entry(usize, Entry, usize),
     /// The log has this length, and a power failure takes none of it.
     Flushed(usize),
+    /// The controller's view, with the replicas outside of its in-sync set that may be promoted.
+    Eligible(Box<(View, Eligible)>),
 }
 
 impl message::Record for Record {
     sim_core::kinds! {
-        Self::View(_) => "view",
+        Self::View(_) | Self::Eligible(_) => "view",
         Self::Entry(..) => "entry",
         Self::Flushed(_) => "flushed",
     }
@@ -198,4 +213,12 @@ pub enum Timer {
     Ship,
     /// At a replaced primary: the monitors reconfigure it.
     Demote,
+    /// At a client: an answer or a connection may be overdue.
+    Timeout,
+    /// At a client: its pause after a failure is over.
+    Reconnect,
+    /// At a primary without the controller: it waits no longer for the replicas.
+    Failsafe,
+    /// At a primary that has restarted: it serves its backups again.
+    FullCopy,
 }

@@ -8,6 +8,7 @@ mod config;
 mod seating;
 mod delays;
 mod presets;
+mod eligible;
 mod message;
 mod marks;
 mod log;
@@ -33,9 +34,11 @@ use sim_core::time::Duration;
 
 use self::client::Client;
 pub use self::config::{
-    Acks, ClientsReach, Config, Detection, Flush, Interval, Manager, OnRestart, Promote, ReadFrom,
+    Acks, ClientKind, ClientsReach, Config, Detection, Flush, Interval, Manager, OnRestart,
+    Promote, ReadFrom,
 };
 use self::controller::Controller;
+pub use self::eligible::Eligible;
 pub use self::message::{Append, Entry, Heartbeat, Message, Progress, Record, Timer, View};
 pub use self::monitor::{LOG_MATCHING, Logs};
 use self::replica::Replica;
@@ -52,7 +55,7 @@ pub struct PrimaryBackup(Role);
 enum Role {
     Replica(Box<Replica>),
     Controller(Box<Controller>),
-    Client(Client),
+    Client(Box<Client>),
     /// A machine with only a voter, which the kernel follows.
     Witness,
 }
@@ -112,6 +115,7 @@ impl Protocol for PrimaryBackup {
         },
     ];
     const MARKS: &'static [CoverageMark] = marks::ALL;
+    const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = presets::ALL;
     const MOST_NODES: u32 = 500;
     const CLIENTS_ON_NETWORK: bool = true;
@@ -157,11 +161,12 @@ impl Protocol for PrimaryBackup {
                 now.config.copies_needed(),
             ),
         ];
-        match (now.config.promote, now.nodes.iter().find_map(|node| node.view())) {
-            (Promote::InSync, Some(view)) => {
-                groups.push(QuorumGroup::new("in-sync replicas", view.in_sync.clone(), 1));
+        let controller = now.nodes.iter().find_map(|node| node.controller());
+        match (now.config.promote, controller) {
+            (Promote::InSync, Some(controller)) => {
+                groups.push(QuorumGroup::new("in-sync replicas", controller.complete(), 1));
             }
-            (Promote::Quorum, Some(view)) if view.primary.is_none() => {
+            (Promote::Quorum, Some(Controller { view, .. })) if view.primary.is_none() => {
                 let needed = now.config.reports_needed(&view.in_sync);
                 groups.push(QuorumGroup::new("in-sync replicas", view.in_sync.clone(), needed));
             }
@@ -172,7 +177,6 @@ impl Protocol for PrimaryBackup {
             )),
             _ => {}
         }
-        let controller = now.nodes.iter().find_map(|node| node.controller());
         if let Some(eligible) = controller.and_then(|it| it.eligible(now.config)) {
             groups.push(QuorumGroup::new("replicas that may be promoted", eligible, 1));
         }
@@ -181,8 +185,11 @@ impl Protocol for PrimaryBackup {
 
     fn voters(config: &Config, cluster: Cluster) -> Option<Voters> {
         let seats = config.seats(replicas(cluster))?;
-        let voters =
+        let mut voters =
             Voters::new(seats, config.voter_quorum.unwrap_or(0), config.leading_voter.map(NodeId));
+        if config.combined_voters {
+            voters = voters.in_the_same_process();
+        }
         Some(if config.manager() == config::Manager::Monitors {
             voters.only_for_failover()
         } else {
@@ -199,7 +206,15 @@ impl Protocol for PrimaryBackup {
     fn implied_timeout(config: &Config) -> Option<Duration> {
         // The longest lag stands for no limit, which no run waits for.
         let lag = if config.max_lag < Duration::LONGEST { config.max_lag } else { Duration::ZERO };
-        Some(lag.max(config.session.saturating_add(config.promotion)))
+        let of_client =
+            config.client_policy().map(|it| it.request_timeout.max(it.connect_timeout.max));
+        let longest =
+            lag.max(of_client.unwrap_or_default()).max(config.full_copy_delay.unwrap_or_default());
+        Some(longest.max(config.session.saturating_add(config.promotion)))
+    }
+
+    fn clients_keep_connections(config: &Config) -> bool {
+        config.client_policy().is_some()
     }
 
     fn clients_reach_both_sides(config: &Config) -> bool {
@@ -216,7 +231,7 @@ impl Protocol for PrimaryBackup {
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
         Self(if ctx.client().is_some() {
-            Role::Client(Client::boot(ctx))
+            Role::Client(Box::new(Client::boot(ctx)))
         } else if ctx.me() == controller_of(ctx.cluster()) {
             Role::Controller(Box::new(Controller::boot(disk, ctx)))
         } else if ctx.config().without_data.contains(&ctx.me()) {
@@ -236,7 +251,7 @@ impl Protocol for PrimaryBackup {
         match &mut self.0 {
             Role::Replica(replica) => replica.step(ctx, |it, ctx| it.receive(from, message, ctx)),
             Role::Controller(controller) => controller.receive(from, message, ctx),
-            Role::Client(client) => client.receive(&message, ctx),
+            Role::Client(client) => client.receive(from, &message, ctx),
             Role::Witness => {}
         }
     }
@@ -258,7 +273,7 @@ impl Protocol for PrimaryBackup {
 
     fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         match &mut self.0 {
-            Role::Replica(replica) => replica.on_refused(peer),
+            Role::Replica(replica) => replica.on_refused(peer, ctx),
             Role::Controller(controller) => controller.on_refused(peer, ctx),
             Role::Client(client) => client.on_refused(peer, ctx),
             Role::Witness => {}

@@ -5,8 +5,9 @@ use sim_core::protocol::Preset;
 pub(super) const ALL: &[Preset] = &[
     Preset {
         name: "kafka",
-        source: "Apache Kafka 3.9 with KRaft, one partition: KRaftConfigs.java, QuorumConfig.java, ReplicationConfigs.java and \
-                 ProducerConfig.java; Linux writes pages back after 30 s",
+        source: "Apache Kafka 4, one partition and the Java producer: KRaftConfigs.java, QuorumConfig.java, \
+                 ReplicationConfigs.java and ProducerConfig.java; Linux writes pages back after 30 s; the start-up was \
+                 measured",
         settings: r#"acks = "in-sync"
 min_in_sync = 1
 max_lag = "30s"
@@ -21,6 +22,17 @@ on_restart = "rejoin"
 transfer = true
 read_from = "primary"
 voter_election = "1500ms..2s"
+fetch = true
+heartbeat_past_disk = true
+combined_voters = true
+eligible_leaders = true
+start_up = "5973ms"
+peer_timeout = "30s"
+dial_timeout = "10s"
+client = "connected"
+request_timeout = "30s"
+connect_timeout = "10s..30s"
+client_backoff = "100ms..1s"
 lookup = "300s"
 retransmit = "100ms""#,
     },
@@ -28,7 +40,7 @@ retransmit = "100ms""#,
         name: "patroni",
         source: "Patroni 4, docs/dynamic_configuration.rst; a primary demotes itself after loop_wait + 7/6 retry_timeout \
                  (three hosts of etcd), and drops a silent standby after PostgreSQL's wal_sender_timeout; the promotion \
-                 is from the logs of an idle PostgreSQL 15",
+                 is from the logs of an idle PostgreSQL 15, whose start-up was measured",
         settings: r#"acks = 1
 min_in_sync = 1
 max_lag = "60s"
@@ -41,6 +53,9 @@ max_promotion_lag = 1048576
 managed_by = "replicas"
 voter_election = "1s..2s"
 give_up_after = "21666ms"
+give_up_refused = "20s"
+start_up = "906ms"
+peer_timeout = "60s"
 flush = "before-ack"
 on_restart = "resume"
 transfer = true
@@ -50,8 +65,8 @@ retransmit = "100ms""#,
     },
     Preset {
         name: "sentinel",
-        source: "Redis 7.4, src/sentinel.c and src/config.c; the promotion is from the logs of Sentinel, and clients \
-                 stay with their primary, as in redis-py",
+        source: "Redis 7.4, src/sentinel.c and src/config.c; the promotion is from the logs of Sentinel, the start-up \
+                 was measured, and clients stay with their primary, as in redis-py",
         settings: r#"acks = 1
 min_in_sync = 1
 max_lag = "10s"
@@ -66,6 +81,10 @@ on_restart = "resume"
 transfer = false
 read_from = "primary"
 managed_by = "monitors"
+full_copy_delay = "5s"
+start_up = "40ms"
+peer_timeout = "60s"
+dial_timeout = "60s"
 lookup = "never"
 retransmit = "100ms""#,
     },

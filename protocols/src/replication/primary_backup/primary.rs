@@ -40,6 +40,8 @@ pub(super) struct Primary {
     /// The standbys that it has chosen itself. Writes wait for them before they join the set, so that they can catch up.
     chosen: NodeSet,
     backups: Vec<Backup>,
+    /// Until it has greeted its backups, it sends them nothing.
+    has_greeted: bool,
 }
 
 /// What the primary knows of a backup.
@@ -56,6 +58,8 @@ struct Backup {
     is_moving: bool,
     /// After how many entries the log was sent again since the last probe.
     resent: Option<usize>,
+    /// Where backups fetch: whether it has asked for more, and got nothing yet.
+    is_fetching: bool,
     /// It has all that the primary had at this time. Under load it may never have all that the primary has now.
     caught_up: Time,
     /// The next length to reach, and when the primary had it.
@@ -86,10 +90,11 @@ impl Primary {
             max_lag,
             is_moving: false,
             resent: None,
+            is_fetching: false,
             caught_up: now,
             goal: (log.stored, now),
         };
-        let primary = Self {
+        Self {
             epoch: view.epoch,
             inherited: log.len(),
             sent: log.stored,
@@ -100,14 +105,21 @@ impl Primary {
             proposed: None,
             awaited: view.in_sync.clone(),
             backups: copies.iter().filter(|node| *node != ctx.me()).map(backup).collect(),
-        };
-        for backup in &primary.backups {
-            primary.greet(backup.node, log, ctx);
+            has_greeted: false,
         }
-        primary
+    }
+
+    pub(super) fn greet_all(&mut self, log: &Log, ctx: &mut Context<'_>) {
+        self.has_greeted = true;
+        for backup in &self.backups {
+            self.greet(backup.node, log, ctx);
+        }
     }
 
     pub(super) fn greet(&self, backup: NodeId, log: &Log, ctx: &mut Context<'_>) {
+        if !self.has_greeted {
+            return;
+        }
         let mut epochs = log.epochs();
         if log.len() == self.inherited {
             epochs.push((self.epoch, self.inherited));
@@ -175,7 +187,7 @@ impl Primary {
         let Some((_, length)) = self.unshipped.pop_front() else { return };
         let after = std::mem::replace(&mut self.shipped, length);
         for backup in &self.backups {
-            if self.trails(backup.node, ctx) {
+            if self.trails(backup.node, ctx) && !ctx.config().fetch {
                 self.send(backup.node, after, log, ctx);
             }
         }
@@ -184,8 +196,29 @@ impl Primary {
         }
     }
 
+    /// The entries that this backup may have by now.
+    fn available(&self, backup: NodeId, ctx: &Context<'_>) -> usize {
+        if self.trails(backup, ctx) { self.shipped } else { self.sent }
+    }
+
+    /// Gives each backup that has asked for more all that it lacks. One that does not ask again gets nothing further.
+    fn answer_fetches(&mut self, log: &Log, ctx: &mut Context<'_>) {
+        for index in 0..self.backups.len() {
+            let Backup { node, stored, is_fetching, resent, .. } = self.backups[index];
+            // The answer to a probe repeats a fetch, which is answered once between two probes.
+            if is_fetching && stored < self.available(node, ctx) && resent != Some(stored) {
+                (self.backups[index].is_fetching, self.backups[index].resent) =
+                    (false, Some(stored));
+                self.send(node, stored, log, ctx);
+            }
+        }
+    }
+
     fn send(&self, backup: NodeId, after: usize, log: &Log, ctx: &mut Context<'_>) {
-        let end = if self.trails(backup, ctx) { self.shipped } else { self.sent };
+        if !self.has_greeted {
+            return;
+        }
+        let end = self.available(backup, ctx);
         let after = after.min(end);
         let entries = log.entries()[after..end].to_vec();
         ctx.send(
@@ -199,7 +232,7 @@ impl Primary {
         let after = std::mem::replace(&mut self.sent, log.stored);
         if after < self.sent {
             for backup in &self.backups {
-                if !self.trails(backup.node, ctx) {
+                if !self.trails(backup.node, ctx) && !ctx.config().fetch {
                     self.send(backup.node, after, log, ctx);
                 }
             }
@@ -210,6 +243,8 @@ impl Primary {
                 self.unshipped.push_back((ctx.elapsed() + lag, self.sent));
             }
         }
+        self.answer_fetches(log, ctx);
+
         let awaited = self.backups.iter().filter(|backup| self.awaits(backup.node));
         let in_sync = awaited.fold(log.stored, |least, backup| least.min(backup.stored));
         log.watermark = log.watermark.max(in_sync);
@@ -263,7 +298,9 @@ impl Primary {
             && !backup.lags(ctx)
             && !view.in_sync.contains(from)
             && !view.fenced.contains(from);
-        if let Some(after) = wants.filter(|after| *after < self.sent)
+        if ctx.config().fetch {
+            backup.is_fetching = true;
+        } else if let Some(after) = wants.filter(|after| *after < self.sent)
             && backup.resent.replace(after) != Some(after)
         {
             self.send(from, after, log, ctx);

@@ -1,8 +1,10 @@
 //! A replica: keeps its session, takes the role that the view gives it, and copies the log as a backup.
 
+mod failsafe;
+
 use std::collections::BTreeMap;
 
-use sim_core::id::{NodeId, OpId};
+use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::protocol::{DiskMark, Stored};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
@@ -39,6 +41,10 @@ pub(super) struct Replica {
     is_detached: bool,
     /// Whether the monitors have found it leading beside its successor.
     is_replaced: bool,
+    /// While it leads without the controller: the replicas that have not yet agreed to that in this turn.
+    unanswered: Option<NodeSet>,
+    /// Whether it has restarted and followed no primary since, so that no backup can continue from its log.
+    has_restarted: bool,
 }
 
 /// Starts a periodic timer in a random phase.
@@ -62,6 +68,8 @@ impl Replica {
             last_contact: ctx.elapsed(),
             is_detached: false,
             is_replaced: false,
+            unanswered: None,
+            has_restarted: ctx.elapsed() > Time::ZERO,
         };
         replica.send_heartbeat(ctx);
         repeat(Timer::Heartbeat, ctx.config().heartbeat, ctx);
@@ -107,9 +115,14 @@ impl Replica {
             Message::Lookup => {
                 if let Some(primary) = self.view.primary {
                     ctx.send(from, Message::Primary(self.view.epoch, primary));
+                } else if ctx.config().client_policy().is_some() {
+                    ctx.send(from, Message::NoPrimary);
                 }
                 return;
             }
+            Message::Connect => return ctx.send_past_disk(from, Message::Connected),
+            Message::Failsafe(epoch) => return self.on_failsafe(from, epoch, ctx),
+            Message::Accepted(epoch) => return self.on_accepted(from, epoch, ctx),
             Message::Hello(epoch)
             | Message::Epochs(epoch, _)
             | Message::Append(Append { epoch, .. })
@@ -143,14 +156,18 @@ impl Replica {
                 primary.choose_standbys(&self.view, ctx);
             }
             (Timer::Lag, Some(primary)) => primary.drop_laggards(&self.view, ctx),
-            // With a new life it leads again only in a new epoch.
-            (Timer::GiveUp | Timer::Demote, Some(_)) => {
-                self.step_down(ctx);
-                self.life = self.life.wrapping_add(1);
-                self.send_heartbeat(ctx);
-            }
+            (Timer::FullCopy, Some(primary)) => primary.greet_all(&self.log, ctx),
+            (Timer::GiveUp, Some(_)) => self.on_give_up(ctx),
+            (Timer::Demote | Timer::Failsafe, Some(_)) => self.resign(ctx),
             _ => {}
         }
+    }
+
+    /// With a new life it leads again only in a new epoch.
+    fn resign(&mut self, ctx: &mut Context<'_>) {
+        self.step_down(ctx);
+        self.life = self.life.wrapping_add(1);
+        self.send_heartbeat(ctx);
     }
 
     pub(super) fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_>) {
@@ -159,9 +176,10 @@ impl Replica {
         }
     }
 
-    pub(super) fn on_refused(&mut self, peer: NodeId) {
+    pub(super) fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         if let Some(primary) = &mut self.primary {
             primary.on_refused(peer);
+            self.give_up_sooner(peer, ctx);
         }
     }
 
@@ -190,7 +208,11 @@ impl Replica {
         let heartbeat =
             Heartbeat { epoch: self.view.epoch, end, life: self.life, sent: ctx.elapsed() };
         let message = if self.is_detached { Message::Detached } else { Message::Heartbeat };
-        ctx.send(controller_of(ctx.cluster()), message(heartbeat));
+        if ctx.config().heartbeat_past_disk {
+            ctx.send_past_disk(controller_of(ctx.cluster()), message(heartbeat));
+        } else {
+            ctx.send(controller_of(ctx.cluster()), message(heartbeat));
+        }
         ctx.set_timer(Timer::Retry, ctx.config().retransmit);
         self.is_calling = true;
     }
@@ -206,6 +228,7 @@ impl Replica {
         if let Some(heartbeat) = heartbeat.filter(|it| it.life == self.life) {
             (self.confirmed, self.is_calling) = (self.confirmed.max(Some(heartbeat.sent)), false);
             ctx.cancel_timer(Timer::Retry);
+            self.leave_failsafe(ctx);
         }
         let Some(confirmed) = self.confirmed else { return };
 
@@ -248,9 +271,18 @@ impl Replica {
             && ctx.elapsed().since(self.last_contact) > patience;
 
         match self.view.primary {
-            Some(node) if node != ctx.me() => ctx.send(node, Message::Hello(self.view.epoch)),
+            Some(node) if node != ctx.me() => {
+                self.has_restarted = false;
+                ctx.send(node, Message::Hello(self.view.epoch));
+            }
             Some(_) if self.view.life == Some(self.life) => {
-                self.primary = Some(Primary::new(&self.view, &self.log, ctx));
+                let mut primary = Primary::new(&self.view, &self.log, ctx);
+                let needs_full_copy = std::mem::take(&mut self.has_restarted);
+                match ctx.config().full_copy_delay.filter(|_| needs_full_copy) {
+                    Some(delay) => ctx.set_timer(Timer::FullCopy, delay),
+                    None => primary.greet_all(&self.log, ctx),
+                }
+                self.primary = Some(primary);
                 ctx.announce(ProtocolEvent::Leader { term: self.view.epoch });
                 ctx.repeat_timer(Timer::Probe, ctx.config().retransmit);
                 if ctx.config().manager() == Manager::Replicas {
@@ -278,6 +310,7 @@ impl Replica {
             if std::mem::take(&mut self.is_replaced) {
                 ctx.cancel_timer(Timer::Demote);
             }
+            self.leave_failsafe(ctx);
             self.last_contact = ctx.elapsed();
         }
     }

@@ -45,13 +45,21 @@ impl Controller {
         }
     }
 
+    /// The replicas that are taken to have every acknowledged write.
+    pub(in super::super) fn complete(&self) -> NodeSet {
+        match &self.eligible_leaders {
+            Some(eligible) => eligible.candidates(&self.view.in_sync),
+            None => self.view.in_sync.clone(),
+        }
+    }
+
     /// The replicas that could fill a vacancy, if there is one from which some are barred.
     pub(in super::super) fn eligible(&self, config: &Config) -> Option<NodeSet> {
         if self.view.primary.is_some() || self.barred.is_empty() {
             return None;
         }
         let among = match config.promote {
-            Promote::InSync => self.view.in_sync.clone(),
+            Promote::InSync => self.complete(),
             _ => config.copies(Cluster { n: self.sessions.len() as u32 }),
         };
         Some(among.iter().filter(|node| !self.barred.contains(*node)).collect())
@@ -73,8 +81,9 @@ impl Controller {
         let is_open = compares_logs && self.awaits_others(&alive, config);
 
         let is_in_sync = |node: NodeId| self.view.in_sync.contains(node);
+        let complete = self.complete();
         match config.promote {
-            Promote::InSync | Promote::Never => alive.retain(|(node, _)| is_in_sync(*node)),
+            Promote::InSync | Promote::Never => alive.retain(|(node, _)| complete.contains(*node)),
             Promote::Quorum => {
                 let members = alive.iter().filter(|(node, _)| is_in_sync(*node));
                 if (members.clone().count() as u32) < config.reports_needed(&self.view.in_sync) {
@@ -88,9 +97,11 @@ impl Controller {
         alive.retain(|(node, _)| !self.barred.contains(*node));
 
         let best = alive.into_iter().max_by_key(|&(node, heartbeat)| {
-            let is_clean = config.promote == Promote::Any && is_in_sync(node);
+            let is_clean =
+                matches!(config.promote, Promote::InSync | Promote::Any) && complete.contains(node);
             (
                 is_clean,
+                is_clean && is_in_sync(node),
                 compares_logs.then_some(heartbeat.end),
                 config.priority_of(node),
                 Reverse(node),
