@@ -3,6 +3,7 @@
 use sim_core::edition::Edition;
 use sim_core::settings::{Field, Settings, Value};
 use sim_core::simulation::Entry;
+use sim_core::time::Duration;
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::splice;
@@ -13,7 +14,10 @@ use crate::systems::rules::Follower;
 use crate::systems::{self, System};
 
 /// Settings that presets have only since the fourth edition.
-const NEW_KEYS: [&str; 13] = [
+const NEW_KEYS: [&str; 16] = [
+    "start_up",
+    "peer_timeout",
+    "dial_timeout",
     "timers",
     "leader_lease",
     "leader_writes",
@@ -28,6 +32,8 @@ const NEW_KEYS: [&str; 13] = [
     "hint_capacity",
     "batch",
 ];
+
+const REQUEST_TIMEOUT: &str = "request_timeout";
 
 pub(super) fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
     toml::from_str(text).expect("a test reads all presets")
@@ -47,6 +53,8 @@ pub(crate) fn apply(
 ) -> Result<Option<&'static System>, Diagnostic> {
     let is_old =
         crate::load::defaults::edition(document).is_some_and(|edition| edition < Edition::V4);
+    let timeout = document.at("workload.timeout").and_then(|it| it.read::<Duration>().ok());
+    let timeout = timeout.filter(|time| !time.is_zero()).map(|time| serde_json::json!(time));
     // Without presets the key is unknown, like any other.
     let Value::Table(sections) = &mut document.value else { return Ok(None) };
     if entry.presets.is_empty() {
@@ -76,6 +84,10 @@ pub(crate) fn apply(
     if is_old && let Some(system) = system {
         settings.retain(|key, _| !NEW_KEYS.contains(&key.as_str()));
         settings.extend(table(system.old_values));
+    }
+    // The user's timeout for a request also holds for a client that has one of its own.
+    if let Some(timeout) = timeout.filter(|_| settings.contains_key(REQUEST_TIMEOUT)) {
+        settings.insert(REQUEST_TIMEOUT.to_owned(), timeout);
     }
     let followers =
         system.map(|it| it.followers(&written, &settings.clone().into())).unwrap_or_default();

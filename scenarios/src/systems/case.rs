@@ -33,6 +33,8 @@ pub(super) enum Case {
     PerSync(u64),
     /// A key of the protocol has this text.
     Set(&'static str, &'static str),
+    /// The protocol lacks this key.
+    Unset(&'static str),
     Both(&'static Self, &'static Self),
     Not(&'static Self),
     /// Some requests are reads.
@@ -96,6 +98,7 @@ impl Case {
                 rate.interval(1) * most < setup.disk.sync.sample(u64::MAX / 10 * 9)
             }),
             Self::Set(key, value) => crate::base::values::text(&config[key]) == value,
+            Self::Unset(key) => config[key].is_null(),
             Self::OfLeader(case) => case.holds(&runs.only(|spec| runs.may_hit_leader(spec))),
             // Clients notice a fault only with their next request.
             Self::Awaited(case) => case.holds(&runs.only(|spec| {

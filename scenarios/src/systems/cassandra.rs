@@ -8,7 +8,7 @@ use super::case::Case::{Both, Clocks, Ends, Not, Of, Own, PowerFailure, SeveralL
 use super::case::{Case, ends};
 use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery, Unavailability};
-use super::difference::{Difference, differs, minor, starts_slowly};
+use super::difference::{Difference, KEEPS_CONNECTIONS, differs, minor, starts_slowly};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, NO_SYNC, REMOVE, count, flag, missing};
 use super::rules::level;
@@ -20,7 +20,7 @@ pub(super) const SYSTEM: System = System {
     title: "Cassandra",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "hint_batch retransmit sloppy",
+    checked: "hint_batch retransmit sloppy start_up peer_timeout dial_timeout",
     not_applicable: "claim each_region",
     old_values: "hint_ttl = \"10800s\"",
     // `commitlog_sync_period`.
@@ -44,6 +44,7 @@ differs("refused connections", Both(&Ends(Exit::Kill), &Not(&SeveralLost)), "dri
 // `AbstractCommitLogService`.
 differs("unmarked log entries", Own(kills_write_quorum), "marks its commit log every 100 ms, and lost acknowledged writes when their replicas were killed").worse(&[(Loss, To(100.0))]),
 starts_slowly("took up to 29 s to start on a busy machine").worse(&[(Recovery, By(29_000.0))]),
+KEEPS_CONNECTIONS,
 minor("stores a hint after 2 s, throttles hints in bytes, and stores none for a node that is down for 3 h"),
 minor("asks one replica for a read at ONE; here all are asked and the fastest answers"),
 ];

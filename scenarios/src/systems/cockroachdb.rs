@@ -8,7 +8,7 @@ use super::case::Case;
 use super::case::Case::{Both, Clocks, Of, SeveralLost};
 use super::difference::Bound::{To, WholeFault};
 use super::difference::Figure::Recovery;
-use super::difference::{Difference, differs, minor};
+use super::difference::{Difference, KEEPS_CONNECTIONS, STARTS_SLOWLY, differs, minor};
 use super::flag::Form::{Count, Switch, Time};
 use super::flag::{Flag, Given, REMOVE, count, flag, missing, time};
 use super::rules::{Followers, Meaning};
@@ -20,7 +20,8 @@ pub(super) const SYSTEM: System = System {
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "batch batch_delay catch_up leader_lease leader_writes max_entries_per_append member_changes members \
-                  snapshot_after timers trailing_entries transfer_on_removal transfer_on_stop",
+                  snapshot_after timers trailing_entries transfer_on_removal transfer_on_stop \
+                  start_up peer_timeout dial_timeout",
     not_applicable: OF_RAFT_USERS,
     followers,
     old_name: Some("cockroach"),
@@ -47,6 +48,8 @@ const DIFFERENCES: &[Difference] = &[
         "bounds clock offsets by 500 ms, where the preset bounds drift",
     )
     .worse(&[(Recovery, WholeFault)]),
+    STARTS_SLOWLY,
+    KEEPS_CONNECTIONS,
     minor("counts timeouts in ticks of 500 ms, and limits appends and logs in bytes"),
     minor("changes several members at once by joint consensus, and replaces a replica after 5 min"),
 ];

@@ -8,7 +8,9 @@ use super::case::Case::{Both, Of, OfLeader, Own, PerSync, Reads, Set, SeveralLos
 use super::case::SLOW_DISKS;
 use super::difference::Bound::{By, Computed, Unknown};
 use super::difference::Figure::{Latency, Outage, Recovery};
-use super::difference::{Difference, differs, minor, with_further_fault};
+use super::difference::{
+    Difference, KEEPS_CONNECTIONS, STARTS_SLOWLY, differs, minor, with_further_fault,
+};
 use super::flag::Form::{Count, Switch, Time};
 use super::flag::{Flag, Given, REMOVE, count, flag, missing, time};
 use super::rules::{Breaches, Followers, Meaning, election, part, shortest};
@@ -23,7 +25,7 @@ pub(super) const SYSTEM: System = System {
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "batch batch_delay catch_up max_entries_per_append member_changes member_changes_at members transfer \
-                  transfer_on_removal",
+                  transfer_on_removal start_up peer_timeout dial_timeout",
     not_applicable: OF_RAFT_USERS,
     trials: Some(TRIALS),
     followers,
@@ -77,6 +79,8 @@ const DIFFERENCES: &[Difference] = &[
         "took a measured 0.3 to 1.2 s between an election and its first answer",
     )
     .worse(&[(Outage, By(1_200.0))]),
+    STARTS_SLOWLY,
+    KEEPS_CONNECTIONS,
     minor("sends empty appends every 50 to 100 ms while it is idle"),
 ];
 

@@ -1,8 +1,8 @@
 //! A known difference between a preset and its system: when it applies, which figures it moves, and how far.
 
-use sim_core::fault::FaultKind;
+use sim_core::fault::{FaultKind, FaultSpec};
 
-use super::case::Case;
+use super::case::{CUTS, Case};
 use super::runs::Runs;
 
 /// What a limit is about.
@@ -88,9 +88,33 @@ pub(super) const fn key(keys: &'static str, case: Case, words: &'static str) -> 
     Difference { keys, ..differs("", case, words) }
 }
 
-/// The model's processes return at once. Each system adds the longest delay that was measured.
+/// For a preset whose processes return at once. Each system adds the longest delay that was measured.
 pub(super) const fn starts_slowly(words: &'static str) -> Difference {
-    differs("start-up time", Case::Awaited(&Case::Restarts), words)
+    differs(
+        "start-up time",
+        Case::Both(&Case::Unset("start_up"), &Case::Awaited(&Case::Restarts)),
+        words,
+    )
+}
+
+/// The same where none was.
+pub(super) const STARTS_SLOWLY: Difference =
+    starts_slowly("takes some time to start; start_up= sets that of your servers")
+        .worse(&[(Figure::Recovery, Bound::Unknown)]);
+
+/// For a preset whose links work as soon as a cut ends.
+pub(super) const KEEPS_CONNECTIONS: Difference = differs(
+    "TCP's backoff",
+    Case::Both(&Case::Unset("peer_timeout"), &Case::Awaited(&CUTS)),
+    "may wait for TCP's next retransmission after a partition, which can take as long again; peer_timeout= models that",
+)
+.worse(&[(Figure::Recovery, Bound::Computed(with_retransmission))]);
+
+/// Only an outage that lasts until the end of a cut depends on it. Linux waits at most 120 s.
+fn with_retransmission(runs: &Runs<'_>, outage: f64) -> f64 {
+    let is_awaited =
+        |spec: &FaultSpec| spec.lasts.is_some_and(|it| outage >= 0.8 * it.min.as_millis_f64());
+    outage + runs.only(is_awaited).longest_fault().min(120_000.0)
 }
 
 /// Few writes fall into a short lag, so a sample of runs can miss its loss. `rpo` counts it anyway.

@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
-use super::case::Case::{Awaited, Of};
+use super::case::Case::Of;
 use super::case::SLOW_DISKS;
 use super::difference::Bound::{Computed, Unknown, WholeFault};
 use super::difference::Figure::Recovery;
@@ -66,17 +66,11 @@ const DIFFERENCES: &[Difference] = &[
     )
     .worse(&[(Recovery, WholeFault)]),
     differs(
-        "ticks during a pause",
-        Awaited(&Of(&[Kind::Pause])),
-        "counts no ticks in a pause, so woken members refuse votes for another election timeout",
-    )
-    .worse(&[(Recovery, Computed(|runs, it| it + 2.0 * runs.millis("election_timeout")))]),
-    differs(
-        "stalled connections",
+        "further segments past a cut in one direction",
         Of(&[Kind::OneWay]),
-        "loses both directions of a connection if one is cut, and so elects sooner",
+        "took up to 2.3 s to replace a leader that heard nobody",
     )
-    .better(&[(Recovery, Computed(|runs, it| it - runs.millis("election_timeout")))]),
+    .worse(&[(Recovery, Computed(|runs, it| it + runs.millis("election_timeout")))]),
     minor(
         "ends a request after 5 s plus two election timeouts; timeout=7s gives a client that waits for that",
     ),
@@ -119,6 +113,11 @@ fn validated(given: &Given, settings: Json) -> Meaning {
 }
 
 fn followers(written: &Json, all: &mut Followers<'_>) {
+    // `PeerDialTimeout` in server/config/config.go.
+    if let Some(timeout) = shortest(&written["election_timeout"]) {
+        let dial = timeout.saturating_add(Duration::from_secs(1));
+        all.follow("dial_timeout", json!(dial), "from `election_timeout`, as in etcd");
+    }
     if written["transfer"] == true {
         all.follow("transfer_on_removal", json!(true), "from `transfer`");
     }

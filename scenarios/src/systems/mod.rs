@@ -28,6 +28,7 @@ mod patroni;
 mod sentinel;
 
 use serde_json::{Value as Json, json};
+use sim_core::fault::{Fault, FaultSpec};
 use sim_core::settings::Settings;
 use sim_core::simulation::{Entry, Simulation};
 
@@ -39,6 +40,7 @@ use self::rules::{Breaches, Follower, Followers, Remark};
 use self::runs::Runs;
 use self::trials::Trials;
 use crate::base::diagnostic::clean;
+use crate::base::numbers::spoken;
 use crate::base::values::text;
 use crate::formats::configuration::Node;
 
@@ -72,6 +74,8 @@ pub(crate) struct System {
     pub(crate) title: &'static str,
     /// Whether a follower passes a request on to the leader.
     pub(crate) forwards: bool,
+    /// The library that its connected client follows.
+    client: &'static str,
     differences: &'static [Difference],
     /// The keys that the preset does not set, and whose defaults were compared with the system. Each agrees, or is among
     /// the differences.
@@ -108,6 +112,7 @@ impl System {
         name: "",
         title: "",
         forwards: false,
+        client: "client with a connection",
         differences: &[],
         checked: "",
         not_applicable: "",
@@ -195,6 +200,29 @@ impl System {
         }
         let real = Some(real).filter(|it| it.is_finite() && *it > 0.0);
         (!causes.is_empty()).then_some(Doubt { causes, figure, direction, real })
+    }
+
+    /// The client and the start-up time, each with its path, as far as these faults depend on them.
+    pub(crate) fn assumptions(&self, simulation: &dyn Simulation) -> Vec<(&'static str, String)> {
+        let (protocol, faults) = (json!(simulation.config()), &simulation.setup().faults);
+        let time = |key: &str| Some(spoken(rules::shortest(&protocol[key])?.as_millis_f64()));
+        let restarts = |spec: &FaultSpec| match spec.fault {
+            Fault::Crash { .. } => spec.lasts.is_some(),
+            Fault::Restart { .. } | Fault::Churn { .. } | Fault::Deploy { .. } => true,
+            _ => false,
+        };
+
+        let mut all = Vec::new();
+        if let Some(timeout) = time("request_timeout")
+            && protocol["client"] == "connected"
+            && !faults.is_empty()
+        {
+            all.push(("protocol.client", format!("{}, request timeout {timeout}", self.client)));
+        }
+        if let Some(start_up) = time("start_up").filter(|_| faults.iter().any(restarts)) {
+            all.push(("protocol.start_up", format!("start-up {start_up}")));
+        }
+        all
     }
 
     /// Whether its preset was ever compared with a real cluster, and whether in all these set-ups.

@@ -12,10 +12,9 @@ use sim_core::time::Duration;
 use super::case::Case::{
     Always, Both, Ends, Faults, Of, OfLeader, Own, PowerFailure, Restarts, Set,
 };
-use super::case::ends;
 use super::difference::Bound::{By, Unknown, WholeFault};
 use super::difference::Figure::{Latency, Loss, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, starts_slowly};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
 use super::flag::Form::{Count, Large, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, Remark, shortest};
@@ -30,7 +29,8 @@ pub(super) const SYSTEM: System = System {
     title: "Patroni",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "max_in_sync flush_every",
+    checked: "max_in_sync flush_every fetch heartbeat_past_disk combined_voters eligible_leaders failsafe \
+              full_copy_delay dial_timeout client request_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
@@ -52,12 +52,9 @@ differs("renewals past a stalled disk", Of(&[Kind::DiskStall]), "can keep renewi
 LOSES_THE_LAG,
 // patroni#2997 and #1732.
 differs("restarts on a full disk", OfLeader(&Of(&[Kind::DiskFull])), "restarts a PostgreSQL whose disk is full, and does not fail over").worse(&[(Recovery, WholeFault)]),
-differs("a store that refuses", Own(kills_store), "gives up after exactly retry_timeout if etcd refuses connections, and demotes the primary sooner").worse(&[(Recovery, WholeFault)]),
-starts_slowly("took up to 22 s to recover and promote a restarted primary on a busy machine").worse(&[(Recovery, By(22_000.0))]),
 minor("also needs time to replay the log at a promotion, and to rewind a former primary"),
 minor("writes more bytes to its log than a request has"),
 differs("the sites of the lock", Own(can_lose_unplaced_store), "needs the service that keeps its lock, which may be in the region that fails; voters= or a witness places it").worse(&[(Recovery, WholeFault)]),
-key("failsafe_mode", Own(|runs| !runs.of_controller.is_empty() && runs.faults.is_empty()), "keeps its primary without the lock, while all members answer it").better(&[(Recovery, Unknown)]),
 key("standby_cluster", Always, "only follows another cluster, and takes no writes").worse(&[(Recovery, Unknown), (Loss, Unknown), (Latency, Unknown)]),
 key("fsync!true full_page_writes!true", PowerFailure, "can lose commits or corrupt its data in a power failure").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("wal_writer_delay>200", Both(&Set("flush", "background"), &Restarts), "can lose three times that delay").worse(&[(Loss, Unknown)]),
@@ -88,10 +85,6 @@ fn has_open_standbys(runs: &Runs<'_>) -> bool {
     runs.protocol["acks"] != 1 && !is_tagged
 }
 
-fn kills_store(runs: &Runs<'_>) -> bool {
-    runs.of_controller.iter().any(|spec| ends(spec, Exit::Kill) || ends(spec, Exit::Stop))
-}
-
 const FLAGS: &[Flag] = &[
     flag("ttl", Seconds, "30", LEASED).by(patroni_times),
     flag("loop_wait", Seconds, "10", LEASED).by(patroni_times),
@@ -119,10 +112,7 @@ const FLAGS: &[Flag] = &[
         Ok(json!({ "max_lag": if time(it).is_zero() { Duration::LONGEST } else { time(it) } }))
     }),
     flag("maximum_lag_on_failover", Large, "1048576", "max_promotion_lag"),
-    flag("failsafe_mode", Switch, "false", "nothing, since only false is modelled").by(|it, _| {
-        let reason = "only false is modelled: the primary steps down whenever it loses etcd";
-        if it == true { Err(reason.to_owned()) } else { Ok(json!({})) }
-    }),
+    flag("failsafe_mode", Switch, "false", "failsafe"),
     missing(
         "tags.nofailover tags.failover_priority tags.nosync tags.sync_priority",
         "give the tags of all members: priority=1,1,0, sync_priority=1,2,1 or nosync=n2",
@@ -133,7 +123,7 @@ const FLAGS: &[Flag] = &[
     ),
 ];
 
-const LEASED: &str = "session, heartbeat, give_up_after";
+const LEASED: &str = "session, heartbeat, give_up_after, give_up_refused";
 
 const SYNCHRONOUS: &str = "acks, promote, min_in_sync, max_in_sync";
 
@@ -168,7 +158,9 @@ fn patroni_times(_: &Json, given: &Given) -> Meaning {
         _ => (second, Duration::from_secs((ttl.as_nanos() / second.as_nanos() - 1) / 2)),
     };
     let give_up = wait.saturating_add(time_of_retries(retry, count(&given.get("etcd3.hosts"))));
-    Ok(json!({ "session": ttl, "heartbeat": wait, "give_up_after": give_up }))
+    Ok(
+        json!({ "session": ttl, "heartbeat": wait, "give_up_after": give_up, "give_up_refused": wait.saturating_add(retry) }),
+    )
 }
 
 /// Only synchronous standbys are promoted, and a commit waits for them unless it is local.
@@ -206,10 +198,22 @@ fn name_loop_wait(root: &mut Settings, flagged: &[&str]) -> Option<Remark> {
 }
 
 fn followers(written: &Json, all: &mut Followers<'_>) {
+    // Refusals save the time by which silent hosts overrun `retry_timeout`.
+    if let Some(silent) = shortest(&written["give_up_after"]) {
+        let sooner = silent.saturating_sub(time_of_retries(RETRY_TIMEOUT, 3) - RETRY_TIMEOUT);
+        let limit = if Some(sooner) > all.effective("heartbeat") { sooner } else { silent };
+        all.follow("give_up_refused", json!(limit), "from `give_up_after`, as in Patroni");
+        return;
+    }
     let Some(heartbeat) = shortest(&written["heartbeat"]) else { return };
     all.follow(
         "give_up_after",
         json!(heartbeat.saturating_add(time_of_retries(RETRY_TIMEOUT, 3))),
+        "from `heartbeat`, as in Patroni",
+    );
+    all.follow(
+        "give_up_refused",
+        json!(heartbeat.saturating_add(RETRY_TIMEOUT)),
         "from `heartbeat`, as in Patroni",
     );
 }

@@ -7,7 +7,7 @@ use super::case::Case;
 use super::case::Case::{PowerFailure, SeveralLost};
 use super::difference::Bound::{To, Unknown};
 use super::difference::Figure::{Outage, Recovery};
-use super::difference::{Difference, differs, minor};
+use super::difference::{Difference, KEEPS_CONNECTIONS, STARTS_SLOWLY, differs, minor};
 use super::flag::Form::{Count, Level, Millis, Switch, Time};
 use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
 use super::rules::{Followers, level};
@@ -17,7 +17,7 @@ pub(super) const SYSTEM: System = System {
     title: "Riak",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "hint_batch hint_ttl hints retransmit",
+    checked: "hint_batch hint_ttl hints retransmit start_up peer_timeout dial_timeout",
     not_applicable: "claim each_region",
     followers,
     // Bitcask never syncs. Every 5 s, Linux writes the pages that have been dirty for 30 s (mm/page-writeback.c).
@@ -46,6 +46,8 @@ const DIFFERENCES: &[Difference] = &[
         "lets one node stand in for several, so a single node can serve all keys",
     )
     .better(&[(Recovery, Unknown)]),
+    STARTS_SLOWLY,
+    KEEPS_CONNECTIONS,
     minor(
         "compares one pair of partitions in an exchange of anti-entropy; here it is all keys of two nodes",
     ),

@@ -115,6 +115,13 @@ impl<'a> Runs<'a> {
         regions.any(|region| Some(region) != first)
     }
 
+    /// The nodes that keep data.
+    pub(super) fn copies(&self) -> Vec<NodeId> {
+        let without_data = self.nodes("without_data");
+        let has_data = |node: &NodeId| !without_data.contains(node);
+        self.simulation.setup().cluster().nodes().filter(has_data).collect()
+    }
+
     /// The nodes that have a voter of the controller beside them.
     pub(super) fn voters(&self) -> Vec<NodeId> {
         if self.protocol["voters"] == "beside-nodes" {

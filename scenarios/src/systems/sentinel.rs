@@ -10,7 +10,7 @@ use super::case::CUTS;
 use super::case::Case::{Both, Faults, Not, Of, OfLeader, Own, PowerFailure, Restarts, Set};
 use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, starts_slowly};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, shortest};
@@ -23,7 +23,8 @@ pub(super) const SYSTEM: System = System {
     title: "Redis",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "flush_every max_in_sync max_promotion_lag voter_election",
+    checked: "flush_every max_in_sync max_promotion_lag voter_election fetch heartbeat_past_disk combined_voters \
+              eligible_leaders give_up_refused failsafe client request_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
@@ -51,12 +52,10 @@ differs("split votes", Both(&OfLeader(&Faults), &Own(can_split_votes)), "can spl
 differs("failovers that outlast their cause", OfLeader(&Own(ends_during_failover)), "completes a failover even if the primary returns meanwhile").worse(&[(Loss, Unknown)]),
 differs("tilt mode", Own(can_tilt), "suspects nobody for 30 s after a Sentinel was paused (tilt mode)").worse(&[(Recovery, By(30_000.0))]),
 differs("the timers of single Sentinels", Own(regains_majority), "keeps counting the silence of a primary while the Sentinels have no majority").better(&[(Recovery, Computed(|runs, it| it - runs.millis("session")))]),
-starts_slowly("sends its replicas a full copy after a restart, which took up to 7 s").worse(&[(Recovery, By(7_000.0))]),
 key("failover-timeout!180000", Own(can_fail_election), "waits twice that time after a failed election").worse(&[(Recovery, Unknown)]),
 key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority=1,1,0 keeps n2 from being promoted").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("rename-command", Faults, "cannot fail over unless Sentinel knows the new name").worse(&[(Recovery, Unknown)]),
 key("no-appendfsync-on-rewrite!no", PowerFailure, "does not sync during a rewrite").worse(&[(Loss, To(35_000.0))]),
-key("repl-diskless-sync-delay>5", Restarts, "waits that long before a full copy").worse(&[(Recovery, Unknown)]),
 key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models that").worse(&[(Loss, Unknown)]),
 HIDDEN,
 ];
@@ -111,6 +110,7 @@ const FLAGS: &[Flag] = &[
     flag("appendfsync", Word(&["always", "everysec", "no"]), "everysec", "flush, flush_every")
         .by(redis_log),
     flag("quorum", Count, "", "voter_quorum"),
+    flag("repl-diskless-sync-delay", Seconds, "5", "full_copy_delay"),
     missing("replica-priority slave-priority", "priority=1,1,0 keeps n2 from being promoted"),
     missing("save failover-timeout parallel-syncs repl-timeout", REMOVE),
 ];

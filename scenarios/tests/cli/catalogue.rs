@@ -110,8 +110,14 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         jolteon submit: "all", "one"
         mysticeti submit: "all"
         primary-backup acks: "all"
+        primary-backup client: "polling"
         primary-backup clients_reach: "larger-side"
+        primary-backup combined_voters: false
+        primary-backup eligible_leaders: false
+        primary-backup failsafe: false, true
+        primary-backup fetch: false
         primary-backup flush: "primary-first"
+        primary-backup heartbeat_past_disk: false
         primary-backup managed_by: "controller", "replicas"
         primary-backup promote: "any", "never", "quorum"
         primary-backup read_from: "any"

@@ -62,14 +62,13 @@ fn a_write_takes_its_message_delays_and_syncs() {
 /// The last heartbeat is up to 2 s old; the lag is checked every 15 s.
 #[test]
 fn kafka_waits_for_the_session_or_the_lag() {
-    Runs::of("kafka crash=leader", 0)
-        .seconds("failover_ms", 7.0, 9.0)
-        .seconds(OUTAGE, 7.0, 9.0)
-        .is(LOST, 0.0);
-    Runs::of("kafka kill=leader for=2s", 0).seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
-    Runs::of("kafka cut=n0:n1 for=60s", 0).seconds(OUTAGE, 30.0, 45.0).is(LOST, 0.0);
-    Runs::of("kafka stop=leader", 0).seconds(OUTAGE, 0.0, 0.0).is(LOST, 0.0);
-    Runs::of("kafka min.insync.replicas=2 crash=followers for=40s", 0).seconds(OUTAGE, 40.0, 40.0);
+    // The servers alone: this client notices a failover at once.
+    let of = |words: &str| Runs::of(&format!("kafka client=polling start_up=0s {words}"), 0);
+    of("crash=leader").seconds("failover_ms", 7.0, 9.0).seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
+    of("kill=leader for=2s").seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
+    of("cut=n0:n1 for=60s").seconds(OUTAGE, 30.0, 45.0).is(LOST, 0.0);
+    of("stop=leader").seconds(OUTAGE, 0.0, 0.0).is(LOST, 0.0);
+    of("min.insync.replicas=2 crash=followers for=40s").seconds(OUTAGE, 40.0, 40.0);
 }
 
 #[test]
@@ -99,7 +98,8 @@ fn patroni_steps_down_before_its_key_expires() {
     Runs::of("patroni synchronous_mode=on partition=leader for=43s", 0)
         .is(LOST, 0.0)
         .seconds(OUTAGE, 22.0, 32.5);
-    Runs::of("patroni crash=controller for=60s", 0).is(LOST, 0.0).seconds(OUTAGE, 38.3, 48.3);
+    // The controller takes another 0.9 s to start.
+    Runs::of("patroni crash=controller for=60s", 0).is(LOST, 0.0).seconds(OUTAGE, 39.2, 49.2);
 }
 
 #[test]
@@ -185,7 +185,7 @@ fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
     let said = desk.says("k.toml crash=n1 --no-figures", 0, " writes █");
     assert!(!said.out.contains("recur"), "{}", said.out);
     desk.says(
-        "k.toml regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",
+        "k.toml client=polling regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",
         0,
         "clients in a got no write through for 30",
     );

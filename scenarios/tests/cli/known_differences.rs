@@ -14,26 +14,11 @@ fn check(cases: &[(&str, i32, &str)]) {
 #[test]
 fn a_limit_that_the_real_system_missed_is_undecided() {
     check(&[
-        ("kafka disk-stall=leader for=2m rto<60s", 20, "lacks heartbeats past a stalled disk"),
-        ("kafka crash=leader rto<15s", 20, "lacks the producer's timeouts"),
-        ("kafka crash=leader request.timeout.ms=5000 rto<10s", 20, "lacks the producer's timeouts"),
-        (
-            "kafka voters=beside-nodes kill=[n0,n1] for=40s rto<55s",
-            20,
-            "lacks combined controllers",
-        ),
-        (
-            "kafka replication.factor=2 unclean.leader.election.enable=true pause=n1 at=20s for=20s kill=n0 at=35s for=30s rpo=0",
-            20,
-            "followers that fetch",
-        ),
+        ("kafka crash=leader client=polling rto<15s", 20, "lacks the producer's timeouts"),
+        ("kafka nodes=5 crash=[n0,n1] rto<55s", 20, "lacks connections to further brokers"),
+        ("consul nodes=4 partition=[n0,n1] for=60s rate=10/s rto<90s", 20, "TCP's backoff"),
+        ("cassandra nodes=3 consistency=ALL kill=n2 for=5s rto<10s", 20, "lacks start-up time"),
         ("patroni disk-full=leader for=10m rate=1/s rto<60s", 20, "lacks restarts on a full disk"),
-        ("patroni kill=leader for=5s rto<9s", 20, "lacks start-up time"),
-        (
-            "patroni nodes=2 etcd3.hosts=1 kill=controller for=14s rto<3s",
-            20,
-            "a store that refuses",
-        ),
         (
             "sentinel nodes=5 quorum=2 crash=n0 at=11s partition=[n1,n2] at=11s for=20s rto<60s",
             20,
@@ -52,12 +37,6 @@ fn a_limit_that_the_real_system_missed_is_undecided() {
         ("sentinel partition=leader for=5100ms rpo<2s", 20, "failovers that outlast their cause"),
         ("sentinel pause=n1 at=11s for=3s crash=n0 at=16s rto<10s", 20, "lacks tilt mode"),
         (
-            "sentinel min-replicas-to-write=1 appendonly=yes kill=leader for=2s rto<5s",
-            20,
-            "lacks start-up time",
-        ),
-        ("etcd nodes=3 pause=followers for=5s rto<6.2s", 20, "ticks during a pause"),
-        (
             "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s rate=20/s availability>99%",
             20,
             "Python driver's routing",
@@ -67,34 +46,46 @@ fn a_limit_that_the_real_system_missed_is_undecided() {
             20,
             "unmarked log entries",
         ),
-        (
-            "cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s rto<40s",
-            20,
-            "TCP's backoff",
-        ),
     ]);
 }
 
 #[test]
-fn a_limit_that_only_the_model_misses_is_undecided_too() {
+fn a_limit_that_real_clusters_missed_is_missed() {
     check(&[
+        ("kafka crash=leader rto<15s", 12, "max rto"),
+        ("kafka crash=leader request.timeout.ms=5000 rto<10s", 12, "max rto"),
+        ("kafka disk-stall=leader for=2m rto<60s", 12, "max rto"),
+        ("kafka voters=beside-nodes kill=[n0,n1] for=40s rto<55s", 12, "max rto"),
         (
-            "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
-            20,
-            "may be smaller",
+            "kafka replication.factor=2 unclean.leader.election.enable=true pause=n1 at=20s for=20s kill=n0 at=35s for=30s rpo=0",
+            12,
+            "rpo",
         ),
         (
-            "kafka min.insync.replicas=2 partition=[n1,n2] at=20s for=15s kill=n0 at=32s for=43s rto<5s",
+            "sentinel min-replicas-to-write=1 appendonly=yes kill=leader for=2s rto<5s",
             12,
             "max rto",
         ),
+        ("etcd nodes=3 pause=followers for=5s rto<5.8s", 12, "max rto"),
+        ("cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s rto<40s", 12, "max rto"),
     ]);
+    let refused = "patroni nodes=2 etcd3.hosts=1 kill=controller for=18s rto<3s seeds=0..10";
+    Desk::new("known-refused").says(refused, 12, "max rto");
+}
+
+#[test]
+fn a_limit_that_only_the_model_misses_is_undecided_too() {
+    check(&[(
+        "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
+        20,
+        "may be smaller",
+    )]);
 }
 
 #[test]
 fn a_limit_beyond_every_difference_is_decided() {
     check(&[
-        ("kafka crash=leader rto<60s", 0, "kafka preset measured, and often off"),
+        ("kafka crash=leader rto<60s", 0, "kafka preset measured in this case"),
         ("kafka crash=leader rto<5s", 12, "max rto"),
         ("kafka crash=leader request.timeout.ms=30000 rto<35s", 0, "Limit met"),
         ("kafka crash=leader failover<15s", 0, "Limit met"),

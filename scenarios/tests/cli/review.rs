@@ -92,11 +92,11 @@ fn synchronous_patroni_needs_its_standby_elsewhere() {
     }
 }
 
-/// A new controller takes 1.5 to 2 s, and gives the dead broker another 9 s.
+/// The producer waits 30 s for the silent leader, and up to 12 s for another broker in the same region.
 #[test]
 fn kafka_needs_a_third_site() {
-    let session = ([10.5, 13.0], "none");
-    let answers = [session, (NEVER, "none"), ([60.0, 63.0], "none"), session, session];
+    let (node, region) = (([30.0, 31.0], "none"), ([30.0, 43.0], "none"));
+    let answers = [node, (NEVER, "none"), ([60.0, 75.0], "none"), region, region];
     check("kafka min.insync.replicas=2", answers, [[4.0; 2], [62.0; 2]]);
 }
 
@@ -161,8 +161,8 @@ fn a_later_review_leaves_the_files_of_earlier_ones() {
 #[test]
 fn the_saved_layout_is_a_test_that_can_fail() {
     let desk = Desk::new("review-saved");
-    let line = "review kafka rto<45s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
-    desk.says(line, 12, "Only 2 regions + witness meets RTO < 45 s, RPO 0 and write < 70 ms");
+    let line = "review kafka rto<75s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
+    desk.says(line, 12, "Only 2 regions + witness meets RTO < 75 s, RPO 0 and write < 70 ms");
     assert!(desk.text("grid.svg").contains("all data lost"));
     let page = desk.text("results/review/report.html");
     assert!(
@@ -172,7 +172,7 @@ fn the_saved_layout_is_a_test_that_can_fail() {
 
     desk.says("test ci.toml --junit ci.xml", 0, "");
     assert!(desk.text("ci.xml").contains("failure=region"));
-    desk.says("test ci.toml session=50s", 12, "outage");
+    desk.says("test ci.toml session=90s", 12, "outage");
 }
 
 #[test]

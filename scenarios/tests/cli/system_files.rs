@@ -155,13 +155,7 @@ fn a_key_counts_only_where_its_server_reads_it() {
             20,
             "lacks `fsync`",
         ),
-        (
-            "a.yml",
-            "failsafe_mode: true",
-            "FILE crash=controller for=60s outage<5s",
-            20,
-            "lacks `failsafe_mode`",
-        ),
+        ("a.yml", "failsafe_mode: true", "FILE crash=controller for=60s outage<5s", 0, "No outage"),
         (
             "a.properties",
             "bootstrap.servers=k1:9092\nproducer.acks=1",
@@ -308,11 +302,11 @@ fn several_files_are_one_cluster_in_every_output() {
     desk.put("b.properties", "bootstrap.servers=a:1\nacks=1");
     desk.says("test it.toml", 12, "lost");
 
-    desk.put("b.properties", "bootstrap.servers=a:1\nretry.backoff.ms=90000");
+    desk.put("b.properties", "bootstrap.servers=a:1\nreconnect.backoff.ms=90000");
     desk.says(
         &format!("{review} --chart it.svg --format json"),
         20,
-        "Not modelled: retry.backoff.ms",
+        "Not modelled: reconnect.backoff.ms",
     );
     desk.says("test it.toml --junit it.xml", 20, "");
     desk.says("a.properties+b.properties crash=leader rto<60s seeds=2", 20, "");
@@ -324,9 +318,9 @@ fn several_files_are_one_cluster_in_every_output() {
         "results/latest/scenario.resolved.toml",
     ] {
         let text = desk.text(file);
-        assert!(text.contains("retry.backoff.ms") && !text.contains("hunter2"), "{file}");
+        assert!(text.contains("reconnect.backoff.ms") && !text.contains("hunter2"), "{file}");
     }
-    desk.says("results/latest/scenario.resolved.toml", 20, "retry.backoff.ms");
+    desk.says("results/latest/scenario.resolved.toml", 20, "reconnect.backoff.ms");
 
     desk.put("b.properties", format!("{BROKER}default.replication.factor=2"));
     desk.says(review, 3, "a.properties:3 has another value");

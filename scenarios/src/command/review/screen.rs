@@ -187,7 +187,13 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
         .iter()
         .flat_map(|point| &point.derived.assumed)
         .filter(|it| DECISIVE.contains(&it.path.as_str()));
-    distinct(own.chain(derived.map(|it| it.words.clone())))
+
+    let mut of_system = Vec::new();
+    for point in grid.rows.iter().filter_map(|row| row.points.last()) {
+        let assumptions = point.derived.system.map(|it| it.assumptions(point.simulation.as_ref()));
+        of_system.extend(assumptions.into_iter().flatten().map(|(_, words)| words));
+    }
+    distinct(own.chain(derived.map(|it| it.words.clone())).chain(of_system))
 }
 
 /// What the real system does otherwise under these failures.

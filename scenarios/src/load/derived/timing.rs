@@ -8,6 +8,7 @@ use serde_json::json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
 use sim_core::latency::Latency;
 use sim_core::problem::Problem as _;
+use sim_core::process::Process;
 use sim_core::rng::Ratio;
 use sim_core::settings::Settings;
 use sim_core::setup::{Gst, Limits, MAX_NODES};
@@ -170,6 +171,7 @@ impl Derivation<'_> {
         let faults_end = self.end_of_faults(nodes, moment.max);
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
+        let after = after.max(self.wait_of_connected_client(timeout));
         let call = slowest_call(self.root);
         let [throttled, between_calls] = providers::pace(self.root);
         let after = after.max(times(call, CALLS_AFTER_FAULTS)).max(throttled);
@@ -219,6 +221,24 @@ impl Derivation<'_> {
         let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
         self.event_limit(workload, nodes, (until, horizon), released);
         Some(Timing { timeout, until, wait })
+    }
+
+    /// How long a client with a connection may need to be served again; zero for other clients. It can begin its longest
+    /// wait just before a failover ends.
+    fn wait_of_connected_client(&self, timeout: Duration) -> Duration {
+        let waits = ["protocol.request_timeout", "protocol.connect_timeout"];
+        let longest =
+            waits.iter().filter_map(|path| Some(self.read::<DurationRange>(path)?.max)).max();
+        longest.map_or(Duration::ZERO, |wait| times(timeout, 2) + wait + times(SECOND, 5))
+    }
+
+    /// The start-up time and the connections of the nodes.
+    fn process(&self) -> Process {
+        let mut keys = json!({});
+        for key in Process::NAMES {
+            keys[key] = json!(self.read::<Duration>(&format!("protocol.{key}")));
+        }
+        serde_json::from_value(keys).unwrap_or_default()
     }
 
     /// The protocol with the settings of each deployment, which keeps those of earlier ones.
@@ -354,9 +374,9 @@ impl Derivation<'_> {
             crate::load::defaults::edition(self.root).is_some_and(|it| it < Edition::V4);
         let thinking = if is_capped { None } else { ready.map(|range| times(range.max, 10)) };
         let longest = LONGEST_PERIOD.max(thinking.unwrap_or_default());
-        // The limit of a program is in processor time.
+        // The limit of a program is in processor time. Those of a process are over before liveness is due.
         let periods = keys()
-            .filter(|key| *key != "work_limit")
+            .filter(|key| *key != "work_limit" && !Process::NAMES.contains(&key.as_str()))
             .filter_map(time)
             .filter(|time| *time <= longest);
         // A node waits for the end of its `timeout`, however long.
@@ -373,6 +393,10 @@ impl Derivation<'_> {
         let needed = rounded_up(needed, Duration::from_millis(100)).max(workload.timeout);
         let words = match self.entry.about.is_service && (is_lossy || self.has("fault")) {
             true if self.root.at("protocol.wire").and_then(text_of) == Some("maelstrom") => {
+                String::new()
+            }
+            // It has timeouts of its own.
+            true if self.root.at("protocol.client").and_then(text_of) == Some("connected") => {
                 String::new()
             }
             true => format!("clients retry after {}", spoken(needed.as_millis_f64())),
@@ -488,7 +512,8 @@ impl Derivation<'_> {
         latest
     }
 
-    /// When the last fault has struck and, if it has an end, ended. An event is expected by the time `usual`.
+    /// When the last fault has struck and, if it has an end, the processes and connections are back. An event is expected
+    /// by the time `usual`.
     fn end_of_faults(&self, nodes: u64, usual: Duration) -> Duration {
         let mut specs: Vec<FaultSpec> = Vec::new();
         for place in 0..self.faults().len() {
@@ -498,16 +523,30 @@ impl Derivation<'_> {
                 self.read::<ProfileSpec>(&path).into_iter().flat_map(|it| it.faults(REPEATS)),
             );
         }
+        let process = self.process();
         let end = |spec: &FaultSpec| {
             let first = match spec.when {
                 When::At(at) => at.max,
                 When::On { after, .. } => usual + after,
             };
             let lasts = match &spec.fault {
-                Fault::Deploy { down, pause, .. } => times(down.max + *pause, nodes),
+                Fault::Deploy { down, pause, .. } => {
+                    times(down.max + process.start_up() + *pause, nodes)
+                }
                 _ => spec.lasts.map_or(Duration::ZERO, |lasts| lasts.max),
             };
-            first.max(spec.until.unwrap_or_default()) + lasts
+            let last = first.max(spec.until.unwrap_or_default());
+            let recovery = match spec.fault {
+                Fault::Heal => process.longest_stall(last),
+                Fault::Restart { .. } | Fault::Churn { .. } => process.start_up(),
+                _ if spec.lasts.is_none() => Duration::ZERO,
+                Fault::Partition { .. } | Fault::Reshape { .. } | Fault::OneWay { .. } => {
+                    process.longest_stall(lasts)
+                }
+                Fault::Crash { .. } | Fault::Disk { .. } => process.start_up(),
+                _ => Duration::ZERO,
+            };
+            last + lasts + recovery
         };
         let gst = match self.read("gst") {
             Some(Gst::At(at)) => at,

@@ -56,6 +56,11 @@ pub(super) fn words<'a>(
             );
         }
         if let Some(system) = point.derived.system {
+            if index < SHOWN {
+                for (path, words) in system.assumptions(point.simulation.as_ref()) {
+                    add(path, words);
+                }
+            }
             add(system.name, system.validation(std::iter::once(point.simulation.setup())));
         }
         if index < SHOWN {

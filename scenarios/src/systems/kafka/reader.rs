@@ -1,6 +1,7 @@
 //! Reads the settings of Kafka's servers, of a topic and of a producer as Kafka does (`ConfigDef`, `KafkaConfig`).
 
 use super::wrappers::{self, Role};
+use super::{BACKOFF, SETUP};
 use crate::formats::configuration::Node;
 use crate::systems::flag::JAVA_NEVER;
 use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, machines, whole_number};
@@ -13,7 +14,7 @@ const UNCLEAN: &str = "unclean.leader.election.enable";
 const ZOOKEEPER: &str = "zookeeper.connect";
 
 /// Each key, its flag if that has another name, who reads it, and how.
-const KEYS: [(&str, &str, &[Role], Parse); 17] = [
+const KEYS: [(&str, &str, &[Role], Parse); 21] = [
     ("default.replication.factor", COPIES, &[Role::Server], machines),
     ("replication.factor", COPIES, &[Role::Topic], machines),
     ("replication-factor", COPIES, &[Role::Topic], machines),
@@ -31,6 +32,10 @@ const KEYS: [(&str, &str, &[Role], Parse); 17] = [
     ("acks", "", &[Role::Producer], acks),
     ("request.timeout.ms", "", &[Role::Producer], whole_number),
     ("metadata.max.age.ms", "", &[Role::Producer], whole_number),
+    (SETUP[0], "", &[Role::Producer], whole_number),
+    (SETUP[1], "", &[Role::Producer], whole_number),
+    (BACKOFF[0], "", &[Role::Producer], whole_number),
+    (BACKOFF[1], "", &[Role::Producer], whole_number),
 ];
 
 fn switch(text: &str) -> Result<String, &'static str> {
@@ -167,6 +172,7 @@ fn voters(servers: &[&Node], reading: &mut Reading) {
 /// A broker pings after a third of its session (`ClientCnxn`), and the times of `KRaft` do not apply.
 fn zookeeper(ensemble: &Node, session: Option<&Node>, reading: &mut Reading) {
     reading.lacks(ZOOKEEPER);
+    reading.default("eligible.leader.replicas.version", ensemble, "0");
     for flag in [SESSION, HEARTBEAT] {
         if let Some(stated) = reading.flags.remove(flag) {
             reading.misplaced(&stated.node, "with ZooKeeper; zookeeper.session.timeout.ms counts");

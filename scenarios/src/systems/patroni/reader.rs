@@ -11,7 +11,8 @@ use crate::systems::server_file::Seats;
 const TIMES: [&str; 3] = ["ttl", "loop_wait", "retry_timeout"];
 
 /// Patroni takes the default in place of a value of these that it cannot read.
-const LENIENT: [(&str, Parse); 4] = [
+const LENIENT: [(&str, Parse); 5] = [
+    ("failsafe_mode", values::switch),
     (MODE, values::mode),
     (STRICT, values::switch),
     (STANDBYS, values::number),
@@ -142,7 +143,6 @@ fn dynamic(section: &Node, reading: &mut Reading) {
             {
                 reading.lacks("standby_cluster");
             }
-            ("failsafe_mode", Some(false)) => {}
             ("tags", _) => {
                 reading.misplaced(node, "here; it belongs at the top of a member's file");
             }

@@ -8,7 +8,8 @@ const DOWN_AFTER: &str = "down-after-milliseconds";
 const QUORUM: &str = "quorum";
 
 /// The flags of a server with data, with all their names.
-const OF_DATA: [(&str, &str, Parse); 4] = [
+const OF_DATA: [(&str, &str, Parse); 5] = [
+    ("repl-diskless-sync-delay", "repl-diskless-sync-delay", whole_number),
     ("min-replicas-to-write", "min-replicas-to-write min-slaves-to-write", whole_number),
     ("min-replicas-max-lag", "min-replicas-max-lag min-slaves-max-lag", whole_number),
     ("appendonly", "appendonly", |text| word(text, &["yes", "no"]).ok_or("yes or no")),
