@@ -14,6 +14,7 @@ mod closure;
 mod clusters;
 mod failover;
 mod failover_trials;
+mod kafka_trials;
 mod review;
 mod system_files;
 mod known_differences;
@@ -60,6 +61,7 @@ mod pages;
 mod placement;
 mod picture;
 mod presets;
+mod processes;
 #[cfg(target_os = "linux")]
 mod programs;
 mod providers;
