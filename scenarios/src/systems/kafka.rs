@@ -50,8 +50,8 @@ const DIFFERENCES: &[Difference] = &[
 LOSES_THE_LAG,
 differs("the high watermark", Both(&Not(&Set("acks","in-sync")), &Reads), "shows consumers only what all in-sync replicas have, and nothing new below min.insync.replicas"),
 differs("producers that do not wait", Set("acks","0"), "producers do not wait at all with acks=0; the latency here is that of acks=1").worse(&[(Loss, Unknown)]).better(&[(Latency, Unknown)]),
-differs("the producer's timeouts", Both(&OfLeader(&Silence), &Own(lacks_producer)), "producers wait for a silent leader: 30 s by default (request.timeout.ms), and then 10 to 30 s for each new \
-         connection").worse(&[(Outage, By(30_000.0))]),
+differs("the producer's timeouts", Both(&OfLeader(&Silence), &Own(lacks_producer)), "producers wait 30 s for a silent leader (request.timeout.ms); with client=polling or acks=0, the model's \
+         client does not").worse(&[(Outage, By(30_000.0))]),
 // `leastLoadedNode` prefers an open connection.
 differs("connections to further brokers", Both(&OfLeader(&Silence), &Own(silences_several)), "producers may ask a second silent broker over an old connection, and wait another request timeout").worse(&[(Outage, Computed(|runs, it| it + runs.millis("request_timeout")))]),
 differs("batches of the producer", Not(&Faults), "producers hold a write back for up to 5 ms (linger.ms)").worse(&[(Latency, By(5.0))]),
