@@ -40,7 +40,7 @@ pub(crate) fn review(
 ) -> Result<u8, Error> {
     let system = System::read(args)?;
     let layouts = request.layouts.clone().unwrap_or_else(|| system.usual_layouts());
-    let request = &system.with_telling_cut(request, &layouts[0])?;
+    let request = &system.with_default_cut(request, &layouts[0])?;
 
     let (mut designs, mut scenarios) = (Vec::new(), Vec::new());
     for layout in layouts {

@@ -172,7 +172,7 @@ impl<'a> System<'a> {
 
     /// Lets a cut outlast the system's timeouts, unless the user has given its length. A cut that ends before anybody acts
     /// would hide what a failover loses.
-    pub(super) fn with_telling_cut(
+    pub(super) fn with_default_cut(
         &self,
         request: &Request,
         layout: &Layout,
