@@ -170,6 +170,23 @@ def etcd(machine: int, call: str, **body: str) -> Any:
         return json.load(reply)
 
 
+def boot_etcd(machine: int, members: list[int], *flags: str) -> None:
+    url, peers = f"http://{host(machine)}", ",".join(f"e{i}=http://{host(i)}:2380" for i in members)
+    start(machine, "etcd", "etcd", f"--name=e{machine}", f"--initial-cluster={peers}", *flags,
+          f"--listen-peer-urls={url}:2380", f"--initial-advertise-peer-urls={url}:2380",
+          f"--listen-client-urls={url}:2379", f"--advertise-client-urls={url}:2379")
+
+
+def start_etcd(members: list[int], leader: int | None, *flags: str) -> None:
+    for i in members:
+        boot_etcd(i, members, *flags)
+    until(lambda: all(etcd(i, "status").get("leader") for i in members))
+    if leader is not None:
+        ids = [etcd(i, "status")["header"]["member_id"] for i in members]
+        elected = members[ids.index(etcd(members[0], "status")["leader"])]
+        etcd(elected, "transfer-leadership", targetID=ids[members.index(leader)])
+
+
 class Patroni:
     """Its client stays with a server until a write fails. Then it asks all for their role every 100 ms."""
 
@@ -177,17 +194,7 @@ class Patroni:
 
     def __init__(self, setup: Setup) -> None:
         self.setup, self.link, self.searching = setup, Link(0), threading.Event()
-        self.stores = [APART] if setup.etcd_leader is None else list(range(setup.nodes))
-        members = ",".join(f"e{i}=http://{host(i)}:2380" for i in self.stores)
-        for i in self.stores:
-            url = f"http://{host(i)}"
-            start(i, "etcd", "etcd", f"--name=e{i}", f"--initial-cluster={members}",
-                  f"--listen-peer-urls={url}:2380", f"--initial-advertise-peer-urls={url}:2380",
-                  f"--listen-client-urls={url}:2379", f"--advertise-client-urls={url}:2379")
-        until(lambda: all(etcd(i, "status").get("leader") for i in self.stores))
-        if setup.etcd_leader is not None:
-            ids = [etcd(i, "status")["header"]["member_id"] for i in self.stores]
-            etcd(ids.index(etcd(0, "status")["leader"]), "transfer-leadership", targetID=ids[setup.etcd_leader])
+        self.stores = self.start_stores()
         self.boot(0)
         until(lambda: "initialized a new cluster" in Path("patroni0.log").read_text())
         until(lambda: not self.link.ask("create table if not exists t (n int)"))
@@ -196,9 +203,15 @@ class Patroni:
             sleep(random.uniform(1, 3))
         until(lambda: len(self.standbys("state = 'streaming'")) == setup.nodes - 1)
         if setup.settings.get("synchronous_mode"):
-            until(lambda: self.standbys("sync_state = 'sync'"))
+            until(lambda: self.standbys("sync_state in ('sync', 'quorum')"))
         for i in range(setup.nodes):
             threading.Thread(target=self.search, args=[Link(i)], daemon=True).start()
+
+    def start_stores(self) -> list[int]:
+        """Starts etcd, and returns its machines."""
+        members = [APART] if self.setup.etcd_leader is None else list(range(self.setup.nodes))
+        start_etcd(members, self.setup.etcd_leader)
+        return members
 
     def boot(self, machine: int) -> None:
         def address(port: int) -> dict[str, str]:
@@ -262,6 +275,16 @@ class Patroni:
         return set(self.link.ask("select n from t"))
 
 
+def strike(victim: int, fault: str, service: tuple[str, ...]) -> None:
+    """Sends the signal that belongs to a fault, if there is one."""
+    signals = {
+        "crash": (signal.SIGKILL, ()), "pause": (signal.SIGSTOP, ()), "kill": (signal.SIGKILL, service),
+        "kill-postgres": (signal.SIGKILL, ("postgres",)), "stop": (signal.SIGTERM, service[:1]),
+    }
+    if fault in signals:
+        send(victim, *signals[fault])
+
+
 def inject(setup: Setup, cluster: Redis | Patroni, victim: int) -> None:
     Path("fault.log").write_text(subprocess.getoutput("date +%T.%3N") + f" {setup.fault} n{victim}\n")
     if setup.fault in ("crash", "partition"):
@@ -269,12 +292,7 @@ def inject(setup: Setup, cluster: Redis | Patroni, victim: int) -> None:
         others = f"ct mark != {{ 0, {mark} }}" if setup.fault == "partition" else ""
         nft(f"{rule} ct mark {mark} ct original ip daddr != {host(victim)} drop",
             f"{rule} {others} ct original ip daddr {host(victim)} drop")
-    signals = {
-        "crash": (signal.SIGKILL, ()), "pause": (signal.SIGSTOP, ()), "kill": (signal.SIGKILL, cluster.service),
-        "kill-postgres": (signal.SIGKILL, ("postgres",)), "stop": (signal.SIGTERM, cluster.service[:1]),
-    }
-    if setup.fault in signals:
-        send(victim, *signals[setup.fault])
+    strike(victim, setup.fault, cluster.service)
     if setup.lasts:
         sleep(setup.lasts)
         nft("flush chain ip t cut")
@@ -284,11 +302,21 @@ def inject(setup: Setup, cluster: Redis | Patroni, victim: int) -> None:
             cluster.boot(victim)
 
 
-def trial(setup: Setup, phase: float) -> dict[str, object]:
+def require_namespaces() -> None:
+    if os.getppid() != 1 or subprocess.check_output(["ip", "link", "show", "up"]):
+        sys.exit("Run measure.py, which makes the namespaces.")
+
+
+def prepare_network() -> None:
+    """Marks the connections that machine i opens with i + 1."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     nft("add table ip t", "add chain ip t cut { type filter hook input priority 0; }",
         "add chain ip t tag { type filter hook output priority 0; }",
         *(f"add rule ip t tag ct state new meta skgid {GROUP + i} ct mark set {i + 1}" for i in range(APART + 1)))
+
+
+def trial(setup: Setup, phase: float) -> dict[str, object]:
+    prepare_network()
     cluster = Patroni(setup) if setup.system == "patroni" else Redis(setup)
     victim = cluster.victim()
     cluster.align(phase)
@@ -313,6 +341,5 @@ def trial(setup: Setup, phase: float) -> dict[str, object]:
 
 
 if __name__ == "__main__":
-    if os.getppid() != 1 or subprocess.check_output(["ip", "link", "show", "up"]):
-        sys.exit("Run measure.py, which makes the namespaces.")
+    require_namespaces()
     print(json.dumps(trial(Setup(**json.loads(sys.argv[1])), float(sys.argv[2]))))

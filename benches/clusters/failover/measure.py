@@ -18,12 +18,14 @@ import tempfile
 import threading
 import time
 import tomllib
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import asdict
 from importlib import import_module
 from pathlib import Path
 from statistics import median
+from typing import Any
 
 import clusters
 from clusters import WARM_UP, Setup
@@ -36,26 +38,34 @@ UNSHARE = ["unshare", "-nipf", "--mount-proc", "--kill-child"]
 MODULES = {"psycopg2": "python3-psycopg2", "redis": "python3-redis"}
 TOOLS = {"unshare": "util-linux", "ip": "iproute2", "nft": "nftables"}
 SERVERS = {
+    "etcd": {"etcd": "etcd-server"},
     "patroni": {"patroni": "patroni python3-etcd", "etcd": "etcd-server"},
     "sentinel": {"redis-server": "redis-server", "redis-sentinel": "redis-sentinel"},
 }
+SYSTEMS = ("patroni", "sentinel")
 FAULTS = ("kill", "kill-postgres", "crash", "stop", "pause", "partition", "none")
 
 
-def load(names: list[str]) -> dict[str, Setup]:
+def read_setups(names: list[str]) -> dict[str, dict[str, Any]]:
+    """The named tables of setups.toml, or all without names."""
     try:
         known = tomllib.loads(Path("setups.toml").read_text())
     except (OSError, tomllib.TOMLDecodeError) as error:
         sys.exit(f"Cannot read setups.toml in the current folder: {error}")
-    setups = {}
-    for name in names or known:
+    for name in names:
         if name not in known:
             sys.exit(f"Unknown set-up {name!r}. setups.toml has: {', '.join(known)}")
+    return {name: known[name] for name in names or known}
+
+
+def load(names: list[str]) -> dict[str, Setup]:
+    setups = {}
+    for name, keys in read_setups(names).items():
         try:
-            setups[name] = Setup(**known[name])
+            setups[name] = Setup(**keys)
         except TypeError as error:
             sys.exit(f"setups.toml, [{name}]: {error}")
-        for key, choices in (("system", tuple(SERVERS)), ("fault", FAULTS), ("target", ("primary", "standby", "etcd"))):
+        for key, choices in (("system", SYSTEMS), ("fault", FAULTS), ("target", ("primary", "standby", "etcd"))):
             if getattr(setups[name], key) not in choices:
                 sys.exit(f"setups.toml, [{name}]: {key} must be one of {', '.join(choices)}")
     return setups
@@ -110,27 +120,32 @@ def gap(setup: Setup, run: dict[str, str]) -> float:
     return round(max(0.0, ms) / 1000, 2)
 
 
-def predict(name: str, setup: Setup) -> None:
+def simulate(name: str, words: list[str], outage: Callable[[dict[str, str]], float]) -> None:
+    """Runs Synod and records the prediction. `outage` reads the seconds from a row of runs.csv."""
     synod = shutil.which(os.environ.get("SYNOD", "synod"))
     if not synod:
         sys.exit("Predicting needs synod: put it on the PATH, or set SYNOD to the program's path.")
+    with tempfile.TemporaryDirectory() as folder:
+        command = [os.path.abspath(synod), *words, "-j1", "--no-figures", "--no-extra-runs"]
+        code = subprocess.run(command, cwd=folder, timeout=300, check=False).returncode
+        runs = [run for path in Path(folder).rglob("runs.csv") for run in read(path)]
+    if not runs:
+        sys.exit(f"{name}: synod wrote no runs (exit code {code}).")
+    outages = [outage(run) for run in runs]
+    append("predictions.csv", setup=name, outage_s=round(median(outages), 2), least_s=min(outages), most_s=max(outages),
+           lost=median(float(run.get("lost_writes_count") or 0) for run in runs), exit=code, command=" ".join(words))
+
+
+def predict(name: str, setup: Setup) -> None:
     at = LOAD_STARTS + WARM_UP
     settings = [f"{key}={json.dumps(value)}" for key, value in setup.settings.items()]
     words = [setup.system, f"nodes={setup.nodes}", *settings, *setup.synod.split(), f"at={at:g}s"]
     words += [f"for={setup.lasts:g}s"] if setup.lasts else []
     words += [*CLIENT.split(), f"duration={at + setup.watch:g}s", "seeds=0..20"]
-    with tempfile.TemporaryDirectory() as folder:
-        command = [os.path.abspath(synod), *words, "-j1", "--no-figures", "--no-extra-runs"]
-        code = subprocess.run(command, cwd=folder, timeout=120, check=False).returncode
-        runs = [run for path in Path(folder).rglob("runs.csv") for run in read(path)]
-    if not runs:
-        sys.exit(f"{name}: synod wrote no runs (exit code {code}).")
-    outages = [gap(setup, run) for run in runs]
-    append("predictions.csv", setup=name, outage_s=round(median(outages), 2), least_s=min(outages), most_s=max(outages),
-           lost=median(float(run.get("lost_writes_count") or 0) for run in runs), exit=code, command=" ".join(words))
+    simulate(name, words, lambda run: gap(setup, run))
 
 
-def measure(name: str, setup: Setup, phase: float, logs: Path | None) -> bool:
+def measure(script: str, name: str, setup: dict[str, Any], phase: float, logs: Path | None) -> bool:
     """Runs a trial unless trials.csv has it. Returns False if it failed."""
     if any(float(row["phase"]) == phase for row in read("trials.csv", name)):
         print(name, phase, "is already in trials.csv", flush=True)
@@ -141,9 +156,9 @@ def measure(name: str, setup: Setup, phase: float, logs: Path | None) -> bool:
         shutil.chown(folder, "postgres")
         # The shell reaps orphans, and all servers end with it.
         jail = [*UNSHARE, "sh", "-c", '"$@"; exit $?', "sh"]
-        command = [*jail, sys.executable, clusters.__file__, json.dumps(asdict(setup)), str(phase)]
+        command = [*jail, sys.executable, script, json.dumps(setup), str(phase)]
         done = subprocess.run(command, cwd=folder, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True,
-                              timeout=600, check=False)
+                              timeout=600 + setup["watch"], check=False)
         if logs:
             (logs / f"{name}-{phase}").mkdir(parents=True, exist_ok=True)
             for log in Path(folder).glob("*.log"):
@@ -154,6 +169,20 @@ def measure(name: str, setup: Setup, phase: float, logs: Path | None) -> bool:
     append("trials.csv", setup=name, phase=phase, **json.loads(done.stdout))
     print(name, phase, done.stdout.strip(), flush=True)
     return True
+
+
+def measure_all(script: str, setups: dict[str, dict[str, Any]], args: argparse.Namespace) -> None:
+    """Runs the script once for each set-up and phase, in clusters side by side."""
+    with suppress(PermissionError):  # A container may forbid it; stall_ms shows the effect.
+        os.nice(-10)
+    if os.getsid(0) == os.getpid():  # Under setsid, the scheduler's group holds only the clusters.
+        with suppress(OSError):
+            Path("/proc/self/autogroup").write_text("-10")
+    phases = [round((i + 0.5) / args.trials, 3) for i in range(args.trials)]
+    with ThreadPoolExecutor(args.clusters) as pool:
+        jobs = [pool.submit(measure, script, *it, phase, args.logs) for phase in phases for it in setups.items()]
+    if failed := sum(not job.result() for job in jobs):
+        sys.exit(f"{failed} of {len(jobs)} trials failed. --logs keeps the servers' logs.")
 
 
 def table(name: str) -> None:
@@ -168,8 +197,8 @@ def table(name: str) -> None:
     print("|", " | ".join([name, str(len(trials)), *cells, "yes" if trials and agrees else "no"]), "|")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+def arguments(description: str | None) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("action", choices=["predict", "measure", "table"])
     parser.add_argument("names", nargs="*")
     parser.add_argument("--trials", type=int, default=5)
@@ -178,6 +207,11 @@ def main() -> None:
     args = parser.parse_args()
     if min(args.trials, args.clusters) < 1:
         parser.error("--trials and --clusters must be at least 1")
+    return args
+
+
+def main() -> None:
+    args = arguments(__doc__)
     setups = load(args.names)
     if args.action == "measure":
         check_machine({it.system for it in setups.values()})
@@ -187,16 +221,7 @@ def main() -> None:
         elif args.action == "predict" or not read("predictions.csv", name):
             predict(name, setup)
     if args.action == "measure":
-        with suppress(PermissionError):  # A container may forbid it; stall_ms shows the effect.
-            os.nice(-10)
-        if os.getsid(0) == os.getpid():  # Under setsid, the scheduler's group holds only the clusters.
-            with suppress(OSError):
-                Path("/proc/self/autogroup").write_text("-10")
-        phases = [round((i + 0.5) / args.trials, 3) for i in range(args.trials)]
-        with ThreadPoolExecutor(args.clusters) as pool:
-            jobs = [pool.submit(measure, *it, phase, args.logs) for phase in phases for it in setups.items()]
-        if failed := sum(not job.result() for job in jobs):
-            sys.exit(f"{failed} of {len(jobs)} trials failed. --logs keeps the servers' logs.")
+        measure_all(clusters.__file__, {name: asdict(it) for name, it in setups.items()}, args)
 
 
 if __name__ == "__main__":
