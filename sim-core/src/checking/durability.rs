@@ -56,13 +56,13 @@ impl Durability {
         self.writes.last().filter(|write| write.is_lost).map(|write| violation(write, latest))
     }
 
-    /// A node begins to lead, with the writes that it `has`.
+    /// A node begins to lead, with the writes that it `has`. After a restart it may do so in the same term.
     pub(crate) fn promote(
         &mut self,
         leader: (u64, NodeId),
         has: impl Fn(OpId) -> bool,
     ) -> Option<Violation> {
-        if self.leaders.last().is_some_and(|(term, _)| *term >= leader.0) {
+        if self.leaders.last().is_some_and(|(term, _)| *term > leader.0) {
             return None;
         }
         self.leaders.push(leader);

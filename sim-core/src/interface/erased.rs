@@ -142,6 +142,14 @@ pub(crate) struct Common<'a> {
     pub(crate) extras: &'a Extras,
     /// Whether the node that is booting was on a machine that failed.
     pub(crate) has_lost_power: bool,
+    /// The first instance that is the process of a voter, and the first after them.
+    pub(crate) voters: [u32; 2],
+}
+
+impl Common<'_> {
+    pub(crate) const fn is_voter(&self, instance: InstanceId) -> bool {
+        self.voters[0] <= instance.0 && instance.0 < self.voters[1]
+    }
 }
 
 /// One call of a handler, as the kernel sees it: what the node can read, and where its actions go.
@@ -386,8 +394,9 @@ pub(crate) trait ErasedApplication {
 pub(crate) trait ErasedProtocol {
     fn facts(&self) -> Facts;
     /// The groups that need a quorum, as these nodes know them.
-    fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup>;
+    fn quorum_groups(&self, instances: &[InstanceId]) -> Vec<QuorumGroup>;
     fn voters(&self, cluster: Cluster) -> Option<Voters>;
+    fn is_for_voter(&self, message: MessageId) -> bool;
     /// The number that a request shares with those that need the same nodes.
     fn replica_group(&self, op: OpId, cluster: Cluster) -> Option<u32>;
 

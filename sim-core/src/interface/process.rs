@@ -76,7 +76,7 @@ const FIRST_SYN: Duration = Duration::from_secs(1);
 pub(crate) struct Tcp {
     /// After this silence it closes the connection, and drops what was not sent.
     pub(crate) timeout: Duration,
-    dial_timeout: Duration,
+    pub(crate) dial_timeout: Duration,
 }
 
 impl Tcp {

@@ -106,6 +106,11 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Handles, at the controller, what a fault has done to its [voters](Self::voters).
     fn on_voters(&mut self, _change: VoterChange, _ctx: &mut Context<'_, Self>) {}
 
+    /// Returns whether a message is for the [voter's process](Voters::as_processes) beside its receiver.
+    fn is_for_voter(_message: &Self::Message) -> bool {
+        false
+    }
+
     /// Says whether a leader has a write in its log or its state. With it, the kernel checks
     /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
     const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
@@ -355,7 +360,7 @@ pub struct ClusterView<'a, P: Protocol> {
     pub load: &'a Load<P>,
     /// The requests that the workload lists.
     pub given: &'a [Request<P>],
-    /// The correct nodes that are up; none before a run.
+    /// The correct nodes that are up, and the running processes of voters; none before a run.
     pub nodes: &'a [&'a P],
 }
 

@@ -1,10 +1,13 @@
 //! The voters of a controller that share their machines with the nodes.
 
+use crate::interface::process::Tcp;
 use crate::values::id::{NodeId, NodeSet};
+use crate::values::time::Duration;
 
 /// Where the members of a [controller](crate::protocol::Protocol::HAS_CONTROLLER) stand.
 ///
-/// The controller stays one process. The kernel follows the faults of these machines, lets only those reach the
+/// Unless they are [processes](Self::as_processes), the controller acts for all of them.
+/// The kernel follows the faults of these machines, lets only those reach the
 /// controller who reach its quorum, and tells it of each [`VoterChange`].
 #[derive(Clone, Debug)]
 pub struct Voters {
@@ -13,6 +16,8 @@ pub struct Voters {
     pub(crate) first_leader: Option<NodeId>,
     pub(crate) is_only_for_failover: bool,
     pub(crate) share_processes: bool,
+    /// The connections of voters that are processes.
+    pub(crate) processes: Option<Tcp>,
 }
 
 impl Voters {
@@ -25,6 +30,7 @@ impl Voters {
             first_leader,
             is_only_for_failover: false,
             share_processes: false,
+            processes: None,
         }
     }
 
@@ -38,6 +44,20 @@ impl Voters {
     #[must_use]
     pub fn in_the_same_process(self) -> Self {
         Self { share_processes: true, ..self }
+    }
+
+    /// Returns the same voters as second processes on their machines, each with its own state, timers and disk.
+    ///
+    /// Such a process has the identity of its node, and [knows](crate::protocol::Context::is_voter) what it is. It gets the
+    /// messages that are [meant for it](crate::protocol::Protocol::is_for_voter). It closes a connection after a silence of
+    /// `timeout`, and gives each attempt to dial `dial_timeout`, which must be above zero.
+    #[must_use]
+    pub fn as_processes(self, timeout: Duration, dial_timeout: Duration) -> Self {
+        assert!(!dial_timeout.is_zero(), "no attempt to dial could succeed");
+        Self {
+            processes: Some(Tcp { timeout: timeout.min(Tcp::LINUX.timeout), dial_timeout }),
+            ..self
+        }
     }
 }
 

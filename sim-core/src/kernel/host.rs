@@ -287,9 +287,12 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         P::voters(&self.config, cluster)
     }
 
-    fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {
-        let states: Vec<&P> =
-            nodes.iter().filter_map(|node| self.state(InstanceId(node.0))).collect();
+    fn is_for_voter(&self, message: MessageId) -> bool {
+        P::is_for_voter(self.stores.messages.get(message))
+    }
+
+    fn quorum_groups(&self, instances: &[InstanceId]) -> Vec<QuorumGroup> {
+        let states: Vec<&P> = instances.iter().filter_map(|it| self.state(*it)).collect();
         self.experiment.map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states))
     }
 

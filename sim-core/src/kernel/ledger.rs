@@ -243,6 +243,11 @@ impl Ledger {
         self.leadership.regain();
     }
 
+    /// Lets a leader that restarts end its vacancy in the same term.
+    pub(crate) const fn let_leaders_resume(&mut self) {
+        self.leadership.resumes = true;
+    }
+
     /// Whether it may take note of an event. Commits are the most frequent by far, and count only as a coverage mark.
     #[inline]
     pub(crate) fn reads(&self, event: &ProtocolEvent) -> bool {

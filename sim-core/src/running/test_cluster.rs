@@ -122,6 +122,7 @@ impl<P: Protocol> TestCluster<P> {
                 corrections: Corrections::of(&Correction::ALL),
                 extras: &LATEST,
                 has_lost_power: false,
+                voters: [0; 2],
             },
             now: Time::ZERO,
             nodes: nodes.collect(),

@@ -75,6 +75,11 @@ impl<P: Protocol> Context<'_, P> {
         self.call.common.cluster.client_at(self.call.me)
     }
 
+    /// Returns whether this is the [process of a voter](crate::protocol::Voters::as_processes) beside the node.
+    pub const fn is_voter(&self) -> bool {
+        self.call.common.is_voter(self.call.instance)
+    }
+
     /// Returns the edition of this run, and the settings of [`Protocol::EXTRA_KEYS`].
     #[inline]
     pub fn extras(&self) -> &Extras {

@@ -24,6 +24,8 @@ pub(super) struct Leadership {
     pub(super) first_quorum: Option<Time>,
     /// Whether an elected leader has one, without a word about it.
     pub(super) elects: bool,
+    /// Whether a leader that restarts fills its own vacancy, without a new term.
+    pub(super) resumes: bool,
     /// When the first leader was lost, and its term.
     lost: Option<(Time, u64)>,
     /// How long it took until a later term had a leader.
@@ -86,12 +88,13 @@ impl Leadership {
         if self.elects && self.elections > 0 {
             self.first_quorum.get_or_insert(now);
         }
+        let succeeds = |old: u64| term > old || self.resumes && term == old;
         if let Some((lost, old)) = self.lost
-            && term > old
+            && succeeds(old)
         {
             self.failover.get_or_insert(now.since(lost));
         }
-        if let Some((since, _)) = self.vacant.take_if(|(_, old)| term > *old) {
+        if let Some((since, _)) = self.vacant.take_if(|(_, old)| succeeds(*old)) {
             self.longest_vacancy = self.longest_vacancy.max(Some(now.since(since)));
         }
     }

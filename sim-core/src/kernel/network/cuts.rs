@@ -121,6 +121,21 @@ impl Network {
         strike
     }
 
+    /// A strike that names the controller, and stops a message between it and a node. Other cuts part only machines.
+    pub(crate) fn cut_of_controller(&self, from: NodeId, to: NodeId) -> Option<usize> {
+        if !self.cluster.contains(from) || !self.cluster.contains(to) {
+            return None;
+        }
+        let names_it = |cut: &&Cut| match &cut.parts {
+            Parts::Groups(group, _) => {
+                group.split_last().is_some_and(|(own, others)| !others.contains(own))
+            }
+            Parts::OneWay(..) => true,
+            Parts::Reach(_) => false,
+        };
+        self.cuts.iter().filter(names_it).find(|cut| cut.parts.stop(from, to)).map(|cut| cut.strike)
+    }
+
     /// Whether no cut is between the clients at a place and a node, in either direction.
     pub(crate) fn connects(&self, place: Place, node: NodeId) -> bool {
         let stops = |cut: &Cut| {

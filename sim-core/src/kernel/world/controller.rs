@@ -11,7 +11,7 @@ use crate::values::rng::Random as _;
 /// The voters in one run.
 #[derive(Clone)]
 pub(super) struct Seats {
-    voters: Voters,
+    pub(super) voters: Voters,
     /// `None` while there is no quorum.
     leader: Option<NodeId>,
 }
@@ -20,6 +20,9 @@ impl World<'_> {
     pub(super) fn seat_voters(&mut self) {
         if let Some(voters) = self.protocol.voters(self.setup.cluster()) {
             let leader = voters.first_leader.or_else(|| self.draw_voter(&voters.nodes));
+            if voters.processes.is_some() {
+                self.add_voter_processes(&voters.nodes);
+            }
             self.seats = Some(Box::new(Seats { voters, leader }));
         }
     }
@@ -74,7 +77,12 @@ impl World<'_> {
             .or_else(|| self.draw_voter(&electable));
         self.network.quorum = leader.map(followers).unwrap_or_default();
         let is_changed = std::mem::replace(&mut seats.leader, leader) != leader;
+        let are_processes = seats.voters.processes.is_some();
         self.seats = Some(seats);
+        if are_processes {
+            // They find out for themselves. Their quorum here only says whether clients are owed answers.
+            return self.review_voter_processes();
+        }
 
         if is_changed {
             self.step(StepKind::Fault, None, || match leader {
@@ -91,7 +99,7 @@ impl World<'_> {
 
     /// Whether a node is down while its voter runs. One with a process of its own outlives a kill, but no fault of
     /// their machine.
-    fn outlives(&self, voters: &Voters, node: NodeId) -> bool {
+    pub(super) fn outlives(&self, voters: &Voters, node: NodeId) -> bool {
         !voters.share_processes && self.is_refusing(node)
     }
 
@@ -106,10 +114,7 @@ impl World<'_> {
             return false;
         }
         let in_use: NodeSet = nodes.iter().chain(self.controller()).collect();
-        self.protocol
-            .quorum_groups(&in_use)
-            .into_iter()
-            .all(|group| group.shortfall(&in_use).is_none())
+        self.quorum_groups(&in_use).into_iter().all(|group| group.shortfall(&in_use).is_none())
     }
 
     /// What the voters lack of their quorum, if only these nodes are in use.

@@ -381,11 +381,14 @@ impl World<'_> {
     /// Credits a change to the strike of this kind that holds the node.
     pub(super) fn witness(&mut self, kind: FaultKind, instance: InstanceId) {
         let node = self.nodes[instance.index()].identity;
+        let controller = self.controller().filter(|_| self.common.is_voter(instance));
         let specs = &self.setup.faults;
         let by = self.nemesis.active_faults.iter_mut().find(|active| {
             specs[active.record.fault].fault.kind() == kind
                 && !active.over
-                && (active.held.contains(node) || active.downed.contains(node))
+                && (active.held.contains(node)
+                    || active.downed.contains(node)
+                    || controller.is_some_and(|it| active.held.contains(it)))
         });
         if let Some(active) = by {
             active.record.changed += 1;
@@ -494,6 +497,7 @@ impl World<'_> {
         let victims = victims.iter().filter(|node| self.up.contains(*node)).collect();
         self.step(StepKind::Fault, None, || format!("{victims:?} stay down until the end"));
         self.take_down(&victims, Loss::Nothing, None);
+        self.review_voter_processes();
         self.news = true;
     }
 

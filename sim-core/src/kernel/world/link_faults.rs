@@ -131,7 +131,7 @@ impl World<'_> {
         message: MessageId,
     ) {
         match clog {
-            None => self.dispatch(delay, from, self.hearer(from, to), message),
+            None => self.dispatch(delay, from, self.receiver(from, to, message), message),
             Some(strike) => {
                 let due = self.now.checked_add(delay);
                 let content = Clogged::Message(message);
@@ -215,7 +215,7 @@ impl World<'_> {
                 let at = due.map(|due| due.max(self.now));
                 let occurrence = match content {
                     Clogged::Message(message) => {
-                        Occurrence::Arrive { from, to: self.hearer(from, to), message }
+                        Occurrence::Arrive { from, to: self.receiver(from, to, message), message }
                     }
                     Clogged::Letter(letter) => Occurrence::Carried { letter },
                 };

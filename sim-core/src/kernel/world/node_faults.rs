@@ -50,7 +50,7 @@ impl World<'_> {
 
     /// Sets the processor to work on the front of the backlog, if it can. What takes no time is
     /// handled on the spot, unless the node has others to catch up with.
-    fn work(&mut self, instance: InstanceId, behind: bool) {
+    pub(super) fn work(&mut self, instance: InstanceId, behind: bool) {
         let now = self.now;
         let node = &mut self.nodes[instance.index()];
         let (incarnation, identity) = (node.incarnation, node.identity);
@@ -162,7 +162,11 @@ impl World<'_> {
             *spent = spent
                 .saturating_add(tokens.of(message.kind(), self.protocol.messages().bytes(message)));
         }
-        (self.departure(instance, to, message), self.is_rushed(instance, to), self.hearer(from, to))
+        (
+            self.departure(instance, to, message),
+            self.is_rushed(instance, to),
+            self.receiver(from, to, message),
+        )
     }
 
     /// Whether the adversary's own network carries what this body says to `to`.

@@ -41,19 +41,10 @@ impl World<'_> {
     pub(super) fn take_down(&mut self, victims: &NodeSet, loss: Loss, keeps: Option<CrashKeeps>) {
         let owned = |instance: InstanceId| victims.contains(NodeId(instance.0));
         self.queue.retain_timers(|(instance, _)| !owned(*instance));
-        self.close_connections_of(victims);
+        self.close_connections_of(owned);
         for identity in victims.iter() {
             let instance = instance_of(identity);
-            let node = &mut self.nodes[instance.index()];
-            node.up = false;
-            let unsent = node.stop_short();
-            let unhandled = node.faults.as_mut().map(|faults| {
-                (faults.at_work, faults.delayed_crash, faults.shutdown) = (false, None, None);
-                std::mem::take(&mut faults.backlog)
-            });
-            self.protocol.stop(instance);
-            self.drop_outputs(unsent);
-            unhandled.into_iter().flatten().for_each(|input| self.discard(input));
+            self.end_process(instance);
             let formats = self.facts.detects_disk_loss && self.is_at_least(Edition::V4);
             let node = &mut self.nodes[instance.index()];
             let is_format = formats && node.incarnation == 0 && node.disk.prefix() == 0;
@@ -88,6 +79,20 @@ impl World<'_> {
             self.count_faulty(identity);
             self.enter(instance, Seen::Crashed);
         }
+    }
+
+    /// Drops the memory of a process, and what it had yet to send or to handle.
+    pub(super) fn end_process(&mut self, instance: InstanceId) {
+        let node = &mut self.nodes[instance.index()];
+        node.up = false;
+        let unsent = node.stop_short();
+        let unhandled = node.faults.as_mut().map(|faults| {
+            (faults.at_work, faults.delayed_crash, faults.shutdown) = (false, None, None);
+            std::mem::take(&mut faults.backlog)
+        });
+        self.protocol.stop(instance);
+        self.drop_outputs(unsent);
+        unhandled.into_iter().flatten().for_each(|input| self.discard(input));
     }
 
     /// Drops what waited for a disk.
@@ -151,6 +156,9 @@ impl World<'_> {
 
     /// Takes records off a disk beside what a crash takes.
     pub(super) fn lose_records(&mut self, node: NodeId, loss: Loss) {
+        if let Some(voter) = self.voter_beside(node).filter(|_| loss == Loss::Everything) {
+            self.nodes[voter.index()].disk.lose(loss);
+        }
         if self.nodes[node.index()].disk.lose(loss) > 0 {
             self.count_lost_records(node);
         }

@@ -227,7 +227,7 @@ impl World<'_> {
                 Occurrence::Strike(_) => (EventKind::Strike, None),
                 Occurrence::StrikeEnd { .. } => (EventKind::StrikeEnd, None),
                 Occurrence::Started { node } => (EventKind::Churn, Some(node)),
-                Occurrence::Resumed { from, .. } => (EventKind::Clog, Some(from)),
+                Occurrence::Resumed { from, .. } => (EventKind::Clog, Some(identity(from))),
                 Occurrence::Disarm => (EventKind::Disarm, None),
                 Occurrence::Gst => (EventKind::Gst, None),
             },

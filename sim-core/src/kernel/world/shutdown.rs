@@ -61,7 +61,7 @@ impl World<'_> {
     pub(super) fn reset_connections(&mut self, gone: &NodeSet) {
         for node in gone.iter() {
             self.nodes[node.index()].node_faults().is_refusing = true;
-            for peer in self.setup.cluster().others(node) {
+            for peer in self.setup.cluster().nodes() {
                 self.refuse_message(node, peer);
             }
             if self.facts.clients_keep_connections {
@@ -83,11 +83,13 @@ impl World<'_> {
     /// Tells `peer` that `node` refuses connections, if that is so and the news can reach it.
     #[cold]
     pub(super) fn refuse_message(&mut self, node: NodeId, peer: NodeId) {
-        if self.is_refusing(node)
-            && self.nodes[peer.index()].is_up()
-            && !self.is_broken((node, peer))
-        {
-            self.submit(instance_of(peer), Input::Refused(node));
+        if !self.is_refusing(node) || node != peer && self.is_broken((node, peer)) {
+            return;
+        }
+        for process in self.processes_on(peer) {
+            if self.nodes[process.index()].is_up() {
+                self.submit(process, Input::Refused(node));
+            }
         }
     }
 

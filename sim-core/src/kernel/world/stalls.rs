@@ -8,11 +8,11 @@ use super::{Occurrence, World, instance_of};
 use crate::interface::erased::{Input, MessageId};
 use crate::interface::process::Tcp;
 use crate::results::trace::StepKind;
-use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
+use crate::values::id::{Incarnation, InstanceId, NodeId};
 use crate::values::time::{Duration, Time};
 
-/// A sender and its receiver. Each direction has its own retransmissions.
-type Link = (NodeId, NodeId);
+/// A sending process and its receiver. Each direction has its own retransmissions.
+pub(super) type Link = (InstanceId, InstanceId);
 
 pub(super) struct Stall {
     tcp: Tcp,
@@ -40,11 +40,24 @@ impl Stall {
 }
 
 impl World<'_> {
+    fn machines(&self, (from, to): Link) -> (NodeId, NodeId) {
+        (self.nodes[from.index()].identity, self.nodes[to.index()].identity)
+    }
+
+    /// The two instances of a twin share their connections.
+    fn end_of(&self, instance: InstanceId) -> InstanceId {
+        let node = self.nodes[instance.index()].identity;
+        if self.common.is_voter(instance) { instance } else { instance_of(node) }
+    }
+
     /// The connection that a link has, if any. A controller stands for a service whose clients have short timeouts.
-    fn connection(&self, (from, to): Link) -> Option<Tcp> {
+    fn connection(&self, link: Link) -> Option<Tcp> {
+        let (from, to) = self.machines(link);
         let is_node = |node| self.common.cluster.contains(node) && Some(node) != self.controller();
         if !is_node(to) || self.exploration.is_some() {
             None
+        } else if self.common.is_voter(link.0) || self.common.is_voter(link.1) {
+            self.connection_of_voters()
         } else if self.common.cluster.contains(from) {
             self.process.peers().filter(|_| is_node(from))
         } else {
@@ -52,30 +65,45 @@ impl World<'_> {
         }
     }
 
-    /// The cut that stops the segments of a connection, or their acknowledgements.
-    fn cut_of(&self, (from, to): Link) -> Option<usize> {
-        self.network.stopped_by(from, to).or(self.network.stopped_by(to, from))
+    /// The cut that stops the segments of a connection.
+    fn cut_on_way(&self, link: Link) -> Option<usize> {
+        let (from, to) = self.machines(link);
+        let of_machines = self.network.stopped_by(from, to).filter(|_| from != to);
+        of_machines.or_else(|| match [link.0, link.1].map(|it| self.common.is_voter(it)) {
+            [true, false] => self.network.cut_of_controller(self.controller()?, to),
+            [false, true] => self.network.cut_of_controller(from, self.controller()?),
+            _ => None,
+        })
     }
 
-    /// A node that returns from a crash dials its peers itself, but no client.
-    fn is_blocked(&self, link @ (from, to): Link) -> bool {
+    /// The cut that stops them, or their acknowledgements.
+    fn cut_of(&self, (from, to): Link) -> Option<usize> {
+        self.cut_on_way((from, to)).or(self.cut_on_way((to, from)))
+    }
+
+    /// A node that returns from a crash dials its peers itself, but no client and no voter.
+    fn is_blocked(&self, link: Link) -> bool {
+        let (from, to) = self.machines(link);
         let is_silent = !self.nodes[to.index()].is_up() && !self.is_refusing(to);
-        self.cut_of(link).is_some() || is_silent && !self.common.cluster.contains(from)
+        let is_peer = self.common.cluster.contains(from) && !self.common.is_voter(link.0);
+        self.cut_of(link).is_some() || is_silent && !is_peer
     }
 
     /// Keeps a message if its connection is stalled, and returns whether it is. The message counts as sent when it leaves.
     #[inline(never)]
     pub(super) fn is_held_by_stall(
         &mut self,
-        link: Link,
-        sent @ (_, _, message): (InstanceId, u32, MessageId),
+        to: NodeId,
+        sent @ (instance, _, message): (InstanceId, u32, MessageId),
     ) -> bool {
-        let (from, to) = link;
+        let from = self.nodes[instance.index()].identity;
+        let link =
+            (self.end_of(instance), self.receiving_voter(to, message).unwrap_or(instance_of(to)));
         if !self.stalls.contains_key(&link) {
             let Some(tcp) = self.connection(link).filter(|_| self.is_blocked(link)) else {
                 return false;
             };
-            let receiver = self.nodes[to.index()].incarnation;
+            let receiver = self.nodes[link.1.index()].incarnation;
             let round_trip = self.network.usual_round_trip(from, to);
             let stall = Stall {
                 tcp,
@@ -90,7 +118,7 @@ impl World<'_> {
         }
 
         // If only the acknowledgements are cut, the first segments arrive.
-        let is_open = self.network.stopped_by(from, to).is_none() && self.nodes[to.index()].is_up();
+        let is_open = self.cut_on_way(link).is_none() && self.nodes[link.1.index()].is_up();
         if is_open && self.stalls[&link].is_unnoticed(self.now) {
             return false;
         }
@@ -133,7 +161,7 @@ impl World<'_> {
         self.look_for_gst();
     }
 
-    fn resume(&mut self, link @ (from, to): Link) {
+    fn resume(&mut self, link: Link) {
         if self.is_blocked(link) {
             if let Some(stall) = self.stalls.get_mut(&link) {
                 stall.resumes = None;
@@ -143,16 +171,22 @@ impl World<'_> {
         let Some(stall) = self.stalls.remove(&link) else { return };
 
         // Another process knows nothing of the connection, so its machine resets it.
-        let is_reset = self.is_refusing(to) || self.nodes[to.index()].incarnation != stall.receiver;
+        let ((from, to), is_to_node) = (self.machines(link), !self.common.is_voter(link.1));
+        let is_reset = is_to_node && self.is_refusing(to)
+            || self.nodes[link.1.index()].incarnation != stall.receiver;
         if is_reset || stall.is_closed(self.now) {
             self.drop_waiting(stall);
-            if !self.common.cluster.contains(from) {
+            if is_to_node && !self.common.cluster.contains(from) {
                 self.submit(instance_of(from), Input::Refused(to));
             }
             return;
         }
         for (instance, bytes, message) in stall.waiting {
-            self.transmit(instance, from, to, bytes, message, Duration::ZERO);
+            if from == to {
+                self.send_to_itself(instance, bytes, message);
+            } else {
+                self.transmit(instance, from, to, bytes, message, Duration::ZERO);
+            }
         }
     }
 
@@ -168,16 +202,22 @@ impl World<'_> {
         }
     }
 
-    pub(super) fn hang_up(&mut self, link: Link) {
+    pub(super) fn hang_up(&mut self, instance: InstanceId, peer: NodeId) {
+        for receiver in self.processes_on(peer) {
+            self.close((self.end_of(instance), receiver));
+        }
+    }
+
+    fn close(&mut self, link: Link) {
         if let Some(stall) = self.stalls.remove(&link) {
             self.drop_waiting(stall);
         }
     }
 
-    pub(super) fn close_connections_of(&mut self, senders: &NodeSet) {
+    pub(super) fn close_connections_of(&mut self, has_ended: impl Fn(InstanceId) -> bool) {
         for link @ (from, _) in Vec::from_iter(self.stalls.keys().copied()) {
-            if senders.contains(from) {
-                self.hang_up(link);
+            if has_ended(from) {
+                self.close(link);
             }
         }
     }

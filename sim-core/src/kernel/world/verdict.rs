@@ -90,9 +90,14 @@ impl World<'_> {
         }
     }
 
+    pub(super) fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {
+        let instances = nodes.iter().map(super::instance_of).chain(self.voter_processes());
+        self.protocol.quorum_groups(&Vec::from_iter(instances))
+    }
+
     /// The groups that lack their quorum; `None` if the number in the contract tells that.
     fn shortfalls(&self, sound: &NodeSet) -> Option<Vec<Shortfall>> {
-        let groups = self.protocol.quorum_groups(sound);
+        let groups = self.quorum_groups(sound);
         (!groups.is_empty() && self.is_at_least(Edition::V4)).then(|| {
             let own = groups.into_iter().filter_map(|group| group.shortfall(sound));
             self.shortfall_of_voters(sound).into_iter().chain(own).collect()
