@@ -1,23 +1,45 @@
-//! How long a real client library waits: for an answer, for a connection, and between its attempts.
+//! How a real client library behaves: whom it asks, and how long it waits for an answer, for a connection, and between
+//! its attempts.
 
 use sim_core::rng::Random;
 use sim_core::time::{Duration, DurationRange};
 
+/// Whom a client asks, among the nodes that could answer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
+pub(crate) enum Asks {
+    /// A random one.
+    Any,
+    /// The first of its list, and the next only if that fails.
+    InTurn,
+}
+
 #[derive(Clone, Copy, Debug, Hash)]
 pub(crate) struct ClientPolicy {
+    pub(crate) asks: Asks,
     /// The wait for an answer, after which the client closes its connection.
     pub(crate) request_timeout: Duration,
     /// The first and the longest wait for a new connection.
     pub(crate) connect_timeout: DurationRange,
     /// The first and the longest pause after a failure.
     pub(crate) backoff: DurationRange,
+    /// By how much those two vary.
+    pub(crate) jitter_percent: u64,
 }
 
-/// A wait that doubles with each failure. It varies by a fifth, but never exceeds the longest: `ExponentialBackoff` of
-/// Kafka's clients.
-pub(crate) fn grown(waits: DurationRange, failures: u32, random: &mut impl Random) -> Duration {
-    let usual = (waits.min * (1 << failures.min(32))).min(waits.max);
-    let jitter = Duration::from_nanos(usual.as_nanos() / 5);
-    let range = DurationRange { min: usual - jitter, max: usual.saturating_add(jitter) };
-    random.between(range).min(waits.max)
+impl ClientPolicy {
+    pub(crate) fn connect_timeout(&self, failures: u32, random: &mut impl Random) -> Duration {
+        self.grown(self.connect_timeout, failures, random)
+    }
+
+    pub(crate) fn backoff(&self, failures: u32, random: &mut impl Random) -> Duration {
+        self.grown(self.backoff, failures, random)
+    }
+
+    /// A wait that doubles with each failure, but never exceeds the longest.
+    fn grown(&self, waits: DurationRange, failures: u32, random: &mut impl Random) -> Duration {
+        let usual = (waits.min * (1 << failures.min(32))).min(waits.max);
+        let jitter = Duration::from_nanos(usual.as_nanos() / 100 * self.jitter_percent);
+        let range = DurationRange { min: usual - jitter, max: usual.saturating_add(jitter) };
+        random.between(range).min(waits.max)
+    }
 }

@@ -26,7 +26,7 @@ pub(super) const SYSTEM: System = System {
     client: "Java producer",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "max_in_sync promotion managed_by max_promotion_lag give_up_refused failsafe full_copy_delay",
+    checked: "max_in_sync promotion managed_by max_promotion_lag give_up_refused failsafe full_copy_delay failover_timeout",
     not_applicable: OF_DEPLOYMENTS,
     bounds: Some(bounds),
     adjust: cap_copies,

@@ -214,7 +214,7 @@ impl System {
 
         let mut all = Vec::new();
         if let Some(timeout) = time("request_timeout")
-            && protocol["client"] == "connected"
+            && protocol["client"].as_str().is_some_and(|it| it != "polling")
             && !faults.is_empty()
         {
             all.push(("protocol.client", format!("{}, request timeout {timeout}", self.client)));

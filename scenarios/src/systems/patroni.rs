@@ -30,7 +30,7 @@ pub(super) const SYSTEM: System = System {
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "max_in_sync flush_every fetch heartbeat_past_disk combined_voters eligible_leaders failsafe \
-              full_copy_delay dial_timeout client request_timeout connect_timeout client_backoff",
+              full_copy_delay failover_timeout dial_timeout client request_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,

@@ -130,12 +130,6 @@ impl<'a> Runs<'a> {
         self.nodes("voters")
     }
 
-    /// Whether the faults together can leave the voters without a majority.
-    pub(super) fn can_lack_majority(&self) -> bool {
-        let voters = self.voters();
-        !voters.is_empty() && 2 * self.hit(&self.all_faults()).among(&voters) >= voters.len()
-    }
-
     fn first_leader(&self) -> NodeId {
         NodeId(self.protocol["first_leader"].as_u64().unwrap_or(0) as u32)
     }

@@ -2,15 +2,17 @@
 
 mod reader;
 
+use protocols::replication::primary_backup::Config;
 use serde_json::{Value as Json, json};
-use sim_core::fault::{Exit, Fault, FaultKind as Kind};
+use sim_core::fault::{Exit, FaultKind as Kind};
+use sim_core::process::Process;
 use sim_core::time::Duration;
 
 use super::case::CUTS;
-use super::case::Case::{Both, Faults, Not, Of, OfLeader, Own, PowerFailure, Restarts, Set};
-use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
+use super::case::Case::{Both, Faults, Not, OfLeader, Own, PowerFailure, Restarts, Set};
+use super::difference::Bound::{By, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key};
+use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
 use super::rules::{Followers, Meaning, shortest};
@@ -21,10 +23,11 @@ use super::{OF_DEPLOYMENTS, System};
 pub(super) const SYSTEM: System = System {
     name: "sentinel",
     title: "Redis",
+    client: "redis-py",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "flush_every max_in_sync max_promotion_lag voter_election fetch heartbeat_past_disk combined_voters \
-              eligible_leaders give_up_refused failsafe client request_timeout connect_timeout client_backoff",
+              eligible_leaders give_up_refused failsafe promotion failover_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
@@ -43,16 +46,12 @@ const TRIALS: Trials = Trials {
 };
 
 const DIFFERENCES: &[Difference] = &[
-differs("lookups at a cut-off Sentinel", Both(&CUTS, &Not(&Set("lookup","never"))), "clients may ask the Sentinel that is cut off, and then lose all writes until the partition ends").worse(&[(Loss, WholeFault), (Outage, WholeFault)]),
+differs("lookups at a cut-off Sentinel", Both(&Both(&CUTS, &Not(&Set("client", "scanning"))), &Not(&Set("lookup","never"))), "clients may ask the Sentinel that is cut off, and then lose all writes until the partition ends").worse(&[(Loss, WholeFault), (Outage, WholeFault)]),
 LOSES_THE_LAG,
 differs("snapshots", Both(&Set("flush","never"), &Restarts), "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one").better(&[(Loss, To(60_000.0))]),
-differs("the wait after a failed election", Own(can_fail_election), "waits 6 minutes after an election that got no majority of the Sentinels").worse(&[(Recovery, By(360_000.0))]),
-differs("the suspicions of single Sentinels", Both(&Of(&[Kind::OneWay]), &Own(has_low_quorum)), "fails over once `quorum` Sentinels miss the primary, even if most still reach it").worse(&[(Loss, Unknown), (Recovery, WholeFault)]),
-differs("split votes", Both(&OfLeader(&Faults), &Own(can_split_votes)), "can split its votes where a minority may start an election, and then waits 6 minutes").worse(&[(Recovery, By(360_000.0))]),
-differs("failovers that outlast their cause", OfLeader(&Own(ends_during_failover)), "completes a failover even if the primary returns meanwhile").worse(&[(Loss, Unknown)]),
-differs("tilt mode", Own(can_tilt), "suspects nobody for 30 s after a Sentinel was paused (tilt mode)").worse(&[(Recovery, By(30_000.0))]),
-differs("the timers of single Sentinels", Own(regains_majority), "keeps counting the silence of a primary while the Sentinels have no majority").better(&[(Recovery, Computed(|runs, it| it - runs.millis("session")))]),
-key("failover-timeout!180000", Own(can_fail_election), "waits twice that time after a failed election").worse(&[(Recovery, Unknown)]),
+differs("Sentinels under these settings", Both(&Faults, &Own(lacks_sentinels)), "has no sessions and no in-sync set, which these settings need; a controller acts in place of the Sentinels").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+differs("the election among Sentinels that stand apart", Both(&OfLeader(&Faults), &Own(|runs| runs.voters().is_empty())), "waits for the next answers of the other Sentinels; with voters=apart, one stands for all").worse(&[(Recovery, By(1_000.0))]),
+minor("also takes time to transfer and to load a full copy"),
 key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority=1,1,0 keeps n2 from being promoted").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("rename-command", Faults, "cannot fail over unless Sentinel knows the new name").worse(&[(Recovery, Unknown)]),
 key("no-appendfsync-on-rewrite!no", PowerFailure, "does not sync during a rewrite").worse(&[(Loss, To(35_000.0))]),
@@ -60,44 +59,10 @@ key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models
 HIDDEN,
 ];
 
-/// Whether a minority of the Sentinels can declare the primary down.
-fn has_low_quorum(runs: &Runs<'_>) -> bool {
-    runs.protocol["voter_quorum"]
-        .as_u64()
-        .is_some_and(|quorum| 2 * quorum <= runs.voters().len() as u64)
-}
-
-/// Such a minority starts an election that it cannot win. That matters only if the primary does not return.
-fn can_fail_election(runs: &Runs<'_>) -> bool {
-    has_low_quorum(runs) && regains_majority(runs)
-}
-
-/// Over slow links, several Sentinels start an election before they hear of each other.
-fn can_split_votes(runs: &Runs<'_>) -> bool {
-    has_low_quorum(runs) && runs.has_regions() && runs.voters().len() > 2
-}
-
-/// The primary can return after the Sentinels have declared it down, and before they have promoted another.
-fn ends_during_failover(runs: &Runs<'_>) -> bool {
-    let earliest = runs.millis("session");
-    let latest = earliest + runs.millis("heartbeat") + runs.millis("promotion");
-    let mut lengths = runs.faults.iter().filter_map(|spec| spec.lasts);
-    lengths.any(|it| it.max.as_millis_f64() >= earliest && it.min.as_millis_f64() <= latest)
-}
-
-fn regains_majority(runs: &Runs<'_>) -> bool {
-    let faults = runs.all_faults();
-    let has_return = faults.iter().any(|spec| {
-        spec.lasts.is_some() || matches!(spec.fault, Fault::Heal | Fault::Restart { .. })
-    });
-    let was_out = runs.outage >= runs.millis("session");
-    faults.len() > 1 && has_return && was_out && runs.can_lack_majority()
-}
-
-/// A Sentinel tilts if its timer is more than 2 s late (`SENTINEL_TILT_TRIGGER`).
-fn can_tilt(runs: &Runs<'_>) -> bool {
-    let pauses = runs.only(|spec| spec.fault.kind() == Kind::Pause && spec.lasts.is_some());
-    runs.all_faults().len() > 1 && pauses.longest_fault() > 2_000.0
+fn lacks_sentinels(runs: &Runs<'_>) -> bool {
+    let mut keys = runs.protocol.as_object().cloned().unwrap_or_default();
+    keys.retain(|key, _| !Process::NAMES.contains(&key.as_str()));
+    !serde_json::from_value(keys.into()).is_ok_and(|config: Config| config.has_sentinels())
 }
 
 const FLAGS: &[Flag] = &[
@@ -110,9 +75,11 @@ const FLAGS: &[Flag] = &[
     flag("appendfsync", Word(&["always", "everysec", "no"]), "everysec", "flush, flush_every")
         .by(redis_log),
     flag("quorum", Count, "", "voter_quorum"),
+    flag("failover-timeout", Millis, "180000", "failover_timeout"),
+    flag("socket_timeout", Seconds, "5", "request_timeout"),
     flag("repl-diskless-sync-delay", Seconds, "5", "full_copy_delay"),
     missing("replica-priority slave-priority", "priority=1,1,0 keeps n2 from being promoted"),
-    missing("save failover-timeout parallel-syncs repl-timeout", REMOVE),
+    missing("save parallel-syncs repl-timeout", REMOVE),
 ];
 
 const GOOD_REPLICAS: Rule = |_, all| Ok(redis_replicas(all));

@@ -1,16 +1,18 @@
 //! A client: stays with the primary that it knows until a request fails or a lookup names a later one.
 
 mod connection;
+mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::coverage::CoverageMark;
-use sim_core::id::{NodeId, OpId};
+use sim_core::id::{NodeId, NodeSet, OpId};
 
 use self::connection::Connection;
 use super::config::{Acks, ReadFrom};
 use super::message::{Message, Timer, is_read};
 use super::replica::repeat;
+use super::sentinel::message::ToSentinel;
 use super::{Context, controller_of, replicas};
 use crate::problem::kv::{Indication, Request, Response};
 
@@ -27,6 +29,24 @@ pub(super) struct Client {
     rejected: BTreeSet<OpId>,
     /// If it has one, that finds the primary and sends it the requests.
     connection: Option<Connection>,
+}
+
+/// The machines that a client can ask for the primary.
+fn informants(ctx: &Context<'_>) -> NodeSet {
+    let config = ctx.config();
+    if config.has_sentinels() {
+        config.sentinels(ctx.cluster())
+    } else {
+        config.copies(replicas(ctx.cluster()))
+    }
+}
+
+fn send_lookup(to: NodeId, ctx: &mut Context<'_>) {
+    let has_sentinels = ctx.config().has_sentinels();
+    ctx.send(
+        to,
+        if has_sentinels { Message::ToSentinel(ToSentinel::Lookup) } else { Message::Lookup },
+    );
 }
 
 impl Client {
@@ -135,10 +155,17 @@ impl Client {
                 return;
             }
             // The controller may be out of reach, so the replicas are asked in turn.
-            self.lookups += 1;
-            ctx.send(NodeId(self.lookups % replicas(ctx.cluster()).n), Message::Lookup);
+            if !ctx.config().has_sentinels() {
+                self.lookups += 1;
+                ctx.send(NodeId(self.lookups % replicas(ctx.cluster()).n), Message::Lookup);
+            }
             ctx.set_timer(Timer::Retry, ctx.config().retransmit);
         }
-        ctx.send(controller_of(ctx.cluster()), Message::Lookup);
+        if !ctx.config().has_sentinels() {
+            return ctx.send(controller_of(ctx.cluster()), Message::Lookup);
+        }
+        for sentinel in informants(ctx).iter() {
+            send_lookup(sentinel, ctx);
+        }
     }
 }

@@ -11,7 +11,7 @@ use sim_core::schema;
 use sim_core::time::{Duration, DurationRange};
 
 use super::seating::Seating;
-use crate::support::client_policy::ClientPolicy;
+use crate::support::client_policy::{Asks, ClientPolicy};
 use crate::support::config_errors::ConfigErrors;
 
 /// The settings of replicas, controller and clients. The defaults lose no acknowledged write.
@@ -98,7 +98,7 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "voters"))]
     pub leading_voter: Option<u32>,
-    /// Voters that must agree on a failover. They need a majority in any case.
+    /// Voters that must agree that the primary is down. A failover needs a majority in any case.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "voters"))]
     pub voter_quorum: Option<u32>,
@@ -153,26 +153,30 @@ pub struct Config {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "give_up_after!=never"))]
     pub failsafe: bool,
-    /// Time after which a primary that has restarted and kept its role serves its backups again. Default: 0.
+    /// Time for which a backup waits if it needs a full copy, as after a restart of the primary. Default: 0.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "on_restart=resume"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "managed_by=monitors"))]
     pub full_copy_delay: Option<Duration>,
+    /// Time after which a monitor gives up a step of a failover. It waits twice as long before the next. Default: 180 s.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "managed_by=monitors"))]
+    pub failover_timeout: Option<Duration>,
     /// How a client finds the primary. Default: by polling.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub client: Option<ClientKind>,
     /// Time without an answer after which a client closes its connection. Default: `session`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected or client=scanning"))]
     pub request_timeout: Option<Duration>,
     /// The first and the longest time that a client waits for a new connection; it doubles with each that fails.
     /// Default: `request_timeout`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected or client=scanning"))]
     pub connect_timeout: Option<DurationRange>,
     /// The first and the longest pause of a client after a failure; it doubles too. Default: `retransmit`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "client=connected or client=scanning"))]
     pub client_backoff: Option<DurationRange>,
 }
 
@@ -216,6 +220,7 @@ impl Default for Config {
             give_up_refused: None,
             failsafe: false,
             full_copy_delay: None,
+            failover_timeout: None,
             client: None,
             request_timeout: None,
             connect_timeout: None,
@@ -233,7 +238,8 @@ pub enum Manager {
     Controller,
     /// The replicas, through leases at the controller, as in Patroni. The primary chooses its standbys at each heartbeat.
     Replicas,
-    /// Monitors without a standing leader, as in Redis Sentinel. A replaced primary goes on until they reconfigure it.
+    /// Redis Sentinels, one for each voter. They keep no sessions and no in-sync set, so under settings that need either,
+    /// the controller acts in their place.
     Monitors,
 }
 
@@ -246,6 +252,8 @@ pub enum ClientKind {
     Polling,
     /// It keeps a connection to the primary. Each time that fails, it asks one replica, like Kafka's producer.
     Connected,
+    /// The same, but before each connection it asks the monitors in turn, like redis-py, or else the nodes, like libpq.
+    Scanning,
 }
 
 /// From when the silence of a replica counts.
@@ -410,10 +418,29 @@ impl Config {
         self.managed_by.unwrap_or(Manager::Controller)
     }
 
+    /// Whether the voters are Sentinels; see [`Manager::Monitors`].
+    pub fn has_sentinels(&self) -> bool {
+        let needs_set = self.acks == Acks::InSync || self.promote != Promote::Longest;
+        let needs_sessions = self.give_up_after.0.is_some() || self.on_restart == OnRestart::Rejoin;
+        self.manager() == Manager::Monitors && !needs_set && !needs_sessions
+    }
+
+    pub(super) fn failover_timeout(&self) -> Duration {
+        self.failover_timeout.unwrap_or(Duration::from_secs(180))
+    }
+
     /// The times of a connected client; `None` for one that polls.
     pub(super) fn client_policy(&self) -> Option<ClientPolicy> {
         let request_timeout = self.request_timeout.unwrap_or(self.session);
-        (self.client == Some(ClientKind::Connected)).then_some(ClientPolicy {
+        let (asks, jitter_percent) = match self.client? {
+            ClientKind::Polling => return None,
+            // `ExponentialBackoff` of Kafka's clients.
+            ClientKind::Connected => (Asks::Any, 20),
+            ClientKind::Scanning => (Asks::InTurn, 0),
+        };
+        Some(ClientPolicy {
+            asks,
+            jitter_percent,
             request_timeout,
             connect_timeout: self
                 .connect_timeout
@@ -458,6 +485,7 @@ impl Config {
         }
         errors.need_within("first_leader", 0..=replicas - 1, self.first_leader);
         self.check_seating(replicas, &mut errors);
+        errors.need_time("failover_timeout", self.failover_timeout(), "180s");
         if let Some(policy) = self.client_policy() {
             errors.need_time("request_timeout", policy.request_timeout, "30s");
             errors.need_time("connect_timeout", policy.connect_timeout.min, "10s..30s");

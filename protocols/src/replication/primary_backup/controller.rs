@@ -126,14 +126,6 @@ impl Controller {
     }
 
     pub(super) fn on_voters(&mut self, change: VoterChange, ctx: &mut Context<'_>) {
-        // Each monitor keeps its own times, so the loss of one resets nothing.
-        if change == VoterChange::Election && ctx.config().manager() == Manager::Monitors {
-            if !self.is_active {
-                self.on_timer(Timer::Elected, ctx);
-            }
-            return;
-        }
-
         (self.is_active, self.election) = (false, Election::None);
         ctx.cancel_timer(Timer::Elected);
         if change == VoterChange::Election {
@@ -148,8 +140,7 @@ impl Controller {
     }
 
     pub(super) fn receive(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
-        // Monitors need their quorum only for a failover.
-        if !self.is_active && ctx.config().manager() != Manager::Monitors {
+        if !self.is_active {
             return;
         }
         match message {
@@ -158,10 +149,8 @@ impl Controller {
                     ctx.send(from, Message::Primary(self.view.epoch, primary));
                 }
             }
-            Message::Heartbeat(heartbeat) | Message::Detached(heartbeat)
-                if from.index() < self.sessions.len() =>
-            {
-                self.assess(from, heartbeat, matches!(message, Message::Detached(_)), ctx);
+            Message::Heartbeat(heartbeat) if from.index() < self.sessions.len() => {
+                self.assess(from, heartbeat, ctx);
                 self.hear(from, heartbeat, ctx);
             }
             Message::Change(version, in_sync) if version == self.view.version => {

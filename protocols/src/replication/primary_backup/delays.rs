@@ -18,15 +18,11 @@ pub(super) const STATE_POLL: Duration = Duration::from_secs(1);
 /// How often etcd looks for expired leases: `lessor.runLoop`.
 pub(super) const EXPIRY_POLL: Duration = Duration::from_millis(500);
 
-/// A Sentinel demotes a replaced primary at its second `INFO`, since the first comes too soon after its return:
-/// `sentinelRefreshInstanceInfo`.
-pub(super) const INFO_PERIOD: Duration = Duration::from_secs(10);
+/// How often a Redis replica reports to its primary, or tries to reach it: `replicationCron`.
+pub(super) const REPLICATION_PERIOD: Duration = Duration::from_secs(1);
 
 /// The silence after which a Redis replica regards its link as down: the default of `repl-timeout`.
 pub(super) const LINK_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// No replica is promoted whose link has been down for so many sessions: `sentinelSelectSlave`.
-pub(super) const DETACHED_SESSIONS: u64 = 10;
 
 /// Redis compares the lag of a replica in whole seconds: `refreshGoodSlavesCount`.
 pub(super) const LAG_RESOLUTION: Duration = Duration::from_secs(1);

@@ -5,6 +5,7 @@ use sim_core::message;
 use sim_core::time::Time;
 
 use super::eligible::Eligible;
+use super::sentinel::message::{Epochs, ServerRole, ToSentinel, ToServer};
 use crate::problem::kv::{Request, Response};
 
 /// A random number that tells one process of a replica from its earlier ones.
@@ -98,7 +99,7 @@ pub enum Message {
     Append(Append),
     /// The backup's answer.
     Progress(Progress),
-    /// The heartbeat of a replica that was without its primary for too long to replace it.
+    /// No node sends it; programs may name it.
     Detached(Heartbeat),
     /// The primary has too few backups for this write.
     Rejected(OpId),
@@ -114,6 +115,10 @@ pub enum Message {
     Accepted(u64),
     /// A replica has agreed, so it will not replace this primary for another session.
     Sustain(NodeId),
+    /// For the Sentinel beside the receiver.
+    ToSentinel(ToSentinel),
+    /// For a replica that Sentinels manage.
+    ToServer(ToServer),
 }
 
 pub(super) const fn is_read(request: Request) -> bool {
@@ -137,14 +142,16 @@ impl message::Message for Message {
     sim_core::kinds! {
         Self::Request(..) => "request",
         Self::Reply(..) | Self::Rejected(_) => "reply",
-        Self::Lookup | Self::Connect => "lookup",
+        Self::Lookup | Self::Connect | Self::ToSentinel(ToSentinel::Lookup) => "lookup",
         Self::Primary(..) | Self::Connected => "primary",
         Self::NotPrimary | Self::NoPrimary => "not-primary",
-        Self::Heartbeat(_) | Self::Detached(_) | Self::Failsafe(_) | Self::Accepted(_) | Self::Sustain(_) => "heartbeat",
-        Self::View(..) => "view",
-        Self::Change(..) => "change",
-        Self::Leave(_) => "leave",
-        Self::Hello(_) => "hello",
+        Self::Heartbeat(_) | Self::Detached(_) | Self::Failsafe(_) | Self::Accepted(_) | Self::Sustain(_)
+        | Self::ToServer(ToServer::Ping | ToServer::Info) | Self::ToSentinel(ToSentinel::Pong | ToSentinel::Info(_)) => "heartbeat",
+        Self::View(..) | Self::ToSentinel(ToSentinel::Hello(_))
+        | Self::ToServer(ToServer::Publish(_) | ToServer::Promote(_) | ToServer::ReplicaOf(_)) => "view",
+        Self::Change(..) | Self::ToSentinel(ToSentinel::IsDown(..) | ToSentinel::Opinion(..)) => "change",
+        Self::Leave(_) | Self::ToSentinel(ToSentinel::Failover) | Self::ToServer(ToServer::Unlink) => "leave",
+        Self::Hello(_) | Self::ToServer(ToServer::Sync(_) | ToServer::Source(_)) => "hello",
         Self::Epochs(..) => "epochs",
         Self::Append(_) => "append",
         Self::Progress(_) => "progress",
@@ -171,11 +178,15 @@ pub enum Record {
     Flushed(usize),
     /// The controller's view, with the replicas outside of its in-sync set that may be promoted.
     Eligible(Box<(View, Eligible)>),
+    /// The configuration file of a Sentinel.
+    Sentinel(Box<Epochs>),
+    /// That of a replica which Sentinels manage.
+    Role(Box<ServerRole>),
 }
 
 impl message::Record for Record {
     sim_core::kinds! {
-        Self::View(_) | Self::Eligible(_) => "view",
+        Self::View(_) | Self::Eligible(_) | Self::Sentinel(_) | Self::Role(_) => "view",
         Self::Entry(..) => "entry",
         Self::Flushed(_) => "flushed",
     }
@@ -211,7 +222,7 @@ pub enum Timer {
     Elected,
     /// At the primary: entries leave for the asynchronous backups.
     Ship,
-    /// At a replaced primary: the monitors reconfigure it.
+    /// No node sets it; programs may name it.
     Demote,
     /// At a client: an answer or a connection may be overdue.
     Timeout,
@@ -219,6 +230,8 @@ pub enum Timer {
     Reconnect,
     /// At a primary without the controller: it waits no longer for the replicas.
     Failsafe,
-    /// At a primary that has restarted: it serves its backups again.
+    /// At a primary: it serves the backups that need a full copy.
     FullCopy,
+    /// At a Sentinel or its replica: its periodic work is due.
+    Tick,
 }

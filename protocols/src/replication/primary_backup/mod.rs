@@ -13,6 +13,7 @@ mod message;
 mod marks;
 mod log;
 mod controller;
+mod sentinel;
 mod primary;
 mod replica;
 mod client;
@@ -43,6 +44,8 @@ pub use self::message::{Append, Entry, Heartbeat, Message, Progress, Record, Tim
 pub use self::monitor::{LOG_MATCHING, Logs};
 use self::replica::Replica;
 pub use self::seating::{Seating, SeatingRule};
+use self::sentinel::Sentinel;
+pub use self::sentinel::message::{Epochs, Info, Position, ServerRole, ToSentinel, ToServer};
 use crate::problem::kv::{Kv, LINEARIZABILITY, NO_LOST_WRITE, Request, TERMINATION, VALIDITY};
 
 type Context<'a> = protocol::Context<'a, PrimaryBackup>;
@@ -55,8 +58,9 @@ pub struct PrimaryBackup(Role);
 enum Role {
     Replica(Box<Replica>),
     Controller(Box<Controller>),
+    Sentinel(Box<Sentinel>),
     Client(Box<Client>),
-    /// A machine with only a voter, which the kernel follows.
+    /// A machine with only a voter, or a controller whose Sentinels stand beside the nodes.
     Witness,
 }
 
@@ -75,6 +79,21 @@ impl PrimaryBackup {
 
     fn controller(&self) -> Option<&Controller> {
         if let Role::Controller(controller) = &self.0 { Some(controller) } else { None }
+    }
+
+    /// The replicas that could fill a vacancy, if this process knows of one from which some are barred.
+    fn eligible(&self, config: &Config, cluster: Cluster) -> Option<NodeSet> {
+        match &self.0 {
+            Role::Controller(controller) => controller.eligible(config),
+            Role::Sentinel(sentinel) if !sentinel.barred.is_empty() => Some(
+                config
+                    .copies(replicas(cluster))
+                    .iter()
+                    .filter(|it| !sentinel.barred.contains(*it))
+                    .collect(),
+            ),
+            _ => None,
+        }
     }
 
     /// The view, if this is the controller.
@@ -177,7 +196,8 @@ impl Protocol for PrimaryBackup {
             )),
             _ => {}
         }
-        if let Some(eligible) = controller.and_then(|it| it.eligible(now.config)) {
+        if let Some(eligible) = now.nodes.iter().find_map(|it| it.eligible(now.config, now.cluster))
+        {
             groups.push(QuorumGroup::new("replicas that may be promoted", eligible, 1));
         }
         groups
@@ -190,11 +210,18 @@ impl Protocol for PrimaryBackup {
         if config.combined_voters {
             voters = voters.in_the_same_process();
         }
-        Some(if config.manager() == config::Manager::Monitors {
-            voters.only_for_failover()
-        } else {
-            voters
-        })
+        if config.manager() == Manager::Monitors {
+            voters = voters.only_for_failover();
+        }
+        if config.has_sentinels() {
+            let timeout = Duration::from_nanos(config.session.as_nanos() / 2);
+            voters = voters.as_processes(timeout, sentinel::DIAL_TIMEOUT);
+        }
+        Some(voters)
+    }
+
+    fn is_for_voter(message: &Message) -> bool {
+        matches!(message, Message::ToSentinel(_))
     }
 
     fn on_voters(&mut self, change: VoterChange, ctx: &mut Context<'_>) {
@@ -210,7 +237,9 @@ impl Protocol for PrimaryBackup {
             config.client_policy().map(|it| it.request_timeout.max(it.connect_timeout.max));
         let longest =
             lag.max(of_client.unwrap_or_default()).max(config.full_copy_delay.unwrap_or_default());
-        Some(longest.max(config.session.saturating_add(config.promotion)))
+        let of_retry =
+            if config.has_sentinels() { config.failover_timeout() } else { Duration::ZERO };
+        Some(longest.max(of_retry).max(config.session.saturating_add(config.promotion)))
     }
 
     fn clients_keep_connections(config: &Config) -> bool {
@@ -230,11 +259,16 @@ impl Protocol for PrimaryBackup {
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
+        let (config, is_controller) = (ctx.config(), ctx.me() == controller_of(ctx.cluster()));
         Self(if ctx.client().is_some() {
             Role::Client(Box::new(Client::boot(ctx)))
-        } else if ctx.me() == controller_of(ctx.cluster()) {
+        } else if is_controller && !config.has_sentinels() {
             Role::Controller(Box::new(Controller::boot(disk, ctx)))
-        } else if ctx.config().without_data.contains(&ctx.me()) {
+        } else if ctx.is_voter()
+            || is_controller && config.sentinels(ctx.cluster()).contains(ctx.me())
+        {
+            Role::Sentinel(Box::new(Sentinel::boot(disk, ctx)))
+        } else if is_controller || config.without_data.contains(&ctx.me()) {
             Role::Witness
         } else {
             Role::Replica(Box::new(Replica::boot(disk, ctx)))
@@ -251,6 +285,7 @@ impl Protocol for PrimaryBackup {
         match &mut self.0 {
             Role::Replica(replica) => replica.step(ctx, |it, ctx| it.receive(from, message, ctx)),
             Role::Controller(controller) => controller.receive(from, message, ctx),
+            Role::Sentinel(sentinel) => sentinel.receive(from, &message, ctx),
             Role::Client(client) => client.receive(from, &message, ctx),
             Role::Witness => {}
         }
@@ -260,6 +295,7 @@ impl Protocol for PrimaryBackup {
         match &mut self.0 {
             Role::Replica(replica) => replica.step(ctx, |it, ctx| it.on_timer(timer, ctx)),
             Role::Controller(controller) => controller.on_timer(timer, ctx),
+            Role::Sentinel(sentinel) => sentinel.tick(ctx),
             Role::Client(client) => client.on_timer(timer, ctx),
             Role::Witness => {}
         }
@@ -275,6 +311,7 @@ impl Protocol for PrimaryBackup {
         match &mut self.0 {
             Role::Replica(replica) => replica.on_refused(peer, ctx),
             Role::Controller(controller) => controller.on_refused(peer, ctx),
+            Role::Sentinel(sentinel) => sentinel.on_refused(peer),
             Role::Client(client) => client.on_refused(peer, ctx),
             Role::Witness => {}
         }

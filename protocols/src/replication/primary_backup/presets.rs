@@ -65,8 +65,7 @@ retransmit = "100ms""#,
     },
     Preset {
         name: "sentinel",
-        source: "Redis 7.4, src/sentinel.c and src/config.c; the promotion is from the logs of Sentinel, the start-up \
-                 was measured, and clients stay with their primary, as in redis-py",
+        source: "Redis 7, src/sentinel.c and src/config.c, and redis-py 8; the start-up was measured",
         settings: r#"acks = 1
 min_in_sync = 1
 max_lag = "10s"
@@ -74,7 +73,6 @@ heartbeat = "1s"
 session = "30s"
 detection = "missed-heartbeat"
 promote = "longest"
-promotion = "1230ms"
 give_up_after = "never"
 flush = "never"
 on_restart = "resume"
@@ -85,6 +83,8 @@ full_copy_delay = "5s"
 start_up = "40ms"
 peer_timeout = "60s"
 dial_timeout = "60s"
+client = "scanning"
+request_timeout = "5s"
 lookup = "never"
 retransmit = "100ms""#,
     },

@@ -10,7 +10,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
-use super::config::{Acks, Manager, Promote};
+use super::config::{Acks, Promote};
 use super::delays::LAG_RESOLUTION;
 use super::log::Log;
 use super::message::{Append, Entry, Message, Progress, Timer, View};
@@ -40,8 +40,6 @@ pub(super) struct Primary {
     /// The standbys that it has chosen itself. Writes wait for them before they join the set, so that they can catch up.
     chosen: NodeSet,
     backups: Vec<Backup>,
-    /// Until it has greeted its backups, it sends them nothing.
-    has_greeted: bool,
 }
 
 /// What the primary knows of a backup.
@@ -52,6 +50,8 @@ struct Backup {
     is_connected: bool,
     /// Whether its connection was closed since its last progress.
     is_closed: bool,
+    /// Whether it gets its entries through another backup, and so counts for no write.
+    is_chained: bool,
     /// The lag at which it is out of sync.
     max_lag: Duration,
     /// Whether it has made progress since the last probe.
@@ -76,7 +76,7 @@ impl Primary {
     pub(super) fn new(view: &View, log: &Log, ctx: &mut Context<'_>) -> Self {
         let now = ctx.elapsed();
         let mut max_lag = ctx.config().max_lag;
-        if ctx.config().manager() == Manager::Monitors {
+        if ctx.config().has_sentinels() {
             max_lag = max_lag.saturating_add(Duration::from_nanos(
                 ctx.random().below(LAG_RESOLUTION.as_nanos()),
             ));
@@ -87,6 +87,7 @@ impl Primary {
             stored: 0,
             is_connected: false,
             is_closed: false,
+            is_chained: false,
             max_lag,
             is_moving: false,
             resent: None,
@@ -105,21 +106,16 @@ impl Primary {
             proposed: None,
             awaited: view.in_sync.clone(),
             backups: copies.iter().filter(|node| *node != ctx.me()).map(backup).collect(),
-            has_greeted: false,
         }
     }
 
-    pub(super) fn greet_all(&mut self, log: &Log, ctx: &mut Context<'_>) {
-        self.has_greeted = true;
+    pub(super) fn greet_all(&self, log: &Log, ctx: &mut Context<'_>) {
         for backup in &self.backups {
             self.greet(backup.node, log, ctx);
         }
     }
 
     pub(super) fn greet(&self, backup: NodeId, log: &Log, ctx: &mut Context<'_>) {
-        if !self.has_greeted {
-            return;
-        }
         let mut epochs = log.epochs();
         if log.len() == self.inherited {
             epochs.push((self.epoch, self.inherited));
@@ -141,7 +137,11 @@ impl Primary {
         let copies = match ctx.config().acks {
             Acks::InSync => view.in_sync.len(),
             Acks::Copies(_) => {
-                1 + self.backups.iter().filter(|it| it.is_connected && !it.lags(ctx)).count() as u32
+                1 + self
+                    .backups
+                    .iter()
+                    .filter(|it| it.is_connected && !it.is_chained && !it.lags(ctx))
+                    .count() as u32
             }
         };
         copies >= ctx.config().min_in_sync
@@ -215,9 +215,6 @@ impl Primary {
     }
 
     fn send(&self, backup: NodeId, after: usize, log: &Log, ctx: &mut Context<'_>) {
-        if !self.has_greeted {
-            return;
-        }
         let end = self.available(backup, ctx);
         let after = after.min(end);
         let entries = log.entries()[after..end].to_vec();
@@ -255,8 +252,12 @@ impl Primary {
             Acks::Copies(count) => {
                 let counts =
                     |node| ctx.config().promote != Promote::Quorum || view.in_sync.contains(node);
-                let mut stored: Vec<usize> =
-                    self.backups.iter().filter(|it| counts(it.node)).map(|it| it.stored).collect();
+                let mut stored: Vec<usize> = self
+                    .backups
+                    .iter()
+                    .filter(|it| counts(it.node) && !it.is_chained)
+                    .map(|it| it.stored)
+                    .collect();
                 stored.push(log.stored);
                 if (stored.len() as u32) < ctx.config().copies_needed() {
                     return;
@@ -307,6 +308,12 @@ impl Primary {
         }
         if may_join && self.has_place_for(from, view, ctx) {
             self.propose(view.in_sync.iter().chain([from]).collect(), marks::JOINED, view, ctx);
+        }
+    }
+
+    pub(super) fn set_chained(&mut self, node: NodeId, is_chained: bool) {
+        if let Some(backup) = self.backups.iter_mut().find(|backup| backup.node == node) {
+            backup.is_chained = is_chained;
         }
     }
 

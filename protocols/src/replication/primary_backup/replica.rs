@@ -1,6 +1,7 @@
 //! A replica: keeps its session, takes the role that the view gives it, and copies the log as a backup.
 
 mod failsafe;
+mod monitored;
 
 use std::collections::BTreeMap;
 
@@ -10,8 +11,9 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
+use self::monitored::Monitored;
 use super::config::{Flush, Manager, ReadFrom};
-use super::delays::{DETACHED_SESSIONS, HANDOVER, INFO_PERIOD, LINK_TIMEOUT, STATE_POLL};
+use super::delays::{HANDOVER, STATE_POLL};
 use super::log::Log;
 use super::message::{Append, Heartbeat, Life, Message, Progress, Record, Timer, View, is_read};
 use super::primary::Primary;
@@ -35,16 +37,10 @@ pub(super) struct Replica {
     is_stopping: bool,
     /// Requests that wait for a view or for enough copies, each with the epoch of its client.
     held: BTreeMap<OpId, (Request, u64)>,
-    /// When it last heard from a primary.
-    last_contact: Time,
-    /// Whether it had been without the last primary for too long to replace it.
-    is_detached: bool,
-    /// Whether the monitors have found it leading beside its successor.
-    is_replaced: bool,
     /// While it leads without the controller: the replicas that have not yet agreed to that in this turn.
     unanswered: Option<NodeSet>,
-    /// Whether it has restarted and followed no primary since, so that no backup can continue from its log.
-    has_restarted: bool,
+    /// `None` unless Sentinels manage it.
+    monitored: Option<Box<Monitored>>,
 }
 
 /// Starts a periodic timer in a random phase.
@@ -65,14 +61,16 @@ impl Replica {
             is_calling: false,
             is_stopping: false,
             held: BTreeMap::new(),
-            last_contact: ctx.elapsed(),
-            is_detached: false,
-            is_replaced: false,
             unanswered: None,
-            has_restarted: ctx.elapsed() > Time::ZERO,
+            monitored: None,
         };
-        replica.send_heartbeat(ctx);
-        repeat(Timer::Heartbeat, ctx.config().heartbeat, ctx);
+        if ctx.config().has_sentinels() {
+            ctx.wait_for(DiskMark::NONE);
+            replica.resume_role(disk, ctx);
+        } else {
+            replica.send_heartbeat(ctx);
+            repeat(Timer::Heartbeat, ctx.config().heartbeat, ctx);
+        }
         if ctx.config().flush == Flush::Background {
             repeat(Timer::Flush, ctx.config().flush_every, ctx);
         }
@@ -111,7 +109,9 @@ impl Replica {
     pub(super) fn receive(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
         let epoch = match message {
             Message::Request(op, request, epoch) => return self.serve(op, request, epoch, ctx),
-            Message::View(view, heartbeat) => return self.on_view(view, heartbeat, ctx),
+            Message::View(view, heartbeat) if self.monitored.is_none() => {
+                return self.on_view(view, heartbeat, ctx);
+            }
             Message::Lookup => {
                 if let Some(primary) = self.view.primary {
                     ctx.send(from, Message::Primary(self.view.epoch, primary));
@@ -119,6 +119,9 @@ impl Replica {
                     ctx.send(from, Message::NoPrimary);
                 }
                 return;
+            }
+            Message::ToServer(message) if self.monitored.is_some() => {
+                return self.obey(from, message, ctx);
             }
             Message::Connect => return ctx.send_past_disk(from, Message::Connected),
             Message::Failsafe(epoch) => return self.on_failsafe(from, epoch, ctx),
@@ -129,10 +132,12 @@ impl Replica {
             | Message::Progress(Progress { epoch, .. }) => epoch,
             _ => return,
         };
+        if self.monitored.is_some() && !self.admit(from, &message, ctx) {
+            return;
+        }
         if epoch != self.view.epoch {
             return self.catch_up_with(epoch, ctx);
         }
-        (self.last_contact, self.is_detached) = (ctx.elapsed(), false);
         match (&mut self.primary, message) {
             (Some(primary), Message::Hello(_)) => primary.greet(from, &self.log, ctx),
             (Some(primary), Message::Progress(progress)) => {
@@ -156,9 +161,10 @@ impl Replica {
                 primary.choose_standbys(&self.view, ctx);
             }
             (Timer::Lag, Some(primary)) => primary.drop_laggards(&self.view, ctx),
-            (Timer::FullCopy, Some(primary)) => primary.greet_all(&self.log, ctx),
+            (Timer::Tick, _) => self.keep_link(ctx),
+            (Timer::FullCopy, _) => self.send_full_copies(ctx),
             (Timer::GiveUp, Some(_)) => self.on_give_up(ctx),
-            (Timer::Demote | Timer::Failsafe, Some(_)) => self.resign(ctx),
+            (Timer::Failsafe, Some(_)) => self.resign(ctx),
             _ => {}
         }
     }
@@ -180,6 +186,8 @@ impl Replica {
         if let Some(primary) = &mut self.primary {
             primary.on_refused(peer);
             self.give_up_sooner(peer, ctx);
+        } else if self.monitored.is_some() && self.view.primary == Some(peer) {
+            self.on_link_closed(ctx);
         }
     }
 
@@ -196,10 +204,13 @@ impl Replica {
 
     fn exit(&mut self, ctx: &mut Context<'_>) {
         self.is_stopping = false;
-        if ctx.config().transfer {
+        if self.monitored.is_some() {
+            self.leave_sentinels(ctx);
+        } else if ctx.config().transfer {
             ctx.send(controller_of(ctx.cluster()), Message::Leave(self.life));
         }
         self.log.flush(ctx);
+        self.store_role(ctx);
         ctx.exit();
     }
 
@@ -207,11 +218,10 @@ impl Replica {
         let end = (self.log.last_epoch(), self.log.len());
         let heartbeat =
             Heartbeat { epoch: self.view.epoch, end, life: self.life, sent: ctx.elapsed() };
-        let message = if self.is_detached { Message::Detached } else { Message::Heartbeat };
         if ctx.config().heartbeat_past_disk {
-            ctx.send_past_disk(controller_of(ctx.cluster()), message(heartbeat));
+            ctx.send_past_disk(controller_of(ctx.cluster()), Message::Heartbeat(heartbeat));
         } else {
-            ctx.send(controller_of(ctx.cluster()), message(heartbeat));
+            ctx.send(controller_of(ctx.cluster()), Message::Heartbeat(heartbeat));
         }
         ctx.set_timer(Timer::Retry, ctx.config().retransmit);
         self.is_calling = true;
@@ -219,7 +229,7 @@ impl Replica {
 
     /// Asks the controller for a view that another node already has.
     fn catch_up_with(&mut self, epoch: u64, ctx: &mut Context<'_>) {
-        if epoch > self.view.epoch && !self.is_calling {
+        if epoch > self.view.epoch && !self.is_calling && self.monitored.is_none() {
             self.send_heartbeat(ctx);
         }
     }
@@ -231,16 +241,6 @@ impl Replica {
             self.leave_failsafe(ctx);
         }
         let Some(confirmed) = self.confirmed else { return };
-
-        // A primary knows nothing of its monitors, and accepts writes until they reconfigure it.
-        let has_successor =
-            view.epoch > self.view.epoch && view.primary.is_some_and(|node| node != ctx.me());
-        if has_successor && self.primary.is_some() && ctx.config().manager() == Manager::Monitors {
-            if !std::mem::replace(&mut self.is_replaced, true) {
-                ctx.set_timer(Timer::Demote, INFO_PERIOD);
-            }
-            return;
-        }
 
         let is_same_epoch = view.epoch == self.view.epoch;
         if view.version > self.view.version {
@@ -266,22 +266,13 @@ impl Replica {
 
     fn begin_epoch(&mut self, ctx: &mut Context<'_>) {
         self.step_down(ctx);
-        let patience = LINK_TIMEOUT + ctx.config().session * DETACHED_SESSIONS;
-        self.is_detached = ctx.config().manager() == Manager::Monitors
-            && ctx.elapsed().since(self.last_contact) > patience;
-
         match self.view.primary {
             Some(node) if node != ctx.me() => {
-                self.has_restarted = false;
                 ctx.send(node, Message::Hello(self.view.epoch));
             }
             Some(_) if self.view.life == Some(self.life) => {
-                let mut primary = Primary::new(&self.view, &self.log, ctx);
-                let needs_full_copy = std::mem::take(&mut self.has_restarted);
-                match ctx.config().full_copy_delay.filter(|_| needs_full_copy) {
-                    Some(delay) => ctx.set_timer(Timer::FullCopy, delay),
-                    None => primary.greet_all(&self.log, ctx),
-                }
+                let primary = Primary::new(&self.view, &self.log, ctx);
+                primary.greet_all(&self.log, ctx);
                 self.primary = Some(primary);
                 ctx.announce(ProtocolEvent::Leader { term: self.view.epoch });
                 ctx.repeat_timer(Timer::Probe, ctx.config().retransmit);
@@ -303,15 +294,11 @@ impl Replica {
 
     fn step_down(&mut self, ctx: &mut Context<'_>) {
         if self.primary.take().is_some() {
-            ctx.announce(ProtocolEvent::Follower { term: self.view.epoch });
+            ctx.announce(ProtocolEvent::Follower { term: self.term() });
             for timer in [Timer::Probe, Timer::Lag, Timer::GiveUp] {
                 ctx.cancel_timer(timer);
             }
-            if std::mem::take(&mut self.is_replaced) {
-                ctx.cancel_timer(Timer::Demote);
-            }
             self.leave_failsafe(ctx);
-            self.last_contact = ctx.elapsed();
         }
     }
 
@@ -331,8 +318,10 @@ impl Replica {
             Some(primary) if primary.is_writable(&self.view, ctx) => {
                 primary.submit(op, request, &mut self.log, ctx);
             }
-            None if epoch <= self.view.epoch => ctx.send(client, Message::NotPrimary),
-            Some(_) if ctx.config().manager() == Manager::Monitors => {
+            None if epoch <= self.view.epoch || self.monitored.is_some() => {
+                ctx.send(client, Message::NotPrimary);
+            }
+            Some(_) if self.monitored.is_some() => {
                 ctx.send(client, Message::Rejected(op));
                 self.held.insert(op, (request, epoch));
             }

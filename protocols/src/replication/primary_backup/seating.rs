@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::id::{Cluster, NodeId, NodeSet};
 
 use super::config::{Acks, Config};
+use super::{controller_of, replicas};
 use crate::support::config_errors::ConfigErrors;
 
 /// Where the voters of the controller stand.
@@ -37,6 +38,12 @@ impl Config {
             Seating::Rule(SeatingRule::BesideNodes) => Some(nodes.nodes().collect()),
             Seating::Beside(listed) => Some(listed.iter().copied().collect()),
         }
+    }
+
+    /// The machines of the Sentinels. Those that stand apart share all their faults, so the controller acts as one.
+    pub(super) fn sentinels(&self, cluster: Cluster) -> NodeSet {
+        self.seats(replicas(cluster))
+            .unwrap_or_else(|| NodeSet::from_iter([controller_of(cluster)]))
     }
 
     pub(super) fn copies(&self, nodes: Cluster) -> NodeSet {

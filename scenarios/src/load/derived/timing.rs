@@ -396,7 +396,12 @@ impl Derivation<'_> {
                 String::new()
             }
             // It has timeouts of its own.
-            true if self.root.at("protocol.client").and_then(text_of) == Some("connected") => {
+            true if self
+                .root
+                .at("protocol.client")
+                .and_then(text_of)
+                .is_some_and(|it| it != "polling") =>
+            {
                 String::new()
             }
             true => format!("clients retry after {}", spoken(needed.as_millis_f64())),

@@ -3,6 +3,8 @@
 //! The client learns of a failover only when this connection fails. It then asks one other replica. If that still names
 //! the same primary, the client connects again, and learns nothing more until that attempt has failed too. A silent
 //! primary therefore costs the whole request timeout, and perhaps several connection timeouts.
+//!
+//! A client that [scans](Scan) asks before each connection instead, and believes whatever it is told.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +12,12 @@ use sim_core::id::{NodeId, OpId};
 use sim_core::rng::Random as _;
 use sim_core::time::Time;
 
+use super::super::Context;
 use super::super::message::{Message, Timer};
-use super::super::{Context, replicas};
+use super::scan::Scan;
+use super::{informants, send_lookup};
 use crate::problem::kv::Request;
-use crate::support::client_policy::{ClientPolicy, grown};
+use crate::support::client_policy::{Asks, ClientPolicy};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 enum State {
@@ -22,6 +26,8 @@ enum State {
     BackingOff,
     /// The pause is over, but there is nothing to send.
     Closed,
+    /// It scans for the primary, and connects only once it has found one.
+    Searching,
     Connecting,
 }
 
@@ -41,11 +47,12 @@ pub(super) struct Connection {
     asked: Option<NodeId>,
     /// The last replica that gave none.
     silent: Option<NodeId>,
+    scan: Option<Scan>,
 }
 
 impl Connection {
     /// A run stands for an application that has long been connected.
-    pub(super) fn new(policy: ClientPolicy, ctx: &Context<'_>) -> Self {
+    pub(super) fn new(policy: ClientPolicy, ctx: &mut Context<'_>) -> Self {
         Self {
             policy,
             epoch: 1,
@@ -56,6 +63,7 @@ impl Connection {
             failed_connects: 0,
             asked: None,
             silent: None,
+            scan: (policy.asks == Asks::InTurn).then(|| Scan::new(ctx)),
         }
     }
 
@@ -64,7 +72,7 @@ impl Connection {
         let is_repeated = self.requests.contains_key(&op);
         let repeats_oldest = self.requests.keys().next() == Some(&op);
         if let Some(asked) = self.asked.filter(|_| repeats_oldest) {
-            ctx.send(asked, Message::Lookup);
+            send_lookup(asked, ctx);
         }
         if !is_repeated {
             self.requests.insert(op, (request, ctx.elapsed()));
@@ -77,9 +85,9 @@ impl Connection {
                 }
                 ctx.send(self.primary, Message::Request(op, request, self.epoch));
             }
-            State::Closed => self.connect(ctx),
+            State::Closed => self.reconnect(ctx),
             State::Connecting if repeats_oldest => ctx.send(self.primary, Message::Connect),
-            State::Connecting | State::BackingOff => {}
+            State::Connecting | State::Searching | State::BackingOff => {}
         }
     }
 
@@ -96,25 +104,43 @@ impl Connection {
                 self.open(ctx);
             }
             Message::NotPrimary if is_of_primary && self.state == State::Open => self.fail(ctx),
-            Message::Primary(epoch, primary) => {
-                self.asked = None;
-                ctx.cancel_timer(Timer::Retry);
-                if epoch > self.epoch {
-                    ctx.hang_up(self.primary);
-                    (self.epoch, self.primary) = (epoch, primary);
-                    (self.failures, self.failed_connects) = (0, 0);
-                    self.connect(ctx);
-                }
-            }
-            Message::NoPrimary if self.asked == Some(from) => self.look_up_later(ctx),
+            // An error is an answer, so the connection stays. The workload will repeat the request.
+            Message::Rejected(op) if is_of_primary => self.on_answer(op),
+            Message::Primary(epoch, primary) => self.on_primary(from, epoch, primary, ctx),
+            Message::NoPrimary if self.asked == Some(from) => self.look_further(ctx),
             _ => {}
         }
     }
 
+    fn on_primary(&mut self, from: NodeId, epoch: u64, primary: NodeId, ctx: &mut Context<'_>) {
+        let is_news = match &mut self.scan {
+            None => epoch > self.epoch,
+            Some(_) if self.asked != Some(from) => return,
+            // A node only says whether it takes writes itself.
+            Some(_) if primary != from && !ctx.config().has_sentinels() => {
+                return self.look_further(ctx);
+            }
+            Some(scan) => {
+                scan.succeed(ctx);
+                primary != self.primary || self.state == State::Searching
+            }
+        };
+
+        self.asked = None;
+        ctx.cancel_timer(Timer::Retry);
+        if is_news {
+            ctx.hang_up(self.primary);
+            (self.epoch, self.primary) = (epoch, primary);
+            (self.failures, self.failed_connects) = (0, 0);
+            self.connect(ctx);
+        }
+    }
+
     pub(super) fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
-        if self.asked == Some(peer) {
+        // A Sentinel outlives the server beside it.
+        if self.asked == Some(peer) && !ctx.config().has_sentinels() {
             self.silent = Some(peer);
-            self.look_up_later(ctx);
+            self.look_further(ctx);
         }
         if peer == self.primary && matches!(self.state, State::Open | State::Connecting) {
             self.fail(ctx);
@@ -128,7 +154,7 @@ impl Connection {
             (Timer::Reconnect, State::BackingOff) if self.requests.is_empty() => {
                 self.state = State::Closed;
             }
-            (Timer::Reconnect, State::BackingOff) => self.connect(ctx),
+            (Timer::Reconnect, State::BackingOff) => self.reconnect(ctx),
             (Timer::Retry, _) => {
                 if let Some(asked) = self.asked.take() {
                     ctx.hang_up(asked);
@@ -141,9 +167,18 @@ impl Connection {
         }
     }
 
+    fn reconnect(&mut self, ctx: &mut Context<'_>) {
+        if self.scan.is_some() {
+            self.state = State::Searching;
+            self.look_up(ctx);
+        } else {
+            self.connect(ctx);
+        }
+    }
+
     fn connect(&mut self, ctx: &mut Context<'_>) {
         self.state = State::Connecting;
-        let timeout = grown(self.policy.connect_timeout, self.failed_connects, ctx.random());
+        let timeout = self.policy.connect_timeout(self.failed_connects, ctx.random());
         ctx.set_timer(Timer::Timeout, timeout);
         ctx.send(self.primary, Message::Connect);
     }
@@ -171,13 +206,15 @@ impl Connection {
     fn fail(&mut self, ctx: &mut Context<'_>) {
         ctx.hang_up(self.primary);
         ctx.cancel_timer(Timer::Timeout);
-        let pause = grown(self.policy.backoff, self.failures, ctx.random());
+        let pause = self.policy.backoff(self.failures, ctx.random());
         ctx.set_timer(Timer::Reconnect, pause);
 
         self.failures += 1;
         self.failed_connects += u32::from(self.state == State::Connecting);
         self.state = State::BackingOff;
-        self.look_up(ctx);
+        if self.scan.is_none() {
+            self.look_up(ctx);
+        }
     }
 
     /// Asks one replica for the primary. It cannot tell which are up, so it may wait for one that is not.
@@ -185,7 +222,22 @@ impl Connection {
         if self.asked.is_some() {
             return;
         }
-        let mut choices = ctx.config().copies(replicas(ctx.cluster()));
+        self.asked = match &mut self.scan {
+            Some(scan) => scan.advance(),
+            None => Some(self.draw_informant(ctx)),
+        };
+
+        if let Some(asked) = self.asked {
+            let timeout = self.policy.connect_timeout(0, ctx.random());
+            ctx.set_timer(Timer::Retry, timeout);
+            send_lookup(asked, ctx);
+        } else if self.state == State::Searching {
+            self.fail(ctx);
+        }
+    }
+
+    fn draw_informant(&self, ctx: &mut Context<'_>) -> NodeId {
+        let mut choices = informants(ctx);
         for avoided in self.silent.into_iter().chain([self.primary]) {
             if choices.len() > 1 {
                 choices.remove(avoided);
@@ -193,16 +245,18 @@ impl Connection {
         }
 
         let place = ctx.random().below(choices.len().into());
-        let asked = choices.iter().nth(place as usize).expect("some node has a copy");
-        self.asked = Some(asked);
-        let timeout = grown(self.policy.connect_timeout, 0, ctx.random());
-        ctx.set_timer(Timer::Retry, timeout);
-        ctx.send(asked, Message::Lookup);
+        choices.iter().nth(place as usize).expect("some node has a copy")
     }
 
-    fn look_up_later(&mut self, ctx: &mut Context<'_>) {
+    /// The machine that was asked knows of no primary.
+    fn look_further(&mut self, ctx: &mut Context<'_>) {
         self.asked = None;
-        let pause = grown(self.policy.backoff, self.failures, ctx.random());
+        if self.scan.is_some() {
+            ctx.cancel_timer(Timer::Retry);
+            return self.look_up(ctx);
+        }
+
+        let pause = self.policy.backoff(self.failures, ctx.random());
         self.failures += 1;
         ctx.set_timer(Timer::Retry, pause);
     }

@@ -22,13 +22,7 @@ pub(super) enum Election {
 
 impl Controller {
     /// Notes whether the sender of a heartbeat could replace the primary.
-    pub(super) fn assess(
-        &mut self,
-        node: NodeId,
-        heartbeat: Heartbeat,
-        is_detached: bool,
-        ctx: &Context<'_>,
-    ) {
+    pub(super) fn assess(&mut self, node: NodeId, heartbeat: Heartbeat, ctx: &Context<'_>) {
         let (_, length) = heartbeat.end;
         if self.view.primary == Some(node) {
             self.last_primary = Some((node, length));
@@ -38,7 +32,7 @@ impl Controller {
         let missing = self.last_primary.map_or(0, |(_, known)| known.saturating_sub(length));
         let bytes = missing as u64 * (u64::from(ENTRY_BYTES) + ctx.payload());
         let is_behind = ctx.config().max_promotion_lag.is_some_and(|most| bytes > most);
-        if is_detached || is_behind || ctx.config().priority_of(node) == 0 {
+        if is_behind || ctx.config().priority_of(node) == 0 {
             self.barred.insert(node);
         } else {
             self.barred.remove(node);
