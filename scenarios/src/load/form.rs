@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use sim_core::fault::{Exit, FaultKind, KindInfo, Profile};
 use sim_core::settings::{Field, Origin, Settings, Value};
+use sim_core::setup::region_of;
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_mut, splice, table, take, text_of, word};
 use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file, stored};
 use crate::base::sources::Sources;
-use crate::systems::deployment::region_of;
 
 /// The target that stands for one point for each region.
 pub(crate) const EACH_REGION: &str = "each region";

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::id::NodeId;
 use sim_core::settings::{Field, Origin, Settings, Value};
+use sim_core::setup::region_of;
 use sim_core::setup::{LinkSpec, NetworkSpec, Setup};
 use sim_core::time::{Duration, DurationRange};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, text_of};
 use crate::base::numbers::spoken_range;
-use crate::systems::deployment::region_of;
 
 pub(crate) const LAYOUT: &str = "network.layout";
 pub(crate) const ZONES: &str = "network.zones";

@@ -4,6 +4,7 @@
 //! have none.
 
 use sim_core::id::NodeId;
+use sim_core::setup::region_of;
 
 use super::server_file::{Seats, ServerFile};
 use crate::base::diagnostic::clean;
@@ -51,19 +52,6 @@ impl Machine {
     pub(crate) const fn witness(node: NodeId, has_controller: bool) -> Self {
         Self { node, has_data: !has_controller, votes: true, has_clients: false }
     }
-}
-
-/// The region of a zone such as `us-east-1a`, `europe-west1-b` or `east/a`; any other name as it is.
-pub(crate) fn region_of(name: &str) -> &str {
-    if let Some((region, _)) = name.split_once('/') {
-        return region;
-    }
-    let region = name
-        .strip_suffix(|letter: char| letter.is_ascii_lowercase())
-        .map(|it| it.trim_end_matches('-'));
-    region
-        .filter(|it| it.contains('-') && it.ends_with(|digit: char| digit.is_ascii_digit()))
-        .unwrap_or(name)
 }
 
 /// In the order of their numbers.

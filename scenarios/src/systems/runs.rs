@@ -5,10 +5,10 @@ use records::outage;
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::setup::region_of;
 use sim_core::simulation::Simulation;
 use sim_core::target::Target;
 
-use super::deployment::region_of;
 use super::rules::shortest;
 use super::server_file::ServerFile;
 

@@ -20,7 +20,7 @@ use crate::values::id::{Cluster, NodeId};
 use crate::values::order::Order as _;
 use crate::values::time::Duration;
 
-pub use network::{Bandwidth, Bursts, InFlight, LinkSpec, NetworkSpec, Reordering};
+pub use network::{Bandwidth, Bursts, InFlight, LinkSpec, NetworkSpec, Reordering, region_of};
 
 #[expect(deprecated, reason = "programs may use the old names")]
 pub use crate::renamed::{Complaint, Judges};

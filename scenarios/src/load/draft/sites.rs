@@ -3,6 +3,7 @@
 use serde_json::{Map, json};
 use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings, Value};
+use sim_core::setup::region_of;
 use sim_core::setup::{MAX_NODES, NetworkSpec};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
@@ -19,7 +20,7 @@ use crate::load::defaults::{Change, schemas};
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::regions::{LAYOUT, ZONES, one_or_more};
 use crate::load::{derived, form, regions};
-use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes, region_of};
+use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes};
 use crate::systems::server_file::{Seats, ServerFile};
 
 const WITNESS: &str = "network.witness";

@@ -396,3 +396,16 @@ impl NetworkSpec {
         }
     }
 }
+
+/// The region of a zone such as `us-east-1a`, `europe-west1-b` or `east/a`; any other name as it is.
+pub fn region_of(name: &str) -> &str {
+    if let Some((region, _)) = name.split_once('/') {
+        return region;
+    }
+    let region = name
+        .strip_suffix(|letter: char| letter.is_ascii_lowercase())
+        .map(|it| it.trim_end_matches('-'));
+    region
+        .filter(|it| it.contains('-') && it.ends_with(|digit: char| digit.is_ascii_digit()))
+        .unwrap_or(name)
+}
