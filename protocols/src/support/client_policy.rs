@@ -11,12 +11,16 @@ pub(crate) enum Asks {
     Any,
     /// The first of its list, and the next only if that fails.
     InTurn,
+    /// Of two random ones, that with fewer requests in flight.
+    LessBusy,
 }
 
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub(crate) struct ClientPolicy {
     pub(crate) asks: Asks,
-    /// The wait for an answer, after which the client closes its connection.
+    /// Whether a request is sent again if its connection is reset. Otherwise it fails.
+    pub(crate) repeats_after_reset: bool,
+    /// The wait for an answer.
     pub(crate) request_timeout: Duration,
     /// The first and the longest wait for a new connection.
     pub(crate) connect_timeout: DurationRange,

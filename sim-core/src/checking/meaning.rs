@@ -138,6 +138,17 @@ impl Described {
         Better::Less,
         "span of the lost writes",
     );
+
+    /// The pace of a chain.
+    pub const BLOCK_INTERVAL: Self = Self::new(
+        Metric {
+            name: "block_interval_ms",
+            summary: "mean time between blocks, empty ones included, where `empty_blocks` is set",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "block interval",
+    );
     /// The time with two primaries.
     pub const TWO_PRIMARIES: Self = Self::new(
         Metric {
@@ -266,6 +277,7 @@ impl Described {
             Self::VOTERS,
             Self::PRICE,
             Self::FAILED_CALLS,
+            Self::BLOCK_INTERVAL,
         ]
         .iter()
         .chain(&steady::ALL)

@@ -6,6 +6,7 @@ use crate::interface::problem::Problem;
 use crate::interface::protocol::{ClusterView, QuorumGroup};
 use crate::interface::protocol::{Contract, Protocol};
 use crate::interface::workload::Workload;
+use crate::values::extras::Extras;
 
 /// An experiment with protocol `P`.
 pub struct Experiment<P: Protocol> {
@@ -32,11 +33,27 @@ impl<P: Protocol> Experiment<P> {
         P::contract_for(&self.config, self.setup.cluster(), &self.load, &given)
     }
 
+    pub(crate) fn contract_with(&self, extras: &Extras) -> Contract {
+        let mut contract = self.contract();
+        P::refine_contract(&mut contract, self.setup.cluster(), extras);
+        contract
+    }
+
     /// Returns the groups that need a quorum, as these nodes know them.
-    pub(crate) fn quorum_groups(&self, nodes: &[&P]) -> Vec<QuorumGroup> {
+    pub(crate) fn quorum_groups(&self, nodes: &[&P], extras: &Extras) -> Vec<QuorumGroup> {
+        self.view(nodes, extras, P::quorum_groups)
+    }
+
+    pub(crate) fn view<T>(
+        &self,
+        nodes: &[&P],
+        extras: &Extras,
+        look: impl FnOnce(&ClusterView<'_, P>) -> T,
+    ) -> T {
         let Self { config, workload, load, setup } = self;
-        P::quorum_groups(&ClusterView {
+        look(&ClusterView {
             config,
+            extras,
             cluster: setup.cluster(),
             regions: &setup.network.regions,
             changes_members: setup

@@ -217,9 +217,10 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             made: PackedVec::new(),
         });
         let mut application = match promise {
-            Some(promise) => {
-                Self::with(Pr::checkers(cluster, &promise.with(added, Pr::PROPERTIES)), promise)
-            }
+            Some(promise) => Self::with(
+                Pr::checkers_with(cluster, &promise.with(added, Pr::PROPERTIES), extras),
+                promise,
+            ),
             None => Self::of_checkers(Vec::new()),
         };
         application.clients = Clients(clients.collect());

@@ -88,8 +88,27 @@ pub(crate) struct Batches {
     pub(crate) window: Range<Time>,
     pub(crate) all: u64,
     pub(crate) full: u64,
+    /// The first and the highest block, each with its height and the time of its first commit.
+    blocks: Option<[(u64, Time); 2]>,
 }
 
 impl Batches {
-    pub(crate) const NONE: Self = Self { window: Time::ZERO..Time::ZERO, all: 0, full: 0 };
+    pub(crate) const NONE: Self =
+        Self { window: Time::ZERO..Time::ZERO, all: 0, full: 0, blocks: None };
+
+    pub(crate) fn count_block(&mut self, height: u64, now: Time) {
+        let [first, last] = self.blocks.get_or_insert([(height, now); 2]);
+        if height > last.0 {
+            *last = (height, now);
+            if now < self.window.start {
+                *first = *last;
+            }
+        }
+    }
+
+    /// The mean time from one block to the next, in milliseconds.
+    pub(crate) fn block_interval(&self) -> Option<f64> {
+        let [(first, from), (last, to)] = self.blocks?;
+        (last > first).then(|| to.since(from).as_millis_f64() / (last - first) as f64)
+    }
 }

@@ -127,6 +127,8 @@ pub(crate) enum Action {
     Exit,
     /// The connection to this peer is closed.
     HangUp(NodeId),
+    /// The client fails this request.
+    Fail(OpId),
 }
 
 /// What is the same for all nodes of a run.
@@ -240,6 +242,7 @@ pub(crate) struct Facts {
     /// Whether a deployment stops nodes gracefully.
     pub(crate) deploys_gracefully: bool,
     pub(crate) clients_keep_connections: bool,
+    pub(crate) clock_offset_for_liveness: Option<Duration>,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,
     pub(crate) premises: Premises,
@@ -392,13 +395,17 @@ pub(crate) trait ErasedApplication {
 /// To the kernel a node is a memory that a crash takes, a disk that it leaves, and one function from
 /// inputs to actions.
 pub(crate) trait ErasedProtocol {
-    fn facts(&self) -> Facts;
+    fn facts(&self, extras: &Extras) -> Facts;
     /// The groups that need a quorum, as these nodes know them.
-    fn quorum_groups(&self, instances: &[InstanceId]) -> Vec<QuorumGroup>;
+    fn quorum_groups(
+        &self,
+        instances: &mut dyn Iterator<Item = InstanceId>,
+        extras: &Extras,
+    ) -> Vec<QuorumGroup>;
     fn voters(&self, cluster: Cluster) -> Option<Voters>;
     fn is_for_voter(&self, message: MessageId) -> bool;
     /// The number that a request shares with those that need the same nodes.
-    fn replica_group(&self, op: OpId, cluster: Cluster) -> Option<u32>;
+    fn replica_group(&self, op: OpId, cluster: Cluster, extras: &Extras) -> Option<u32>;
 
     /// Boots an instance from what its disk holds; the instance may be new.
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>);

@@ -45,6 +45,14 @@ impl GivingUp {
         !matches!(self.fail_after, None | Some(Written::Word(Word::Never)))
     }
 
+    /// Returns whether the application asks again after an attempt that may take this long.
+    pub fn outlasts(&self, attempt: Duration) -> bool {
+        match self.fail_after {
+            Some(Written::Time(time)) => time > attempt,
+            _ => !self.is_set(),
+        }
+    }
+
     /// How long a client waits for a request in all; `None` if until it is answered.
     pub(crate) fn after(&self, workload: &Workload) -> Option<Duration> {
         match self.fail_after? {

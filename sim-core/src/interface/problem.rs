@@ -188,6 +188,14 @@ pub trait Problem: Sized + Send + 'static {
     fn checkers(cluster: Cluster, promise: &Promise) -> ProblemCheckers<Self> {
         Box::new(Self::properties(cluster, promise))
     }
+    /// The same, for checkers that need what the protocol has [shared](Extras::share).
+    fn checkers_with(
+        cluster: Cluster,
+        promise: &Promise,
+        _extras: &Extras,
+    ) -> ProblemCheckers<Self> {
+        Self::checkers(cluster, promise)
+    }
     /// Metrics of the problem.
     const METRICS: &'static [Metric] = &[];
     /// What the metrics mean; one that is not listed goes by its name.

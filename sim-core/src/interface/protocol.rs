@@ -127,7 +127,7 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Returns whether a client sends to each node over a TCP connection. What it sends to a node that is cut off or
     /// has crashed then waits for a retransmission, until it [hangs up](Context::hang_up).
-    fn clients_keep_connections(_config: &Self::Config) -> bool {
+    fn clients_keep_connections(_config: &Self::Config, _extras: &Extras) -> bool {
         false
     }
 
@@ -191,6 +191,12 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     ) -> Contract {
         Self::contract(config, cluster)
     }
+    /// Adjusts that contract to the [additional keys](Self::EXTRA_KEYS).
+    fn refine_contract(_contract: &mut Contract, _cluster: Cluster, _extras: &Extras) {}
+
+    /// [Shares](Extras::share) what is fixed for a whole run and follows from its seed, such as the tokens of a ring.
+    fn prepare(_view: &ClusterView<'_, Self>, _extras: &mut Extras) {}
+
     /// Returns the groups that each need a quorum for liveness, where the number in the contract does not
     /// tell: the current voters, say, or the replicas of a region. Empty if that number holds throughout.
     fn quorum_groups(_view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
@@ -207,6 +213,16 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         None
     }
 
+    /// The same, where it depends on additional keys.
+    fn replica_group_with(
+        config: &Self::Config,
+        cluster: Cluster,
+        request: &Request<Self>,
+        _extras: &Extras,
+    ) -> Option<u32> {
+        Self::replica_group(config, cluster, request)
+    }
+
     /// Returns the fewest nodes of the cluster that can serve a request, if one number says that.
     fn quorum_size(_config: &Self::Config, _cluster: Cluster) -> Option<u32> {
         None
@@ -215,6 +231,16 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Returns how long a node waits for a silent peer, where no setting is that time. The derived liveness timeout
     /// allows for it.
     fn implied_timeout(_config: &Self::Config) -> Option<crate::values::time::Duration> {
+        None
+    }
+
+    /// The same, where it depends on additional keys.
+    fn implied_timeout_with(config: &Self::Config, _extras: &Extras) -> Option<Duration> {
+        Self::implied_timeout(config)
+    }
+
+    /// Returns how far the wall clocks may stay apart if requests are to be answered, where messages expire by them.
+    fn clock_offset_for_liveness(_config: &Self::Config, _extras: &Extras) -> Option<Duration> {
         None
     }
 
@@ -350,6 +376,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 pub struct ClusterView<'a, P: Protocol> {
     /// The configuration.
     pub config: &'a P::Config,
+    /// The additional settings.
+    pub extras: &'a Extras,
     /// All nodes.
     pub cluster: Cluster,
     /// The nodes of each region.

@@ -89,7 +89,9 @@ pub(crate) fn deployments(
 
 /// An experiment without the types of its protocol.
 pub(crate) trait ErasedExperiment {
-    fn parts(&self) -> (&Setup, &Workload, Contract);
+    fn parts(&self, extras: &Extras) -> (&Setup, &Workload, Contract);
+    /// The additional settings of one run, with what its nodes share.
+    fn prepare(&self, extras: &Extras, seed: u64) -> Extras;
     /// Hands the nodes of a seed to `run`. If that returns the corrupt nodes, the run is reported.
     fn host(
         &self,
@@ -102,8 +104,14 @@ pub(crate) trait ErasedExperiment {
 }
 
 impl<P: Protocol> ErasedExperiment for Experiment<P> {
-    fn parts(&self) -> (&Setup, &Workload, Contract) {
-        (&self.setup, &self.workload, self.contract())
+    fn parts(&self, extras: &Extras) -> (&Setup, &Workload, Contract) {
+        (&self.setup, &self.workload, self.contract_with(extras))
+    }
+
+    fn prepare(&self, extras: &Extras, seed: u64) -> Extras {
+        let mut of_run = extras.for_seed(seed);
+        self.view(&[], extras, |view| P::prepare(view, &mut of_run));
+        of_run
     }
 
     // Crates that name a built-in protocol then share its copy, with all that it calls, and compile no other.
@@ -237,7 +245,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 }
 
 impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
-    fn facts(&self) -> Facts {
+    fn facts(&self, extras: &Extras) -> Facts {
         Facts {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,
@@ -247,10 +255,11 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             properties: P::Problem::PROPERTIES,
             detects_disk_loss: P::DETECTS_DISK_LOSS,
             deploys_gracefully: P::deploys_gracefully(&self.config),
-            clients_keep_connections: P::clients_keep_connections(&self.config),
+            clients_keep_connections: P::clients_keep_connections(&self.config, extras),
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),
+            clock_offset_for_liveness: P::clock_offset_for_liveness(&self.config, extras),
             is_service: P::Problem::ABOUT.is_service,
             refusal_is_result: P::Problem::REFUSAL_IS_RESULT,
             has_agents: P::Problem::HAS_AGENTS,
@@ -279,8 +288,8 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         lacking.iter().map(|it| messages.size(it)).fold(0, u32::saturating_add)
     }
 
-    fn replica_group(&self, op: OpId, cluster: Cluster) -> Option<u32> {
-        P::replica_group(&self.config, cluster, self.application.clients.request(op))
+    fn replica_group(&self, op: OpId, cluster: Cluster, extras: &Extras) -> Option<u32> {
+        P::replica_group_with(&self.config, cluster, self.application.clients.request(op), extras)
     }
 
     fn voters(&self, cluster: Cluster) -> Option<Voters> {
@@ -291,9 +300,14 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         P::is_for_voter(self.stores.messages.get(message))
     }
 
-    fn quorum_groups(&self, instances: &[InstanceId]) -> Vec<QuorumGroup> {
-        let states: Vec<&P> = instances.iter().filter_map(|it| self.state(*it)).collect();
-        self.experiment.map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states))
+    fn quorum_groups(
+        &self,
+        instances: &mut dyn Iterator<Item = InstanceId>,
+        extras: &Extras,
+    ) -> Vec<QuorumGroup> {
+        let states: Vec<&P> = instances.filter_map(|it| self.state(it)).collect();
+        self.experiment
+            .map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states, extras))
     }
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {

@@ -446,11 +446,14 @@ macro_rules! simulate {
         }
 
         fn contract(&self) -> Contract {
-            Experiment::contract(self.experiment())
+            self.experiment().contract_with(&self.extras())
         }
 
         fn has_fixed_tolerance(&self) -> bool {
-            self.experiment().quorum_groups(&[]).iter().all(|group| group.is_refinement)
+            self.experiment()
+                .quorum_groups(&[], &self.extras())
+                .iter()
+                .all(|group| group.is_refinement)
         }
 
         fn quorum_size(&self) -> Option<u32> {
@@ -458,7 +461,7 @@ macro_rules! simulate {
         }
 
         fn implied_timeout(&self) -> Option<Duration> {
-            P::implied_timeout(&self.experiment().config)
+            P::implied_timeout_with(&self.experiment().config, &self.extras())
         }
 
         fn signing(&self) -> Option<&'static str> {

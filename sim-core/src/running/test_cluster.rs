@@ -397,13 +397,15 @@ impl<P: Protocol> TestCluster<P> {
                 Effect::Indicate { answers, indication }
             }
             Action::Announce(announced) => Effect::Announce(announced),
-            Action::Log(_) | Action::Exit | Action::HangUp(_) => unreachable!("it is no effect"),
+            Action::Log(_) | Action::Exit | Action::HangUp(_) | Action::Fail(_) => {
+                unreachable!("it is no effect")
+            }
         }
     }
 
     fn perform(&mut self, node: NodeId, actions: Vec<Action>) {
         for action in actions {
-            if matches!(action, Action::Exit | Action::HangUp(_)) {
+            if matches!(action, Action::Exit | Action::HangUp(_) | Action::Fail(_)) {
                 continue;
             }
             if let Action::Log(slot) = action {

@@ -66,8 +66,13 @@ impl Extras {
     }
 
     /// The same without a copy; `None` if the experiment was built without them.
-    pub(crate) fn get<T: Any>(&self) -> Option<&T> {
+    pub fn get<T: Any>(&self) -> Option<&T> {
         self.settings.iter().find_map(|it| it.downcast_ref())
+    }
+
+    /// Adds a value that all nodes and checkers of a run can [`get`](Self::get).
+    pub fn share<T: Any + Send + Sync>(&mut self, value: T) {
+        self.settings.push(Arc::new(value));
     }
 
     /// Reads the additional keys of a section. Returns the other keys, and the additional ones with their defaults.

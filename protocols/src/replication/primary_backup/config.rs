@@ -441,6 +441,7 @@ impl Config {
         Some(ClientPolicy {
             asks,
             jitter_percent,
+            repeats_after_reset: true,
             request_timeout,
             connect_timeout: self
                 .connect_timeout

@@ -25,6 +25,7 @@ mod tests;
 use sim_core::audit::{JUSTIFIED_STEPS, RestartCheck, SURVIVES_RESTART, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
@@ -242,7 +243,7 @@ impl Protocol for PrimaryBackup {
         Some(longest.max(of_retry).max(config.session.saturating_add(config.promotion)))
     }
 
-    fn clients_keep_connections(config: &Config) -> bool {
+    fn clients_keep_connections(config: &Config, _: &Extras) -> bool {
         config.client_policy().is_some()
     }
 

@@ -202,6 +202,11 @@ impl<P: Protocol> Context<'_, P> {
         }
     }
 
+    /// Counts the commit of the block at this height for `block_interval_ms`. It is no event of the run.
+    pub fn count_block(&mut self, height: u64) {
+        self.stores.messages.batches.count_block(height, self.call.now);
+    }
+
     /// Protocols without payloads pay nothing for them.
     #[inline(always)]
     fn size(&self, message: &P::Message) -> u32 {
@@ -312,6 +317,12 @@ impl<P: Protocol> Context<'_, P> {
     pub fn answer(&mut self, op: OpId, indication: Indication<P>) {
         let slot = self.indications.put(indication);
         self.push(Action::Indicate { answers: Some(op), slot, needed: self.call.needed });
+    }
+
+    /// Fails a request at its client, if clients [give up](crate::giving_up::GivingUp) at all. It may still take effect.
+    /// The last requests of a run are repeated instead, so that they can show what was kept.
+    pub fn fail(&mut self, op: OpId) {
+        self.push(Action::Fail(op));
     }
 
     /// Adds a line to the trace of the run. Its words may differ between two runs of one seed.

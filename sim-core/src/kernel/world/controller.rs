@@ -76,19 +76,22 @@ impl World<'_> {
             .filter(|node| electable.contains(*node))
             .or_else(|| self.draw_voter(&electable));
         self.network.quorum = leader.map(followers).unwrap_or_default();
-        let is_changed = std::mem::replace(&mut seats.leader, leader) != leader;
+        let before = std::mem::replace(&mut seats.leader, leader);
         let are_processes = seats.voters.processes.is_some();
         self.seats = Some(seats);
-        if are_processes {
-            // They find out for themselves. Their quorum here only says whether clients are owed answers.
-            return self.review_voter_processes();
-        }
 
+        // Processes elect their own leaders. Their quorum here only says whether clients are owed answers.
+        let is_changed =
+            if are_processes { before.is_some() != leader.is_some() } else { before != leader };
         if is_changed {
             self.step(StepKind::Fault, None, || match leader {
+                Some(_) if are_processes => "the voters have a quorum again".to_owned(),
                 Some(node) => format!("the voters elect the one beside {node}"),
                 None => "the voters have no quorum".to_owned(),
             });
+        }
+        if are_processes {
+            return self.review_voter_processes();
         }
         // A controller that has just restarted must also learn that there is still no quorum.
         if (is_changed || leader.is_none()) && self.up.contains(controller) {

@@ -173,10 +173,14 @@ impl World<'_> {
         let mut measures = reading.measures.into_iter();
         let batches = self.protocol.messages().batches();
         let usage = self.usage.measures(self.now, end.cluster, batches);
-        let of_clients =
-            [(Described::PRICE.metric, price), (Described::FAILED_CALLS.metric, failed)];
+        let interval = batches.block_interval().map_or(Measure::None, Measure::Value);
+        let others = [
+            (Described::PRICE.metric, price),
+            (Described::FAILED_CALLS.metric, failed),
+            (Described::BLOCK_INTERVAL.metric, interval),
+        ];
         let own = self.facts.metrics.iter().map_while(move |metric| {
-            let found = usage.iter().chain(&of_clients).find(|it| it.0 == *metric);
+            let found = usage.iter().chain(&others).find(|it| it.0 == *metric);
             let value = found.map_or(Measure::None, |it| it.1);
             let open = Described::is_of_kernel(metric).then_some(value);
             let own = measures.next().filter(|own| *own != Measure::None || open.is_none());

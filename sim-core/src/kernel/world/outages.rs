@@ -33,8 +33,10 @@ impl World<'_> {
         self.review_reach();
     }
 
+    /// Clients with connections can tell a restart from a crash, so their servers are stopped too.
     fn deploys_gracefully(&self) -> bool {
-        self.facts.deploys_gracefully && self.is_at_least(Edition::V4)
+        (self.facts.deploys_gracefully || self.facts.clients_keep_connections)
+            && self.is_at_least(Edition::V4)
     }
 
     /// Nodes go down.

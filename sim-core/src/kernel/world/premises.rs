@@ -51,6 +51,11 @@ impl World<'_> {
         self.facts.premises.reliable && lost > 0 && self.setup.has(Correction::AsPublished)
     }
 
+    /// Whether the wall clocks are now further apart than liveness assumes.
+    pub(super) fn do_messages_expire(&self) -> bool {
+        self.facts.clock_offset_for_liveness.is_some_and(|most| self.clocks_apart() > most)
+    }
+
     /// How far the wall clocks of the cluster are apart; a clock that sways counts with its furthest reading.
     fn clocks_apart(&self) -> Duration {
         let readings = self.nodes[..self.setup.nodes as usize].iter().map(|node| {

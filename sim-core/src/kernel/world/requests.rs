@@ -93,7 +93,7 @@ impl World<'_> {
     fn note_request(&mut self, op: OpId) {
         self.ledger.asked();
         if self.clients.has_groups {
-            let replicas = self.protocol.replica_group(op, self.common.cluster);
+            let replicas = self.protocol.replica_group(op, self.common.cluster, self.common.extras);
             // Only a write carries a value to its node.
             let is_write = self.protocol.application().request_payloads(op) > 0;
             self.clients.classify(op, (replicas, is_write), self.network.clients.place(op.client));
@@ -101,6 +101,13 @@ impl World<'_> {
         // In an exploration any request may wait for any time.
         if let Some(patience) = self.clients.fail_after.filter(|_| self.exploration.is_none()) {
             self.after(patience, Occurrence::GiveUp { op });
+        }
+    }
+
+    /// A client library reports an error. That takes a moment, so that a closed loop of errors lets time pass.
+    pub(super) fn fail(&mut self, op: OpId) {
+        if self.clients.fail_after.is_some() && self.exploration.is_none() {
+            self.after(REDIRECT, Occurrence::GiveUp { op });
         }
     }
 

@@ -25,9 +25,9 @@ fn with_world(
     (keep, mut sink): (Keep, Option<&mut dyn StepSink>),
     run: &mut dyn FnMut(World<'_>) -> Option<NodeSet>,
 ) -> Vec<Section> {
-    let (setup, workload, contract) = experiment.parts();
+    let (setup, workload, contract) = experiment.parts(extras);
     let keeps_history = matches!(keep, Keep::Trace | Keep::History) && sink.is_none();
-    let extras = &extras.for_seed(seed);
+    let extras = &experiment.prepare(extras, seed);
     experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
         let mut world = World::new(host, (setup, extras), workload, &contract, seed, keep);
         if sink.is_some() {
@@ -176,7 +176,8 @@ pub(crate) fn history<P: Protocol>(
     extras: &Extras,
     seed: u64,
 ) -> (Outcome, History<P>) {
-    let (setup, workload, contract) = experiment.parts();
+    let (setup, workload, contract) = experiment.parts(extras);
+    let extras = &experiment.prepare(extras, seed);
     let mut host = None;
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         let host =

@@ -124,7 +124,8 @@ impl World<'_> {
         }
 
         self.count_late(from, to);
-        if let Some(strike) = self.cut_of(link) {
+        let (ahead, back) = (self.cut_on_way(link), self.cut_on_way((link.1, link.0)));
+        for strike in ahead.into_iter().chain(back.filter(|_| back != ahead)) {
             self.nemesis.active_faults[strike].record.changed += 1;
         }
 

@@ -74,6 +74,7 @@ impl World<'_> {
             _ if self.is_beyond_premises() => false,
             Class::Safety => !self.safety_exceeded,
             Class::Liveness if sound.is_empty() && self.is_at_least(Edition::V4) => false,
+            Class::Liveness if self.do_messages_expire() => false,
             Class::Liveness => {
                 // A node that lost its disk may need all the others to recover.
                 let is_bounded =
@@ -91,8 +92,8 @@ impl World<'_> {
     }
 
     pub(super) fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {
-        let instances = nodes.iter().map(super::instance_of).chain(self.voter_processes());
-        self.protocol.quorum_groups(&Vec::from_iter(instances))
+        let mut instances = nodes.iter().map(super::instance_of).chain(self.voter_processes());
+        self.protocol.quorum_groups(&mut instances, self.common.extras)
     }
 
     /// The groups that lack their quorum; `None` if the number in the contract tells that.
