@@ -15,10 +15,12 @@
 //! writes is its own name.
 
 mod level;
+mod ring;
 mod checkers;
 mod gauge;
 
 pub use level::{Level, Quorum};
+pub use ring::{Ring, homes_on};
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -35,7 +37,7 @@ use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet};
 use sim_core::meaning::{About, Column, Meaning};
 use sim_core::model_calls::ModelCalls;
-use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
+use sim_core::problem::{self, Answer, Problem, ProblemCheckers, ProblemGauge, Promise};
 use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
@@ -498,16 +500,15 @@ impl Problem for Register {
     ];
 
     fn properties(cluster: Cluster, promise: &Promise) -> Vec<Property<Request, Indication>> {
-        let all: [(_, _, Box<dyn Checker<Request, Indication>>); 7] = [
-            (LINEARIZABILITY, Class::Safety, Box::<Linearizability<Self>>::default()),
-            (REGULARITY, Class::Safety, Box::<checkers::Regularity>::default()),
-            (LEVEL_REGULARITY, Class::Safety, Box::new(checkers::LevelRegularity::new(cluster))),
-            (VALIDITY, Class::Safety, Box::<checkers::Validity>::default()),
-            (NO_LOST_UPDATE, Class::Safety, Box::new(checkers::NoLostUpdate::new(cluster))),
-            (CONVERGENCE, Class::Liveness, Box::new(checkers::Convergence::new(cluster))),
-            (TERMINATION, Class::Liveness, Box::<Termination<Self>>::default()),
-        ];
-        promise.checked_by(all)
+        properties_on(None, cluster, promise)
+    }
+
+    fn checkers_with(
+        cluster: Cluster,
+        promise: &Promise,
+        extras: &Extras,
+    ) -> ProblemCheckers<Self> {
+        Box::new(properties_on(extras.get(), cluster, promise))
     }
 
     const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
@@ -532,6 +533,35 @@ impl Problem for Register {
         gauge.updates = Steps::of(extras).map(|_| Default::default());
         Some(Box::new(gauge))
     }
+}
+
+fn properties_on(
+    ring: Option<&Ring>,
+    cluster: Cluster,
+    promise: &Promise,
+) -> Vec<Property<Request, Indication>> {
+    let all: [(_, _, Box<dyn Checker<Request, Indication>>); 7] = [
+        (LINEARIZABILITY, Class::Safety, Box::<Linearizability<Register>>::default()),
+        (REGULARITY, Class::Safety, Box::<checkers::Regularity>::default()),
+        (
+            LEVEL_REGULARITY,
+            Class::Safety,
+            Box::new(checkers::LevelRegularity::new(cluster, ring.cloned())),
+        ),
+        (VALIDITY, Class::Safety, Box::<checkers::Validity>::default()),
+        (
+            NO_LOST_UPDATE,
+            Class::Safety,
+            Box::new(checkers::NoLostUpdate::new(cluster, ring.cloned())),
+        ),
+        (
+            CONVERGENCE,
+            Class::Liveness,
+            Box::new(checkers::Convergence::new(cluster, ring.cloned())),
+        ),
+        (TERMINATION, Class::Liveness, Box::<Termination<Register>>::default()),
+    ];
+    promise.checked_by(all)
 }
 
 fn asking(load: &Load, client: ClientId, keys: Popularity) -> Box<dyn problem::Client<Register>> {

@@ -11,7 +11,7 @@ use sim_core::time::Time;
 
 use super::super::kv::{Accesses, Call};
 use super::super::operation::PerOp;
-use super::{Indication, Register, Request, Shown, Value, homes};
+use super::{Indication, Register, Request, Ring, Shown, Value, homes_on};
 
 mod levels;
 #[cfg(test)]
@@ -263,6 +263,7 @@ impl Checker<Request, Indication> for Validity {
 /// What every node keeps, as far as it told.
 struct Copies {
     cluster: Cluster,
+    ring: Option<Ring>,
     /// How many nodes keep each key; `None` until somebody said so.
     copies: Option<u32>,
     kept: SortedMap<(u32, NodeId), Vec<Value>>,
@@ -273,9 +274,10 @@ struct Copies {
 }
 
 impl Copies {
-    const fn new(cluster: Cluster) -> Self {
+    const fn new(cluster: Cluster, ring: Option<Ring>) -> Self {
         Self {
             cluster,
+            ring,
             copies: None,
             kept: SortedMap::new(),
             asked: SortedMap::new(),
@@ -314,7 +316,7 @@ impl Copies {
         core: &'a NodeSet,
     ) -> impl Iterator<Item = (u32, Time, Vec<NodeId>)> + 'a {
         self.asked.iter().filter_map(|(key, at)| {
-            let homes = homes(self.cluster, self.copies?, *key);
+            let homes = homes_on(self.ring.as_ref(), self.cluster, self.copies?, *key);
             Some((*key, *at, homes.filter(|node| core.contains(*node)).collect()))
         })
     }
@@ -332,8 +334,8 @@ impl Copies {
 pub(super) struct Convergence(Copies);
 
 impl Convergence {
-    pub(super) const fn new(cluster: Cluster) -> Self {
-        Self(Copies::new(cluster))
+    pub(super) const fn new(cluster: Cluster, ring: Option<Ring>) -> Self {
+        Self(Copies::new(cluster, ring))
     }
 }
 
@@ -390,9 +392,9 @@ pub(super) struct NoLostUpdate {
 }
 
 impl NoLostUpdate {
-    pub(super) const fn new(cluster: Cluster) -> Self {
+    pub(super) const fn new(cluster: Cluster, ring: Option<Ring>) -> Self {
         Self {
-            copies: Copies::new(cluster),
+            copies: Copies::new(cluster, ring),
             requested: PerOp::empty(),
             acknowledged: SortedMap::new(),
             known: SortedMap::new(),
@@ -415,7 +417,7 @@ impl NoLostUpdate {
     /// All that is kept under a key by nodes that are in use, or cut off and up.
     fn kept(&self, key: u32, owing: &NodeSet) -> Vec<Value> {
         let Some(copies) = self.copies.copies else { return Vec::new() };
-        let homes = homes(self.copies.cluster, copies, key);
+        let homes = homes_on(self.copies.ring.as_ref(), self.copies.cluster, copies, key);
         let exists = |home: &NodeId| owing.contains(*home) || self.copies.up.contains(*home);
         let mut kept: Vec<Value> =
             homes.filter(exists).flat_map(|home| self.copies.keeps(key, home).to_vec()).collect();
@@ -435,7 +437,8 @@ impl NoLostUpdate {
     /// outside the core keeps is out of reach, and not lost.
     fn lost(&self, key: u32, node: NodeId, core: &NodeSet) -> Option<OpId> {
         let mut kept = self.copies.keeps(key, node).to_vec();
-        let homes = homes(self.copies.cluster, self.copies.copies?, key);
+        let homes =
+            homes_on(self.copies.ring.as_ref(), self.copies.cluster, self.copies.copies?, key);
         for absent in homes.filter(|home| !core.contains(*home)) {
             kept.extend(self.copies.keeps(key, absent));
         }

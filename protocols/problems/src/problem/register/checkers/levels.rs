@@ -5,13 +5,14 @@ use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeSet, OpId};
 use sim_core::map::SortedMap;
 
-use super::super::{Indication, Quorum, Request, homes};
+use super::super::{Indication, Quorum, Request, Ring, homes_on};
 use super::{Done, Follower, Sight, Write};
 
 /// A read finds a write if any quorums that the two may have had share a copy. What neither has a level for
 /// is the business of regularity.
 pub(in crate::problem) struct Levels {
     cluster: Cluster,
+    ring: Option<Ring>,
     /// How many nodes keep each key.
     copies: Option<u32>,
     /// How many copies a read and a write without a level wait for.
@@ -22,7 +23,8 @@ pub(in crate::problem) struct Levels {
 impl Levels {
     /// What a request waited for; `None` if nobody told.
     fn quorum(&self, op: OpId, request: Request) -> Option<Quorum> {
-        let homes: NodeSet = homes(self.cluster, self.copies?, request.key()).collect();
+        let homes: NodeSet =
+            homes_on(self.ring.as_ref(), self.cluster, self.copies?, request.key()).collect();
         Some(match request.level() {
             Some(level) => level.quorum(&homes, self.regions.get(&op.client)?),
             None => {
@@ -65,8 +67,9 @@ pub(in crate::problem) struct LevelRegularity {
 }
 
 impl LevelRegularity {
-    pub(in crate::problem) fn new(cluster: Cluster) -> Self {
-        let levels = Levels { cluster, copies: None, defaults: None, regions: SortedMap::new() };
+    pub(in crate::problem) fn new(cluster: Cluster, ring: Option<Ring>) -> Self {
+        let levels =
+            Levels { cluster, ring, copies: None, defaults: None, regions: SortedMap::new() };
         Self { follower: Follower::new(levels) }
     }
 }
@@ -116,7 +119,7 @@ mod tests {
             (0, asks(op(0, 2), read)),
             (0, told(Some(op(0, 2)), found)),
         ];
-        let mut checker = LevelRegularity::new(cluster);
+        let mut checker = LevelRegularity::new(cluster, None);
         let times = (0..).map(|second| Time::ZERO + Duration::from_secs(second));
         let entries = times.zip(history).map(|(at, (node, event))| Entry {
             at,

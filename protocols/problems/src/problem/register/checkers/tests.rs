@@ -107,7 +107,7 @@ fn what_is_read_or_kept_was_written_there_and_every_answer_was_asked_for() {
 
 #[test]
 fn copies_converge_if_they_are_equal_at_the_end() {
-    let check = |copies| check(Convergence::new(CLUSTER), &writes(0), copies);
+    let check = |copies| check(Convergence::new(CLUSTER, None), &writes(0), copies);
     assert_eq!(check([keeps(op(0)), keeps(op(0))]), (None, true));
     let (witness, is_settled) = check([keeps(op(0)), keeps(op(1))]);
     let witness = witness.expect("they differ");
@@ -118,7 +118,7 @@ fn copies_converge_if_they_are_equal_at_the_end() {
 #[test]
 fn an_update_is_lost_if_equal_copies_hold_what_was_written_without_knowing_of_it() {
     let check = |clients: &[Happened], kept| {
-        check(NoLostUpdate::new(CLUSTER), clients, [keeps(kept), keeps(kept)])
+        check(NoLostUpdate::new(CLUSTER, None), clients, [keeps(kept), keeps(kept)])
     };
     let blind = [writes(0), writes(1)].concat();
     let (witness, is_settled) = check(&blind, op(1));
@@ -130,7 +130,7 @@ fn an_update_is_lost_if_equal_copies_hold_what_was_written_without_knowing_of_it
 
 #[test]
 fn what_only_a_node_that_is_down_keeps_is_not_lost() {
-    let mut checker = NoLostUpdate::new(CLUSTER);
+    let mut checker = NoLostUpdate::new(CLUSTER, None);
     let serves = [told(None, Indication::Serves { copies: 2 })];
     let events = [&serves[..], &writes(0), &writes(1)].concat();
     let copies = [(0, keeps(op(1))), (1, keeps(op(0)))];
