@@ -1,14 +1,16 @@
 //! The client: it coordinates its own operations, or asks a node to.
 
 use sim_core::giving_up::GivingUp;
-use sim_core::id::{NodeId, OpId};
+use sim_core::id::{ClientId, NodeId, OpId};
 use sim_core::map::SortedMap;
 
-use super::Context;
 use super::config::{Config, CoordinatedBy, Versions};
 use super::coordinator::{Coordinator, Ended};
+use super::driver::Driver;
 use super::message::Message;
+use super::signal::Signal;
 use super::version::Vector;
+use super::{Context, Timer, data_centre, driver_of};
 use crate::problem::register::{Indication, Request};
 
 /// A client that avoids its nearest node sends it every so many requests too, if they are reads. That stands for the
@@ -38,9 +40,16 @@ pub(super) struct Client {
     asked: SortedMap<OpId, Asked>,
     /// How many nodes a new request passes over, from the nearest on, since they did not answer.
     avoided: u32,
+    /// If it has one, that chooses the nodes.
+    pub(super) driver: Option<Box<Driver>>,
 }
 
 impl Client {
+    pub(super) fn boot(client: ClientId, ctx: &mut Context<'_>) -> Self {
+        let driver = driver_of(ctx).map(|library| Box::new(Driver::new(library, client, ctx)));
+        Self { driver, ..Self::default() }
+    }
+
     /// A request that comes again is under way or done; a node that was asked may be down.
     pub(super) fn on_request(&mut self, op: OpId, request: Request, ctx: &mut Context<'_>) {
         if op.sequence < self.next {
@@ -50,7 +59,7 @@ impl Client {
         if request.level().is_some() && !self.has_told_terms {
             self.has_told_terms = true;
             let &Config { read_quorum, write_quorum, .. } = ctx.config();
-            let region = ctx.region(ctx.nearest(op.client));
+            let region = data_centre(ctx.nearest(op.client), ctx);
             ctx.indicate(Indication::Terms { read_quorum, write_quorum, region });
         }
         let mut context = Vector::default();
@@ -61,7 +70,7 @@ impl Client {
         }
         match ctx.config().coordinator {
             CoordinatedBy::Client => {
-                self.coordinator.begin(op, request, context, ctx);
+                self.coordinator.begin(op, request, context, None, ctx);
             }
             CoordinatedBy::Node => {
                 if self.avoided > 0
@@ -80,17 +89,27 @@ impl Client {
     /// Asks the nearest node to coordinate an operation, then the one after it.
     fn ask_next(&mut self, op: OpId, ctx: &mut Context<'_>) {
         let Some(asked) = self.asked.get_mut(&op) else { return };
+        let message =
+            Message::Coordinate { op, request: asked.request, context: asked.context.clone() };
+        if let Some(driver) = &mut self.driver {
+            return driver.submit(op, asked.request.key(), message, ctx);
+        }
+
         let node = NodeId((ctx.nearest(op.client).0 + asked.attempts) % ctx.cluster().n);
         asked.attempts += 1;
-        let (request, context) = (asked.request, asked.context.clone());
-        ctx.send(node, Message::Coordinate { op, request, context });
+        ctx.send(node, message);
     }
 
     pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
+        if let Some((driver, signal)) = self.driver.as_mut().zip(Signal::of(&message)) {
+            return driver.on_signal(from, &signal, ctx);
+        }
         if let Message::Answer { op, key, seen, answer } = message {
             let asked = self.asked.remove(&op);
-            // Clients that fail requests stand for drivers, which also keep away from a node that is down.
-            if ctx.extras().settings::<GivingUp>().is_set() {
+            if let Some(driver) = &mut self.driver {
+                driver.on_answer(from, op, ctx);
+            } else if ctx.extras().settings::<GivingUp>().is_set() {
+                // Clients that fail requests stand for drivers, which also keep away from a node that is down.
                 let (nearest, count) = (ctx.nearest(op.client), ctx.cluster().n);
                 if asked.as_ref().is_some_and(|asked| asked.attempts > self.avoided + 1)
                     || from == nearest
@@ -109,8 +128,12 @@ impl Client {
         }
     }
 
-    pub(super) fn on_timer(&mut self, ctx: &mut Context<'_>) {
-        self.coordinator.on_timer(ctx);
+    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        match (&mut self.driver, timer) {
+            (Some(driver), _) => driver.on_timer(ctx),
+            (None, Timer::Retransmit) => self.coordinator.on_timer(ctx),
+            (None, _) => {}
+        }
     }
 
     fn finish(&mut self, Ended { op, key, seen, answer }: Ended, ctx: &mut Context<'_>) {

@@ -8,15 +8,16 @@ use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Contract};
 use sim_core::time::Duration;
 
-use crate::problem::register::homes;
+use super::QuorumStore;
 use crate::problem::register::{
     CONVERGENCE, LEVEL_REGULARITY, LINEARIZABILITY, Level, NO_LOST_UPDATE, REGULARITY, TERMINATION,
     VALIDITY,
 };
-use sim_core::id::NodeId;
+use crate::problem::register::{Ring, homes_on};
 use sim_core::id::NodeSet;
-use sim_core::protocol::QuorumGroup;
-use std::collections::BTreeMap;
+use sim_core::protocol::{ClusterView, QuorumGroup};
+use sim_core::setup::region_of;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How versions of a value are ordered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -87,16 +88,6 @@ impl Claim {
             Self::NoLostUpdate => NO_LOST_UPDATE,
         }
     }
-}
-
-/// The key that widens the local consistency levels.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Scope {
-    /// Whether a local level must be reached in every region that has a copy, as with Cassandra's EACH_QUORUM.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "read_levels or write_levels"))]
-    pub(super) each_region: bool,
 }
 
 /// Settings of the quorum store.
@@ -254,10 +245,10 @@ impl Config {
     /// The replicas that need a quorum; empty where the number of faulty nodes alone decides that.
     pub(super) fn quorum_groups(
         &self,
-        cluster: Cluster,
-        regions: &BTreeMap<String, Vec<NodeId>>,
+        view: &ClusterView<'_, QuorumStore>,
         levels: &[Level],
     ) -> Vec<QuorumGroup> {
+        let (cluster, ring) = (view.cluster, view.extras.get::<Ring>());
         let (local, global): (Vec<Level>, Vec<Level>) =
             levels.iter().partition(|level| level.is_local());
         let local = local.into_iter().max_by_key(|level| level.size(self.copies));
@@ -268,12 +259,25 @@ impl Config {
         }
 
         let mut groups = Vec::new();
-        let regions: Vec<(&String, NodeSet)> =
-            regions.iter().map(|(name, nodes)| (name, nodes.iter().copied().collect())).collect();
+        let mut regions: BTreeMap<&str, NodeSet> = BTreeMap::new();
+        for (name, nodes) in view.regions {
+            let name = if ring.is_some() { region_of(name) } else { name };
+            regions.entry(name).or_default().extend(nodes.iter().copied());
+        }
+        let keys = match ring {
+            _ if self.copies >= cluster.n => 1,
+            Some(_) => view.given.iter().map(|it| it.key() + 1).max().unwrap_or(view.load.keys),
+            // Keys that are `n` apart have the same replicas.
+            None => cluster.n,
+        };
+
         let spare = self.contract_with(cluster, &global).liveness.faulty;
-        // Keys that are `n` apart have the same replicas.
-        for key in 0..if self.copies < cluster.n { cluster.n } else { 1 } {
-            let replicas: NodeSet = homes(cluster, self.copies, key).collect();
+        let mut seen = BTreeSet::new();
+        for key in 0..keys {
+            let replicas: NodeSet = homes_on(ring, cluster, self.copies, key).collect();
+            if !seen.insert(Vec::from_iter(replicas.iter())) {
+                continue;
+            }
             let mut needed = self.copies.saturating_sub(spare);
             if let Some(level) = local {
                 for (name, region) in &regions {

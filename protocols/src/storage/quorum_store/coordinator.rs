@@ -8,9 +8,9 @@ use sim_core::protocol_event::ProtocolEvent;
 use super::config::{Hints, ReadRepair, Versions};
 use super::message::{Cause, Message};
 use super::version::{Siblings, Vector, Version, Versioned};
-use super::{Context, SIBLINGS_FOUND, STOOD_IN, Timer};
+use super::{Context, SIBLINGS_FOUND, STOOD_IN, Timer, data_centre, homes, more_config};
 use crate::problem::register::{
-    Indication, Level, Quorum, Request, Upkeep, Value, homes, number, version,
+    Indication, Level, Quorum, Request, Upkeep, Value, homes_on, number, version,
 };
 
 /// What an operation waits for.
@@ -39,6 +39,16 @@ struct Open {
     ticks: u32,
     /// It was answered, and the rest is repair.
     is_answered: bool,
+    /// With one, it stays open until its server closes it. Without one, it asks all homes until enough have answered.
+    route: Option<Box<Route>>,
+}
+
+/// The replicas that a server has chosen for an operation.
+#[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
+pub(super) struct Route {
+    pub(super) asked: NodeSet,
+    /// These also pass a write on within their data centres.
+    pub(super) forwarders: NodeSet,
 }
 
 /// An operation that is over.
@@ -71,15 +81,27 @@ fn quorums(ctx: &Context<'_>) -> (u32, u32) {
 
 /// What an operation of a client waits for at this level.
 fn quorum(op: OpId, key: u32, level: Level, ctx: &Context<'_>) -> Vec<Quorum> {
-    let homes: NodeSet = homes(ctx.cluster(), ctx.config().copies, key).collect();
-    if ctx.extras().settings::<super::config::Scope>().each_region {
-        return homes.iter().map(|home| level.quorum(&homes, &ctx.region(home))).collect();
+    let homes: NodeSet = homes(key, ctx).collect();
+    if more_config(ctx).each_region {
+        return homes.iter().map(|home| level.quorum(&homes, &data_centre(home, ctx))).collect();
     }
-    let quorum = level.quorum(&homes, &ctx.region(ctx.nearest(op.client)));
+    let quorum = level.quorum(&homes, &data_centre(ctx.nearest(op.client), ctx));
     match ctx.mutant("Q05") {
         true => vec![Quorum { among: homes, ..quorum }],
         false => vec![quorum],
     }
+}
+
+/// The same for any request.
+pub(super) fn needs(op: OpId, request: Request, ctx: &Context<'_>) -> Vec<Quorum> {
+    if let Some(level) = request.level() {
+        return quorum(op, request.key(), level, ctx);
+    }
+    let (read, write) = quorums(ctx);
+    vec![Quorum {
+        among: homes(request.key(), ctx).collect(),
+        size: if request.is_write() { write } else { read },
+    }]
 }
 
 /// Whether these nodes are enough: those of a quorum, or so many.
@@ -92,7 +114,7 @@ fn are_enough(nodes: &NodeSet, quorum: Option<&[Quorum]>, needed: u32) -> bool {
 
 impl Open {
     const fn new(key: u32, step: Step, quorum: Option<Vec<Quorum>>) -> Self {
-        Self { key, quorum, step, heard: NodeSet::EMPTY, ticks: 0, is_answered: false }
+        Self { key, quorum, step, heard: NodeSet::EMPTY, ticks: 0, is_answered: false, route: None }
     }
 
     /// Whether those who have answered in this step are enough, where so many are without a level.
@@ -102,8 +124,11 @@ impl Open {
 
     /// Asks the homes that have not answered in this step.
     fn ask(&self, op: OpId, ctx: &mut Context<'_>) {
-        for home in homes(ctx.cluster(), ctx.config().copies, self.key) {
-            if !self.heard.contains(home) {
+        for home in homes(self.key, ctx) {
+            let route = self.route.as_ref().filter(|_| !matches!(self.step, Step::Ask(_)));
+            if route.is_some_and(|it| it.forwarders.contains(home)) {
+                ctx.send(home, self.message(op, Some(ctx.me())));
+            } else if !self.heard.contains(home) && route.is_none_or(|it| it.asked.contains(home)) {
                 ctx.send(home, self.message(op, None));
             }
         }
@@ -111,9 +136,10 @@ impl Open {
 
     /// Asks other nodes in the place of the homes that have not answered.
     fn ask_others(&self, op: OpId, ctx: &mut Context<'_>) {
-        let (cluster, copies) = (ctx.cluster(), ctx.config().copies);
-        let absent = homes(cluster, copies, self.key).filter(|home| !self.heard.contains(*home));
-        let others = homes(cluster, cluster.n, self.key).skip(copies as usize);
+        let (cluster, own) = (ctx.cluster(), NodeSet::from_iter(homes(self.key, ctx)));
+        let absent = homes(self.key, ctx).filter(|home| !self.heard.contains(*home));
+        let others = homes_on(ctx.extras().get(), cluster, cluster.n, self.key)
+            .filter(|node| !own.contains(*node));
         for (absent, other) in absent.zip(others) {
             if !self.heard.contains(other) {
                 ctx.send(other, self.message(op, Some(absent)));
@@ -124,7 +150,7 @@ impl Open {
     /// Has a replica that stored a write keep it for each that did not.
     fn leave_hints(&self, op: OpId, ctx: &mut Context<'_>) {
         let (Step::Store(_), Some(keeper)) = (&self.step, self.heard.iter().next()) else { return };
-        for home in homes(ctx.cluster(), ctx.config().copies, self.key) {
+        for home in homes(self.key, ctx) {
             if !self.heard.contains(home) {
                 ctx.send(keeper, self.message(op, Some(home)));
             }
@@ -159,6 +185,7 @@ impl Coordinator {
         op: OpId,
         request: Request,
         context: Vector,
+        route: Option<Route>,
         ctx: &mut Context<'_>,
     ) {
         let step = match ctx.config().versions {
@@ -179,9 +206,31 @@ impl Coordinator {
             ctx.repeat_timer(Timer::Retransmit, ctx.config().retransmit);
         }
         let quorum = request.level().map(|level| quorum(op, request.key(), level, ctx));
-        let open = Open::new(request.key(), step, quorum);
+        let open = Open { route: route.map(Box::new), ..Open::new(request.key(), step, quorum) };
         open.ask(op, ctx);
         self.open.insert(op, open);
+    }
+
+    pub(super) fn is_waiting(&self, op: OpId) -> bool {
+        self.open.get(&op).is_some_and(|open| !open.is_answered)
+    }
+
+    pub(super) fn also_ask(&mut self, op: OpId, node: NodeId, ctx: &mut Context<'_>) {
+        let Some(open) = self.open.get_mut(&op).filter(|open| !open.is_answered) else { return };
+        if open.route.as_mut().is_some_and(|route| route.asked.insert(node)) {
+            ctx.send(node, open.message(op, None));
+        }
+    }
+
+    /// Ends an operation. For a write, returns its key, its value, and the replicas that have stored it.
+    pub(super) fn close(
+        &mut self,
+        op: OpId,
+        ctx: &mut Context<'_>,
+    ) -> Option<(u32, Siblings, NodeSet)> {
+        let Open { key, step, heard, .. } = self.open.remove(&op)?;
+        self.rest(ctx);
+        if let Step::Store(siblings) = step { Some((key, siblings, heard)) } else { None }
     }
 
     pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
@@ -198,14 +247,15 @@ impl Coordinator {
 
     /// Asks again; and others, if that does not help.
     pub(super) fn on_timer(&mut self, ctx: &mut Context<'_>) {
-        let is_over = |open: &Open| open.is_answered && open.ticks > 0;
+        let is_over = |open: &Open| open.is_answered && open.ticks > 0 && open.route.is_none();
         for (op, open) in self.open.iter().filter(|(_, open)| is_over(open)) {
             open.leave_hints(*op, ctx);
         }
         self.open.retain(|_, open| !is_over(open));
         for (op, open) in self.open.iter_mut() {
             open.ticks += 1;
-            if open.ticks < 2 {
+            // A server sends once, and only TCP repeats that, ever more seldom.
+            if open.ticks < 2 || open.route.is_some() && !open.ticks.is_power_of_two() {
                 continue;
             }
             open.ask(*op, ctx);
@@ -248,10 +298,13 @@ impl Coordinator {
         if open.is_answered {
             if matches!(open.step, Step::Store(_)) {
                 open.heard.insert(from);
+                if open.route.is_some() && open.heard.len() == ctx.config().copies {
+                    self.open.remove(&op);
+                }
             }
             return;
         }
-        let is_home = homes(ctx.cluster(), ctx.config().copies, open.key).any(|home| home == from);
+        let is_home = homes(open.key, ctx).any(|home| home == from);
         if open.heard.insert(from) && !is_home {
             ctx.announce(STOOD_IN.reached());
         }
@@ -329,8 +382,7 @@ impl Coordinator {
     fn repair(&mut self, op: OpId, newest: &Siblings, ctx: &mut Context<'_>) {
         let Some(open) = self.open.get_mut(&op) else { return };
         let Step::Read(found) = &mut open.step else { return };
-        let copies = ctx.config().copies;
-        let homes = || homes(ctx.cluster(), copies, open.key);
+        let homes = || homes(open.key, ctx);
         let is_stale = |(node, siblings): &&mut (NodeId, Siblings)| {
             siblings != newest && homes().any(|home| home == *node)
         };

@@ -1,9 +1,12 @@
 //! The messages of the quorum store and its records on disk.
 
+use std::fmt;
+
 use sim_core::id::{NodeId, OpId};
 use sim_core::message::{Forger, Lie};
 use sim_core::problem::Problem as _;
 
+use super::signal::Signal;
 use super::version::{Siblings, Vector};
 use crate::problem::register::Register;
 use crate::problem::register::{Indication, Request};
@@ -20,7 +23,7 @@ pub enum Cause {
 }
 
 /// What clients and nodes say to each other.
-#[derive(Clone, PartialEq, Eq, Debug, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub enum Message {
     /// A client: how new is what you have?
     Ask {
@@ -46,7 +49,7 @@ pub enum Message {
         key: u32,
         /// The newest values that the sender knows of.
         siblings: Siblings,
-        /// The node for which the receiver stands in, if it does.
+        /// The node for which the receiver stands in, if it does. With a driver: the coordinator of a forwarded write.
         home: Option<NodeId>,
     },
     /// That is stored.
@@ -70,7 +73,8 @@ pub enum Message {
         /// What it has.
         siblings: Siblings,
     },
-    /// A node to another: digests of all that both should keep.
+    /// A node to another: digests of all that both should keep. It also carries the gossip and the errors that come
+    /// with a driver.
     Summary(Vec<(u32, u64)>),
     /// A node to another: this is what I keep.
     Sync {
@@ -101,6 +105,34 @@ pub enum Message {
         /// The answer.
         answer: Indication,
     },
+}
+
+/// As it would be derived, except that a signal is shown as what it means.
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        macro_rules! show {
+            ($name:literal, $($field:ident),+) => {
+                f.debug_struct($name)$(.field(stringify!($field), $field))+.finish()
+            };
+        }
+        match self {
+            Self::Ask { op, key } => show!("Ask", op, key),
+            Self::Told { op, stamp, clock } => show!("Told", op, stamp, clock),
+            Self::Store { cause, key, siblings, home } => {
+                show!("Store", cause, key, siblings, home)
+            }
+            Self::Stored { cause, key } => show!("Stored", cause, key),
+            Self::Read { op, key } => show!("Read", op, key),
+            Self::Found { op, siblings } => show!("Found", op, siblings),
+            Self::Summary(digests) => match Signal::of(self) {
+                Some(signal) => signal.fmt(f),
+                None => f.debug_tuple("Summary").field(digests).finish(),
+            },
+            Self::Sync { key, siblings, asks } => show!("Sync", key, siblings, asks),
+            Self::Coordinate { op, request, context } => show!("Coordinate", op, request, context),
+            Self::Answer { op, key, seen, answer } => show!("Answer", op, key, seen, answer),
+        }
+    }
 }
 
 /// A frame with sender and receiver, the operation and the key, as a compact encoding has them.

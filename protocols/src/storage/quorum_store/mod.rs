@@ -15,14 +15,20 @@
 //! to do so. A client has no disk, does not fail, and knows what it read and wrote: that is the
 //! context of its writes. A comparison of notes sends digests of all keys that two nodes share, where Dynamo walks
 //! a tree of them.
+//!
+//! With `num_tokens` and a `driver`, keys are placed and requests are routed as in Cassandra.
 
 mod config;
+mod more_config;
 mod presets;
 mod version;
 mod message;
+mod signal;
 mod coordinator;
 mod client;
+mod driver;
 mod replica;
+mod server;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
@@ -36,16 +42,19 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::ExtraKeys;
-use sim_core::id::{Cluster, NodeId, OpId};
+use sim_core::extras::{ExtraKeys, Extras};
+use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::protocol::{self, ConfigError, Contract, Mutant, Preset, Protocol, Stored};
+use sim_core::time::Duration;
 
 use crate::problem::register::{
-    LEVEL_REGULARITY, Level, Load, NO_LOST_UPDATE, REGULARITY, Register, Request,
+    LEVEL_REGULARITY, Level, Load, NO_LOST_UPDATE, REGULARITY, Register, Request, Ring, homes_on,
 };
 use client::Client;
 use coordinator::{Coordinator, Ended};
+use more_config::{Library, MoreConfig};
 use replica::Replica;
+use server::Server;
 use sim_core::protocol::ClusterView;
 use sim_core::protocol::QuorumGroup;
 
@@ -74,7 +83,7 @@ pub struct QuorumStore(Part);
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
 enum Part {
     /// A node stores values, and coordinates operations of clients that ask it to.
-    Replica(Replica, Coordinator),
+    Replica(Replica, Coordinator, Option<Box<Server>>),
     Client(Client),
 }
 
@@ -83,10 +92,31 @@ enum Part {
 pub enum Timer {
     /// A client asks again.
     Retransmit,
-    /// A node tries to hand over what it keeps for others.
+    /// A node tries to hand over what it keeps for others. With a driver, any timed task of a node or a client is due.
     Handoff,
     /// A node compares notes with another.
     AntiEntropy,
+}
+
+fn more_config(ctx: &Context<'_>) -> MoreConfig {
+    ctx.extras().settings()
+}
+
+fn driver_of(ctx: &Context<'_>) -> Option<Library> {
+    more_config(ctx).driver(ctx.config())
+}
+
+/// The nodes that keep a key, in order of preference.
+fn homes(key: u32, ctx: &Context<'_>) -> impl Iterator<Item = NodeId> + Clone + use<> {
+    homes_on(ctx.extras().get(), ctx.cluster(), ctx.config().copies, key)
+}
+
+/// The nodes that are local to this one. On a ring, those are all zones of its region.
+fn data_centre(node: NodeId, ctx: &Context<'_>) -> NodeSet {
+    match ctx.extras().get::<Ring>() {
+        Some(ring) => ring.data_centre(node).clone(),
+        None => ctx.region(node),
+    }
 }
 
 /// The consistency levels that requests can have.
@@ -120,7 +150,7 @@ impl Protocol for QuorumStore {
     const PRESETS: &'static [Preset] = presets::PRESETS;
     const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<config::Scope>(&["each_region"]));
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
     type Problem = Register;
     type Config = Config;
     type Message = Message;
@@ -138,12 +168,57 @@ impl Protocol for QuorumStore {
     }
 
     fn quorum_groups(view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
-        view.config.quorum_groups(view.cluster, view.regions, &levels(view.load, view.given))
+        view.config.quorum_groups(view, &levels(view.load, view.given))
     }
 
     fn replica_group(config: &Config, cluster: Cluster, request: &Request) -> Option<u32> {
         // Keys that are `n` apart have the same replicas.
         (config.copies < cluster.n).then(|| request.key() % cluster.n)
+    }
+
+    fn replica_group_with(
+        config: &Config,
+        cluster: Cluster,
+        request: &Request,
+        extras: &Extras,
+    ) -> Option<u32> {
+        let homes = homes_on(extras.get(), cluster, config.copies, request.key());
+        if extras.settings::<MoreConfig>().driver(config) == Some(Library::Python) {
+            // It always asks the first, so their order matters too.
+            Some(Digest::of(&Vec::from_iter(homes)) as u32)
+        } else if extras.get::<Ring>().is_some() && config.copies < cluster.n {
+            Some(Digest::of(&NodeSet::from_iter(homes)) as u32)
+        } else {
+            Self::replica_group(config, cluster, request)
+        }
+    }
+
+    fn prepare(view: &ClusterView<'_, Self>, extras: &mut Extras) {
+        if let Some(tokens) = extras.settings::<MoreConfig>().num_tokens {
+            extras.share(Ring::new(view.cluster, view.regions, tokens, extras.seed()));
+        }
+    }
+
+    fn clients_keep_connections(config: &Config, extras: &Extras) -> bool {
+        extras.settings::<MoreConfig>().driver(config).is_some()
+    }
+
+    fn implied_timeout_with(config: &Config, extras: &Extras) -> Option<Duration> {
+        // Python needs up to three heartbeats to give up a silent node.
+        let periods =
+            if extras.settings::<MoreConfig>().driver(config)? == Library::Python { 3 } else { 1 };
+        Some(driver::HEARTBEAT * periods)
+    }
+
+    fn clock_offset_for_liveness(config: &Config, extras: &Extras) -> Option<Duration> {
+        let settings = extras.settings::<MoreConfig>();
+        settings.driver(config).filter(|_| config.versions == Versions::CoordinatorClock)?;
+        // The other half is for the way of the write.
+        Some(Duration::from_nanos(settings.write_timeout().as_nanos() / 2))
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        sim_core::bounds::violated(&extras.settings::<MoreConfig>())
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
@@ -160,8 +235,11 @@ impl Protocol for QuorumStore {
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
         Self(match ctx.client() {
-            Some(_) => Part::Client(Client::default()),
-            None => Part::Replica(Replica::boot(disk, ctx), Coordinator::default()),
+            Some(client) => Part::Client(Client::boot(client, ctx)),
+            None => {
+                let server = driver_of(ctx).map(|_| Box::new(Server::boot(ctx)));
+                Part::Replica(Replica::boot(disk, ctx), Coordinator::default(), server)
+            }
         })
     }
 
@@ -172,34 +250,53 @@ impl Protocol for QuorumStore {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
-        match &mut self.0 {
-            Part::Client(client) => client.on_message(from, message, ctx),
-            Part::Replica(replica, coordinator) => match message {
-                Message::Coordinate { op, request, context } => {
-                    coordinator.begin(op, request, context, ctx);
-                }
-                Message::Told { .. }
-                | Message::Found { .. }
-                | Message::Stored { cause: Cause::Write(_) | Cause::Repair(_), .. } => {
-                    coordinator.on_message(from, message, ctx);
-                    for Ended { op, key, seen, answer } in std::mem::take(&mut coordinator.ended) {
-                        let client = ctx.cluster().node_of(op.client);
-                        ctx.send(client, Message::Answer { op, key, seen, answer });
+        let (replica, coordinator, server) = match &mut self.0 {
+            Part::Client(client) => return client.on_message(from, message, ctx),
+            Part::Replica(replica, coordinator, server) => (replica, coordinator, server),
+        };
+        let left = match server {
+            Some(server) => server.receive(from, message, coordinator, ctx),
+            None => Some((from, message)),
+        };
+        let Some((from, message)) = left else { return };
+
+        match message {
+            Message::Coordinate { op, request, context } => {
+                coordinator.begin(op, request, context, None, ctx);
+            }
+            Message::Told { .. }
+            | Message::Found { .. }
+            | Message::Stored { cause: Cause::Write(_) | Cause::Repair(_), .. } => {
+                coordinator.on_message(from, message, ctx);
+                for Ended { op, key, seen, answer } in std::mem::take(&mut coordinator.ended) {
+                    if let Some(server) = server {
+                        server.on_end(op, ctx);
                     }
+                    let client = ctx.cluster().node_of(op.client);
+                    ctx.send(client, Message::Answer { op, key, seen, answer });
                 }
-                message => replica.on_message(from, message, ctx),
-            },
+            }
+            message => replica.on_message(from, message, ctx),
         }
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         match (&mut self.0, timer) {
-            (Part::Client(client), Timer::Retransmit) => client.on_timer(ctx),
-            (Part::Replica(_, coordinator), Timer::Retransmit) => coordinator.on_timer(ctx),
-            (Part::Replica(replica, _), Timer::Handoff) => replica.hand_over(ctx),
-            (Part::Replica(replica, _), Timer::AntiEntropy) => replica.compare_notes(ctx),
-            // Only nodes keep anything.
-            (Part::Client(_), _) => {}
+            (Part::Client(client), _) => client.on_timer(timer, ctx),
+            (Part::Replica(_, coordinator, _), Timer::Retransmit) => coordinator.on_timer(ctx),
+            (Part::Replica(replica, coordinator, Some(server)), Timer::Handoff) => {
+                server.on_timer(replica, coordinator, ctx);
+            }
+            (Part::Replica(replica, _, None), Timer::Handoff) => {
+                replica.hand_over(|_| true, ctx);
+            }
+            (Part::Replica(replica, ..), Timer::AntiEntropy) => replica.compare_notes(ctx),
+        }
+    }
+
+    fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
+        if let Part::Client(Client { driver: Some(driver), .. }) = &mut self.0 {
+            driver.on_refused(peer, ctx);
         }
     }
 
@@ -208,7 +305,7 @@ impl Protocol for QuorumStore {
     }
 
     fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
-        if let Part::Replica(replica, _) = &self.0 {
+        if let Part::Replica(replica, ..) = &self.0 {
             replica.compare_restart(check);
         }
     }
@@ -216,7 +313,7 @@ impl Protocol for QuorumStore {
     fn check_step(&self, step: &mut StepCheck<'_, Self>) {
         let &Config { read_quorum, write_quorum, .. } = step.config();
         match &self.0 {
-            Part::Replica(replica, _) => replica.justify(step),
+            Part::Replica(replica, ..) => replica.justify(step),
             Part::Client(_) => step.require_heard(|request| match request.level() {
                 Some(_) => 1,
                 None if request.is_write() => write_quorum,
@@ -226,7 +323,7 @@ impl Protocol for QuorumStore {
     }
 
     fn copy_before_step(&self) -> Option<Self> {
-        matches!(&self.0, Part::Replica(replica, _) if replica.has_hints()).then(|| self.clone())
+        matches!(&self.0, Part::Replica(replica, ..) if replica.has_hints()).then(|| self.clone())
     }
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {

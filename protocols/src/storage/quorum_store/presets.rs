@@ -5,11 +5,13 @@ use sim_core::protocol::Preset;
 pub(super) const PRESETS: &[Preset] = &[
     Preset {
         name: "cassandra",
-        source: "Apache Cassandra 4, conf/cassandra.yaml, with three copies and consistency ONE; without \
-                 lightweight transactions and speculative retries",
+        source: "Apache Cassandra 5, conf/cassandra.yaml, and the Java driver 4, with three copies in each data centre and \
+                 consistency ONE; without lightweight transactions; the start-up was measured",
         settings: "copies = 3\nread_quorum = 1\nwrite_quorum = 1\ncoordinator = \"node\"\n\
                    versions = \"coordinator-clock\"\nhints = \"each-miss\"\nhint_ttl = \"864000s\"\n\
-                   read_repair = \"sync\"\nanti_entropy = \"0ms\"\nhint_replay = \"10s\"\nhint_capacity = 1000000",
+                   read_repair = \"sync\"\nanti_entropy = \"0ms\"\nhint_replay = \"10s\"\nhint_capacity = 1000000\n\
+                   num_tokens = 16\ndriver = \"java\"\nrequest_timeout = \"2s\"\nwrite_timeout = \"2s\"\nread_timeout = \"5s\"\n\
+                   phi_threshold = 8\nstart_up = \"12316ms\"\npeer_timeout = \"30s\"\ndial_timeout = \"3s\"",
     },
     Preset {
         name: "riak",

@@ -10,8 +10,8 @@ use sim_core::time::{Duration, Time};
 
 use super::message::{Cause, Message, Record};
 use super::version::Siblings;
-use super::{Context, HANDED_OVER, Timer};
-use crate::problem::register::{Indication, Upkeep, homes};
+use super::{Context, HANDED_OVER, Timer, driver_of, homes};
+use crate::problem::register::{Indication, Upkeep};
 
 /// What a node keeps for another one.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
@@ -31,8 +31,8 @@ pub(super) struct Replica {
 }
 
 /// Whether a node is one of the homes of a key.
-fn is_home(cluster: Cluster, copies: u32, key: u32, node: NodeId) -> bool {
-    homes(cluster, copies, key).any(|home| home == node)
+fn is_home(key: u32, node: NodeId, ctx: &Context<'_>) -> bool {
+    homes(key, ctx).any(|home| home == node)
 }
 
 fn keeps(key: u32, siblings: &Siblings, ctx: &mut Context<'_>) {
@@ -65,7 +65,7 @@ impl Replica {
         if ctx.config().anti_entropy > Duration::ZERO {
             ctx.repeat_timer(Timer::AntiEntropy, ctx.config().anti_entropy);
         }
-        if !replica.hints.is_empty() {
+        if !replica.hints.is_empty() && driver_of(ctx).is_none() {
             ctx.repeat_timer(Timer::Handoff, ctx.config().hint_replay());
         }
         replica
@@ -135,7 +135,7 @@ impl Replica {
     }
 
     /// Keeps something for another node, if there is room; says whether it does.
-    fn take_on(
+    pub(super) fn take_on(
         &mut self,
         home: NodeId,
         key: u32,
@@ -147,7 +147,7 @@ impl Replica {
             ctx.indicate(Indication::Upkeep(Upkeep::HintRefused));
             return false;
         }
-        if self.hints.is_empty() {
+        if self.hints.is_empty() && driver_of(ctx).is_none() {
             ctx.repeat_timer(Timer::Handoff, ctx.config().hint_replay());
         }
         let fresh = Hint { siblings: Siblings::default(), since: ctx.elapsed() };
@@ -172,13 +172,18 @@ impl Replica {
         self.hints.remove(&(home, key));
         ctx.persist(Record::Dropped(home, key));
         ctx.indicate(Indication::Upkeep(why));
-        if self.hints.is_empty() {
+        if self.hints.is_empty() && driver_of(ctx).is_none() {
             ctx.cancel_timer(Timer::Handoff);
         }
     }
 
-    /// Tries again to hand hints over, and gives up those that are too old.
-    pub(super) fn hand_over(&mut self, ctx: &mut Context<'_>) {
+    /// The node of each hint, and since when it waits.
+    pub(super) fn hints(&self) -> impl Iterator<Item = (NodeId, Time)> {
+        self.hints.iter().map(|((node, _), hint)| (*node, hint.since))
+    }
+
+    /// Tries again to hand over the hints of the nodes that are due, and gives up those that are too old.
+    pub(super) fn hand_over(&mut self, is_due: impl Fn(NodeId) -> bool, ctx: &mut Context<'_>) {
         let now = ctx.elapsed();
         let ttl = ctx.config().hint_ttl;
         let is_old = |hint: &Hint| ttl.is_some_and(|ttl| now.since(hint.since) > ttl);
@@ -190,7 +195,7 @@ impl Replica {
         let mut sent: SortedMap<NodeId, u32> = SortedMap::new();
         for ((home, key), Hint { siblings, .. }) in &self.hints {
             let sent = sent.entry(*home).or_default();
-            if *sent == batch {
+            if *sent == batch || !is_due(*home) {
                 continue;
             }
             *sent += 1;
@@ -202,9 +207,8 @@ impl Replica {
 
     /// The keys of which both are homes, among those that it keeps.
     fn shared(&self, peer: NodeId, ctx: &Context<'_>) -> impl Iterator<Item = (u32, &Siblings)> {
-        let (cluster, copies) = (ctx.cluster(), ctx.config().copies);
         let held = self.held.iter().map(|(key, siblings)| (*key, siblings));
-        held.filter(move |(key, _)| is_home(cluster, copies, *key, peer))
+        held.filter(move |(key, _)| is_home(*key, peer, ctx))
     }
 
     /// Compares notes with the next node.
@@ -222,7 +226,6 @@ impl Replica {
     }
 
     fn on_summary(&self, from: NodeId, digests: &[(u32, u64)], ctx: &mut Context<'_>) {
-        let (cluster, copies, me) = (ctx.cluster(), ctx.config().copies, ctx.me());
         let nothing = Siblings::default();
         let theirs: SortedMap<u32, u64> = digests.iter().copied().collect();
         // What the other lacks, or has otherwise; and what is lacking here.
@@ -230,7 +233,7 @@ impl Replica {
             theirs.get(key).is_none_or(|digest| *digest != Digest::of(*siblings))
         });
         let lacking = theirs.keys().filter(|key| !self.held.contains_key(key));
-        let lacking = lacking.filter(|key| is_home(cluster, copies, **key, me));
+        let lacking = lacking.filter(|key| is_home(**key, ctx.me(), ctx));
         let lacking = lacking.map(|key| (*key, &nothing));
         for (key, siblings) in own.chain(lacking).collect::<Vec<_>>() {
             ctx.send(from, Message::Sync { key, siblings: siblings.clone(), asks: true });

@@ -13,7 +13,7 @@ fn covers(all: &Siblings, some: &Siblings) -> bool {
 }
 
 const fn replica(node: &QuorumStore) -> Option<&Replica> {
-    if let Part::Replica(replica, _) = &node.0 { Some(replica) } else { None }
+    if let Part::Replica(replica, ..) = &node.0 { Some(replica) } else { None }
 }
 
 impl Replica {
