@@ -113,6 +113,7 @@ const MEASURED: &[Described] = &[
     Described::VOTERS_LEFT,
     Described::VOTERS,
     Described::FAILED_CALLS,
+    Described::BLOCK_INTERVAL,
 ];
 
 /// The problem of the replicated log.

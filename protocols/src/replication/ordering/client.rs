@@ -51,8 +51,21 @@ pub struct Client {
     answers: Answers,
     /// Where it submits, unless to all: the nearest replica, and then the one that answered last.
     home: Option<NodeId>,
-    /// The replica that was asked last for each open operation.
-    asked: SortedMap<OpId, NodeId>,
+    asked: SortedMap<OpId, Asked>,
+}
+
+/// An open operation.
+#[derive(Clone, Copy, Debug, Hash)]
+struct Asked {
+    /// The replica that was asked last.
+    replica: NodeId,
+    request: Request,
+    /// How many have refused it since the last timeout.
+    refusals: u32,
+}
+
+const fn next(replica: NodeId, cluster: Cluster) -> NodeId {
+    NodeId((replica.0 + 1) % cluster.n)
 }
 
 impl Client {
@@ -73,10 +86,21 @@ impl Client {
         command: Command,
         ctx: &mut Context<'_, P>,
     ) {
-        let message = P::REQUEST(self.request(op, command, ctx.signer()));
-        match self.receiver(op, ctx.cluster()) {
-            Some(replica) => ctx.send(replica, message),
-            None => ctx.broadcast(message),
+        let request = self.request(op, command, ctx.signer());
+        let Some(home) = self.home else { return ctx.broadcast(P::REQUEST(request)) };
+        let replica = self.asked.get(&op).map_or(home, |last| next(last.replica, ctx.cluster()));
+        self.asked.insert(op, Asked { replica, request, refusals: 0 });
+        ctx.send(replica, P::REQUEST(request));
+    }
+
+    /// Takes what it has asked of this replica to the next. Once all have refused, it waits for its timeout.
+    pub(crate) fn on_refused<P: ServesClients>(&mut self, peer: NodeId, ctx: &mut Context<'_, P>) {
+        let cluster = ctx.cluster();
+        for (_, asked) in self.asked.iter_mut() {
+            if asked.replica == peer && asked.refusals + 1 < cluster.n {
+                (asked.replica, asked.refusals) = (next(peer, cluster), asked.refusals + 1);
+                ctx.send(asked.replica, P::REQUEST(asked.request));
+            }
         }
     }
 
@@ -91,14 +115,6 @@ impl Client {
         if self.hear(from, reply, faults, ctx.cluster()) {
             ctx.answer(reply.op, Indication::Acknowledged { position: reply.position });
         }
-    }
-
-    /// The receiver of the next attempt at an operation; `None` for all replicas.
-    fn receiver(&mut self, op: OpId, cluster: Cluster) -> Option<NodeId> {
-        let home = self.home?;
-        let next = self.asked.get(&op).map_or(home, |last| NodeId((last.0 + 1) % cluster.n));
-        self.asked.insert(op, next);
-        Some(next)
     }
 
     /// The request to send for an operation.

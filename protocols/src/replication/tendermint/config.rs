@@ -58,7 +58,7 @@ impl Config {
 }
 
 // Keys without a value are not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct MoreConfig {
     /// Time that a replica waits for the proposal of the first round; default: `view_change_timeout`.
@@ -77,6 +77,33 @@ pub(super) struct MoreConfig {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) submit: Option<Submit>,
+    /// Votes of each replica, which also set how often it proposes; default: equal.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) voting_power: Vec<u32>,
+    /// When blocks without requests are made; default: only if a request could not be proposed otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) empty_blocks: Option<EmptyBlocks>,
+    /// Time for which a connection collects messages before it sends them. With it, replicas gossip as in CometBFT: they
+    /// pass requests on, and return from a restart through block sync.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) flush_throttle: Option<Duration>,
+    /// Time between two looks for proposals and votes that a peer lacks. It also makes replicas gossip.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) gossip_sleep: Option<Duration>,
+}
+
+/// When blocks without requests are made.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum EmptyBlocks {
+    /// At every height.
+    Always,
+    /// After each block with requests, to sign the state that it has led to.
+    AfterChange,
 }
 
 impl MoreConfig {
@@ -85,5 +112,30 @@ impl MoreConfig {
         "timeout_prevote",
         "timeout_precommit",
         "submit",
+        "voting_power",
+        "empty_blocks",
+        "flush_throttle",
+        "gossip_sleep",
     ]);
+
+    pub(super) const fn gossips(&self) -> bool {
+        self.flush_throttle.is_some() || self.gossip_sleep.is_some()
+    }
+
+    pub(super) fn errors(&self, cluster: Cluster) -> Vec<ConfigError> {
+        const MOST_VOTES: u64 = 1_000_000_000;
+        let (mut errors, powers) = (ConfigErrors::of(self), &self.voting_power);
+        if !powers.is_empty() && powers.len() != cluster.n as usize {
+            let (count, n) = (powers.len(), cluster.n);
+            errors.refuse("voting_power", format!("voting_power has {count} values, but there are {n} nodes: write one for each, or nodes={count}"));
+        } else if powers.contains(&0)
+            || powers.iter().copied().map(u64::from).sum::<u64>() > MOST_VOTES
+        {
+            errors.refuse(
+                "voting_power",
+                format!("each voting power must be at least 1, and their sum at most {MOST_VOTES}"),
+            );
+        }
+        errors.0
+    }
 }

@@ -5,11 +5,9 @@
 //!
 //! - Messages go straight to all replicas. Who is stuck repeats its own, and asks for blocks that it
 //!   missed. So a proposal of an earlier round carries the votes that made it acceptable.
-//! - A height begins when somebody has a request: no empty blocks are made.
-//! - All replicas have one vote each.
+//! - Unless `empty_blocks` is set, a height begins only when somebody has a request.
 
 use sim_core::audit::{RestartCheck, StepCheck};
-use sim_core::bounds;
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
@@ -17,17 +15,20 @@ use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Mutant, Preset, Protocol, Stored,
+    self, Assumptions, ClusterView, ConfigError, Contract, Mutant, Preset, Protocol, QuorumGroup,
+    Stored,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
-use super::ordering::{client::ServesClients, wire::payloads};
+use super::ordering::{Submit, client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT, TERMINATION};
 
 pub mod message;
 mod config;
+mod validators;
+mod gossip;
 pub mod replica;
 #[cfg(test)]
 mod mutants;
@@ -38,6 +39,7 @@ pub use config::Config;
 use config::MoreConfig;
 use message::{Message, Record};
 use replica::{Replica, Step};
+use validators::Validators;
 
 type Context<'a> = protocol::Context<'a, Tendermint>;
 
@@ -48,7 +50,7 @@ pub enum Timer {
     Step(Step),
     /// Perhaps messages were lost.
     Repeat,
-    /// The pause after a block is over.
+    /// The pause after a block is over. With gossip, any of its delays may be.
     Pause,
 }
 
@@ -104,9 +106,11 @@ impl Protocol for Tendermint {
     const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "cometbft",
-        source: "CometBFT 0.38, config/config.go; no empty blocks are made; under load, only Linux gives up on a peer",
+        source: "CometBFT 0.38, config/config.go; under load, only Linux gives up on a peer; the start-up was measured",
         settings: "view_change_timeout = \"3s\"\ntimeout_prevote = \"1s\"\ntimeout_precommit = \"1s\"\n\
-                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000\npeer_timeout = \"924600ms\"",
+                   timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000\nsubmit = \"one\"\n\
+                   empty_blocks = \"always\"\nflush_throttle = \"100ms\"\ngossip_sleep = \"100ms\"\n\
+                   start_up = \"70ms\"\npeer_timeout = \"924600ms\"",
     }];
     const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
@@ -140,8 +144,32 @@ impl Protocol for Tendermint {
         config.config_errors(cluster)
     }
 
-    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        bounds::violated(&extras.settings::<MoreConfig>())
+    fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
+        [config.config_errors(cluster), extras.settings::<MoreConfig>().errors(cluster)].concat()
+    }
+
+    fn refine_contract(
+        Contract { safety, liveness, .. }: &mut Contract,
+        cluster: Cluster,
+        extras: &Extras,
+    ) {
+        let f = Validators::new(cluster, extras).tolerated();
+        (safety.byzantine, safety.forgetful) = (f, f);
+        *liveness = Assumptions { faulty: f, ..*safety };
+    }
+
+    fn quorum_groups(view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
+        let validators = Validators::new(view.cluster, view.extras);
+        if validators.powers.is_empty() {
+            return Vec::new();
+        }
+        let quorum = validators.quorum() as u32;
+        vec![QuorumGroup::weighted("votes", validators.powers, quorum)]
+    }
+
+    fn clients_keep_connections(_: &Config, extras: &Extras) -> bool {
+        let settings = extras.settings::<MoreConfig>();
+        settings.gossips() && settings.submit == Some(Submit::One)
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
@@ -162,7 +190,8 @@ impl Protocol for Tendermint {
             Self::Replica(replica) => replica.on_message(from, message, ctx),
             Self::Client(client) => {
                 let Message::Reply(reply) = message else { return };
-                client.on_reply(from, reply, certificates::liars(ctx.cluster()), ctx);
+                let faults = Validators::new(ctx.cluster(), ctx.extras()).tolerated();
+                client.on_reply(from, reply, faults, ctx);
             }
         }
     }
@@ -170,6 +199,14 @@ impl Protocol for Tendermint {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         if let Self::Replica(replica) = self {
             replica.on_timer(timer, ctx);
+        }
+    }
+
+    fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
+        if let Self::Client(client) = self
+            && Self::clients_keep_connections(ctx.config(), ctx.extras())
+        {
+            client.on_refused(peer, ctx);
         }
     }
 
@@ -194,10 +231,16 @@ impl Protocol for Tendermint {
     }
 
     fn check_step(&self, step: &mut StepCheck<'_, Self>) {
-        let quorum = super::intersecting_quorum(step.cluster());
         match self {
             Self::Replica(replica) => replica.justify(step),
-            Self::Client(_) => step.require_heard(|_| quorum),
+            Self::Client(_) => {
+                // With voting power, one replica can be a quorum. Their own audits count the votes.
+                let equal =
+                    step.nodes_where(|it| matches!(it, Self::Replica(it) if it.has_equal_votes()));
+                let are_equal = step.cluster().nodes().all(|node| equal.contains(node));
+                let quorum = if are_equal { super::intersecting_quorum(step.cluster()) } else { 1 };
+                step.require_heard(|_| quorum);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 //! The replica: rounds of a proposal and two votes for each height (Algorithm 1 of the paper).
 
 mod audits;
+mod block_sync;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,16 +14,17 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
 use sim_core::time::{Duration, Time};
 
-use super::config::MoreConfig;
+use self::block_sync::BlockSync;
+use super::config::{EmptyBlocks, MoreConfig};
+use super::gossip::{Due, Gossip};
 use super::message::{
     Certificate, Decision, Height, Message, Phase, Proposal, Record, Round, Vote,
 };
+use super::validators::Validators;
 use super::{Context, Timer};
 use crate::replication::catch_up;
 use crate::replication::chain::{IdlePoll, Milestone, Transactions};
-use crate::replication::more_than_two_thirds;
-use crate::replication::pbft::certificates;
-use crate::replication::pbft::message::{Batch, Fingerprint};
+use crate::replication::pbft::message::{Batch, Fingerprint, Request};
 
 /// How often in the time of a step a replica looks whether it must repeat itself.
 const LOOKS: u64 = 3;
@@ -76,8 +78,11 @@ impl RoundState {
 #[derive(Clone, Debug, Hash)]
 pub struct Replica {
     cluster: Cluster,
-    quorum: usize,
-    liars: usize,
+    validators: Validators,
+    empty_blocks: Option<EmptyBlocks>,
+    /// Without it, messages leave at once.
+    gossip: Option<Box<Gossip>>,
+    block_sync: Option<BlockSync>,
     height: Height,
     round: Round,
     step: Step,
@@ -126,11 +131,13 @@ impl Replica {
     }
 
     pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
-        let cluster = ctx.cluster();
+        let (cluster, settings) = (ctx.cluster(), ctx.extras().settings::<MoreConfig>());
         let mut replica = Self {
             cluster,
-            quorum: more_than_two_thirds(cluster) as usize,
-            liars: certificates::liars(cluster) as usize,
+            validators: Validators::new(cluster, ctx.extras()),
+            empty_blocks: settings.empty_blocks,
+            gossip: Gossip::new(&settings, ctx).map(Box::new),
+            block_sync: None,
             height: 1,
             round: 0,
             step: Step::Propose,
@@ -147,7 +154,7 @@ impl Replica {
             repeating: None,
             is_polling: false,
             poll: IdlePoll::default(),
-            transactions: Transactions::new(ctx.extras().settings::<MoreConfig>().submit),
+            transactions: Transactions::new(settings.submit),
             is_booting: true,
             milestones: Vec::new(),
         };
@@ -157,22 +164,43 @@ impl Replica {
             }
         }
         replica.is_booting = false;
-        if replica.is_running {
-            for message in replica.said.clone() {
-                ctx.send(ctx.me(), message);
-            }
-            if replica.step == Step::Propose {
-                replica.wait(Step::Propose, ctx);
-            }
+        if replica.gossip.is_some() && ctx.elapsed() > Time::ZERO {
+            replica.begin_block_sync(ctx);
+            return replica;
         }
-        if replica.transactions.need_blocks() {
-            replica.begin(ctx);
-        }
+
+        replica.resume(ctx);
         replica.watch(ctx);
         if !disk.is_empty() {
             ctx.broadcast(Message::Status { height: replica.height });
         }
         replica
+    }
+
+    /// Goes on where its records end.
+    fn resume(&mut self, ctx: &mut Context<'_>) {
+        if self.is_running {
+            for message in self.said.clone() {
+                ctx.send(ctx.me(), message);
+            }
+            if self.step == Step::Propose {
+                self.wait(Step::Propose, ctx);
+            }
+        }
+        if self.needs_block() {
+            self.begin(ctx);
+        }
+    }
+
+    fn needs_block(&self) -> bool {
+        match self.empty_blocks {
+            None => self.transactions.need_blocks(),
+            Some(EmptyBlocks::Always) => true,
+            Some(EmptyBlocks::AfterChange) => {
+                self.transactions.are_waiting()
+                    || self.decisions.last().is_none_or(|it| !it.batch.as_slice().is_empty())
+            }
+        }
     }
 
     /// Takes up what one record says.
@@ -208,7 +236,10 @@ impl Replica {
 
     pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
         self.milestones.clear();
-        self.take(from, message, ctx);
+        let is_gossip = self.gossip.is_some() && self.cluster.contains(from);
+        if !is_gossip || self.admits(from, &message, ctx) {
+            self.take(from, message, ctx);
+        }
         self.watch(ctx);
     }
 
@@ -219,11 +250,7 @@ impl Replica {
             _ => self.height,
         };
         match message {
-            Message::Request(request) => {
-                if self.transactions.on_request(request, ctx) {
-                    self.begin(ctx);
-                }
-            }
+            Message::Request(request) => self.on_request(from, request, ctx),
             _ if !self.cluster.contains(from) || height < self.height => {}
             _ if height > self.height => {
                 if height == self.height + 1 && self.early.len() < 4 * self.heard.len() {
@@ -238,9 +265,24 @@ impl Replica {
         }
     }
 
+    fn on_request(&mut self, from: NodeId, request: Request, ctx: &mut Context<'_>) {
+        let is_passed_on = self.gossip.is_some() && self.cluster.contains(from);
+        let is_waiting = if is_passed_on {
+            request.is_genuine(self.cluster) && self.transactions.enter(request).is_none()
+        } else {
+            self.transactions.on_request(request, ctx)
+        };
+        if is_waiting {
+            if self.gossip.is_some() && !is_passed_on {
+                self.tell_all(Message::Request(request), ctx);
+            }
+            self.begin(ctx);
+        }
+    }
+
     /// Begins the height, if it has not begun.
     fn begin(&mut self, ctx: &mut Context<'_>) {
-        if !self.is_running && !self.is_resting {
+        if !self.is_running && !self.is_resting && self.block_sync.is_none() {
             self.is_running = true;
             self.start_round(0, ctx);
         }
@@ -248,13 +290,13 @@ impl Replica {
 
     /// The proposer of a round of the current height.
     fn proposer(&self, round: Round) -> NodeId {
-        let turn = self.height + Height::from(round);
-        NodeId((turn % Height::from(self.cluster.n)) as u32)
+        self.validators.proposer(self.height, round)
     }
 
     fn start_round(&mut self, round: Round, ctx: &mut Context<'_>) {
         (self.round, self.step) = (round, Step::Propose);
         self.stop_waiting(ctx);
+        self.note(round > 0, ctx);
         if round > 0 {
             ctx.announce(ProtocolEvent::ViewChanged { term: self.height + u64::from(round) });
         }
@@ -310,14 +352,34 @@ impl Replica {
 
     fn say(&mut self, message: Message, ctx: &mut Context<'_>) {
         self.said.push(message.clone());
-        ctx.broadcast(message);
+        self.tell_all(message, ctx);
+    }
+
+    fn tell(&mut self, to: NodeId, message: Message, ctx: &mut Context<'_>) {
+        match &mut self.gossip {
+            Some(gossip) => gossip.send(to, message, ctx),
+            None => ctx.send(to, message),
+        }
+    }
+
+    fn tell_all(&mut self, message: Message, ctx: &mut Context<'_>) {
+        let Some(gossip) = &mut self.gossip else { return ctx.broadcast(message) };
+        for peer in self.cluster.others(ctx.me()) {
+            gossip.send(peer, message.clone(), ctx);
+        }
+    }
+
+    fn note(&mut self, is_new_round: bool, ctx: &Context<'_>) {
+        if let Some(gossip) = &mut self.gossip {
+            gossip.note(is_new_round, ctx);
+        }
     }
 
     /// Whether a quorum of signatures is under the vote.
     fn is_certified(&self, Certificate { vote, signatures }: &Certificate) -> bool {
         let genuine = signatures.iter().filter(|signature| signature.covers("vote", vote));
         let voters: NodeSet = genuine.map(Signature::signer).collect();
-        voters.iter().filter(|voter| self.cluster.contains(*voter)).count() >= self.quorum
+        self.validators.is_quorum(voters.iter().filter(|voter| self.cluster.contains(*voter)))
     }
 
     fn on_proposal(&mut self, proposal: Arc<Proposal>, ctx: &mut Context<'_>) {
@@ -330,14 +392,17 @@ impl Replica {
                 && valid.vote.round < round
                 && (self.is_certified(valid) || ctx.mutant("T02"))
         };
-        let is_genuine = proposal.signature.signer() == self.proposer(round)
+        let is_genuine = round <= self.round + ROUNDS_AHEAD
+            && proposal.signature.signer() == self.proposer(round)
             && proposal.signature.covers("proposal", &proposal.claim())
             && proposal.batch.is_genuine(self.cluster)
             && proposal.valid.as_ref().is_none_or(proves);
-        if !is_genuine || round > self.round + ROUNDS_AHEAD {
+        if !is_genuine {
             return;
         }
         self.rounds.entry(round).or_default().proposal.get_or_insert(proposal);
+        // In CometBFT a proposal ends the pause (`handleCompleteProposal`).
+        self.is_resting &= self.gossip.is_none();
         self.begin(ctx);
         self.advance(round, ctx);
     }
@@ -355,7 +420,10 @@ impl Replica {
                 Phase::Prevote => &mut state.prevotes,
                 Phase::Precommit => &mut state.precommits,
             };
-            votes.entry(voter).or_insert((vote.block, signature));
+            if !votes.contains_key(&voter) {
+                votes.insert(voter, (vote.block, signature));
+                self.note(false, ctx);
+            }
         }
         self.begin(ctx);
         self.advance(round, ctx);
@@ -374,6 +442,7 @@ impl Replica {
             Phase::Precommit => Step::Precommit,
         };
         let vote = Vote { phase, height: self.height, round: self.round, block };
+        self.note(false, ctx);
         ctx.persist(Record::Voted { vote, locked });
         let message = Message::Vote { vote, signature: ctx.signer().sign("vote", &vote) };
         ctx.send(ctx.me(), message.clone());
@@ -386,11 +455,8 @@ impl Replica {
         if self.decide(changed, ctx) || self.is_resting {
             return;
         }
-        // Line 55: f+1 replicas, one of them honest, are in a later round.
-        let mut rounds = self.heard.clone();
-        rounds.order_by(|one, other| other.cmp(one));
-        if rounds.get(self.liars).is_some_and(|round| *round > self.round) {
-            return self.start_round(rounds[self.liars], ctx);
+        if let Some(round) = self.later_round() {
+            return self.start_round(round, ctx);
         }
         if changed != self.round {
             return;
@@ -399,8 +465,9 @@ impl Replica {
             self.prevote(ctx);
         }
         let state = self.rounds.entry(self.round).or_default();
-        let prevotes = state.prevotes.len() >= self.quorum && self.step == Step::Prevote;
-        let precommits = state.precommits.len() >= self.quorum;
+        let prevotes =
+            self.validators.is_quorum(state.prevotes.keys().copied()) && self.step == Step::Prevote;
+        let precommits = self.validators.is_quorum(state.precommits.keys().copied());
         // Lines 34 and 47: from a quorum's votes on, the others have limited time.
         if prevotes && !std::mem::replace(&mut state.awaits_prevotes, prevotes) {
             self.wait(Step::Prevote, ctx);
@@ -410,6 +477,22 @@ impl Replica {
             self.wait(Step::Precommit, ctx);
         }
         self.precommit(ctx);
+    }
+
+    /// The latest round after its own that so many have reached that one of them is honest (line 55).
+    fn later_round(&self) -> Option<Round> {
+        let all = self.heard.iter().copied().zip(self.cluster.nodes());
+        let mut ahead = Vec::from_iter(all.filter(|(round, _)| *round > self.round));
+        ahead.order();
+
+        let mut votes = 0;
+        for (round, node) in ahead.into_iter().rev() {
+            votes += self.validators.power(node);
+            if votes > self.validators.spare() {
+                return Some(round);
+            }
+        }
+        None
     }
 
     /// Prevotes for the proposal, if the lock allows it (lines 22 and 28).
@@ -435,7 +518,7 @@ impl Replica {
         if let Some(proposal) = state.proposal.as_ref().filter(|_| !state.is_accepted) {
             let block = proposal.batch.digest();
             let signatures = state.signatures(Phase::Prevote, Some(block));
-            if signatures.len() >= self.quorum {
+            if self.validators.is_quorum(signatures.iter().map(Signature::signer)) {
                 let vote = Vote { phase: Phase::Prevote, height, round, block: Some(block) };
                 let valid = (proposal.batch.clone(), Arc::new(Certificate { vote, signatures }));
                 state.is_accepted = true;
@@ -449,7 +532,11 @@ impl Replica {
                 return;
             }
         }
-        if step == Step::Prevote && state.signatures(Phase::Prevote, None).len() >= self.quorum {
+        if step == Step::Prevote
+            && self
+                .validators
+                .is_quorum(state.signatures(Phase::Prevote, None).iter().map(Signature::signer))
+        {
             self.vote(Phase::Precommit, None, None, ctx);
         }
     }
@@ -459,11 +546,11 @@ impl Replica {
         let Some(state) = self.rounds.get(&round) else { return false };
         let Some(proposal) = state.proposal.as_ref() else { return false };
         let block = Some(proposal.batch.digest());
-        if state.precommits.len() < self.quorum {
+        if !self.validators.is_quorum(state.precommits.keys().copied()) {
             return false;
         }
         let signatures = state.signatures(Phase::Precommit, block);
-        if signatures.len() < self.quorum {
+        if !self.validators.is_quorum(signatures.iter().map(Signature::signer)) {
             return false;
         }
         let vote = Vote { phase: Phase::Precommit, height: self.height, round, block };
@@ -480,15 +567,34 @@ impl Replica {
         self.conclude(decision, ctx);
         ctx.wait_for(DiskMark::ALL);
         self.stop_waiting(ctx);
-        let pause = ctx.config().commit_pause;
-        if !pause.is_zero() {
-            self.is_resting = true;
-            ctx.set_timer(Timer::Pause, pause);
+        if self.empty_blocks.is_some() {
+            ctx.count_block(decision.commit.vote.height);
         }
+        self.note(true, ctx);
+        self.rest(ctx.config().commit_pause, ctx);
         for (from, message) in std::mem::take(&mut self.early) {
             self.take(from, message, ctx);
         }
-        if self.transactions.need_blocks() {
+        if self.needs_block() {
+            self.begin(ctx);
+        }
+    }
+
+    /// Lets some time pass before the next height.
+    fn rest(&mut self, pause: Duration, ctx: &mut Context<'_>) {
+        if pause.is_zero() || self.block_sync.is_some() {
+            return;
+        }
+        self.is_resting = true;
+        match &mut self.gossip {
+            Some(gossip) => gossip.plan(pause, Due::Start(self.height), ctx),
+            None => ctx.set_timer(Timer::Pause, pause),
+        }
+    }
+
+    fn end_rest(&mut self, ctx: &mut Context<'_>) {
+        self.is_resting = false;
+        if self.needs_block() || !self.rounds.is_empty() {
             self.begin(ctx);
         }
     }
@@ -501,6 +607,7 @@ impl Replica {
         self.decisions.push(Arc::clone(decision));
         ctx.announce(ProtocolEvent::Committed { index: height });
         self.height += 1;
+        self.validators.take_turn();
         self.poll.reset();
         (self.round, self.step, self.is_running) = (0, Step::Propose, false);
         (self.locked, self.valid) = (None, None);
@@ -520,10 +627,15 @@ impl Replica {
         }
         match timer {
             Timer::Repeat => self.on_repeat(ctx),
+            Timer::Pause if self.gossip.is_none() => self.end_rest(ctx),
             Timer::Pause => {
-                self.is_resting = false;
-                if self.transactions.need_blocks() || !self.rounds.is_empty() {
-                    self.begin(ctx);
+                while let Some(due) = self.gossip.as_mut().and_then(|it| it.next_due(ctx)) {
+                    match due {
+                        Due::Start(height) if height == self.height => self.end_rest(ctx),
+                        Due::Start(_) => {}
+                        Due::Dial(peer) => self.dial(peer, ctx),
+                        Due::Switch => self.try_switch(ctx),
+                    }
                 }
             }
             // Lines 57 to 67.
@@ -546,6 +658,9 @@ impl Replica {
 
     /// Looks again after a while whether there was progress, or whether it missed some.
     fn watch(&mut self, ctx: &mut Context<'_>) {
+        if self.block_sync.is_some() {
+            return;
+        }
         if self.is_running && self.repeating.is_none() {
             self.repeating = Some((self.height, self.round, self.step));
             self.is_polling = false;
@@ -561,7 +676,7 @@ impl Replica {
     fn on_repeat(&mut self, ctx: &mut Context<'_>) {
         if std::mem::take(&mut self.is_polling) {
             if let Some(other) = self.poll.look(ctx.me(), self.cluster) {
-                ctx.send(other, Message::Status { height: self.height });
+                self.tell(other, Message::Status { height: self.height }, ctx);
             }
             return;
         }
@@ -569,19 +684,34 @@ impl Replica {
         if !self.is_running || before != Some((self.height, self.round, self.step)) {
             return;
         }
-        let first = self.said.len().saturating_sub(REPEATED);
-        for message in &self.said[first..] {
-            ctx.broadcast(message.clone());
+        for message in self.last_said() {
+            self.tell_all(message, ctx);
         }
-        ctx.broadcast(Message::Status { height: self.height });
+        self.tell_all(Message::Status { height: self.height }, ctx);
     }
 
-    fn on_status(&self, from: NodeId, height: Height, ctx: &mut Context<'_>) {
+    fn last_said(&self) -> Vec<Message> {
+        self.said[self.said.len().saturating_sub(REPEATED)..].to_vec()
+    }
+
+    fn on_status(&mut self, from: NodeId, height: Height, ctx: &mut Context<'_>) {
+        // Gossip gives a peer what it lacks as soon as it has reached this height.
+        if self.gossip.is_some()
+            && self.block_sync.is_none()
+            && height == self.height
+            && from != ctx.me()
+        {
+            for message in self.last_said() {
+                self.tell(from, message, ctx);
+            }
+        }
+
         let missed = self.decisions.get((height.max(1) - 1) as usize..).unwrap_or_default();
         if from != ctx.me() && !missed.is_empty() {
             let requests = missed.iter().take(MOST_SENT).map(|it| it.batch.as_slice().len());
             let sent = &missed[..catch_up::blocks(requests, 1, ctx)];
-            ctx.send(from, Message::Decisions(sent.into()));
+            let message = Message::Decisions(sent.into());
+            self.tell(from, message, ctx);
         }
     }
 
@@ -598,8 +728,10 @@ impl Replica {
         }
         let requests: usize = decisions.iter().map(|it| it.batch.as_slice().len()).sum();
         let has_more = decisions.len() == MOST_SENT || requests >= catch_up::part(ctx);
-        if self.height > before && has_more {
-            ctx.send(from, Message::Status { height: self.height });
+        if self.height > before && self.gossip.is_some() && !has_more {
+            self.tell_all(Message::Status { height: self.height }, ctx);
+        } else if self.height > before && has_more {
+            self.tell(from, Message::Status { height: self.height }, ctx);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
-use sim_core::id::NodeSet;
+use sim_core::id::{Cluster, NodeSet};
 
 use super::super::Tendermint;
 use super::super::message::{Certificate, Message, Phase, Record, Vote};
@@ -9,6 +9,10 @@ use super::Replica;
 use crate::replication::intersecting_quorum;
 
 impl Replica {
+    pub(crate) const fn has_equal_votes(&self) -> bool {
+        self.validators.powers.is_empty()
+    }
+
     pub(crate) fn compare_restart(&self, after: &Self, check: &mut RestartCheck<'_, Tendermint>) {
         check.same("height", &self.height, &after.height);
         check.same("lock", &self.locked, &after.locked);
@@ -24,7 +28,8 @@ impl Replica {
     }
 
     pub(crate) fn justify(&self, step: &mut StepCheck<'_, Tendermint>) {
-        let quorum = intersecting_quorum(self.cluster) as usize;
+        // Each vote counts like a replica.
+        let quorum = u64::from(intersecting_quorum(Cluster { n: self.validators.total as u32 }));
         for record in step.persisted() {
             match record {
                 Record::Voted {
@@ -33,8 +38,9 @@ impl Replica {
                     let Some(state) = self.rounds.get(round) else { continue };
                     let valid =
                         state.proposal.as_ref().and_then(|it| Some(it.valid.as_ref()?.vote.round));
-                    let prevotes =
-                        state.prevotes.values().filter(|(voted, _)| *voted == Some(*block)).count();
+                    let voters =
+                        state.prevotes.iter().filter(|(_, (voted, _))| *voted == Some(*block));
+                    let prevotes = self.validators.votes(voters.map(|(node, _)| *node));
                     // Lines 22 to 43 of Algorithm 1 of Buchman, Kwon and Milosevic (2018).
                     let is_free = |(locked, since): (_, _)| {
                         locked == *block || since > *round || valid >= Some(since)
@@ -62,7 +68,7 @@ impl Replica {
                         .collect();
                     let is_for_it = vote.phase == Phase::Precommit
                         && vote.block == Some(decision.batch.digest());
-                    step.require(is_for_it && signers.len() as usize >= quorum, || {
+                    step.require(is_for_it && self.validators.votes(signers.iter()) >= quorum, || {
                         format!(
                             "decided height {} without the precommits of a quorum for that block",
                             vote.height
