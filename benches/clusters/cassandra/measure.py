@@ -36,7 +36,6 @@ from setups import (
 MOST_STALL_MS = 500  # A trial was starved if the client was ever later than this.
 SPARE_TURNS = 2  # to replace trials that do not count
 WARM_UP_SECONDS = 30  # A failure detector's first sample is 2 s, so a new cluster is slow to mark a node down.
-PLAIN_MARGIN_SECONDS = 8  # by which the load of a plain command is longer than its fault
 SLACK = {"outage": 0.15, "failed": 2, "stale": 2}  # differences that always agree: seconds, points, reads
 VARIANT_WORDS = {"nohints": "gc_grace_seconds=0", "writes": "reads=0% rpo=0", "single": "replication_factor=1 reads=0% rpo=0"}
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
@@ -102,24 +101,26 @@ def arguments(schedule: Schedule, watcher: Watcher, form: str) -> list[str]:
         f"cassandra {schedule.cluster} {settings} consistency={watcher.level} driver={driver} "
         f"{VARIANT_WORDS.get(watcher.variant, '')} {schedule.fault} for={schedule.seconds}s"
     ).split()
+    if schedule.how in ("refuse", "silence"):
+        words.insert(1, "start_up=0s")  # A firewall imitates the fault, so no process has to start.
     if form == "plain":
         return [*words, "seeds=0..3"]
     end = 1 + schedule.load_seconds  # Synod's load begins after a second.
     return [
-        *words, f"at={1 + LEAD_SECONDS}s", f"clients={len(schedule.layout.nodes)}", f"rate={RATE}/s", "arrivals=even",
-        f"keys={KEYS}", "client_placement=both-sides", f"workload.until={end}s", f"duration={end + 30}s", "seeds=0..9",
+        *words, f"at={1 + LEAD_SECONDS}s", f"clients={len(schedule.layout.centres)}", f"rate={RATE}/s", "arrivals=even",
+        f"keys={KEYS}", "client_placement=both-sides", f"workload.until={end}s", f"duration={end + 30}s", "seeds=0..31",
     ]
 
 
-def failed_percent(schedule: Schedule, form: str, medians: dict[str, float], summary: str) -> float:
+def failed_percent(schedule: Schedule, form: str, medians: dict[str, float], summary: str) -> float | None:
     """The predicted failures, in per cent of the requests that are sent during the fault."""
-    if not medians["failed"]:
-        return 0
-    # Plain clients wait for their answers, so their availability is a share of the time. A share of requests is better.
-    if form == "plain" and (share := re.search(r"([\d.]+) % of the requests failed", summary)):
+    if form == "matched":
+        return round(100 * medians["failed"] / (RATE * schedule.seconds), 4)
+    # Plain clients wait for their answers, so their rate is not known. Only the summary has their share.
+    share = re.search(r"([\d.]+) % of the requests failed", summary)
+    if share:
         return float(share[1])
-    load_seconds = schedule.seconds + PLAIN_MARGIN_SECONDS if form == "plain" else schedule.load_seconds
-    return round(100 * (1 - medians["availability"]) * load_seconds / schedule.seconds, 4)
+    return None if medians["failed"] else 0
 
 
 def judged(schedule: Schedule, watcher: Watcher, form: str, medians: dict[str, float], code: int, summary: str) -> Row:

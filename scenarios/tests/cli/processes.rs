@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::clusters::repository;
 use crate::driver::Desk;
-use crate::failover_trials::{number, rows, spread};
+use crate::trials::{number, rows, spread};
 
 /// The least and the most of a metric over some runs.
 fn range(words: &str, metric: &str) -> [f64; 2] {
@@ -42,7 +42,7 @@ fn a_restart_takes_the_start_up_time() {
 #[test]
 fn presets_start_as_fast_as_was_measured() {
     let trials = rows(&fs::read_to_string(repository("benches/clusters/start_up.csv")).unwrap());
-    for system in ["etcd", "sentinel", "patroni", "kafka"] {
+    for system in ["etcd", "sentinel", "patroni", "kafka", "cassandra", "cometbft"] {
         let own = trials.iter().filter(|it| it["system"] == system);
         let [_, median, _] = spread(own.map(|it| number(it, "start_up_ms")));
         Desk::new("processes-explain").says(
@@ -158,12 +158,85 @@ fn a_store_that_refuses_deposes_a_primary_sooner() {
 #[test]
 fn a_restarted_redis_primary_costs_a_full_copy() {
     // Real clusters took 7.3 to 8.6 s, and 8.2 s.
-    const REDIS: &str =
-        "sentinel down-after-milliseconds=5000 min-replicas-to-write=1 appendonly=yes reads=0%";
+    const REDIS: &str = "sentinel down-after-milliseconds=5000 min-replicas-to-write=1 reads=0%";
     check_outages(&[
-        (&format!("{REDIS} kill=leader for=2s"), 6.5, 7.5),
+        (&format!("{REDIS} appendonly=yes kill=leader for=2s"), 6.5, 8.6),
         (&format!("{REDIS} kill=[n1,n2] for=8s"), 7.5, 8.5),
     ]);
+}
+
+#[test]
+fn sentinels_share_the_faults_of_their_machines_and_of_the_controller() {
+    const REDIS: &str = "sentinel down-after-milliseconds=5000 timeout=1s reads=0% rate=30/s";
+    check_outages(&[
+        // The Sentinel beside the primary outlives it, and both are needed.
+        (&format!("{REDIS} nodes=2 kill=leader"), 5.0, 7.5),
+        (&format!("{REDIS} voters=apart crash=[n0,n1]"), 5.0, 20.0),
+        (&format!("{REDIS} crash=controller for=20s"), 0.0, 0.1),
+        (&format!("{REDIS} crash=controller at=10s for=20s kill=n0 at=12s"), 23.0, 26.0),
+        // Tilt mode lasts for 30 s.
+        (&format!("{REDIS} pause=controller at=10s for=3s kill=n0 at=15s"), 27.5, 31.0),
+        (&format!("{REDIS} pause=controller at=10s for=1s kill=n0 at=15s"), 5.0, 7.5),
+        (&format!("{REDIS} clock-step=all by=5s at=10s kill=n0 at=15s"), 24.5, 28.0),
+        (&format!("{REDIS} transfer=true stop=leader"), 0.1, 12.0),
+    ]);
+    assert!(
+        range(&format!("{REDIS} cut=leader:controller for=20s"), "two_primaries_ms")[0] > 20_000.0
+    );
+}
+
+#[test]
+fn a_scanning_client_waits_for_each_silent_machine() {
+    // It dials the old primary again after the first timeout, and may then ask its Sentinel.
+    check_outages(&[
+        ("sentinel down-after-milliseconds=8000 crash=leader reads=0%", 10.0, 20.5),
+        ("patroni client=scanning timeout=40s crash=leader reads=0%", 40.0, 81.0),
+    ]);
+}
+
+#[test]
+fn a_dead_forwarder_fails_the_writes_that_need_its_data_centre() {
+    const SITES: &str = "cassandra nodes=6 regions=a,b round_trip=20ms kill=n1 rate=50/s reads=0%";
+    assert!(range(&format!("{SITES} consistency=EACH_QUORUM"), "availability_ratio")[1] < 0.95);
+    assert!(range(&format!("{SITES} consistency=LOCAL_QUORUM"), "availability_ratio")[0] > 0.99);
+}
+
+#[test]
+fn a_driver_finds_a_cluster_that_was_down_as_a_whole() {
+    // The nodes accept clients after 21.3 s, and the driver tries after about 15 and 31 s.
+    check_outages(&[("cassandra nodes=3 kill=all for=1s rate=20/s", 21.0, 36.0)]);
+
+    let site = "cassandra layout=a:3,b:3 round_trip=60ms consistency=LOCAL_QUORUM crash=b for=60s rate=20/s seeds=3";
+    let said = Desk::new("processes-site").says(site, 0, "PASS");
+    assert!(!said.out.contains("until the"), "{said:?}");
+}
+
+#[test]
+fn a_rolling_restart_closes_the_connections_of_clients() {
+    check_outages(&[
+        ("cassandra nodes=3 consistency=QUORUM deploy=all down=5s pause=15s think=100ms", 0.0, 1.0),
+        ("cometbft nodes=4 deploy=all down=10s pause=15s rate=5/s", 0.0, 9.5),
+    ]);
+}
+
+#[test]
+fn replicas_drop_the_writes_of_a_coordinator_whose_clock_is_behind() {
+    let desk = Desk::new("processes-expiry");
+    let words = "cassandra nodes=3 consistency=ALL driver=python rate=10/s seeds=1 clock-jump=n0";
+    desk.says(&format!("{words} by=500ms"), 0, "No outage");
+    desk.says(&format!("{words} by=5s"), 11, "outside the fault model");
+}
+
+#[test]
+fn voting_power_decides_which_validators_a_chain_needs() {
+    let desk = Desk::new("processes-power");
+    let words = "tendermint nodes=4 voting_power=70,10,10,10 rate=20/s seeds=2";
+    desk.says(&format!("{words} crash=[n1,n2,n3]"), 0, "PASS");
+    desk.says(&format!("{words} crash=n0"), 11, "70 of the 100 votes");
+    assert!(
+        !desk.says(&format!("{words} kill=[n2,n3] for=5s"), 0, "PASS").out.contains("no quorum")
+    );
+    desk.says("tendermint nodes=5 voting_power=1,2", 3, "has 2 values");
 }
 
 #[test]
@@ -173,6 +246,9 @@ fn the_mechanisms_of_real_systems_keep_the_guarantees() {
         "primary-backup fetch=true eligible_leaders=true min_in_sync=2 client=connected start_up=100ms",
         "primary-backup give_up_after=250ms failsafe=true peer_timeout=1s dial_timeout=1s",
         "raft start_up=200ms peer_timeout=2s timers=ticks",
+        "sentinel down-after-milliseconds=500 failover-timeout=2000",
+        "quorum-store coordinator=node sloppy=false driver=java num_tokens=4",
+        "tendermint nodes=5 voting_power=3,2,2,2,1 flush_throttle=5ms gossip_sleep=5ms submit=one empty_blocks=after-change",
     ] {
         desk.says(&format!("fuzz {words} --events 1500000 -j1"), 0, "");
     }
