@@ -228,7 +228,7 @@ pub(crate) const KEYS: [&str; 46] = [
 ];
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-pub(crate) const LISTS: [&str; 30] = [
+pub(crate) const LISTS: [&str; 31] = [
     "team",
     "workload.truth.competence",
     "workload.values",
@@ -249,6 +249,7 @@ pub(crate) const LISTS: [&str; 30] = [
     "protocol.voters",
     "protocol.priority",
     "protocol.sync_priority",
+    "protocol.voting_power",
     "protocol.nosync",
     "protocol.without_data",
     "network.layout",

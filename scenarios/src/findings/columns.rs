@@ -72,6 +72,12 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
             Column::occasional("throughput", "throughput_per_s")
         });
     }
+    if point.entry.problem == "log"
+        && !serde_json::json!(point.simulation.config())["empty_blocks"].is_null()
+    {
+        columns
+            .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
+    }
     // Stale reads can occur wherever the settings do not exclude them.
     let promise = point.simulation.contract().promise;
     if !promise.includes(REGULARITY) && !promise.includes(LINEARIZABILITY) {

@@ -5,6 +5,7 @@ use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
 use sim_core::coverage::CoverageMark;
 use sim_core::harm::{Count, Figure, Harm};
+use sim_core::meaning::Described;
 use sim_core::outcome::{Metrics, Outcome};
 use sim_core::workload::Rate;
 
@@ -328,7 +329,10 @@ impl Experience {
                 None => {}
             }
             if figures.is_empty() {
-                figures = &[(Metrics::LATENCY, "A request took {}")];
+                figures = &[
+                    (Metrics::LATENCY, "A request took {}"),
+                    (Described::BLOCK_INTERVAL.metric.name, "Blocks came every {}"),
+                ];
             }
         }
         if runs.points.iter().all(Point::is_lock)

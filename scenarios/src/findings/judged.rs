@@ -200,7 +200,9 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
     let out = size(targets, point)?;
     let is_cut = matches!(spec.fault, Fault::Partition { .. });
     let left = if is_cut { out.max(cluster.n - out) } else { cluster.n - out };
-    let quorum = simulation.quorum_size()?;
+    let quorum = simulation
+        .quorum_size()
+        .filter(|_| point.resolved()["protocol"]["voting_power"].is_null())?;
     let is_struck = setup.budget.is_none() && !spec.tolerated;
     (is_struck && left < quorum).then_some((left, quorum))
 }

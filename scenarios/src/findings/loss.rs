@@ -159,7 +159,7 @@ pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
 
     match protocol["flush"].as_str() {
         Some("never") if exit != Exit::Stop => Some(f64::INFINITY),
-        _ if !loses_cache => None,
+        _ if !loses_cache => system?.volatile_millis.filter(|_| exit == Exit::Kill),
         Some("background") => {
             protocol["flush_every"].as_str()?.parse().ok().map(Duration::as_millis_f64)
         }

@@ -68,6 +68,7 @@ impl LostQuorum {
         let has_service = point.simulation.controller().is_some() || services(point.entry) > 0;
         match point.entry.problem {
             "register" => "replicas",
+            _ if protocol["voting_power"].is_array() => "votes",
             // The copies may be as many as these voters, so the numbers do not tell which group it is.
             _ if protocol["voters"].is_array() => "required nodes",
             _ if point.voters().len() as u64 == size && left < quorum => "voters",

@@ -3,6 +3,7 @@
 use records::aggregate::Aggregate;
 use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::target::Target;
+use sim_core::time::Duration;
 
 use crate::load::copies::{Copies, Nodes};
 use crate::load::point::Point;
@@ -44,8 +45,13 @@ fn without_quorum_millis(point: &Point) -> f64 {
     let read_quorum =
         resolved["protocol"]["read_quorum"].as_u64().filter(|_| !has_levels).unwrap_or(1);
 
-    let length =
-        |spec: &FaultSpec| spec.lasts.map_or(f64::INFINITY, |lasts| lasts.max.as_millis_f64());
+    let start_up: Duration =
+        serde_json::from_value(resolved["protocol"]["start_up"].clone()).unwrap_or_default();
+    let length = |spec: &FaultSpec| match (spec.lasts, &spec.fault) {
+        (None, _) => f64::INFINITY,
+        (Some(lasts), Fault::Crash { .. }) => (lasts.max + start_up).as_millis_f64(),
+        (Some(lasts), _) => lasts.max.as_millis_f64(),
+    };
     let may_cover_start = |other: &FaultSpec, spec: &FaultSpec| match (&other.when, &spec.when) {
         (When::At(from), When::At(at)) => {
             from.min <= at.max && at.min.as_millis_f64() < from.max.as_millis_f64() + length(other)

@@ -3,8 +3,11 @@
 //! Runs cannot answer this. A lag of a millisecond loses a write in few of them, and a cluster that never recovers has
 //! no new leader that could lack one.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value as Json;
 use sim_core::id::NodeId;
+use sim_core::setup::region_of;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
@@ -35,6 +38,18 @@ fn nodes(value: &Json) -> Vec<NodeId> {
     serde_json::from_value(value.clone()).unwrap_or_default()
 }
 
+/// The fewest nodes with more than two thirds of the voting power, if that is set.
+fn fewest_by_power(protocol: &Json) -> Option<usize> {
+    let mut others =
+        Vec::from_iter(protocol["voting_power"].as_array()?.iter().filter_map(Json::as_u64));
+    let (all, total) = (others.len(), others.iter().sum::<u64>());
+    others.sort_unstable();
+    while 3 * others.iter().sum::<u64>() >= total {
+        others.pop()?;
+    }
+    Some(all - others.len())
+}
+
 pub(crate) fn leader(point: &Point) -> NodeId {
     NodeId(number(&point.resolved()["protocol"]["first_leader"]).unwrap_or(0) as u32)
 }
@@ -63,7 +78,13 @@ impl Copies {
         if point.simulation.controller().is_some() {
             copies.wait_for_backups(leader(point), protocol);
         } else if let Some(levels) = levels {
-            let regions = Vec::from_iter(setup.network.regions.values().cloned());
+            // On a ring of tokens, the zones of a region are one data centre.
+            let mut regions: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
+            for (name, nodes) in &setup.network.regions {
+                let name = if protocol["num_tokens"].is_null() { name } else { region_of(name) };
+                regions.entry(name).or_default().extend(nodes);
+            }
+            let regions = Vec::from_iter(regions.into_values());
             for level in levels.keys() {
                 copies.wait_for_level(level, &regions, protocol["each_region"] == true);
             }
@@ -73,7 +94,7 @@ impl Copies {
             let written = ["write_quorum", "accept_quorum"]
                 .into_iter()
                 .find_map(|key| number(&protocol[key]));
-            copies.groups.push((all, written.unwrap_or(quorum)));
+            copies.groups.push((all, written.or(fewest_by_power(protocol)).unwrap_or(quorum)));
         }
         copies
     }

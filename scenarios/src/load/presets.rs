@@ -14,7 +14,7 @@ use crate::systems::rules::Follower;
 use crate::systems::{self, System};
 
 /// Settings that presets have only since the fourth edition.
-const NEW_KEYS: [&str; 16] = [
+const NEW_KEYS: &[&str] = &[
     "start_up",
     "peer_timeout",
     "dial_timeout",
@@ -31,6 +31,16 @@ const NEW_KEYS: [&str; 16] = [
     "hint_replay",
     "hint_capacity",
     "batch",
+    "num_tokens",
+    "driver",
+    "write_timeout",
+    "read_timeout",
+    "phi_threshold",
+    REQUEST_TIMEOUT,
+    "submit",
+    "empty_blocks",
+    "flush_throttle",
+    "gossip_sleep",
 ];
 
 const REQUEST_TIMEOUT: &str = "request_timeout";
@@ -77,7 +87,7 @@ pub(crate) fn apply(
     };
     let written =
         protocol.iter().map(|(key, field)| (key.clone(), plain(&field.settings))).collect();
-    let written = serde_json::Value::Object(written);
+    let mut written = serde_json::Value::Object(written);
     let mut settings = table(preset.settings);
     // The values of a user's own presets are the user's.
     let system = systems::find(preset.name);
@@ -87,6 +97,7 @@ pub(crate) fn apply(
     }
     // The user's timeout for a request also holds for a client that has one of its own.
     if let Some(timeout) = timeout.filter(|_| settings.contains_key(REQUEST_TIMEOUT)) {
+        written[REQUEST_TIMEOUT] = timeout.clone();
         settings.insert(REQUEST_TIMEOUT.to_owned(), timeout);
     }
     let followers =

@@ -156,7 +156,9 @@ impl Vocabulary {
         let needs_flag = self.section(own) == Some("protocol")
             && values.split(',').all(|value| flag.reads(value))
             && values.split(',').any(is_refused);
-        (is_converted || needs_flag).then(|| format!("{system}.{key}"))
+        let is_own = systems::find(system)?.own_words.contains(&key.to_lowercase().as_str())
+            && values.split(',').all(|value| flag.reads(value));
+        (is_converted || needs_flag || is_own).then(|| format!("{system}.{key}"))
     }
 
     /// The key that a word with two meanings stands for. `skew` is the offset of the clocks if it is a time, and else

@@ -1,77 +1,114 @@
 //! What is known of Cassandra.
 
-use serde_json::json;
+use std::collections::BTreeMap;
+
+use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
+use sim_core::settings::{Settings, Value};
+use sim_core::setup::region_of;
 
 use super::System;
-use super::case::Case::{Both, Clocks, Ends, Not, Of, Own, PowerFailure, SeveralLost, Silence};
-use super::case::{Case, ends};
-use super::difference::Bound::{By, Computed, To, Unknown, WholeFault};
-use super::difference::Figure::{Loss, Outage, Recovery, Unavailability};
-use super::difference::{Difference, KEEPS_CONNECTIONS, differs, minor, starts_slowly};
+use super::case::Case::{Both, Clocks, Ends, Faults, Of, Own, PowerFailure};
+use super::difference::Bound::{Computed, Unknown};
+use super::difference::Figure::{Loss, Outage, Recovery};
+use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
-use super::flag::{Flag, NO_SYNC, REMOVE, count, flag, missing};
-use super::rules::level;
-use super::runs::Runs;
-use super::trials::Trials;
+use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
+use super::rules::{Followers, Remark, Sources, level};
+use super::trials::{Trials, is_loss};
+use crate::base::document::at_mut;
+use crate::base::values::plain;
 
 pub(super) const SYSTEM: System = System {
     name: "cassandra",
     title: "Cassandra",
     flags: FLAGS,
+    own_words: &["replication_factor", "rf"],
     differences: DIFFERENCES,
-    checked: "hint_batch retransmit sloppy start_up peer_timeout dial_timeout",
+    checked: "hint_batch retransmit sloppy",
     not_applicable: "claim each_region",
     old_values: "hint_ttl = \"10800s\"",
     // `commitlog_sync_period`.
     unsynced_millis: Some(10_000.0),
-    trials: Some(Trials::disagreeing(
-        "Cassandra 5.0.9 on one machine, where 12 of 21 figures agreed",
-    )),
+    // A restart reads the commit log only up to its last marker: `DEFAULT_MARKER_INTERVAL_MILLIS`.
+    volatile_millis: Some(100.0),
+    trials: Some(Trials {
+        words: "Cassandra 5.0.9 on one machine, without fsync: 3 and 6 nodes; crash, kill, pause, partition",
+        nodes: &[3, 6],
+        covers: |fault| is_loss(fault) || [Kind::Pause, Kind::Partition].contains(&fault.kind()),
+    }),
+    followers,
+    adjust: count_copies,
     ..System::PLAIN
 };
 
 const DIFFERENCES: &[Difference] = &[
-// `num_tokens`.
-differs("virtual nodes", Own(|runs| runs.without_quorum > 0.0), "has 16 tokens per node, so nearly any two nodes share some keys; here only neighbours do").worse(&[(Outage, Computed(|runs, _| runs.without_quorum))]),
+differs("keys in every range", Own(|runs| runs.outage < 0.95 * runs.without_quorum), "has keys in every range of the ring, so nearly any two nodes share some; more keys= and a higher rate= find them").worse(&[(Outage, Computed(|runs, _| runs.without_quorum))]),
 differs("unsynced writes", PowerFailure, "syncs its commit log every 10 s, so a power failure can lose that much of acknowledged writes"),
 // The manual of the Java driver, "Query timestamps".
-differs("the clients' clocks", Clocks, "takes timestamps from its drivers, so the clients' clocks matter and not the servers'").better(&[(Loss, Unknown)]),
-differs("copies for each data centre", Both(&Case::Sharded, &Own(loses_node_of_region)), "counts replication_factor in each data centre; here it counts the whole cluster").better(&[(Recovery, Unknown)]),
-differs("the Python driver's routing", Silence, "drivers differ: with one of three nodes silent, Python's failed 41 % of its calls, and Java's 0.1 %").worse(&[(Unavailability, WholeFault)]),
-differs("timeouts of coordinators", Of(&[Kind::OneWay]), "coordinators report a timeout, which drivers do not retry at another node").worse(&[(Outage, WholeFault)]),
-differs("refused connections", Both(&Ends(Exit::Kill), &Not(&SeveralLost)), "drivers go to the next node at once if one refuses a connection").better(&[(Unavailability, Unknown)]),
-// `AbstractCommitLogService`.
-differs("unmarked log entries", Own(kills_write_quorum), "marks its commit log every 100 ms, and lost acknowledged writes when their replicas were killed").worse(&[(Loss, To(100.0))]),
-starts_slowly("took up to 29 s to start on a busy machine").worse(&[(Recovery, By(29_000.0))]),
-KEEPS_CONNECTIONS,
-minor("stores a hint after 2 s, throttles hints in bytes, and stores none for a node that is down for 3 h"),
-minor("asks one replica for a read at ONE; here all are asked and the fastest answers"),
+differs("the clients' clocks", Clocks, "takes timestamps from its drivers, so the clients' clocks order the writes; servers whose clocks are 2 s apart drop them").better(&[(Loss, Unknown)]),
+differs("drivers and deadlines", Both(&Faults, &Own(|runs| driver(&runs.protocol).is_none())), "fails requests that the model's plain client takes to another node; driver=java models that").worse(&[(Recovery, Unknown)]),
+// `Gossiper.stop`.
+differs("the announcement of a stop", Own(|runs| Ends(Exit::Stop).holds(runs) || Of(&[Kind::Deploy]).holds(runs)), "tells its peers and clients when it stops; here they have to find out").better(&[(Recovery, Unknown)]),
+// `PeriodicCommitLogService`.
+differs("writes past a stalled disk", Of(&[Kind::DiskStall]), "blocks writes only once a sync is 15 s overdue").better(&[(Recovery, Unknown)]),
+minor("throttles hints in bytes, loses the last 10 s of them in a kill, and stores none for a node that is down for 3 h"),
+minor("chooses its tokens so that the nodes have equal shares; here they are random"),
 ];
 
-fn loses_node_of_region(runs: &Runs<'_>) -> bool {
-    let has_regions = runs.simulation.setup().network.regions.len() > 1;
-    has_regions
-        && runs
-            .faults
-            .iter()
-            .any(|it| it.fault.kind() == Kind::Crash && !it.fault.is_loss_of_site())
+/// The name of the driver that these settings of a quorum store use.
+pub(crate) fn driver(protocol: &Json) -> Option<&'static str> {
+    match protocol["driver"].as_str()? {
+        _ if protocol["coordinator"] != "node" || protocol["sloppy"] == true => None,
+        "java" => Some("Java driver"),
+        "python" => Some("Python driver"),
+        _ => None,
+    }
 }
 
-fn kills_write_quorum(runs: &Runs<'_>) -> bool {
-    let killed = runs.hit(&runs.only(|spec| ends(spec, Exit::Kill)).faults).count();
-    u64::from(killed) >= count(&runs.protocol["write_quorum"]).max(1)
+fn followers(written: &Json, all: &mut Followers<'_>) {
+    if written["driver"] == "python" {
+        all.follow("request_timeout", json!("10s"), "the default of the Python driver");
+    }
+}
+
+/// The replication factor counts in each data centre, and `copies` in the whole cluster.
+fn count_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
+    const COPIES: &str = "protocol.copies";
+    // Quorums that are written as numbers were chosen for the three copies of the default.
+    let is_written = |key: &str| {
+        !sources.written[key].is_null()
+            && !sources.flagged.contains(&format!("protocol.{key}").as_str())
+    };
+    if !sources.flagged.contains(&COPIES)
+        && ["copies", "read_quorum", "write_quorum"].into_iter().any(is_written)
+    {
+        return None;
+    }
+
+    let zones = plain(root.at("network.regions")?);
+    let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
+    for (name, nodes) in zones.as_object()? {
+        *sizes.entry(region_of(name)).or_default() += nodes.as_array()?.len();
+    }
+    let copies = at_mut(root, COPIES).filter(|_| sizes.len() > 1)?;
+    let factor: usize = copies.read().ok()?;
+
+    let total: usize = sizes.values().map(|size| factor.min(*size)).sum();
+    copies.value = Value::Integer(total as i64);
+    let cap = if total < factor * sizes.len() { ", capped at its nodes" } else { "" };
+    Some((COPIES, format!("replication factor {factor} in each data centre{cap}: {total} copies")))
 }
 
 const FLAGS: &[Flag] = &[
-    flag("replication_factor", Count, "3", "copies"),
+    flag("replication_factor rf", Count, "3", "copies"),
     flag(
         "consistency consistency_level",
         Word(&["one", "two", "three", "quorum", "all", "local_one", "local_quorum", "each_quorum"]),
         "ONE",
         "read_quorum, write_quorum, or workload.read_levels, workload.write_levels, each_region",
     )
-    .by(|it, all| {
+    .by(|it, _| {
         if let Some(name @ ("local_one" | "local_quorum" | "each_quorum")) = it.as_str() {
             let local =
                 json!({ if name == "local_one" { "local-one" } else { "local-quorum" }: "100%" });
@@ -82,7 +119,12 @@ const FLAGS: &[Flag] = &[
             }
             return Ok(settings);
         }
-        let replicas = level(it, &all.get("replication_factor"));
+        // The number of copies is known only with the data centres.
+        let replicas = match it.as_str() {
+            Some("quorum") => json!("majority"),
+            Some("all") => json!("all"),
+            _ => json!(level(it, &Json::Null)),
+        };
         Ok(json!({ "read_quorum": replicas, "write_quorum": replicas }))
     }),
     flag("read_repair", Word(&["blocking", "none"]), "BLOCKING", "read_repair")
@@ -90,8 +132,10 @@ const FLAGS: &[Flag] = &[
     flag("hinted_handoff_enabled", Switch, "true", "hints")
         .by(|it, _| Ok(json!({ "hints": if it == true { "each-miss" } else { "too-few" } }))),
     flag("gc_grace_seconds", Seconds, "864000", "hint_ttl"),
-    flag("write_request_timeout write_request_timeout_in_ms", Millis, "", "workload.timeout"),
+    flag("write_request_timeout write_request_timeout_in_ms", Millis, "2000", "write_timeout"),
+    flag("read_request_timeout read_request_timeout_in_ms", Millis, "5000", "read_timeout"),
+    flag("phi_convict_threshold", Count, "8", "phi_threshold"),
     missing("commitlog_sync commitlog_sync_period", NO_SYNC),
     missing("hinted_handoff_throttle", "the nearest key is hint_batch"),
-    missing("max_hint_window phi_convict_threshold speculative_retry", REMOVE),
+    missing("max_hint_window speculative_retry", REMOVE),
 ];

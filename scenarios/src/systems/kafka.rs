@@ -14,7 +14,7 @@ use super::difference::Figure::{Latency, Loss, Outage, Recovery};
 use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
 use super::flag::Form::{Count, Large, Millis, MillisOrNever, Switch, Word};
 use super::flag::{Flag, Given, JAVA_NEVER, count, flag, missing, time};
-use super::rules::{Breaches, Meaning, Remark};
+use super::rules::{Breaches, Meaning, Remark, Sources};
 use super::runs::Runs;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
@@ -24,6 +24,7 @@ pub(super) const SYSTEM: System = System {
     name: "kafka",
     title: "Kafka",
     client: "Java producer",
+    client_kind: "connected",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "max_in_sync promotion managed_by max_promotion_lag give_up_refused failsafe full_copy_delay failover_timeout",
@@ -139,12 +140,12 @@ fn waits(key: &str, flags: [&str; 2], given: &Given) -> Meaning {
 }
 
 /// Kafka asks for no more replicas than a partition has (`effectiveMinIsr`).
-fn cap_copies(root: &mut Settings, flagged: &[&str]) -> Option<Remark> {
+fn cap_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
     const NEEDED: &str = "protocol.min_in_sync";
     let witnesses = root.at("protocol.without_data").map_or(0, |it| items(it).len() as u32);
     let copies = root.at("protocol.nodes")?.read::<u32>().ok()?.saturating_sub(witnesses);
 
-    let needed = at_mut(root, NEEDED).filter(|_| flagged.contains(&NEEDED))?;
+    let needed = at_mut(root, NEEDED).filter(|_| sources.flagged.contains(&NEEDED))?;
     if copies == 0 || needed.read::<u32>().ok()? <= copies {
         return None;
     }

@@ -31,12 +31,14 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::settings::Settings;
 use sim_core::simulation::{Entry, Simulation};
+use sim_core::time::Duration;
 
+pub(crate) use self::cassandra::driver;
 use self::difference::{Difference, Direction, Doubt, Figure};
 use self::flag::Flag;
 pub(crate) use self::others::without_preset;
 use self::reading::Reading;
-use self::rules::{Breaches, Follower, Followers, Remark};
+use self::rules::{Breaches, Follower, Followers, Remark, Sources};
 use self::runs::Runs;
 use self::trials::Trials;
 use crate::base::diagnostic::clean;
@@ -74,8 +76,12 @@ pub(crate) struct System {
     pub(crate) title: &'static str,
     /// Whether a follower passes a request on to the leader.
     pub(crate) forwards: bool,
-    /// The library that its connected client follows.
-    client: &'static str,
+    /// The library or the call that its client follows.
+    pub(crate) client: &'static str,
+    /// The value of the key `client` that stands for it.
+    client_kind: &'static str,
+    /// The timeout of that client, if the protocol has no key for it.
+    pub(crate) client_timeout: Option<Duration>,
     differences: &'static [Difference],
     /// The keys that the preset does not set, and whose defaults were compared with the system. Each agrees, or is among
     /// the differences.
@@ -86,17 +92,21 @@ pub(crate) struct System {
 
     /// Its settings under their own names.
     pub(crate) flags: &'static [Flag],
+    /// Those of them that are also short names of keys, but mean something else to this system.
+    pub(crate) own_words: &'static [&'static str],
     /// Finds them in the documents of its own files.
     pub(crate) reader: Option<fn(&[Node], &mut Reading)>,
     /// Derives values from the written settings of the protocol.
     followers: fn(&Json, &mut Followers<'_>),
     /// Finds the resolved settings of the protocol that the system would refuse.
     bounds: Option<fn(&Json, &mut Breaches)>,
-    /// Corrects or explains the paths that its flags have set, once the nodes are known.
-    pub(crate) adjust: fn(&mut Settings, &[&str]) -> Option<Remark>,
+    /// Corrects or explains the settings that its flags or its preset have set, once the nodes are known.
+    pub(crate) adjust: fn(&mut Settings, &Sources<'_>) -> Option<Remark>,
 
     /// For how long a write can be unsynced, if its protocol has no setting for that.
     pub(crate) unsynced_millis: Option<f64>,
+    /// For how long of that time even a kill loses it.
+    pub(crate) volatile_millis: Option<f64>,
     /// Whether its unsynced writes are still in its own buffers, and not in the page cache.
     pub(crate) has_own_buffers: bool,
 
@@ -112,17 +122,21 @@ impl System {
         name: "",
         title: "",
         forwards: false,
-        client: "client with a connection",
+        client: "",
+        client_kind: "",
+        client_timeout: None,
         differences: &[],
         checked: "",
         not_applicable: "",
         trials: None,
         flags: &[],
+        own_words: &[],
         reader: None,
         followers: |_, _| {},
         bounds: None,
         adjust: |_, _| None,
         unsynced_millis: None,
+        volatile_millis: None,
         has_own_buffers: false,
         old_name: None,
         old_values: "",
@@ -213,11 +227,15 @@ impl System {
         };
 
         let mut all = Vec::new();
-        if let Some(timeout) = time("request_timeout")
-            && protocol["client"].as_str().is_some_and(|it| it != "polling")
-            && !faults.is_empty()
+        let client = match (protocol["client"].as_str(), driver(&protocol)) {
+            (Some("polling") | None, driver) => driver,
+            (Some(kind), _) if kind == self.client_kind => Some(self.client),
+            (Some(_), _) => Some("client with a connection"),
+        };
+        if let Some((client, timeout)) =
+            client.zip(time("request_timeout")).filter(|_| !faults.is_empty())
         {
-            all.push(("protocol.client", format!("{}, request timeout {timeout}", self.client)));
+            all.push(("protocol.client", format!("{client}, request timeout {timeout}")));
         }
         if let Some(start_up) = time("start_up").filter(|_| faults.iter().any(restarts)) {
             all.push(("protocol.start_up", format!("start-up {start_up}")));
@@ -233,7 +251,6 @@ impl System {
         let words = match &self.trials {
             None => "never measured",
             Some(trials) if setups.all(|setup| trials.cover(setup)) => "measured in this case",
-            Some(trials) if trials.nodes.is_empty() => "measured, and often off",
             Some(_) => "measured in other cases",
         };
         format!("{} preset {words}", self.name)

@@ -17,7 +17,7 @@ use super::difference::Figure::{Latency, Loss, Recovery};
 use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
 use super::flag::Form::{Count, Large, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
-use super::rules::{Followers, Meaning, Remark, shortest};
+use super::rules::{Followers, Meaning, Remark, Sources, shortest};
 use super::runs::Runs;
 use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
@@ -27,6 +27,8 @@ use crate::base::numbers::spoken;
 pub(super) const SYSTEM: System = System {
     name: "patroni",
     title: "Patroni",
+    client: "libpq with a list of hosts",
+    client_kind: "scanning",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "max_in_sync flush_every fetch heartbeat_past_disk combined_voters eligible_leaders failsafe \
@@ -53,6 +55,7 @@ LOSES_THE_LAG,
 // patroni#2997 and #1732.
 differs("restarts on a full disk", OfLeader(&Of(&[Kind::DiskFull])), "restarts a PostgreSQL whose disk is full, and does not fail over").worse(&[(Recovery, WholeFault)]),
 minor("also needs time to replay the log at a promotion, and to rewind a former primary"),
+minor("clients have no timeout unless they or their proxy set one; client=scanning timeout=10s models libpq with one"),
 minor("writes more bytes to its log than a request has"),
 differs("the sites of the lock", Own(can_lose_unplaced_store), "needs the service that keeps its lock, which may be in the region that fails; voters= or a witness places it").worse(&[(Recovery, WholeFault)]),
 key("standby_cluster", Always, "only follows another cluster, and takes no writes").worse(&[(Recovery, Unknown), (Loss, Unknown), (Latency, Unknown)]),
@@ -191,9 +194,9 @@ fn patroni_standbys(given: &Given) -> Json {
 }
 
 /// Patroni may have lowered the written time.
-fn name_loop_wait(root: &mut Settings, flagged: &[&str]) -> Option<Remark> {
+fn name_loop_wait(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
     const WAIT: &str = "protocol.heartbeat";
-    let wait: Duration = root.at(WAIT).filter(|_| flagged.contains(&WAIT))?.read().ok()?;
+    let wait: Duration = root.at(WAIT).filter(|_| sources.flagged.contains(&WAIT))?.read().ok()?;
     Some(("loop_wait", format!("loop_wait in effect: {}", spoken(wait.as_millis_f64()))))
 }
 

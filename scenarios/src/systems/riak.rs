@@ -18,7 +18,7 @@ pub(super) const SYSTEM: System = System {
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "hint_batch hint_ttl hints retransmit start_up peer_timeout dial_timeout",
-    not_applicable: "claim each_region",
+    not_applicable: "claim each_region num_tokens driver request_timeout write_timeout read_timeout phi_threshold",
     followers,
     // Bitcask never syncs. Every 5 s, Linux writes the pages that have been dirty for 30 s (mm/page-writeback.c).
     unsynced_millis: Some(35_000.0),

@@ -10,6 +10,14 @@ pub(super) type Meaning = Result<Json, String>;
 /// The path of a setting, and what the screen says of it.
 pub(crate) type Remark = (&'static str, String);
 
+/// Where the settings of a protocol come from.
+pub(crate) struct Sources<'a> {
+    /// The paths that flags have set.
+    pub(crate) flagged: Vec<&'a str>,
+    /// The protocol before its preset was applied.
+    pub(crate) written: &'a Json,
+}
+
 /// A value that follows from a setting of the scenario.
 pub(crate) struct Follower {
     /// Its path below `protocol`.

@@ -24,6 +24,7 @@ pub(super) const SYSTEM: System = System {
     name: "sentinel",
     title: "Redis",
     client: "redis-py",
+    client_kind: "scanning",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "flush_every max_in_sync max_promotion_lag voter_election fetch heartbeat_past_disk combined_voters \
@@ -36,7 +37,7 @@ pub(super) const SYSTEM: System = System {
 };
 
 const TRIALS: Trials = Trials {
-    words: "Redis 7.0.15 and Valkey 9.1.0 on one machine: 2 and 3 nodes; crash, kill, stop, pause, partition",
+    words: "Redis 7.0.15 and Valkey 9.1.0 on one machine: 2 to 5 nodes; crash, kill, stop, pause, partition",
     nodes: &[2, 3],
     covers: |fault| {
         is_loss(fault)

@@ -14,11 +14,6 @@ pub(crate) struct Trials {
 }
 
 impl Trials {
-    /// Trials that showed too many differences to vouch for any case.
-    pub(super) const fn disagreeing(words: &'static str) -> Self {
-        Self { words, nodes: &[], covers: |_| false }
-    }
-
     /// Whether this is a measured size with one measured fault, in one place and without loss.
     pub(crate) fn cover(&self, setup: &Setup) -> bool {
         self.nodes.contains(&setup.nodes)

@@ -75,6 +75,10 @@ fn no_time_is_censored_for_a_crashed_node_that_is_tolerated() {
         if contract.liveness.faulty == 0 || contract.safety.faulty == 0 || last == 0 {
             return None;
         }
+        // A driver fails the requests that it has sent to a silent node, so those have no time.
+        if !plain.points[0].resolved()["protocol"]["driver"].is_null() {
+            return Some(Vec::new());
+        }
         let anyway = censored(&simulation.run(0));
         // Before the first request, and at the default moment.
         let wrong = ["at = \"0s\"\n", ""].into_iter().filter_map(|at| {

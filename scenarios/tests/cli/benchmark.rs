@@ -292,7 +292,8 @@ fn a_curve_lasts_as_long_as_its_peak_needs() {
         &desk,
         "tendermint:like=cometbft:batch=200 raft-kv:reads=read_index:send_cost=500us:batch=1 nodes=4 workload.reads=0%",
     );
-    near(peak(&all[0]), 200.0);
+    // A block takes its pause and three flushes.
+    near(peak(&all[0]), 200.0 / 1.3);
     near(peak(&all[1]), 1e6 / (4.0 * 520.0));
 }
 

@@ -123,6 +123,7 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         primary-backup read_from: "any"
         primary-backup voters: "apart"
         quorum-store claim: "no-lost-update"
+        quorum-store driver: "java", "python", "plain"
         quorum-store each_region: false, true
         quorum-store versions: "coordinator-clock"
         raft expiry: "forwarded"
@@ -132,6 +133,7 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         raft-kv leader_writes: "parallel", "first"
         raft-kv timers: "reset", "free-running"
         swim retransmit_scale: "ln", "log10"
+        tendermint empty_blocks: "always", "after-change"
         tendermint submit: "all", "one"
     "#]]
     .assert_eq(&missing);

@@ -105,14 +105,20 @@ fn patroni_steps_down_before_its_key_expires() {
 #[test]
 fn redis_spreads_an_empty_primary_and_bounds_a_loss_by_the_lag() {
     // The load begins at 1 s.
-    Runs::of("sentinel down-after-milliseconds=20000 wipe=leader at=10950ms for=14s", 0)
-        .is(LOST, 100.0)
-        .seconds(OUTAGE, 14.0, 14.0);
+    Runs::of(
+        "sentinel client=polling down-after-milliseconds=20000 wipe=leader at=10950ms for=14s",
+        0,
+    )
+    .is(LOST, 100.0)
+    .seconds(OUTAGE, 14.0, 14.0);
     Runs::of("sentinel min-replicas-to-write=1 partition=leader for=60s", 0)
         .seconds(LOST_SPAN, 10.0, 11.0);
-    Runs::of("sentinel clients_reach=larger-side partition=leader at=5050ms for=60s", 0)
-        .is(LOST, 0.0)
-        .seconds(OUTAGE, 31.2, 32.2);
+    Runs::of(
+        "sentinel client=polling clients_reach=larger-side partition=leader at=5050ms for=60s",
+        0,
+    )
+    .is(LOST, 0.0)
+    .seconds(OUTAGE, 31.2, 32.2);
 }
 
 #[test]

@@ -17,34 +17,13 @@ fn a_limit_that_the_real_system_missed_is_undecided() {
         ("kafka crash=leader client=polling rto<15s", 20, "lacks the producer's timeouts"),
         ("kafka nodes=5 crash=[n0,n1] rto<55s", 20, "lacks connections to further brokers"),
         ("consul nodes=4 partition=[n0,n1] for=60s rate=10/s rto<90s", 20, "TCP's backoff"),
-        ("cassandra nodes=3 consistency=ALL kill=n2 for=5s rto<10s", 20, "lacks start-up time"),
         ("patroni disk-full=leader for=10m rate=1/s rto<60s", 20, "lacks restarts on a full disk"),
+        ("sentinel acks=in-sync crash=leader rto<60s", 20, "a controller acts in place"),
+        ("cassandra driver=plain crash=n1 rate=20/s rto<60s", 20, "lacks drivers and deadlines"),
         (
-            "sentinel nodes=5 quorum=2 crash=n0 at=11s partition=[n1,n2] at=11s for=20s rto<60s",
+            "cometbft nodes=4 rate=2/s crash=[n2,n3] for=30s rto<55s",
             20,
-            "waits 6 minutes",
-        ),
-        (
-            "sentinel nodes=5 quorum=2 cut=n0:n3 at=11s for=25s cut=n0:n4 at=11s for=25s rpo=0",
-            20,
-            "`quorum` Sentinels miss",
-        ),
-        (
-            "sentinel regions=a,b,c round_trip=60ms quorum=1 crash=leader rto<20s",
-            20,
-            "lacks split votes",
-        ),
-        ("sentinel partition=leader for=5100ms rpo<2s", 20, "failovers that outlast their cause"),
-        ("sentinel pause=n1 at=11s for=3s crash=n0 at=16s rto<10s", 20, "lacks tilt mode"),
-        (
-            "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s rate=20/s availability>99%",
-            20,
-            "Python driver's routing",
-        ),
-        (
-            "cassandra nodes=3 consistency=QUORUM kill=all for=1s reads=0% rpo=0",
-            20,
-            "unmarked log entries",
+            "connections to a rebooted machine",
         ),
     ]);
 }
@@ -66,6 +45,48 @@ fn a_limit_that_real_clusters_missed_is_missed() {
             12,
             "max rto",
         ),
+        (
+            "sentinel nodes=5 quorum=2 crash=n0 at=11s partition=[n1,n2] at=11s for=20s rto<360s",
+            12,
+            "max rto",
+        ),
+        (
+            "sentinel nodes=5 quorum=2 cut=n0:n3 at=11s for=25s cut=n0:n4 at=11s for=25s rpo<9s",
+            12,
+            "max rpo",
+        ),
+        ("sentinel pause=n1 at=11s for=3s crash=n0 at=16s rto<28s", 12, "max rto"),
+        ("cassandra nodes=3 consistency=ALL kill=n2 for=5s rto<10s", 12, "max rto"),
+        (
+            "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s driver=python availability>99%",
+            12,
+            "availability",
+        ),
+        (
+            "cassandra nodes=3 consistency=ALL cut=n0:n2 for=30s availability>95%",
+            12,
+            "availability",
+        ),
+        (
+            "cassandra nodes=3 consistency=QUORUM kill=all for=1s rate=200/s reads=0% rpo=0",
+            12,
+            "it is 100 ms",
+        ),
+        (
+            "cassandra nodes=6 consistency=QUORUM kill=[n1,n4] for=20s rto<15s",
+            12,
+            "% of the requests failed",
+        ),
+        (
+            "cometbft nodes=4 clients=1 rate=20/s timeout_commit=100ms latency_p50<500ms",
+            12,
+            "latency",
+        ),
+        (
+            "cometbft nodes=4 clients=1 rate=5/s voting_power=20,20,20,40 kill=n3 for=20s rto<20s",
+            12,
+            "max rto",
+        ),
         ("etcd nodes=3 pause=followers for=5s rto<5.8s", 12, "max rto"),
         ("cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s rto<40s", 12, "max rto"),
     ]);
@@ -76,10 +97,33 @@ fn a_limit_that_real_clusters_missed_is_missed() {
 #[test]
 fn a_limit_that_only_the_model_misses_is_undecided_too() {
     check(&[(
-        "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
+        "cometbft nodes=4 rate=1/s partition=[n2,n3] for=120s rto<150s",
         20,
-        "may be smaller",
+        "the timeout of pings",
     )]);
+}
+
+#[test]
+fn a_limit_that_real_clusters_met_is_met() {
+    check(&[
+        (
+            "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
+            0,
+            "3 in each data centre",
+        ),
+        (
+            "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s rate=20/s availability>99%",
+            0,
+            "Java driver",
+        ),
+        (
+            "cassandra nodes=3 consistency=QUORUM kill=n2 rate=50/s timeout=10s fail_after=10s availability>99%",
+            0,
+            "request timeout 10 s",
+        ),
+        ("cometbft nodes=4 clients=1 rate=0.3/s", 0, "Blocks came every 1.3"),
+        ("patroni kill=leader rto<40s", 0, "restarts PostgreSQL"),
+    ]);
 }
 
 #[test]
@@ -101,7 +145,7 @@ fn a_limit_beyond_every_difference_is_decided() {
 fn a_warning_follows_from_what_happened() {
     let desk = Desk::new("known-warnings");
     for (words, absent) in [
-        (&*format!("{SENTINEL} nodes=5 quorum=2 crash=[n0,n1]"), &["6 minutes"][..]),
+        (&*format!("{SENTINEL} nodes=5 quorum=2 crash=[n0,n1]"), &["stands for all"][..]),
         ("patroni kill=controller for=18s", &["restarts PostgreSQL", "with any primary"]),
     ] {
         let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset measured");

@@ -106,9 +106,9 @@ fn wall_clock_registers_converge_when_clocks_step_back() {
 fn dead_proposer_costs_two_timeouts() {
     for (keys, millis) in [("", 4_000.0), (", timeout_propose = \"500ms\"", 1_500.0)] {
         let text = format!(
-            "protocol = {{ kind = \"tendermint\", like = \"cometbft\"{keys} }}\nnodes = 4\nduration = \"60s\"\n\
+            "protocol = {{ kind = \"tendermint\", like = \"cometbft\", flush_throttle = \"0s\", gossip_sleep = \"0s\"{keys} }}\nnodes = 4\nduration = \"60s\"\n\
              fault = [{{ kind = \"crash\", target = \"n1\", at = \"0s\", permanent = true }}]\n\
-             workload = {{ requests = 1, timeout = \"20s\" }}"
+             workload = {{ requests = 1, clients = 1, think = \"0s\", start = \"0s\", timeout = \"20s\" }}"
         );
         let found = latency(&run(&text, 0), 100);
         assert!((millis..millis + 100.0).contains(&found), "{keys}: {found}");

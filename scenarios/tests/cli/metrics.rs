@@ -235,6 +235,7 @@ fn added_metrics_shift_no_stored_ones() {
         "overwritten_updates_ratio",
         "attempts_per_update_ratio",
         "starved_agents_count",
+        "block_interval_ms",
     ];
     let without_price =
         [("raft", 1), ("raft-kv", 1), ("abd", 1), ("crdt", 1), ("gossip", 1), ("concession", 2)];
@@ -256,11 +257,13 @@ fn added_metrics_shift_no_stored_ones() {
         let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
         assert_eq!(back.gauges, outcome.gauges, "{kind}");
 
-        // The sixth release lacks only the newest.
-        let mut outcome = point.simulation.run(0);
-        outcome.gauges.retain(|(metric, _)| !newest.contains(&metric.name));
-        let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
-        assert_eq!(back.gauges, outcome.gauges, "{kind}");
+        // What the sixth release lacks, and the seventh.
+        for lacking in [&newest[..], &["block_interval_ms"]] {
+            let mut outcome = point.simulation.run(0);
+            outcome.gauges.retain(|(metric, _)| !lacking.contains(&metric.name));
+            let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
+            assert_eq!(back.gauges, outcome.gauges, "{kind}");
+        }
     }
 }
 

@@ -44,14 +44,14 @@ impl Ran {
 
 #[test]
 fn both_sides_of_a_quorum_store_have_clients() {
-    let line = "cassandra nodes=3 partition=n0 for=20s stale_reads_ratio<1%";
-    Ran::of(line, 12).says("clients beside the nodes").has("stale_reads_ratio", 0.15, 0.5);
+    let line = "cassandra nodes=3 partition=n0 for=20s rate=60/s stale_reads_ratio<5%";
+    Ran::of(line, 12).says("clients beside the nodes").has("stale_reads_ratio", 0.1, 0.5);
     Ran::of(&format!("{line} client_placement=larger-side"), 0).lacks(CLIENT_OUTAGE);
 }
 
 #[test]
 fn a_client_without_a_quorum_misses_a_limit_on_the_outage() {
-    Ran::of("cassandra nodes=3 consistency=quorum partition=n0 for=20s outage<2s", 12)
+    Ran::of("cassandra driver=plain peer_timeout=0s nodes=3 consistency=quorum partition=n0 for=20s outage<2s", 12)
         .says("that were cut off were not served for")
         .has("unavailable_ms", 0.0, 600.0)
         .has(CLIENT_OUTAGE, 19_900.0, 21_500.0);
@@ -67,7 +67,8 @@ fn neither_patience_nor_reads_hide_the_outage_of_a_client() {
         Ran::of(&format!("{line} partition=n2 for=14s outage<2s"), 12).has(
             CLIENT_OUTAGE,
             13_000.0,
-            21_000.0,
+            // TCP retransmits after 26 s.
+            27_500.0,
         );
     }
 }
@@ -162,9 +163,8 @@ fn compared_sides_have_their_clients_in_the_same_places() {
     desk.says(&format!("{line} {QUICK}"), 0, "clients beside the nodes");
 
     // Only etcd needs a majority, so only its client beside n0 waits for the end of the partition.
-    let said =
-        desk.says(&format!("{line} {QUICK}"), 0, "Outage of any client: none with cassandra,");
-    let (_, of_etcd) = said.out.split_once("none with cassandra, ").expect("the answer");
+    let said = desk.says(&format!("{line} {QUICK}"), 0, "Outage of any client: none");
+    let (_, of_etcd) = said.out.split_once("with cassandra, ").expect("the answer");
     let seconds: f64 = of_etcd.split(" s ").next().and_then(|it| it.parse().ok()).expect("seconds");
     assert!((9.5..11.0).contains(&seconds), "{}", said.out);
 }

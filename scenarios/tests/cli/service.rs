@@ -163,11 +163,11 @@ fn draw(turn: u64) -> (String, Oracle, &'static str, f64) {
         0 => {
             let layout = pick(&[
                 "nodes=4 R=2 W=2 crash=[n2,n3]",
-                "nodes=3 copies=1 crash=n1",
+                "nodes=3 copies=1 R=1 W=1 crash=n1",
                 "nodes=6 R=2 W=2 crash=[n0,n1]",
             ]);
             let line = format!(
-                "cassandra {layout} at=4s for={} keys=120 {load} until=30s",
+                "quorum-store fail_after=2s {layout} at=4s for={} keys=120 {load} until=30s",
                 pick(&["12s", "17s", "21s"])
             );
             (line, of_store, "of the requests failed for ", 900.0)
@@ -176,7 +176,7 @@ fn draw(turn: u64) -> (String, Oracle, &'static str, f64) {
             let system = pick(&[
                 "kafka acks=1",
                 "patroni",
-                "sentinel down-after-milliseconds=5000 clients=1",
+                "sentinel down-after-milliseconds=5000 clients=1 reads=20%",
             ]);
             let line = format!(
                 "{system} partition=leader at=25s for={} rate=20/s arrivals=even until=90s",
@@ -305,8 +305,8 @@ fn keys_without_a_quorum_are_an_outage_however_their_clients_wait() {
                 12,
                 "% of the requests failed for",
             ),
-            (&format!("cassandra {half} fail_after=never"), 12, "it is 10"),
-            ("cassandra crash=1 outage<1s availability>95%", 20, "Limit met: max outage"),
+            (&format!("cassandra {half} fail_after=never"), 12, "it is 23"),
+            ("cassandra crash=1 rate=50/s outage<3s availability>95%", 0, "Limit met: max outage"),
         ],
     );
 }
@@ -317,20 +317,21 @@ fn neither_few_keys_nor_a_thin_load_hide_a_range_without_a_quorum() {
     says(
         "service-ring",
         &[
-            (&format!("cassandra {ring} rate=20/s outage<29s"), 12, "12 keys"),
+            (&format!("cassandra {ring} rate=20/s outage<29s"), 12, "300 keys"),
             (&format!("quorum-store {ring} rate=20/s outage<25s"), 12, "% of the requests failed"),
             (
                 &format!("cassandra {ring} rate=1/s keys=1000 rto<25s"),
                 12,
-                "of the requests failed for 30 s",
+                "of the requests failed for 30",
             ),
+            (&format!("cassandra {ring} rate=1/s keys=1000 rto<40s"), 20, "up to 42.3 s"),
         ],
     );
 }
 
 #[test]
 fn each_side_of_a_partition_has_its_own_outage() {
-    let quorum = "cassandra R=2 W=2 for=20s";
+    let quorum = "cassandra R=2 W=2 peer_timeout=0s for=20s";
     let regions = format!("{quorum} nodes=6 regions=a,b,c round_trip=30ms partition=a");
     says(
         "service-sides",
@@ -339,7 +340,7 @@ fn each_side_of_a_partition_has_its_own_outage() {
             // Each side has a quorum for some keys only.
             (&format!("{quorum} nodes=5 partition=[n0,n1] outage<19s"), 12, "max outage"),
             // Every key keeps two copies in the other regions.
-            (&format!("{regions} rto<5s"), 0, "Clients in a were not served for 20"),
+            (&format!("{regions} rto<5s"), 0, "clients in a were not served for 20"),
         ],
     );
 }
@@ -512,7 +513,7 @@ fn pooled_runs_show_the_clients_that_wait() {
     // One of three clients is cut off with its node, and has no quorum.
     let desk = Desk::new("service-withheld");
     desk.says(
-        "cassandra nodes=3 consistency=quorum partition=n0 at=3s for=20s seeds=0..3 --no-figures",
+        "cassandra driver=plain nodes=3 consistency=quorum partition=n0 at=3s for=20s seeds=0..3 --no-figures",
         0,
         "",
     );
@@ -532,18 +533,26 @@ fn pooled_runs_show_the_clients_that_wait() {
 
 #[test]
 fn nodes_that_are_apart_on_the_ring_share_keys_in_cassandra() {
-    let ring = "cassandra nodes=6 think=200ms";
+    let ring = "cassandra nodes=6 think=200ms start_up=0s";
     says(
         "service-tokens",
         &[
-            (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<4s"), 20, "16 tokens"),
-            (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 20, "up to 8 s"),
-            (&format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"), 20, "may be greater"),
-            (&format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<12s"), 0, "met"),
-            (&format!("{ring} consistency=one crash=[n0,n3] for=8s outage<4s"), 0, "met"),
+            (
+                &format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<4s keys=1"),
+                20,
+                "up to 8 s",
+            ),
+            (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 12, "it is 8"),
+            (
+                &format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"),
+                11,
+                "never recovers for",
+            ),
+            (&format!("{ring} consistency=quorum kill=[n0,n3] for=8s outage<12s"), 0, "met"),
+            (&format!("{ring} consistency=one kill=[n0,n3] for=8s outage<4s"), 0, "met"),
             (
                 &format!(
-                    "{ring} consistency=quorum crash=n0 at=1s for=5s crash=n3 at=9s for=5s outage<4s"
+                    "{ring} consistency=quorum kill=n0 at=1s for=5s kill=n3 at=9s for=5s outage<4s"
                 ),
                 0,
                 "met",
@@ -594,7 +603,7 @@ fn the_harm_of_a_store_is_named_and_drawn() {
             "0 % of the writes and 93 % of the reads failed",
         ),
         (
-            "cassandra partition for=30s".to_owned(),
+            "quorum-store coordinator=node R=1 W=1 fail_after=2500ms partition for=30s".to_owned(),
             0,
             "In the worst run, clients that were cut off",
         ),

@@ -32,7 +32,11 @@ fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
 
     match loss {
         Loss::All => Found::new(answer, "every copy of some data is lost"),
-        Loss::Span { millis, .. } if Some(millis) == loss::unsynced_millis(point, Exit::Silent) => {
+        Loss::Span { millis, .. }
+            if [Exit::Silent, Exit::Kill]
+                .into_iter()
+                .any(|exit| Some(millis) == loss::unsynced_millis(point, exit)) =>
+        {
             Found::of_value(answer, millis)
                 .with_note(": writes that are not yet synced can be lost")
         }

@@ -4,6 +4,8 @@ use protocols::problem::membership::Membership;
 use protocols::problem::service::Service;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
 use serde_json::json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec, When};
 use sim_core::latency::Latency;
@@ -11,8 +13,10 @@ use sim_core::problem::Problem as _;
 use sim_core::process::Process;
 use sim_core::rng::Ratio;
 use sim_core::settings::Settings;
+use sim_core::setup::region_of;
 use sim_core::setup::{Gst, Limits, MAX_NODES};
 use sim_core::simulation::Simulation;
+use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::Workload;
 
@@ -172,6 +176,7 @@ impl Derivation<'_> {
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
         let after = after.max(self.wait_of_connected_client(timeout));
+        let after = after.max(self.wait_of_driver(trial.as_ref()));
         let call = slowest_call(self.root);
         let [throttled, between_calls] = providers::pace(self.root);
         let after = after.max(times(call, CALLS_AFTER_FAULTS)).max(throttled);
@@ -230,6 +235,37 @@ impl Derivation<'_> {
         let longest =
             waits.iter().filter_map(|path| Some(self.read::<DurationRange>(path)?.max)).max();
         longest.map_or(Duration::ZERO, |wait| times(timeout, 2) + wait + times(SECOND, 5))
+    }
+
+    /// How long a driver may need to find its nodes again, if the faults can take all of them. No node then tells it of
+    /// another's return, and its pauses have doubled for as long as they were away.
+    fn wait_of_driver(&self, trial: &dyn Simulation) -> Duration {
+        if crate::systems::driver(&json!(trial.config())).is_none() {
+            return Duration::ZERO;
+        }
+
+        let (mut targets, mut away) = (Vec::new(), Duration::ZERO);
+        for spec in self.faults().iter().filter_map(|it| it.read::<FaultSpec>().ok()) {
+            if let Some(lasts) = spec.lasts.filter(|_| spec.fault.kind() == FaultKind::Crash) {
+                targets.extend(spec.fault.targets());
+                away = away.max(lasts.max + self.process().start_up());
+            }
+        }
+
+        let (named, drawn) = crate::systems::runs::resolve(trial, &targets);
+        let regions = self.root.at("network.regions").map(plain).unwrap_or_default();
+        let data_centres = BTreeSet::from_iter(
+            regions.as_object().into_iter().flatten().map(|(name, _)| region_of(name)),
+        );
+        let takes_site =
+            targets.iter().any(|it| matches!(it, Target::Zone(_) | Target::LeaderRegion));
+        if !takes_site
+            && (named.len() + drawn) * data_centres.len().max(1) < trial.setup().nodes as usize
+        {
+            return Duration::ZERO;
+        }
+        // A node also settles before it accepts clients, and the pauses vary.
+        times(away + times(SECOND, 15), 2).min(times(SECOND, 620))
     }
 
     /// The start-up time and the connections of the nodes.
@@ -401,6 +437,14 @@ impl Derivation<'_> {
                 .at("protocol.client")
                 .and_then(text_of)
                 .is_some_and(|it| it != "polling") =>
+            {
+                String::new()
+            }
+            true if self
+                .root
+                .get("protocol")
+                .and_then(|it| crate::systems::driver(&plain(it)))
+                .is_some() =>
             {
                 String::new()
             }

@@ -31,6 +31,8 @@ pub(crate) struct Context {
     pub(crate) derived: Derived,
     /// Whether it names a real system, and not only has the settings that one was resolved to.
     has_preset: bool,
+    /// Its protocol before that preset was applied.
+    pub(super) written: serde_json::Value,
     /// The recorded answers that its agents give.
     pub(crate) answers: Option<Answers>,
     /// The paths that flags of a system have set, each with the name of its flag.
@@ -69,6 +71,7 @@ pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>>
         derived: Derived::default(),
         answers: None,
         has_preset: false,
+        written: serde_json::Value::Null,
         flags: Vec::new(),
     };
     Draft::run(root, context, POINT).map_err(|error| match error {
@@ -163,6 +166,7 @@ pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
 /// Fills the protocol's open keys from its preset, and then from the version of the defaults.
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
+    draft.context.written = draft.root.get("protocol").map(plain).unwrap_or_default();
     let assumed = &mut draft.context.derived.assumed;
     let mut name = |path, words, reason| assumed.push(Assumed { path, words, reason });
     match presets::apply(&mut draft.root, entry, draft.context.defaults, &mut name) {
@@ -180,6 +184,12 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     }
     if draft.context.derived.system.is_some_and(|system| system.forwards) {
         draft.assume("workload.followers", &json!("forward"), "");
+    }
+    if let Some(system) = draft.context.derived.system
+        && let Some(timeout) = system.client_timeout
+    {
+        let words = format!("{}, timeout {}", system.client, spoken(timeout.as_millis_f64()));
+        draft.assume("workload.timeout", &json!(timeout), &words);
     }
     // Real stores with quorums acknowledge a write that is only in the page cache.
     if draft.context.has_preset
@@ -240,6 +250,8 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
 pub(super) fn spread_keys(draft: &mut Draft<Context>) -> Step {
     /// The default of the register problem.
     const KEYS: u64 = 5;
+    /// Random tokens make many small ranges, of which the keys are only a sample.
+    const KEYS_ON_TOKENS: u64 = 300;
     let root = &draft.root;
     let number = |path: &str| root.at(path).and_then(|it| plain(it).as_u64());
     let (Some(nodes), Some(copies)) = (number("protocol.nodes"), number("protocol.copies")) else {
@@ -248,8 +260,15 @@ pub(super) fn spread_keys(draft: &mut Draft<Context>) -> Step {
     let is_other = ["corrections", "workload.operations"].iter().any(|it| root.at(it).is_some());
     let is_uneven =
         if draft.context.has_preset { !KEYS.is_multiple_of(nodes) } else { nodes > KEYS };
-    if copies < nodes && is_uneven && !is_other && has_faults(root) && is_of_registers(draft) {
-        let keys = KEYS.next_multiple_of(nodes);
+    let asks_first_replica = root.at("protocol.driver").is_some_and(|it| plain(it) == "python");
+    let is_sampled =
+        number("protocol.num_tokens").is_some() && (copies < nodes || asks_first_replica);
+    if (is_sampled || copies < nodes && is_uneven)
+        && !is_other
+        && has_faults(root)
+        && is_of_registers(draft)
+    {
+        let keys = if is_sampled { KEYS_ON_TOKENS } else { KEYS.next_multiple_of(nodes) };
         draft
             .context
             .derived
@@ -283,6 +302,12 @@ pub(super) fn let_clients_give_up(draft: &mut Draft<Context>) -> Step {
     }
 
     let read = |path: &str| root.at(path).map(plain).unwrap_or_default();
+    if crate::systems::driver(&read("protocol")).is_some()
+        && root.at("protocol.request_timeout").is_some()
+    {
+        draft.assume("workload.fail_after", &read("protocol.request_timeout"), "");
+        return Ok(());
+    }
     let (Some(nodes), Ok(timeout)) = (
         read("protocol.nodes").as_u64(),
         serde_json::from_value::<Duration>(read("workload.timeout")),

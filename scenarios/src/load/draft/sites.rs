@@ -21,6 +21,7 @@ use crate::load::placement::{self, PLACEMENT};
 use crate::load::regions::{LAYOUT, ZONES, one_or_more};
 use crate::load::{derived, form, regions};
 use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes};
+use crate::systems::rules::Sources;
 use crate::systems::server_file::{Seats, ServerFile};
 
 const WITNESS: &str = "network.witness";
@@ -129,8 +130,9 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
     draft.context.derived.deployment = deployment;
 
     let flagged = Vec::from_iter(draft.context.flags.iter().map(|[path, _]| path.as_str()));
+    let sources = Sources { flagged, written: &draft.context.written };
     if let Some(system) = draft.context.derived.system
-        && let Some((path, words)) = (system.adjust)(&mut draft.root, &flagged)
+        && let Some((path, words)) = (system.adjust)(&mut draft.root, &sources)
     {
         draft.remark(path, words);
     }

@@ -5,6 +5,7 @@ use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, machines, pods, wh
 use crate::systems::server_file::Seats;
 
 const DOWN_AFTER: &str = "down-after-milliseconds";
+const FAILOVER_TIMEOUT: &str = "failover-timeout";
 const QUORUM: &str = "quorum";
 
 /// The flags of a server with data, with all their names.
@@ -167,6 +168,7 @@ fn sentinel(file: &Node, reading: &mut Reading) {
 fn monitor(section: &Node, reading: &mut Reading) {
     reading.take(QUORUM, section.get(QUORUM), machines);
     reading.take(DOWN_AFTER, section.get(DOWN_AFTER), whole_number);
+    reading.take(FAILOVER_TIMEOUT, section.get(FAILOVER_TIMEOUT), whole_number);
     for node in section.children.iter().filter(|node| node.key != "rename-command") {
         reading.other(node);
     }
@@ -192,6 +194,7 @@ fn chart(values: &Node, reading: &mut Reading) {
             );
         }
         reading.take(DOWN_AFTER, values.at("sentinel.downAfterMilliseconds"), whole_number);
+        reading.take(FAILOVER_TIMEOUT, values.at("sentinel.failoverTimeout"), whole_number);
         defaults.push((DOWN_AFTER, "60000"));
         defaults.extend(
             values.any("commonConfiguration configmap").is_none().then_some(("appendonly", "yes")),
