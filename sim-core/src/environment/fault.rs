@@ -81,7 +81,7 @@ pub enum Fault {
         /// Records of an unfinished sync that survive; `None` for the default in `[disk]`.
         keeps: Option<CrashKeeps>,
         /// Number of further messages that a node sends before it crashes, at least 1; `None` for
-        /// an immediate crash. 0 and `u32::MAX` are reserved for [`Fault::with_exit`].
+        /// an immediate crash. 0 and the two largest values are reserved for [`Fault::with_exit`].
         after_sends: Option<u32>,
     },
     /// Restart of nodes that are down.

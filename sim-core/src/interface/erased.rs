@@ -13,6 +13,7 @@ use crate::checking::obligations::{Answers, Counts};
 use crate::checking::service::ServiceRecord;
 use crate::interface::benchmark::Batches;
 use crate::interface::coverage::CoverageMark;
+use crate::interface::machine::MachineEvent;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
 use crate::interface::problem::{Answer, Span};
@@ -85,6 +86,7 @@ pub(crate) enum Input {
     Refused(NodeId),
     /// An operator wants the process to shut down.
     Stop,
+    Machine(MachineEvent),
 }
 
 /// What a node wants done: [`Effect`](crate::interface::protocol::Effect) without its types.
@@ -242,6 +244,8 @@ pub(crate) struct Facts {
     /// Whether a deployment stops nodes gracefully.
     pub(crate) deploys_gracefully: bool,
     pub(crate) clients_keep_connections: bool,
+    pub(crate) is_machine: bool,
+    pub(crate) returns_disk_errors: bool,
     pub(crate) clock_offset_for_liveness: Option<Duration>,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,

@@ -10,6 +10,7 @@ pub mod call_failures;
 pub mod providers;
 pub mod giving_up;
 pub mod process;
+pub mod machine;
 pub mod model_calls;
 pub mod benchmark;
 pub mod problem;

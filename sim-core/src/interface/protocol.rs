@@ -19,6 +19,7 @@ use crate::checking::checker::Monitor;
 use crate::checking::history::Entry;
 use crate::checking::report::Section;
 use crate::interface::coverage::CoverageMark;
+use crate::interface::machine::MachineEvent;
 use crate::interface::message::{Message, Record};
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol_event::ProtocolEvent;
@@ -124,6 +125,15 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Whether a scenario can give its nodes a start-up time and connections, with the keys of
     /// [`Process`](crate::process::Process).
     const HAS_PROCESSES: bool = false;
+
+    /// Whether each node simulates a [machine](crate::machine), and hears of faults through
+    /// [`on_machine`](Self::on_machine).
+    const IS_MACHINE: bool = false;
+
+    /// Whether such a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
+    fn returns_disk_errors(_config: &Self::Config) -> bool {
+        Self::IS_MACHINE
+    }
 
     /// Returns whether a client sends to each node over a TCP connection. What it sends to a node that is cut off or
     /// has crashed then waits for a retransmission, until it [hangs up](Context::hang_up).
@@ -313,6 +323,9 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     fn on_stop(&mut self, ctx: &mut Context<'_, Self>) {
         ctx.exit();
     }
+
+    /// Handles news of a fault, if the node [is a machine](Self::IS_MACHINE).
+    fn on_machine(&mut self, _event: MachineEvent, _ctx: &mut Context<'_, Self>) {}
 
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up
     /// at its end.

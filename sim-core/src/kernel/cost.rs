@@ -69,6 +69,7 @@ impl Cost {
             | Input::Member(..)
             | Input::Refused(_)
             | Input::Stop
+            | Input::Machine(_)
             | Input::Voters(_)
             | Input::Reconnected(_) => Duration::ZERO,
         }

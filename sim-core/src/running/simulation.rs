@@ -11,6 +11,7 @@ use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::environment::experiment::Experiment;
+use crate::environment::fault::Exit;
 use crate::environment::known::{Known, unknown_names};
 use crate::environment::setup::{MAX_CLIENTS, Setup};
 use crate::interface::benchmark::Benchmark;
@@ -370,6 +371,18 @@ impl<P: Protocol> Experiment<P> {
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
         if extras.edition() >= Edition::V4 {
             errors.extend(setup.overlapping_groups());
+        }
+        for (place, spec) in setup.faults.iter().enumerate() {
+            if spec.fault.exit() == Exit::Reset && !P::IS_MACHINE {
+                errors.push(ConfigError {
+                    path: format!("fault[{place}].how"),
+                    reason: format!(
+                        "{} has no sockets to reset, as nodes of synod-test have; write `kill`",
+                        P::NAME
+                    ),
+                    runnable: false,
+                });
+            }
         }
         check_deployments(config, setup, &mut errors, &|settings| {
             Ok(P::config_errors(&P::Config::deserialize(settings)?, cluster))

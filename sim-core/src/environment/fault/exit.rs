@@ -1,4 +1,4 @@
-//! The three ways in which a node goes down.
+//! The ways in which a node goes down.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,14 +16,17 @@ pub enum Exit {
     Kill,
     /// The process shuts down gracefully: a leader hands over first. Then it is as if killed.
     Stop,
+    /// Only its connections are reset. This needs the sockets of `synod-test`.
+    Reset,
 }
 
-// `Fault::Crash` cannot get a field, so two values of `after_sends` that no silent crash has stand for the others.
+// `Fault::Crash` cannot get a field, so values of `after_sends` that no silent crash has stand for the others.
 const KILL: u32 = 0;
 const STOP: u32 = u32::MAX;
+const RESET: u32 = STOP - 1;
 
 /// The largest `after_sends` of a silent crash.
-pub(super) const MOST_SENDS: u32 = STOP - 1;
+pub(super) const MOST_SENDS: u32 = RESET - 1;
 
 impl Exit {
     /// The ways that are also kinds of fault in a scenario, with their names.
@@ -36,6 +39,7 @@ impl Fault {
         match self {
             Self::Crash { after_sends: Some(KILL), .. } => Exit::Kill,
             Self::Crash { after_sends: Some(STOP), .. } => Exit::Stop,
+            Self::Crash { after_sends: Some(RESET), .. } => Exit::Reset,
             _ => Exit::Silent,
         }
     }
@@ -48,13 +52,17 @@ impl Fault {
                 Exit::Silent => after_sends.filter(|sends| (1..=MOST_SENDS).contains(sends)),
                 Exit::Kill => Some(KILL),
                 Exit::Stop => Some(STOP),
+                Exit::Reset => Some(RESET),
             };
         }
         self
     }
 
-    /// Returns the name of its kind, or `kill` or `stop` for such a crash.
+    /// Returns the name of its kind, or `kill`, `stop` or `reset` for such a crash.
     pub fn name(&self) -> &'static str {
+        if self.exit() == Exit::Reset {
+            return "reset";
+        }
         let named = Exit::NAMED.iter().find(|(exit, _)| *exit == self.exit());
         named.map_or_else(|| FaultKind::name(self.kind()), |(_, name)| name)
     }

@@ -6,6 +6,7 @@ use crate::environment::link_fault::LinkFault;
 use crate::environment::setup::{Gst, Recovery};
 use crate::environment::target::Target;
 use crate::environment::target::Targets;
+use crate::interface::machine::MachineEvent;
 use crate::interface::message::Kinds;
 use crate::kernel::nemesis::{ClusterState, DrawId, FaultOccurrence, Nemesis};
 use crate::kernel::network::LinkRule;
@@ -119,6 +120,7 @@ impl World<'_> {
         if self.nemesis.active_faults.is_empty() {
             let claims = self.claims(&NodeSet::EMPTY, false);
             self.service.struck(self.now, self.clients.patience(), &claims);
+            self.tell_client_machines(MachineEvent::FirstFault);
         }
         let lasts = match &spec.fault {
             Fault::Deploy { target, down, pause, .. } => {
@@ -140,6 +142,7 @@ impl World<'_> {
         if spec.fault.exit() == Exit::Stop {
             self.stop_within_grace(active);
         }
+        self.begin_machine_fault(active, lasts.is_some());
         self.review_reach();
         if let Some(lasts) = lasts {
             self.after(lasts, Occurrence::StrikeEnd { active });
@@ -151,7 +154,9 @@ impl World<'_> {
     fn is_idle(&self, fault: &Fault) -> bool {
         match fault {
             Fault::Heal => self.network.cuts().next().is_none(),
-            Fault::Restart { .. } => self.up.len() == self.setup.nodes,
+            Fault::Restart { .. } => {
+                self.up.len() == self.setup.nodes && self.killed_machines().is_empty()
+            }
             Fault::Weather { weather, .. } => weather.is_nothing(),
             Fault::ClientCrash { .. } => true,
             _ => false,
@@ -226,6 +231,14 @@ impl World<'_> {
                 self.nemesis.active_faults[active].record.changed = nodes.len().into();
                 nodes.iter().for_each(|node| self.plan_clog(active, strike, node));
             }
+            Fault::Crash { target, .. } | Fault::Disk { target, .. }
+                if self.machine_fault(active).is_some() =>
+            {
+                let nodes = self.victims(active, strike, target);
+                self.write_on(active, &nodes);
+                self.nemesis.active_faults[active].record.changed = nodes.len().into();
+                self.nemesis.active_faults[active].held = nodes;
+            }
             Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
                 self.nemesis.active_faults[active].held =
                     self.crash_victims(active, strike, target);
@@ -244,14 +257,15 @@ impl World<'_> {
             }
             Fault::Restart { target } => {
                 let view = self.view();
-                let down: NodeSet =
-                    view.cluster.nodes().filter(|node| !view.up.contains(*node)).collect();
+                let mut down = self.killed_machines();
+                down.extend(view.cluster.nodes().filter(|node| !view.up.contains(*node)));
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
                 let chosen = Nemesis::resolve(target, &view, &down, &mut draw);
                 let chosen: NodeSet = chosen.iter().filter(|node| down.contains(*node)).collect();
                 self.label(active, format!("restart {chosen:?}"));
                 self.write_on(active, &chosen);
                 self.nemesis.active_faults[active].record.changed = chosen.len().into();
+                self.end_kills(&chosen);
                 chosen.iter().for_each(|node| self.restart(instance_of(node)));
             }
             Fault::Pause { target } => {
@@ -417,7 +431,11 @@ impl World<'_> {
         if matches!(self.nemesis.spec(strike).fault, Fault::Corrupt { .. }) {
             return;
         }
-        let released = self.release(active) | self.end_surges(active) | self.lift(active);
+        let held = self.nemesis.active_faults[active].held.clone();
+        let released = match self.machine_fault(active) {
+            Some(_) => !held.is_empty(),
+            None => self.release(active) | self.end_surges(active) | self.lift(active),
+        };
         self.nemesis.active_faults[active].over = true;
         let downed = std::mem::take(&mut self.nemesis.active_faults[active].downed);
         if mended || released || !downed.is_empty() {
@@ -427,6 +445,7 @@ impl World<'_> {
             let label = record.label.clone();
             self.step(StepKind::Fault, None, || format!("end of {label}"));
         }
+        self.end_machine_fault(active, &held);
         for node in downed.iter() {
             // The end of a deployment may come before its last node is due back, or at that instant.
             if matches!(self.nemesis.spec(strike).fault, Fault::Deploy { .. }) {
@@ -467,6 +486,7 @@ impl World<'_> {
         if self.setup.recovery == Recovery::Core {
             self.leave_to_a_core();
         }
+        self.tell_client_machines(MachineEvent::Calm);
     }
 
     /// Ends all faults but those that are permanent.

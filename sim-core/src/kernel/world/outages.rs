@@ -2,7 +2,8 @@
 
 use super::{Occurrence, World, instance_of};
 use crate::environment::fault::{CrashKeeps, Exit, Fault, FaultKind, Loss};
-use crate::interface::erased::Seen;
+use crate::interface::erased::{Input, Seen};
+use crate::interface::machine::MachineEvent;
 use crate::interface::message::DiskMark;
 use crate::interface::protocol::Assumptions;
 use crate::kernel::nemesis::{DrawId, Nemesis};
@@ -46,6 +47,11 @@ impl World<'_> {
         self.close_connections_of(owned);
         for identity in victims.iter() {
             let instance = instance_of(identity);
+            if self.facts.is_machine && loss == Loss::Everything {
+                // Even a paused machine must hear this, and none can act on it any more.
+                self.call_plainly(instance, Some(&Input::Machine(MachineEvent::Wiped)));
+                assert!(self.actions.is_empty(), "a machine that is wiped has no effects");
+            }
             self.end_process(instance);
             let formats = self.facts.detects_disk_loss && self.is_at_least(Edition::V4);
             let node = &mut self.nodes[instance.index()];

@@ -1,0 +1,87 @@
+//! Tells [machines](crate::machine) of the faults that they carry out themselves. To the kernel, they stay up meanwhile.
+
+use super::{World, instance_of};
+use crate::environment::fault::{DiskTrouble, Exit, Fault};
+use crate::interface::erased::Input;
+use crate::interface::machine::{MachineEvent, MachineFault};
+use crate::values::id::{NodeId, NodeSet};
+
+impl World<'_> {
+    /// `None` if the kernel carries this fault out.
+    pub(super) fn machine_fault(&self, active: usize) -> Option<MachineFault> {
+        let fault = &self.nemesis.spec(self.nemesis.active_faults[active].strike).fault;
+        match (fault, fault.exit()) {
+            _ if !self.facts.is_machine => None,
+            (_, Exit::Kill) => Some(MachineFault::Kill),
+            (_, Exit::Reset) => Some(MachineFault::Reset),
+            _ if !self.facts.returns_disk_errors => None,
+            (Fault::Disk { trouble: DiskTrouble::Full, .. }, _) => Some(MachineFault::DiskFull),
+            (Fault::Disk { trouble: DiskTrouble::Fail, .. }, _) => Some(MachineFault::DiskFail),
+            _ => None,
+        }
+    }
+
+    fn tell_machine(&mut self, node: NodeId, event: MachineEvent) {
+        if self.nodes[node.index()].is_up() {
+            self.submit(instance_of(node), Input::Machine(event));
+        }
+    }
+
+    pub(super) fn tell_client_machines(&mut self, event: MachineEvent) {
+        if self.facts.is_machine && self.facts.clients_on_network {
+            for client in Vec::from_iter(self.clients.ids()) {
+                self.tell_machine(self.common.cluster.node_of(client), event);
+            }
+        }
+    }
+
+    pub(super) fn begin_machine_fault(&mut self, active: usize, has_end: bool) {
+        let Some(fault) = self.machine_fault(active) else { return };
+        let nodes = self.nemesis.active_faults[active].held.clone();
+        for node in nodes.iter() {
+            self.tell_machine(node, MachineEvent::Begins(fault));
+        }
+
+        // Any other fault without an end is permanent, but a reset then takes only the connections of this moment.
+        if fault == MachineFault::Reset && !has_end {
+            self.end_machine_fault(active, &nodes);
+        }
+    }
+
+    /// Ends a fault at those of these nodes that have it.
+    pub(super) fn end_machine_fault(&mut self, active: usize, nodes: &NodeSet) {
+        let Some(fault) = self.machine_fault(active) else { return };
+        for node in nodes.iter() {
+            if self.nemesis.active_faults[active].held.remove(node) {
+                self.tell_machine(node, MachineEvent::Ends(fault));
+            }
+        }
+    }
+
+    pub(super) fn ready_machine(&mut self, node: NodeId) {
+        for active in 0..self.nemesis.active_faults.len() {
+            if self.nemesis.active_faults[active].held.contains(node)
+                && let Some(fault) = self.machine_fault(active)
+            {
+                self.tell_machine(node, MachineEvent::Begins(fault));
+            }
+        }
+        self.tell_machine(node, MachineEvent::Ready);
+    }
+
+    /// The machines whose process a kill keeps from starting.
+    pub(super) fn killed_machines(&self) -> NodeSet {
+        self.kills().flat_map(|active| self.nemesis.active_faults[active].held.iter()).collect()
+    }
+
+    pub(super) fn end_kills(&mut self, nodes: &NodeSet) {
+        for active in Vec::from_iter(self.kills()) {
+            self.end_machine_fault(active, nodes);
+        }
+    }
+
+    fn kills(&self) -> impl Iterator<Item = usize> {
+        let count = if self.facts.is_machine { self.nemesis.active_faults.len() } else { 0 };
+        (0..count).filter(|active| self.machine_fault(*active) == Some(MachineFault::Kill))
+    }
+}
