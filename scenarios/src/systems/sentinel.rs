@@ -2,10 +2,8 @@
 
 mod reader;
 
-use protocols::replication::primary_backup::Config;
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
-use sim_core::process::Process;
 use sim_core::time::Duration;
 
 use super::case::CUTS;
@@ -60,7 +58,17 @@ key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models
 HIDDEN,
 ];
 
+/// Without the built-in protocols, no run has this preset.
+#[cfg(not(feature = "built-in"))]
+const fn lacks_sentinels(_: &Runs<'_>) -> bool {
+    true
+}
+
+#[cfg(feature = "built-in")]
 fn lacks_sentinels(runs: &Runs<'_>) -> bool {
+    use protocols::replication::primary_backup::Config;
+    use sim_core::process::Process;
+
     let mut keys = runs.protocol.as_object().cloned().unwrap_or_default();
     keys.retain(|key, _| !Process::NAMES.contains(&key.as_str()));
     !serde_json::from_value(keys.into()).is_ok_and(|config: Config| config.has_sentinels())
