@@ -6,6 +6,11 @@ use sim_core::trace::{Link, Step, Trace};
 
 /// The first event in which two runs differ; `None` if they went alike. Event 0 is the beginning.
 pub fn first(one: &Trace, other: &Trace) -> Option<u64> {
+    // Most runs that are compared are equal, which takes no search for the steps of each event.
+    if one.links == other.links && one.steps == other.steps {
+        return None;
+    }
+
     let place_of = |link: &Link| (link.at, link.kind, link.node);
     let most = one.links.len().max(other.links.len()) as u64;
     (0..most).find(|event| {
