@@ -60,6 +60,7 @@ pub(super) struct Cell<'a> {
     /// The runs of the case that has the fewest. Cases share their seeds, so their runs are not independent.
     pub(super) trials: u64,
     /// What a case that never recovers lacks.
+    #[cfg_attr(not(feature = "charts"), expect(dead_code, reason = "only the chart shows it"))]
     pub(super) shortfall: Option<String>,
     /// Why it does not recover, or has its status.
     pub(super) reason: Option<String>,
