@@ -167,6 +167,9 @@ impl World<'_> {
     #[cold]
     fn apply(&mut self, active: usize, strike: FaultOccurrence, fault: &Fault) {
         match fault {
+            Fault::Partition { .. } if self.facts.is_machine && self.setup.nodes == 1 => {
+                self.cut_off_clients(active);
+            }
             Fault::Partition { groups } => {
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
                 let view = self.view();

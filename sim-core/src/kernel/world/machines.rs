@@ -2,9 +2,13 @@
 
 use super::{World, instance_of};
 use crate::environment::fault::{DiskTrouble, Exit, Fault};
+use crate::environment::link_fault::LinkFault;
 use crate::interface::erased::Input;
 use crate::interface::machine::{MachineEvent, MachineFault};
+use crate::interface::message::Kinds;
+use crate::kernel::network::LinkRule;
 use crate::values::id::{NodeId, NodeSet};
+use crate::values::rng::Ratio;
 
 impl World<'_> {
     /// `None` if the kernel carries this fault out.
@@ -67,6 +71,25 @@ impl World<'_> {
             }
         }
         self.tell_machine(node, MachineEvent::Ready);
+    }
+
+    /// Clients usually stay with the larger side. A single server has no other, so a partition separates it from them.
+    pub(super) fn cut_off_clients(&mut self, active: usize) {
+        let server = NodeSet::from_iter([NodeId(0)]);
+        let clients: NodeSet =
+            self.clients.ids().map(|client| self.common.cluster.node_of(client)).collect();
+        self.write(active, Clone::clone);
+        self.label(active, format!("partition {server:?} | clients"));
+
+        for (senders, receivers) in [(&server, &clients), (&clients, &server)] {
+            self.network.set_in(LinkRule {
+                link_fault: LinkFault::Loss { probability: Ratio::ALWAYS },
+                senders: Some(senders.clone()),
+                receivers: Some(receivers.clone()),
+                kinds: Kinds::ALL,
+                strike: active,
+            });
+        }
     }
 
     /// The machines whose process a kill keeps from starting.
