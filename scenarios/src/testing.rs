@@ -2,6 +2,7 @@
 
 pub(crate) mod words;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use records::guard::guarded;
@@ -14,7 +15,9 @@ use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
 use crate::debug::explanation::{self, Explanation, Record};
 use crate::debug::policy::Policy;
-use crate::debug::search::{Budget, Corpus, Finding, Observer, Report, Request, Search, TestModel};
+use crate::debug::search::{
+    Budget, Corpus, FIRST_RUN, Finding, Observer, Report, Request, Search, TestModel,
+};
 use crate::debug::shrink;
 use crate::load::point::Point;
 
@@ -37,6 +40,8 @@ pub struct Task {
     pub shrink_for: std::time::Duration,
     /// Hears of a failure as soon as it is saved.
     pub announce: fn(&str),
+    /// Called once after each run that [`Found::runs`] counts, before any other case is run.
+    pub after_run: fn(),
 }
 
 impl Task {
@@ -51,6 +56,7 @@ impl Task {
             first_seed: 0,
             shrink_for: std::time::Duration::from_mins(1),
             announce: |_| {},
+            after_run: || {},
         }
     }
 }
@@ -65,6 +71,10 @@ pub struct Found {
     pub undecided: u64,
     /// Their virtual time.
     pub simulated: Duration,
+    /// For each kind of fault that a test can name, the runs in which it had an effect.
+    pub faults: BTreeMap<&'static str, u64>,
+    /// The kinds that this test has named.
+    pub named: BTreeSet<&'static str>,
     /// The kept cases that were run.
     pub replayed: usize,
     /// Why others were not.
@@ -73,6 +83,8 @@ pub struct Found {
     pub counterexample: Option<Counterexample>,
     /// Where two runs of one seed differ first.
     pub difference: Option<String>,
+    /// Whether only the first of those differs, as when it has set a static.
+    pub is_first_run_special: bool,
 }
 
 /// A run that fails.
@@ -148,14 +160,19 @@ fn run(task: &Task) -> Result<Found, String> {
         test: Some(TestModel { kinds: kinds.as_deref(), words }),
     };
     let search = Search::new(&request);
-    if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(**kind)) {
+    if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(kind)) {
         return Err(format!(
-            "the search cannot draw `{}`: it is outside the fault model of this test",
-            kind.name()
+            "the search cannot draw `{kind}`: it is outside the fault model of this test"
         ));
     }
 
-    let mut client = Client { task, shrinking: None };
+    let policy = Policy::of(task.entry);
+    let written = &scenario.points[0].simulation.setup().faults;
+    let mut named = BTreeSet::from_iter(kinds.iter().flatten().copied());
+    named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
+
+    let faults = policy.names().map(|name| (name, 0)).collect();
+    let mut client = Client { task, faults, shrinking: None };
     let Report { replayed, tally, finding, difference } = search.run(&mut client);
     if let Some((file, reason)) = replayed.invalid.first() {
         return Err(format!(
@@ -182,20 +199,35 @@ fn run(task: &Task) -> Result<Found, String> {
         runs: tally.runs,
         undecided: tally.undecided,
         simulated: tally.simulated,
+        faults: client.faults,
+        named,
         replayed: replayed.count,
         notes,
         counterexample,
+        is_first_run_special: difference.as_ref().is_some_and(|text| text.starts_with(FIRST_RUN)),
         difference,
     })
 }
 
 struct Client<'a> {
     task: &'a Task,
+    faults: BTreeMap<&'static str, u64>,
     /// Runs from the moment of a finding.
     shrinking: Option<Stopwatch>,
 }
 
 impl Observer for Client<'_> {
+    fn ran(&mut self, point: &Point, outcome: &Outcome) {
+        let (policy, specs) = (Policy::of(point.entry), &point.simulation.setup().faults);
+        let effective = outcome.strikes.iter().filter(|strike| strike.changed > 0);
+        for name in
+            BTreeSet::from_iter(effective.map(|strike| policy.name(&specs[strike.fault].fault)))
+        {
+            *self.faults.entry(name).or_default() += 1;
+        }
+        (self.task.after_run)();
+    }
+
     fn found(&mut self, finding: &Finding) {
         self.shrinking = Some(Stopwatch::start());
         if let Some(kept) = &finding.kept

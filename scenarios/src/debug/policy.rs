@@ -7,12 +7,19 @@ use sim_core::target::Target;
 use crate::base::registry;
 use crate::load::point::Point;
 
+pub(crate) const KILL: &str = "kill";
+pub(crate) const RESET: &str = "reset";
+
 /// The rules by which cases are drawn, replayed and shrunk for one kind of code.
 pub(crate) struct Policy {
     /// Kinds of fault that cannot be injected.
     pub(crate) unsupported: &'static [Kind],
     /// Kinds that are drawn only if a test names them, whatever the contract says.
     pub(crate) on_request: &'static [Kind],
+    /// The values of a crash's `how` that are kinds of their own: a test names them, and shrinking keeps them.
+    pub(crate) exits: &'static [&'static str],
+    /// Settings that a saved case does not get if it is older than they are, because its failure may depend on that.
+    pub(crate) later_settings: &'static [&'static str],
     /// Whether the kernel knows the messages, records and roles of the nodes. Audits need that, and so do faults that
     /// choose among them.
     pub(crate) sees_inside: bool,
@@ -29,6 +36,8 @@ impl Policy {
     const PROTOCOL: Self = Self {
         unsupported: &[],
         on_request: &[],
+        exits: &[],
+        later_settings: &[],
         sees_inside: true,
         aims_at_disk: false,
         allows_permanent_crashes: true,
@@ -45,7 +54,9 @@ impl Policy {
             Kind::Rollback,
             Kind::DiskCorrupt,
         ],
-        on_request: &[Kind::Wipe, Kind::DiskLie],
+        on_request: &[Kind::Wipe, Kind::DiskLie, Kind::DiskFull, Kind::DiskFail],
+        exits: &[KILL, RESET],
+        later_settings: &["protocol.tearing"],
         sees_inside: false,
         aims_at_disk: true,
         allows_permanent_crashes: false,
@@ -56,18 +67,29 @@ impl Policy {
         if registry::declared(entry, "x-hosted") == true { &Self::HOSTED } else { &Self::PROTOCOL }
     }
 
+    /// The kind of a fault, as a test names it.
+    pub(crate) fn name(&self, fault: &Fault) -> &'static str {
+        if self.exits.contains(&fault.name()) { fault.name() } else { fault.kind().name() }
+    }
+
+    /// All kinds that a test can name.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
+        let kinds = Kind::ALL.iter().filter(|info| !self.unsupported.contains(&info.kind));
+        self.exits.iter().copied().chain(kinds.map(|info| info.name))
+    }
+
     /// Refuses a written fault that would not do what its words say.
     pub(crate) fn check(&self, fault: &Fault) -> Result<(), String> {
         let is_role = |target: &Target| {
             matches!(target, Target::Leader | Target::Followers | Target::LeaderRegion)
         };
-        let is_special_crash =
-            fault.exit() != Exit::Silent || matches!(fault, Fault::Crash { keeps: Some(_), .. });
 
         let reason = if self.unsupported.contains(&fault.kind()) {
             "this kind needs a `Protocol`"
-        } else if !self.sees_inside && is_special_crash {
-            "their only crash is a power failure; write crash=n0"
+        } else if !self.sees_inside && fault.exit() == Exit::Stop {
+            "they get no signals; write `kill`"
+        } else if !self.sees_inside && matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
+            "their files draw their own losses; remove `keeps`"
         } else if !self.sees_inside && fault.targets().iter().any(is_role) {
             "Synod does not know their leader; name a node, or `random`"
         } else {
@@ -83,7 +105,8 @@ impl Policy {
             let kind = spec.fault.kind();
             let is_crash = kind.info().knobs.contains(&"restart_after");
             let must_end = if is_crash { !self.allows_permanent_crashes } else { kind.lasts() };
-            count += usize::from(must_end && spec.lasts.is_none());
+            count +=
+                usize::from(must_end && spec.lasts.is_none() && spec.fault.exit() != Exit::Reset);
         }
         count
     }

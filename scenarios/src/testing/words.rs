@@ -1,10 +1,8 @@
 //! The words of a test, as a scenario.
 
-use sim_core::fault::FaultKind;
-
 use super::Task;
 use crate::base::diagnostic::{clean, nearest};
-use crate::debug::policy::Policy;
+use crate::debug::policy::{KILL, Policy, RESET};
 use crate::load::arguments::{Arguments, Baselines, Inherited, Subject};
 use crate::load::catalog::PROTOCOL;
 use crate::load::form;
@@ -13,12 +11,13 @@ use crate::load::vocabulary::Vocabulary;
 use crate::load::word::{NONE, Word};
 
 /// The scenario, and the kinds of fault that are drawn if the test names them.
-pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), String> {
+pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<&'static str>>), String> {
+    let policy = Policy::of(task.entry);
     let vocabulary = Vocabulary::of(task.entry);
     let mut arguments = Arguments::default();
-    add(&task.settings, &vocabulary, &mut arguments)?;
+    add(&task.settings, &vocabulary, policy, &mut arguments)?;
     let first_fault = arguments.words.len();
-    add(task.faults.as_deref().unwrap_or_default(), &vocabulary, &mut arguments)?;
+    add(task.faults.as_deref().unwrap_or_default(), &vocabulary, policy, &mut arguments)?;
     arguments.join_times();
 
     // A kind without keys is for the search to draw, and no fault of the scenario.
@@ -29,7 +28,7 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), St
         {
             return Err(format!("`{name}` has a limit, but a test checks invariants only"));
         }
-        if let Some(kind) = bare_kind(word)
+        if let Some(kind) = bare_kind(word, policy)
             && place >= first_fault
         {
             kinds.push(kind);
@@ -37,7 +36,6 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), St
         }
     }
 
-    let policy = Policy::of(task.entry);
     let reference = format!("{PROTOCOL}{}", task.entry.name);
     let baselines = Baselines::default();
     let baseline = baselines.get(&reference);
@@ -67,13 +65,28 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<FaultKind>>), St
     Ok((scenario, task.faults.is_some().then_some(kinds)))
 }
 
-fn add(texts: &[String], vocabulary: &Vocabulary, arguments: &mut Arguments) -> Result<(), String> {
+fn add(
+    texts: &[String],
+    vocabulary: &Vocabulary,
+    policy: &Policy,
+    arguments: &mut Arguments,
+) -> Result<(), String> {
     for text in texts {
+        // The command line has no resets. One takes the keys of a crash, of which it is a form.
+        if let Some(target) =
+            text.strip_prefix(RESET).filter(|rest| rest.is_empty() || rest.starts_with('='))
+            && policy.exits.contains(&RESET)
+            && arguments.read(&format!("crash{target}"), false, vocabulary)
+            && let Some(Word::Fault { keys, .. }) = arguments.words.last_mut()
+        {
+            keys.insert("how".to_owned(), RESET.into());
+            continue;
+        }
         if text == NONE || arguments.read(text, false, vocabulary) {
             continue;
         }
 
-        let kinds = Vec::from_iter(FaultKind::ALL.iter().map(|info| info.name));
+        let kinds = Vec::from_iter(policy.names());
         let help = match nearest(text, &kinds) {
             Some(kind) => format!("did you mean `{kind}`?"),
             None => format!("the kinds are {}", kinds.join(" ")),
@@ -83,8 +96,13 @@ fn add(texts: &[String], vocabulary: &Vocabulary, arguments: &mut Arguments) -> 
     Ok(())
 }
 
-fn bare_kind(word: &Word) -> Option<FaultKind> {
+fn bare_kind(word: &Word, policy: &Policy) -> Option<&'static str> {
     let Word::Fault { keys, .. } = word else { return None };
-    let name = keys.get("kind")?.as_str().filter(|name| keys.len() == 1 && !form::is_exit(name))?;
-    Some(form::kind(name)?.kind)
+    let how = keys.get("how").and_then(|how| how.as_str());
+    match (keys.get("kind")?.as_str()?, keys.len()) {
+        (_, 2) if how == Some(RESET) => Some(RESET),
+        (KILL, 1) if policy.exits.contains(&KILL) => Some(KILL),
+        (name, 1) if !form::is_exit(name) => Some(form::kind(name)?.name),
+        _ => None,
+    }
 }

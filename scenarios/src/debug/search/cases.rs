@@ -1,9 +1,10 @@
 //! The scenario of each run: its size, its settings, its load and its faults.
 
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
 use records::guard::{guarded, shielded};
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
-use sim_core::fault::FaultKind;
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::setup::Setup;
 use sim_core::simulation::Simulation;
@@ -18,7 +19,7 @@ use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
 use crate::load::scenario::Scenario;
 use crate::load::variant;
-use sim_core::outcome::Verdict;
+use sim_core::outcome::{Outcome, Verdict};
 
 /// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
 const FEATURES: &str = "x-features";
@@ -74,9 +75,11 @@ struct Base<'a> {
     is_set: Box<dyn Fn(&str) -> bool + Sync + 'a>,
     changes_members: bool,
     /// The only kinds of fault that are drawn.
-    only: Option<&'a [FaultKind]>,
+    only: Option<&'a [&'a str]>,
     /// Whether every case has the faults and the load of the scenario.
     is_whole: bool,
+    /// The most writes and syncs of a run so far, if faults are aimed at those.
+    disk_events: AtomicU64,
     timeout: Duration,
     patience: Duration,
 }
@@ -136,7 +139,7 @@ impl<'a> Swarm<'a> {
     }
 
     /// The cases of a test, which keep the faults and the load that it has written.
-    pub(crate) fn of_test(scenario: &'a Scenario, only: Option<&'a [FaultKind]>) -> Self {
+    pub(crate) fn of_test(scenario: &'a Scenario, only: Option<&'a [&'a str]>) -> Self {
         let mut swarm = Self::new(scenario);
         for base in &mut swarm.bases {
             base.only = only;
@@ -149,8 +152,16 @@ impl<'a> Swarm<'a> {
     }
 
     /// Whether cases have faults of this kind.
-    pub(crate) fn draws(&self, kind: FaultKind) -> bool {
-        self.bases.iter().any(|it| it.stage(it.point.simulation.as_ref()).allows(kind))
+    pub(crate) fn draws(&self, kind: &str) -> bool {
+        self.bases.iter().any(|it| it.stage(it.point.simulation.as_ref()).draws(kind))
+    }
+
+    /// Learns how many disk events there are to aim at. A test makes one run at a time, so its cases still repeat.
+    pub(super) fn learn(&self, case: &Case, outcome: &Outcome) {
+        if Policy::of(case.point.entry).aims_at_disk {
+            let events = outcome.marks.iter().map(|(_, count)| *count).sum();
+            self.bases[case.base].disk_events.fetch_max(events, Relaxed);
+        }
     }
 
     /// The resolved settings of the point that a case was drawn around.
@@ -292,6 +303,7 @@ impl<'a> Base<'a> {
             is_set: Box::new(is_set),
             only: None,
             is_whole: false,
+            disk_events: AtomicU64::new(0),
             changes_members: point::build("", point::settings(&with_member), Vec::new()).is_ok(),
             // The liveness timeout is at least twenty of the longest timers.
             timeout: part(patience, 20).max(Duration::from_millis(1)),
@@ -343,6 +355,12 @@ impl<'a> Base<'a> {
             set(&mut document, "network.fifo", json!(dice.one_in(3)));
             drawn.push("network.fifo".to_owned());
         }
+        // No crash can come during a sync that takes no time.
+        let is_instant = document["disk"]["sync"] == json!(Duration::ZERO);
+        if Policy::of(self.point.entry).aims_at_disk && is_instant && !(self.is_set)("disk.sync") {
+            set(&mut document, "disk.sync", json!("100us"));
+            drawn.push("disk.sync".to_owned());
+        }
         let stage = Stage {
             has_program: (self.is_set)(ATTACK) || drawn.iter().any(|path| path == ATTACK),
             has_rate: !document["workload"]["rate"].is_null(),
@@ -378,6 +396,7 @@ impl<'a> Base<'a> {
                 events(has_leader)
             },
             only: self.only,
+            disk_events: self.disk_events.load(Relaxed),
             policy,
             has_leader,
             hands_over: simulation.hands_over(),

@@ -6,6 +6,9 @@ use sim_core::outcome::Outcome;
 use crate::load::point::Point;
 use crate::runs::divergence;
 
+/// How a difference begins if the repetitions agree with each other.
+pub(crate) const FIRST_RUN: &str = "the first run";
+
 /// Repeats a run twice with a trace, and says where the three differ.
 pub(super) fn difference(point: &Point, first: &Outcome) -> Option<String> {
     let seed = first.seed;
@@ -17,7 +20,7 @@ pub(super) fn difference(point: &Point, first: &Outcome) -> Option<String> {
         // Code that initialises a static behaves differently only the first time.
         let differs = again.fingerprint != first.fingerprint;
         return differs
-            .then(|| format!("the first run of seed {seed} differs from its repetitions."));
+            .then(|| format!("{FIRST_RUN} of seed {seed} differs from its repetitions."));
     };
 
     let place = divergence::first_step(&one, &other, event);

@@ -7,7 +7,7 @@ use records::guard::{counted, guarded};
 use sim_core::outcome::{Outcome, Verdict};
 
 use super::cases::Case;
-use super::{Budget, Search, Tally, determinism};
+use super::{Budget, Observer, Search, Tally, determinism};
 use crate::debug::shrink::{Failure, judged};
 
 /// The runs of a batch, at a cost of one for each event. This must not depend on the number of threads.
@@ -61,7 +61,7 @@ impl Search<'_> {
         }
     }
 
-    pub(super) fn draw_batch(&self, tally: &mut Tally) -> Batch {
+    pub(super) fn draw_batch(&self, tally: &mut Tally, observer: &mut dyn Observer) -> Batch {
         let (count, most_events) = self.batch_size(tally);
 
         // A bug can make runs very slow, so none begins after one that is certain to end the search. Which of the later
@@ -98,6 +98,8 @@ impl Search<'_> {
             tally.spend(made.as_ref().map_or(0, |(run, _)| run.events), self.event_cost());
             let Some((run, difference)) = made else { continue };
             tally.add(&run.case, &run.outcome, &self.swarm);
+            self.swarm.learn(&run.case, &run.outcome);
+            observer.ran(&run.case.point, &run.outcome);
 
             if let Some(failure) = self.failure_of(&run) {
                 if let Some(count) = tally.skipped.get_mut(&failure.reason) {

@@ -7,7 +7,8 @@ use sim_core::protocol::{Contract, Premises};
 use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
-use crate::debug::policy::Policy;
+use crate::debug::policy::{Policy, RESET};
+use crate::load::form;
 
 /// What a schedule is drawn for.
 pub(super) struct Stage<'a> {
@@ -20,8 +21,10 @@ pub(super) struct Stage<'a> {
     /// The kinds of protocol event that the protocol announces.
     pub(super) events: Vec<Json>,
     /// The only kinds that are drawn, if a test names them.
-    pub(super) only: Option<&'a [Kind]>,
+    pub(super) only: Option<&'a [&'a str]>,
     pub(super) policy: &'static Policy,
+    /// How many writes and syncs of hosted code a fault can wait for.
+    pub(super) disk_events: u64,
     pub(super) has_leader: bool,
     /// Whether an attack of the protocol's own is chosen, which only the strategy `program` carries out.
     pub(super) has_program: bool,
@@ -49,13 +52,16 @@ const FREQUENT: [Kind; 9] = [
     Kind::Delay,
 ];
 
+/// Kills and resets are drawn as often as partitions.
+const EXIT_WEIGHT: usize = 5;
+
 impl Stage<'_> {
     /// Whether safety is guaranteed under a kind of fault, as long as it takes no more nodes than are tolerated.
     pub(super) fn allows(&self, kind: Kind) -> bool {
         let (safety, premises) = (self.contract.safety, self.premises);
         let is_asynchronous = safety.synchrony.is_none();
         match kind {
-            _ if self.only.is_some_and(|only| !only.contains(&kind)) => false,
+            _ if self.only.is_some_and(|only| !only.contains(&kind.name())) => false,
             _ if self.policy.unsupported.contains(&kind) => false,
             _ if self.policy.on_request.contains(&kind) => self.only.is_some(),
             Kind::Corrupt => safety.byzantine > 0,
@@ -91,15 +97,27 @@ impl Stage<'_> {
         }
     }
 
+    /// The same for a kind as a test names it.
+    pub(super) fn draws(&self, name: &str) -> bool {
+        if self.policy.exits.contains(&name) {
+            return self.only.is_none_or(|only| only.contains(&name));
+        }
+        form::kind(name).is_some_and(|info| self.allows(info.kind))
+    }
+
     /// The schedule of the case with this number: a few kinds, and a few faults of them.
     pub(super) fn schedule(&self, number: u64, dice: &mut Dice) -> Vec<Json> {
-        if self.policy.aims_at_disk && number % 4 == 2 && self.allows(Kind::Crash) {
-            return vec![self.lone_crash(number / 4, dice)];
+        if let Some(faults) = self.of_recovery(number, dice) {
+            return faults;
         }
         let all = Kind::ALL.iter().map(|info| info.kind).filter(|kind| *kind != Kind::Corrupt);
         let mut allowed: Vec<Kind> = all.chain(FREQUENT).chain(FREQUENT).collect();
         allowed.extend([Kind::Add, Kind::Remove, Kind::Remove, Kind::Wipe, Kind::Wipe]);
         allowed.retain(|kind| self.allows(*kind));
+        let mut allowed = Vec::from_iter(allowed.into_iter().map(|kind| (kind, None)));
+        for how in self.policy.exits.iter().filter(|how| self.draws(how)) {
+            allowed.extend([(Kind::Crash, Some(*how)); EXIT_WEIGHT]);
+        }
         let count = dice.pick(&[1, 2, 2, 3, 3, 4, 6]);
         let kinds = dice.some(&allowed, count);
         let mut faults = Vec::new();
@@ -115,7 +133,7 @@ impl Stage<'_> {
             return faults;
         }
         for _ in 0..dice.pick(&[0, 1, 2, 3, 4, 5, 6, 8, 12, 16]) {
-            let kind = dice.pick(&kinds);
+            let (kind, how) = dice.pick(&kinds);
             // Factors multiply, and a write or a message that they slow down would outlast all faults.
             let is_factor = [Kind::DiskSlow, Kind::SlowLink, Kind::Surge].contains(&kind);
             if is_factor && faults.iter().any(|fault| fault["kind"] == kind.name()) {
@@ -123,8 +141,14 @@ impl Stage<'_> {
             }
             let mut fault = self.fault(kind, dice);
             fault["kind"] = json!(kind.name());
+            if let Some(how) = how {
+                fault.as_object_mut().expect("a fault is a table").remove("after_sends");
+                fault["how"] = json!(how);
+            }
             self.set_time(&mut fault, dice);
+            let kill = self.kill_after_disk_error(&fault, dice);
             faults.push(fault);
+            faults.extend(kill);
         }
         // A bad network throughout reorders and drops what single faults would leave alone.
         let [start, span] = self.window;
@@ -151,21 +175,6 @@ impl Stage<'_> {
             _ => {}
         }
         faults
-    }
-
-    /// Each node and then all, at each of the first writes and syncs in turn. Among other faults, few operations get that far.
-    fn lone_crash(&self, turn: u64, dice: &mut Dice) -> Json {
-        let targets = u64::from(self.nodes) + 1;
-        let target = if turn.is_multiple_of(targets) {
-            "all".to_owned()
-        } else {
-            format!("n{}", turn % targets - 1)
-        };
-        let down = part(self.timeout, dice.pick(&[1, 10, 100]));
-        json!({
-            "kind": Kind::Crash.name(), "target": target, "on": "marked", "nth": 1 + turn / targets % 48,
-            "until": time(self.window[0] + self.window[1]), "restart_after": time(down),
-        })
     }
 
     /// Synchrony binds correct nodes only, so a Byzantine one may lie and also be some rounds late.
@@ -218,7 +227,9 @@ impl Stage<'_> {
 
     fn set_time(&self, fault: &mut Json, dice: &mut Dice) {
         let [start, span] = self.window;
-        let is_aimed = self.policy.aims_at_disk && fault["kind"] == Kind::Crash.name();
+        let is_of_disk =
+            matches!(form::kind_of(fault), Some(Kind::Crash | Kind::DiskFull | Kind::DiskFail));
+        let is_aimed = self.disk_events > 0 && is_of_disk && fault["how"] != RESET;
         if self.policy.aims_at_disk && !is_aimed || !dice.one_in(if is_aimed { 2 } else { 4 }) {
             fault["at"] = time(start + dice.within(span));
             return;

@@ -12,6 +12,7 @@
 
 mod dice;
 mod faults;
+mod recovery;
 mod cases;
 mod origin;
 mod corpus;
@@ -23,13 +24,15 @@ mod finding;
 #[cfg(feature = "command-line")]
 pub(crate) mod necessity;
 
-use sim_core::fault::FaultKind;
+use sim_core::outcome::Outcome;
 
 use self::cases::Swarm;
 pub(crate) use self::corpus::Corpus;
+pub(crate) use self::determinism::FIRST_RUN;
 pub(crate) use self::finding::Finding;
 use self::replay::Replayed;
 pub(crate) use self::tally::{Budget, Tally};
+use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 
 /// What is searched, and for how long.
@@ -47,7 +50,7 @@ pub(crate) struct Request<'a> {
 /// invariants may count on them.
 pub(crate) struct TestModel<'a> {
     /// The only kinds of fault that are drawn.
-    pub(crate) kinds: Option<&'a [FaultKind]>,
+    pub(crate) kinds: Option<&'a [&'a str]>,
     /// Its faults as they were typed.
     pub(crate) words: String,
 }
@@ -58,6 +61,9 @@ pub(crate) trait Observer: Sync {
     fn goes_on(&mut self, _tally: &Tally) -> bool {
         true
     }
+
+    /// Hears once of each drawn case that was run.
+    fn ran(&mut self, _point: &Point, _outcome: &Outcome) {}
 
     /// Hears of a counterexample that has been saved, before it is shrunk.
     fn found(&mut self, finding: &Finding);
@@ -91,7 +97,7 @@ impl<'a> Search<'a> {
     }
 
     /// Whether cases have faults of this kind.
-    pub(crate) fn draws(&self, kind: FaultKind) -> bool {
+    pub(crate) fn draws(&self, kind: &str) -> bool {
         self.swarm.draws(kind)
     }
 
@@ -116,7 +122,7 @@ impl<'a> Search<'a> {
         }
 
         while report.tally.progress() < 100 && observer.goes_on(&report.tally) {
-            let batch = self.draw_batch(&mut report.tally);
+            let batch = self.draw_batch(&mut report.tally, observer);
             report.difference = batch.difference;
 
             if let Some(run) = batch.counterexample {

@@ -7,6 +7,7 @@ use sim_core::settings::{self, Value};
 
 use super::Request;
 use crate::base::diagnostic::clean;
+use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, in_toml, of_system};
 use crate::load::data::DRAWN;
 use crate::load::point::{self, Edit, Point, at};
@@ -87,12 +88,14 @@ impl Origin {
         paths.sort();
         paths.dedup();
 
+        let later = Policy::of(saved.entry).later_settings;
         let saved = saved.resolved();
         let current = current.resolved();
         let mut edits = Vec::new();
         for path in paths {
             let value = at(&current, &path);
-            if at(&saved, &path) != value && !OF_CODE.contains(&path.as_str()) {
+            let is_later = later.contains(&path.as_str()) && at(&saved, &path).is_none();
+            if at(&saved, &path) != value && !is_later && !OF_CODE.contains(&path.as_str()) {
                 edits.push((path, value.map(point::settings)));
             }
         }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use records::guard::guarded;
 use serde_json::{Value as Json, json};
-use sim_core::fault::FaultKind;
+use sim_core::fault::{Exit, FaultKind};
 use sim_core::outcome::{Outcome, Verdict};
 
 use super::Search;
@@ -214,14 +214,14 @@ impl Search<'_> {
                 .setup()
                 .faults
                 .iter()
-                .all(|spec| self.draws(spec.fault.kind()));
+                .all(|spec| self.draws(Policy::of(saved.point.entry).name(&spec.fault)));
         could_be_drawn || saved.origin.faults.as_ref() == Some(&test.words)
     }
 
     /// The case with one drawn crash moved to a write or a sync, for each crash and each of those. An edit to the code
     /// shifts all times, and with them the moment that a crash has to hit.
     fn aimed_anew(&self, saved: &Saved) -> Vec<Json> {
-        if !Policy::of(saved.point.entry).aims_at_disk || !self.draws(FaultKind::Crash) {
+        if !Policy::of(saved.point.entry).aims_at_disk {
             return Vec::new();
         }
 
@@ -239,7 +239,7 @@ impl Search<'_> {
         let mut variants = vec![document.clone()];
         let faults = &saved.point.simulation.setup().faults;
         for (place, spec) in faults.iter().enumerate().skip(self.written_faults()) {
-            if spec.fault.kind() == FaultKind::Crash {
+            if spec.fault.kind() == FaultKind::Crash && spec.fault.exit() != Exit::Reset {
                 variants
                     .extend((1..=marks.min(MOST_MARKS)).map(|nth| aimed(&document, place, nth)));
             }

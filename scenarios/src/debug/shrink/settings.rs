@@ -46,7 +46,12 @@ impl Shrinker<'_> {
                 .filter_map(|it| it.split_once('.'))
                 .any(|(section, key)| path.starts_with(&document::below(section, key)))
         };
-        settings.retain(|path| !is_fixed(path) && !stays(path));
+        // Without its `how`, a kill would be a power failure, which the test may not claim to survive.
+        let is_kind = |path: &Path| {
+            !self.policy.exits.is_empty()
+                && matches!(path.last(), Some(Step::Key(key)) if key == "how")
+        };
+        settings.retain(|path| !is_fixed(path) && !stays(path) && !is_kind(path));
         minimise(settings.clone(), &mut |kept| {
             let less = |kept: &Vec<Path>| {
                 without(&base, settings.iter().filter(|path| !kept.contains(path)))

@@ -1,0 +1,101 @@
+//! Schedules that test how hosted code recovers its files.
+//!
+//! Such a bug needs a fault at one particular write or sync, and often a second fault soon after the restart. Faults that
+//! are drawn one by one rarely fall like that.
+
+use serde_json::{Value as Json, json};
+use sim_core::fault::FaultKind as Kind;
+use sim_core::time::Duration;
+
+use super::dice::{Dice, part, time};
+use super::faults::Stage;
+use crate::debug::policy::KILL;
+use crate::load::form;
+
+/// So many first events get a fault each, in turn.
+const FIRST_EVENTS: u64 = 16;
+
+/// A sync that has something to write comes with at least so many disk events.
+const EVENTS_OF_A_SYNC: u64 = 3;
+
+impl Stage<'_> {
+    /// The schedule of every second case: a crash or a kill at a disk event, and perhaps one more.
+    pub(super) fn of_recovery(&self, number: u64, dice: &mut Dice) -> Option<Vec<Json>> {
+        let crash = Kind::Crash.name();
+        let name = if number.is_multiple_of(4) { KILL } else { crash };
+        if self.disk_events == 0 || number % 2 == 1 || !self.draws(name) {
+            return None;
+        }
+
+        // A power failure at the start of a sync can leave whatever an earlier one could, so most come there. Hosted code
+        // announces that moment as `prepared`. A kill loses nothing, so each change matters to it.
+        let syncs = self.disk_events / EVENTS_OF_A_SYNC;
+        let (event, count) = if name == crash && syncs > 0 && !dice.one_in(4) {
+            ("prepared", syncs)
+        } else {
+            ("marked", self.disk_events)
+        };
+
+        // Half of these cases take each node, and then all, through the first events in turn. The others reach further.
+        let (turn, nodes) = (number / 4, u64::from(self.nodes));
+        let targets = if nodes == 1 { 1 } else { nodes + 1 };
+        let (place, nth) = if turn.is_multiple_of(2) {
+            (turn / 2 % targets, 1 + turn / 2 / targets % FIRST_EVENTS.min(count))
+        } else {
+            let reach = dice.pick(&[4, 8, 16, 32, 64, 256]).min(count);
+            (dice.below(targets), 1 + dice.below(reach))
+        };
+        let target = if place == nodes { "all".to_owned() } else { format!("n{place}") };
+
+        // Code may write by itself, also after the last operation of a short load.
+        let until = self.window[0] + self.window[1].max(self.timeout * 4);
+        let down = part(self.timeout, dice.pick(&[1, 10, 100]));
+        let mut first = json!({
+            "kind": crash, "target": target, "on": event, "nth": nth,
+            "until": time(until), "restart_after": time(down),
+        });
+
+        // After a kill, a power failure takes what the restarted process has found in the page cache.
+        let mut second = first.clone();
+        if name == KILL {
+            first["how"] = json!(KILL);
+        }
+        if !self.draws(crash) {
+            second["how"] = json!(KILL);
+        }
+        if dice.one_in(4) {
+            second["nth"] = json!(nth + 1 + dice.below(8));
+            second["until"] = time(until + down);
+        } else {
+            let uptime = part(self.timeout, dice.pick(&[30, 30, 4, 1]));
+            second["after"] = time(down + dice.around(uptime));
+        }
+
+        Some(if name == KILL || dice.one_in(2) { vec![first, second] } else { vec![first] })
+    }
+
+    /// What an error of the disk has damaged shows only when the files are read again. So a kill follows some of them.
+    pub(super) fn kill_after_disk_error(&self, fault: &Json, dice: &mut Dice) -> Option<Json> {
+        let is_disk_error = matches!(form::kind_of(fault), Some(Kind::DiskFull | Kind::DiskFail));
+        if !self.policy.aims_at_disk || !is_disk_error || dice.one_in(2) {
+            return None;
+        }
+
+        let mut kill = json!({
+            "kind": Kind::Crash.name(), "how": KILL, "target": dice.pick(&["random", "all"]),
+            "restart_after": time(part(self.timeout, 10)),
+        });
+        for key in ["on", "nth", "until"] {
+            if let Some(value) = fault.get(key) {
+                kill[key] = value.clone();
+            }
+        }
+
+        let span_at = |key: &str| -> Duration {
+            fault[key].as_str().and_then(|text| text.parse().ok()).unwrap_or_default()
+        };
+        let start = if fault["at"].is_null() { "after" } else { "at" };
+        kill[start] = time(span_at(start) + dice.within(span_at("for") * 2));
+        Some(kill)
+    }
+}
