@@ -116,11 +116,19 @@ impl Argument {
     }
 
     /// Writes an address, if the caller wants it. `length` points to the room, and gets the size.
-    pub(crate) unsafe fn put_address(self, length: Self, address: SocketAddr) -> Result {
+    pub(crate) unsafe fn put_address(
+        self,
+        length: Self,
+        address: impl Into<Option<SocketAddr>>,
+    ) -> Result {
         if self.is_null() {
             return Ok(());
         }
 
+        let Some(address) = address.into() else {
+            // SAFETY: by the contract, it points to a size.
+            return unsafe { length.put::<socklen_t>(0) };
+        };
         let port = address.port().to_be_bytes();
         let bytes = match address {
             SocketAddr::V4(it) => {

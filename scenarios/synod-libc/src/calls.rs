@@ -7,10 +7,14 @@
 
 #![expect(non_upper_case_globals, reason = "libc's names of the numbers")]
 
+mod paths;
+mod status;
 mod files;
 mod sockets;
 mod descriptors;
 mod process;
+#[cfg(target_arch = "x86_64")]
+mod older;
 
 use std::ffi::c_long;
 
@@ -45,4 +49,22 @@ pub(crate) unsafe fn intercept(
 pub(crate) unsafe fn call(os: &dyn Os, number: c_long, registers: [usize; 6]) -> Result<usize> {
     // SAFETY: it has the same contract.
     unsafe { process::call(os, number, registers.map(Argument)) }
+}
+
+/// How a message names a call that has passed no wrapper. These are the usual ones that can be refused.
+pub(crate) const fn name(number: c_long) -> &'static str {
+    macro_rules! names {
+        ($($number:ident)*) => {
+            match number {
+                $(libc::$number => stringify!($number).split_at("SYS_".len()).1,)*
+                _ => "syscall",
+            }
+        };
+    }
+    names!(
+        SYS_futex SYS_clone SYS_clone3 SYS_execve SYS_kill SYS_tgkill SYS_pselect6 SYS_inotify_init1 SYS_signalfd4
+        SYS_dup3 SYS_io_uring_setup SYS_memfd_create SYS_mmap SYS_chdir SYS_fchdir SYS_chroot SYS_symlinkat SYS_mknodat
+        SYS_setxattr SYS_fsetxattr SYS_setitimer SYS_timer_create SYS_socket SYS_connect SYS_setsockopt SYS_getsockopt
+        SYS_openat SYS_read SYS_write SYS_fcntl SYS_ioctl SYS_epoll_ctl SYS_timerfd_settime SYS_renameat2
+    )
 }

@@ -75,13 +75,15 @@ impl Context {
     }
 }
 
-/// The registers that a call preserves in the System V ABI, and the pointer to the thread-locals.
+/// The registers that a call preserves in the System V ABI, with the modes of floating point, and the pointer to the thread-locals.
 macro_rules! registers {
     (save) => {
-        "push rbp; push rbx; push r12; push r13; push r14; push r15; push qword ptr fs:[0]"
+        "push rbp; push rbx; push r12; push r13; push r14; push r15; push qword ptr fs:[0]
+         sub rsp, 8; stmxcsr [rsp]; fnstcw [rsp + 4]"
     };
     (restore) => {
-        "pop rax; wrfsbase rax; pop r15; pop r14; pop r13; pop r12; pop rbx; pop rbp"
+        "ldmxcsr [rsp]; fldcw [rsp + 4]; add rsp, 8
+         pop rax; wrfsbase rax; pop r15; pop r14; pop r13; pop r12; pop rbx; pop rbp"
     };
 }
 

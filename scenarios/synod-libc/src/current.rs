@@ -4,20 +4,40 @@ use std::cell::Cell;
 use std::ptr::NonNull;
 
 use crate::os::{Error, Os, Result};
+use crate::trap;
 
 // It has no destructor, because libc is still called while a thread ends.
 thread_local!(static CURRENT: Cell<Option<NonNull<dyn Os>>> = const { Cell::new(None) });
 
+/// A thread without a system leaves the selector alone: it may have ended, and share that with one that runs.
+fn replace(os: Option<NonNull<dyn Os>>) -> Option<NonNull<dyn Os>> {
+    let before = CURRENT.replace(os);
+    if before.is_some() != os.is_some() {
+        trap::set(os.is_some());
+    }
+    before
+}
+
+/// Runs `code` as on an ordinary thread.
+pub(crate) fn outside<T>(code: impl FnOnce() -> T) -> T {
+    let os = replace(None);
+    let result = code();
+    replace(os);
+    result
+}
+
 /// Runs `code` with its calls of libc going to `os`. The threads that it starts are simulated too.
+///
+/// Calls that pass no wrapper go there only after [`can_trap`](crate::can_trap).
 pub fn enter<T>(os: &(dyn Os + 'static), code: impl FnOnce() -> T) -> T {
     struct Restore(Option<NonNull<dyn Os>>);
     impl Drop for Restore {
         fn drop(&mut self) {
-            CURRENT.set(self.0);
+            replace(self.0);
         }
     }
 
-    let _restore = Restore(CURRENT.replace(Some(NonNull::from(os))));
+    let _restore = Restore(replace(Some(NonNull::from(os))));
     code()
 }
 
@@ -26,7 +46,7 @@ pub fn enter<T>(os: &(dyn Os + 'static), code: impl FnOnce() -> T) -> T {
 /// # Safety
 /// It must live until the next call.
 pub(crate) unsafe fn set(os: Option<&(dyn Os + 'static)>) {
-    CURRENT.set(os.map(NonNull::from));
+    replace(os.map(NonNull::from));
 }
 
 /// The simulated result of a function, or its error number. `None` leaves the call to glibc.
@@ -35,7 +55,7 @@ pub(crate) fn simulate<T>(
     call: impl FnOnce(&dyn Os) -> Result<T>,
 ) -> Option<std::result::Result<T, i32>> {
     // The simulation uses locks and files itself, so the thread is an ordinary one during the call.
-    let pointer = CURRENT.take()?;
+    let pointer = replace(None)?;
     // SAFETY: `enter` and the callers of `set` keep a system alive while it is the current one.
     let os = unsafe { pointer.as_ref() };
 
@@ -51,7 +71,7 @@ pub(crate) fn simulate<T>(
     };
 
     set_errno(if let Some(Err(number)) = result { number } else { before });
-    CURRENT.set(Some(pointer));
+    replace(Some(pointer));
     result
 }
 

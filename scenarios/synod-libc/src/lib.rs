@@ -2,7 +2,8 @@
 //!
 //! A program that links this crate defines functions such as `read` and `clock_gettime` itself, so the linker binds the
 //! standard library and all other crates to them. On an ordinary thread they call glibc. On a thread that has
-//! [entered](enter) an [`Os`], they turn their pointers into Rust values and call that. Nothing is simulated here.
+//! [entered](enter) an [`Os`], they turn their pointers into Rust values and call that. All other system calls of
+//! such a thread are trapped, and go the same way. Nothing is simulated here.
 //!
 //! On other platforms than 64-bit Linux with glibc, the crate is empty.
 
@@ -22,17 +23,20 @@ mod turns;
 mod argument;
 mod calls;
 mod wrappers;
-mod listing;
 mod library;
-#[cfg(target_arch = "x86_64")]
-mod inline;
+mod trap;
+mod locks;
+mod signals;
+mod exit;
 mod threads;
 
 pub use libc;
 
 pub use self::current::enter;
 pub use self::os::{
-    At, Clock, Descriptors, Error, FIRST_FD, Fd, Files, Os, Result, Sockets, Status, Threads,
+    At, Clock, Descriptors, Ending, Error, FIRST_FD, Fd, Files, Os, RangeLock, Result, Schedule,
+    Sockets, Status, Threads,
 };
 pub use self::real::Futex;
+pub use self::trap::can_trap;
 pub use self::turns::{Turn, abandon_thread};

@@ -58,6 +58,39 @@ pub enum Clock {
     Wall,
     /// The time since some moment before the boot.
     Monotonic,
+    /// The time that the calls of the process have taken.
+    Processor,
+}
+
+/// How a process ends itself.
+#[derive(Clone, Copy)]
+pub enum Ending {
+    /// With this status.
+    Exit(u8),
+    /// By `abort`.
+    Abort,
+}
+
+/// When a `timerfd` expires.
+#[derive(Clone, Copy, Default)]
+pub struct Schedule {
+    /// The time of the next expiry, or until it. Zero stands for never.
+    pub first: Duration,
+    /// The time between later ones, or zero.
+    pub interval: Duration,
+}
+
+/// A lock of `fcntl` on some bytes of a file.
+#[derive(Clone, Copy)]
+pub struct RangeLock {
+    /// `F_RDLCK`, `F_WRLCK` or `F_UNLCK`.
+    pub kind: i32,
+    /// Its first byte.
+    pub start: u64,
+    /// The first byte after it.
+    pub end: u64,
+    /// Whether the process owns it, and not the open file.
+    pub is_of_process: bool,
 }
 
 /// A path, with the directory in which a relative one begins.
@@ -65,7 +98,7 @@ pub enum Clock {
 pub struct At<'a>(pub Fd, pub &'a Path);
 
 /// The metadata of a file.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub struct Status {
     /// One of the constants `S_IF…`.
     pub kind: u32,
@@ -73,6 +106,14 @@ pub struct Status {
     pub inode: u64,
     /// Its length in bytes.
     pub length: u64,
+    /// Its permissions.
+    pub mode: u32,
+    /// The number of its names.
+    pub links: u32,
+    /// When it was created, since 1970.
+    pub created: Duration,
+    /// When it was last written.
+    pub modified: Duration,
 }
 
 /// The operating system, as one thread sees it. Its methods get the real functions of libc.
@@ -89,6 +130,10 @@ pub trait Threads {
     fn random(&self, count: usize) -> Vec<u8>;
     /// The number of the process.
     fn process_id(&self) -> u32;
+    /// The number of this thread.
+    fn thread_id(&self) -> u32;
+    /// Its node and its run, for the message of a fatal signal.
+    fn whereabouts(&self) -> String;
     /// The number of processors.
     fn processors(&self) -> usize;
     /// Waits for so long.
@@ -110,8 +155,8 @@ pub trait Threads {
     fn end(&self) -> Arc<Turn>;
     /// Waits until a thread has called [`end`](Self::end).
     fn join(&self, thread: pthread_t) -> Result;
-    /// Stops this thread for good, in place of the whole program.
-    fn abort(&self) -> Result;
+    /// Ends the process, in place of the whole program. It returns only on a thread that belongs to none.
+    fn exit(&self, ending: Ending) -> Result;
 }
 
 /// What applies to descriptors of several kinds.
@@ -130,10 +175,18 @@ pub trait Descriptors {
     fn set_flags(&self, fd: Fd, flags: i32) -> Result;
     /// Makes an `eventfd`.
     fn event(&self, count: u64, flags: i32) -> Result<Fd>;
+    /// Makes a `timerfd`.
+    fn timer(&self, clock: Clock, flags: i32) -> Result<Fd>;
+    /// Returns its schedule, and replaces that if there is a new one.
+    fn schedule(&self, fd: Fd, new: Option<Schedule>, is_absolute: bool) -> Result<Schedule>;
+    /// Makes a pipe, or two Unix sockets of this type that are connected.
+    fn pair(&self, socket_type: Option<i32>, flags: i32) -> Result<[Fd; 2]>;
+    /// The number of bytes that a read would find.
+    fn readable(&self, fd: Fd) -> Result<usize>;
     /// Makes an `epoll` instance.
     fn epoll(&self) -> Result<Fd>;
-    /// Sets or removes its interest in a descriptor.
-    fn watch(&self, epoll: Fd, fd: Fd, interest: Option<epoll_event>) -> Result;
+    /// Adds, changes or removes its interest in a descriptor.
+    fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result;
     /// Waits for at most so many of its events.
     fn events(&self, epoll: Fd, most: usize, timeout: Option<Duration>)
     -> Result<Vec<epoll_event>>;
@@ -148,15 +201,15 @@ pub trait Sockets {
     /// Gives it an address.
     fn bind(&self, fd: Fd, address: SocketAddr) -> Result;
     /// Lets it accept connections.
-    fn listen(&self, fd: Fd) -> Result;
-    /// Takes its next connection.
-    fn accept(&self, fd: Fd, flags: i32) -> Result<Fd>;
+    fn listen(&self, fd: Fd, backlog: usize) -> Result;
+    /// Takes its next connection, with the address of the other end.
+    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, SocketAddr)>;
     /// Gives it a peer.
     fn connect(&self, fd: Fd, address: SocketAddr) -> Result;
     /// Sends some of the bytes, and returns their number.
     fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize>;
-    /// Receives at most so many bytes of a stream, or one whole datagram.
-    fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, SocketAddr)>;
+    /// Receives at most so many bytes of a stream, or one whole datagram. Within a pair, the sender has no address.
+    fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)>;
     /// Ends one direction, or both.
     fn shut_down(&self, fd: Fd, how: i32) -> Result;
     /// The address of this end.
@@ -175,8 +228,8 @@ pub trait Sockets {
 
 /// Files and directories.
 pub trait Files {
-    /// Opens one.
-    fn open(&self, at: At<'_>, flags: i32) -> Result<Fd>;
+    /// Opens one. `mode` has the permissions of a new file.
+    fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd>;
     /// The metadata at a path.
     fn status_at(&self, at: At<'_>) -> Result<Status>;
     /// The metadata of a descriptor.
@@ -193,6 +246,24 @@ pub trait Files {
     fn resize(&self, fd: Fd, length: u64) -> Result;
     /// Waits until earlier changes are durable.
     fn sync(&self, fd: Fd) -> Result;
+    /// The same for all files and directories.
+    fn sync_disk(&self) -> Result;
+    /// Reserves room for some of its bytes.
+    fn allocate(&self, fd: Fd, bytes: std::ops::Range<u64>) -> Result;
+    /// Turns some of its bytes into zeros.
+    fn punch_hole(&self, fd: Fd, bytes: std::ops::Range<u64>) -> Result;
+    /// Drops the clean pages of a file from the cache.
+    fn evict(&self, fd: Fd) -> Result;
+    /// The size of the disk, and the room on it.
+    fn space(&self) -> [u64; 2];
+    /// Sets the permissions.
+    fn set_mode(&self, fd: Fd, mode: u32) -> Result;
+    /// Sets the time of the last write.
+    fn set_modified(&self, fd: Fd, time: Duration) -> Result;
+    /// Takes or releases a lock on some bytes.
+    fn lock_range(&self, fd: Fd, wanted: RangeLock, waits: bool) -> Result;
+    /// A lock that is in the way of this one.
+    fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>>;
     /// Takes or releases a lock, as `flock` does.
     fn lock(&self, fd: Fd, operation: i32) -> Result;
     /// The real descriptor that can be mapped into memory in place of this one.
@@ -200,7 +271,7 @@ pub trait Files {
     /// The next name in a directory.
     fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>>;
     /// Makes a directory.
-    fn create_directory(&self, at: At<'_>) -> Result;
+    fn create_directory(&self, at: At<'_>, mode: u32) -> Result;
     /// Removes a file, or an empty directory.
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result;
     /// Moves a file or a directory.

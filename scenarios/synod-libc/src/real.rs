@@ -53,6 +53,15 @@ pub(crate) fn program() -> std::ops::Range<usize> {
     (&raw const __executable_start).addr()..(&raw const _end).addr()
 }
 
+/// The addresses of the whole words among the statics that begin as zeros.
+pub(crate) fn zeroed_statics() -> std::ops::Range<usize> {
+    unsafe extern "C" {
+        static __bss_start: u8;
+    }
+    let word = size_of::<usize>();
+    (&raw const __bss_start).addr().next_multiple_of(word)..program().end / word * word
+}
+
 /// A word on which a thread waits for as long as it has some value. Rust's locks and channels are made of these.
 pub struct Futex<'a> {
     pub(crate) word: &'a AtomicU32,

@@ -1,17 +1,17 @@
 //! The start and the end of simulated threads. Each is a real one, with its own stack and thread-locals.
 
 use std::ffi::c_int;
-use std::io::Write as _;
 use std::ptr;
 use std::sync::{Arc, LazyLock};
 
 use libc::{pthread_key_t, pthread_t};
 
-use crate::current::{self, simulate};
+use crate::current::{self, outside, simulate};
 use crate::os::{Error, Os};
 use crate::real::real;
 use crate::turns::Turn;
 use crate::wrappers::Pointer;
+use crate::{locks, signals, trap};
 
 type Routine = unsafe extern "C" fn(Pointer) -> Pointer;
 
@@ -21,6 +21,11 @@ struct Life {
     turn: Arc<Turn>,
     routine: Routine,
     argument: Pointer,
+    /// These two are its creator's.
+    selector: *mut bool,
+    signal_mask: u64,
+    owner: locks::Owner,
+    whereabouts: String,
     is_last_round: bool,
 }
 
@@ -45,9 +50,13 @@ unsafe extern "C" fn pthread_create(
     };
     let create = create.expect("glibc has it");
 
-    let mut create_simulated = |os| {
+    let mut create_simulated = |os: Arc<dyn Os>| {
         let turn = Turn::of_new_thread();
         let life = Box::into_raw(Box::new(Life {
+            selector: trap::selector(),
+            signal_mask: signals::MASK.get(),
+            owner: [0; 2],
+            whereabouts: os.whereabouts(),
             os,
             turn: Arc::clone(&turn),
             routine,
@@ -77,14 +86,18 @@ unsafe extern "C" fn pthread_create(
 
 unsafe extern "C" fn start(life: Pointer) -> Pointer {
     // SAFETY: this thread owns the box from `pthread_create`, and only `end` frees it.
-    let Life { os, turn, routine, argument, .. } = unsafe {
+    let Life { os, turn, routine, argument, selector, signal_mask, whereabouts, .. } = unsafe {
         assert_eq!(libc::pthread_setspecific(*LIFE, life), 0);
+        (*life.cast::<Life>()).owner = locks::register();
         &*life.cast::<Life>()
     };
-    // SAFETY: the turn is new, and the key makes glibc call `end`.
-    unsafe { turn.wait_for_first() };
-    #[cfg(target_arch = "x86_64")]
-    crate::inline::trap();
+    signals::MASK.set(*signal_mask);
+    // SAFETY: the turn is new, and the key makes glibc call `end`, which takes the text back.
+    unsafe {
+        turn.wait_for_first();
+        trap::inherit(*selector);
+        signals::describe_thread(Some(whereabouts));
+    }
 
     let (mut routine, mut result) = (Some(*routine), ptr::null_mut());
     os.run(&mut || {
@@ -107,6 +120,8 @@ unsafe extern "C" fn end(life: Pointer) {
             return;
         }
         current::set(None);
+        signals::describe_thread(None);
+        locks::unregister((*life.cast::<Life>()).owner);
         let next = Box::from_raw(life.cast::<Life>()).os.end();
         next.give_last();
     }
@@ -116,36 +131,8 @@ unsafe extern "C" fn end(life: Pointer) {
 unsafe extern "C" fn pthread_join(thread: pthread_t, result: Pointer) -> c_int {
     simulate("pthread_join", |os| os.join(thread));
     // SAFETY: that is its type, and the arguments are the caller's.
-    unsafe {
+    outside(|| unsafe {
         real!(pthread_join: unsafe extern "C" fn(pthread_t, Pointer) -> c_int)
             .expect("glibc has it")(thread, result)
-    }
-}
-
-#[unsafe(no_mangle)]
-extern "C" fn abort() -> ! {
-    simulate("abort", |os| os.abort());
-    // SAFETY: that is its type.
-    unsafe { real!(abort: unsafe extern "C" fn() -> !).expect("glibc has it")() }
-}
-
-/// std lets only one thread ever exit, so the other tests cannot go on. But they must not seem to have passed.
-#[unsafe(no_mangle)]
-unsafe extern "C" fn exit(code: c_int) -> ! {
-    const FAILED: c_int = 101;
-    let simulated = simulate("exit", |os| {
-        let text = format!(
-            "{} called `exit({code})`, which ends all tests; return or panic instead. After each run, a wait for the network fails",
-            os.host_name()
-        );
-        Ok(writeln!(std::io::stderr(), "error: {text}")?)
-    });
-
-    // SAFETY: that is its type, and the caller wants the process to end.
-    unsafe {
-        if simulated.is_some() {
-            libc::_exit(FAILED);
-        }
-        real!(exit: unsafe extern "C" fn(c_int) -> !).expect("glibc has it")(code)
-    }
+    })
 }

@@ -13,6 +13,14 @@ use crate::real::{self, Gate};
 // It has no destructor, because a thread takes turns while it ends. It owns one count of the `Arc`.
 thread_local!(static OWN: Cell<*const Turn> = const { Cell::new(std::ptr::null()) });
 
+/// Whether all threads of a group run on its one ordinary thread.
+pub(crate) fn shares_real_thread() -> bool {
+    cfg_select! {
+        target_arch = "x86_64" => *IS_AVAILABLE,
+        _ => false,
+    }
+}
+
 /// The place at which one thread waits for its turn.
 #[derive(Default)]
 pub struct Turn {

@@ -1,11 +1,13 @@
-//! The functions of libc that are one system call each.
+//! The functions of libc that are one system call each. A wrapper is faster than the trap, and needs no help from the
+//! kernel, so the functions that std and tokio use have one.
 //!
 //! Stable Rust cannot define a variadic function. On the two supported architectures, a variadic integer is passed like
 //! any other, so `open`, `fcntl`, `ioctl` and `syscall` are defined with their longest lists.
 
 use libc::*;
 
-use crate::calls::intercept;
+use crate::calls::{intercept, name};
+use crate::current::outside;
 use crate::real::{self, real};
 
 pub(crate) type Pointer = *mut c_void;
@@ -33,11 +35,11 @@ macro_rules! wrappers {
                 if let Some(result) = intercept(stringify!($name), $number, registers) {
                     return result as $result;
                 }
-                match real!($name: unsafe extern "C" fn($($type),*) -> $result) {
+                outside(|| match real!($name: unsafe extern "C" fn($($type),*) -> $result) {
                     Some(function) => function($($parameter),*),
                     // An older glibc lacks some of them.
                     None => real::syscall($number, registers) as $result,
-                }
+                })
             }
         }
     };
@@ -60,11 +62,13 @@ wrappers! {
     fcntl, fcntl64(fd: c_int, command: c_int, value: usize) -> c_int = SYS_fcntl(fd, command, value);
     ioctl(fd: c_int, request: usize, value: usize) -> c_int = SYS_ioctl(fd, request, value);
     eventfd(count: c_uint, flags: c_int) -> c_int = SYS_eventfd2(count, flags);
+    pipe2(ends: Pointer, flags: c_int) -> c_int = SYS_pipe2(ends, flags);
     epoll_create1(flags: c_int) -> c_int = SYS_epoll_create1(flags);
     epoll_ctl(epoll: c_int, operation: c_int, fd: c_int, event: Pointer) -> c_int = SYS_epoll_ctl(epoll, operation, fd, event);
     epoll_wait(epoll: c_int, events: Pointer, most: c_int, millis: c_int) -> c_int = SYS_epoll_pwait(epoll, events, most, millis);
 
     socket(family: c_int, kind: c_int, protocol: c_int) -> c_int = SYS_socket(family, kind, protocol);
+    socketpair(family: c_int, kind: c_int, protocol: c_int, ends: Pointer) -> c_int = SYS_socketpair(family, kind, protocol, ends);
     bind(fd: c_int, address: Pointer, size: c_uint) -> c_int = SYS_bind(fd, address, size);
     listen(fd: c_int, backlog: c_int) -> c_int = SYS_listen(fd, backlog);
     accept(fd: c_int, address: Pointer, size: Pointer) -> c_int = SYS_accept4(fd, address, size);
@@ -127,6 +131,8 @@ wrappers! {
     rename(from: Pointer, to: Pointer) -> c_int = SYS_renameat2(AT_FDCWD, from, AT_FDCWD, to);
     renameat(dir: c_int, from: Pointer, to_dir: c_int, to: Pointer) -> c_int = SYS_renameat2(dir, from, to_dir, to);
     renameat2(dir: c_int, from: Pointer, to_dir: c_int, to: Pointer, flags: c_int) -> c_int = SYS_renameat2(dir, from, to_dir, to, flags);
+    chdir(path: Pointer) -> c_int = SYS_chdir(path);
+    symlink(target: Pointer, path: Pointer) -> c_int = SYS_symlinkat(target, AT_FDCWD, path);
     link(from: Pointer, to: Pointer) -> c_int = SYS_linkat(AT_FDCWD, from, AT_FDCWD, to);
     linkat(dir: c_int, from: Pointer, to_dir: c_int, to: Pointer, flags: c_int) -> c_int = SYS_linkat(dir, from, to_dir, to, flags);
 }
@@ -142,9 +148,9 @@ unsafe extern "C" fn syscall(
     f: usize,
 ) -> c_long {
     let registers = [a, b, c, d, e, f];
-    let name = if number == SYS_futex { "futex" } else { "syscall" };
     // SAFETY: the caller answers for the arguments.
     unsafe {
-        intercept(name, number, registers).unwrap_or_else(|| real::syscall(number, registers))
+        intercept(name(number), number, registers)
+            .unwrap_or_else(|| outside(|| real::syscall(number, registers)))
     }
 }

@@ -23,6 +23,9 @@ const CAUSES: &str = "The usual cause is a static or a captured variable that on
 within the node, or initialise a constant one before the test. Addresses and the IDs of threads and tasks differ too, and so does what \
 is seeded by them: a HashMap of hashbrown or ahash, fastrand, and a tokio runtime that a node builds itself.";
 
+const SECOND_BOOT: &str = "That depends on what an earlier boot or run has left in a static or a captured variable. All \
+nodes and runs share one process, so set a global logger or a `OnceLock` before the test, and create other state within the node.";
+
 const NOT_INTERCEPTED: &str = "synod-test intercepts libc only on 64-bit Linux with glibc. Here std::time, std::fs, std::net, threads \
 and entropy are real: bugs in their use are not found, and tokio::net does not start. synod_test::{fs, net} are simulated.";
 
@@ -48,8 +51,8 @@ impl Test {
 
     /// Adds nodes. All nodes are numbered from 0 in the order of these calls, and are the hosts `n0`, `n1` and so on.
     ///
-    /// `main` gets that number, and starts again after each crash. If it returns an error, the test fails. If it returns
-    /// `Ok`, its tasks run on.
+    /// `main` gets that number, and starts again after each crash or kill. If it returns `Ok`, its tasks run on. An error
+    /// restarts it if an injected error has reached it since it started, and otherwise fails the test.
     pub fn nodes(
         mut self,
         count: usize,
@@ -92,7 +95,7 @@ impl Test {
                     let own = Rc::clone(&own);
                     Box::pin(async move {
                         let mut operation = own.lock().await;
-                        logs::tell(|| format!("begins operation {}", op.id()));
+                        logs::tell(|| format!("{} {}", logs::BEGINS, op.id()));
                         (*operation)(op).await
                     })
                 })
@@ -143,6 +146,16 @@ impl Test {
         self.check(linearizable::invariant(initial, apply))
     }
 
+    /// Each client must succeed again after the last fault. That finds a server which never comes back, and a client
+    /// which waits for ever.
+    ///
+    /// Clients make operations in that calm phase until one returns `Ok`, for at least ten times the
+    /// [timescale](Self::timescale). Without this method, a client that never succeeds is only a warning.
+    pub fn recovers(mut self) -> Self {
+        self.system().must_recover = true;
+        self
+    }
+
     fn check(mut self, invariant: Invariant) -> Self {
         self.system().invariants.push(invariant);
         self
@@ -156,6 +169,17 @@ impl Test {
             "the timescale is {longest:?}, but must be from 10 ms to an hour"
         );
         self.system().timescale = Some(host::span(longest));
+        self
+    }
+
+    /// Gives each node a runtime with so many worker threads, as `#[tokio::main]` does. The seed then decides the order
+    /// of the tasks that it spawns. By default, a node runs its tasks on one thread, in the order in which they were woken.
+    pub fn workers(mut self, count: usize) -> Self {
+        assert!(
+            (1..=64).contains(&count),
+            "there are {count} workers, but there must be from 1 to 64"
+        );
+        self.system().workers = Some(count);
         self
     }
 
@@ -216,18 +240,35 @@ pub(crate) fn search(
     if system.nodes.is_empty() {
         return Err("the test has no node: add .nodes(3, async |id| …)".to_owned());
     }
+    if system.workers.is_some() && !system.intercepts() {
+        return Err("`workers` needs the interception of libc, and so Linux with glibc".to_owned());
+    }
     warn_of_limits(&system);
     system.watchdog = watchdog;
     system.directory =
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
+    // A test that sets the number of its operations may count on it.
+    let is_count = |word: &String| word.trim_start_matches("workload.").starts_with("requests=");
+    if task.settings.iter().any(is_count) && !system.must_recover {
+        task.settings.insert(0, "calm_phase=false".to_owned());
+    }
+    task.after_run = host::evidence::add_run;
     task.settings.splice(0..0, system.settings());
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
     let found = testing::search(&task)?;
+    let first_failure = system.seen().first_failure.clone();
+    if let Some(failure) = first_failure.filter(|_| found.is_first_run_special) {
+        return Err(format!("{failure}\n\n{SECOND_BOOT}{}", system.notes()));
+    }
 
     let mut style = Style {
         is_shown: host::is_shown,
-        marked: "at disk event",
+        triggers: &[
+            ["on marked number", "at disk event"],
+            ["on prepared number", "at the start of sync"],
+            ["after at ", "after "],
+        ],
         names: system.names.clone(),
         has_clients: !system.clients.is_empty(),
         ..Style::of_protocol(name)
@@ -239,7 +280,8 @@ pub(crate) fn search(
         style.causes += &format!("\nAlso, {UNSEEDED}");
     }
     logs::enable();
-    let passed = conclude(found, &style).map_err(|text| text + &system.notes())?;
+    let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes())?;
+    system.seen().evidence.complete(&mut passed, &found, &system);
     match system.unchecked() {
         Some(reason) if passed.runs > 0 => {
             Err(format!("in {} runs, {reason}{}", passed.runs, system.notes()))

@@ -1,6 +1,6 @@
 //! Files with the signatures of `tokio::fs`. Each node has its own, and begins with none.
 //!
-//! A crash keeps what was synced. Of the later writes to a file it keeps none, all, or the first few with the last one torn.
+//! A crash keeps what was synced, and any of the sectors that were written later.
 //! Creations, renames and removals reach the disk in their order, and any sync takes the earlier ones along. That
 //! rule holds for all files of a node that uses this module, unless the test has
 //! [`strict_directories`](crate::Test::strict_directories).
@@ -14,7 +14,8 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
-use crate::host::disk::{Change, DIRECTORY, Inode, LARGEST, describe_write, size};
+use crate::host::disk::{Change, DIRECTORY};
+use crate::host::file::OpenFile;
 use crate::host::logs::tell;
 use crate::host::machine::Machine;
 
@@ -70,7 +71,7 @@ impl OpenOptions {
         {
             return Err(ErrorKind::InvalidInput.into());
         }
-        let found = machine.lock().disk.find(&path);
+        let found = machine.lock().disk.image.find(&path);
         let inode = match found {
             Ok(_) if self.create_new => {
                 return Err(io::Error::new(
@@ -79,11 +80,15 @@ impl OpenOptions {
                 ));
             }
             Ok(DIRECTORY) if writes => return Err(ErrorKind::IsADirectory.into()),
-            Err(_) if creates => machine.lock().disk.create(&path),
+            Err(_) if creates => {
+                machine.check_room(&path)?;
+                machine.lock().disk.create(&path)
+            }
             found => found?,
         };
-        let file = File { machine, path, inode, position: 0, options: self.clone() };
-        if self.truncate && file.len() > 0 {
+        let file =
+            File { open: OpenFile::new(&machine, path, inode), position: 0, options: self.clone() };
+        if self.truncate && file.open.length() > 0 {
             file.set_len(0).await?;
         }
         Ok(file)
@@ -93,9 +98,7 @@ impl OpenOptions {
 /// An open file.
 #[derive(Debug)]
 pub struct File {
-    machine: Machine,
-    path: PathBuf,
-    inode: Inode,
+    open: OpenFile,
     position: u64,
     options: OpenOptions,
 }
@@ -123,9 +126,10 @@ impl File {
 
     /// Waits until the earlier writes to this file are durable.
     pub async fn sync_all(&self) -> io::Result<()> {
-        let mark = self.machine.lock().disk.sync(self.inode, &self.path);
-        poll_fn(|cx| self.machine.lock().disk.poll_durable(mark, cx)).await;
-        tell(|| format!("has synced /{}", self.path.display()));
+        self.open.announce_sync();
+        let mark = self.open.begin_sync()?;
+        poll_fn(|cx| self.open.machine.lock().disk.poll_durable(mark, cx)).await;
+        self.open.end_sync();
         Ok(())
     }
 
@@ -136,25 +140,19 @@ impl File {
 
     /// Truncates it, or extends it with zeros.
     pub async fn set_len(&self, len: u64) -> io::Result<()> {
-        self.change(Change::Resize(self.inode, size(len)?))?;
-        tell(|| format!("sets the length of /{} to {len}", self.path.display()));
-        Ok(())
+        self.check_writable()?;
+        self.open.resize(len)
     }
 
     /// Its length and kind.
     pub async fn metadata(&self) -> io::Result<Metadata> {
-        Ok(Metadata { len: self.len(), is_dir: self.inode == DIRECTORY })
+        Ok(Metadata { len: self.open.length(), is_dir: self.open.inode == DIRECTORY })
     }
 
-    fn len(&self) -> u64 {
-        self.machine.lock().disk.contents(self.inode).len() as u64
-    }
-
-    fn change(&self, change: Change) -> io::Result<()> {
+    fn check_writable(&self) -> io::Result<()> {
         if !self.options.write && !self.options.append {
             return Err(io::Error::other("the file is not open for writing"));
         }
-        self.machine.lock().disk.change(change);
         Ok(())
     }
 
@@ -162,29 +160,22 @@ impl File {
         if bytes.is_empty() {
             return Ok(0);
         }
-        let start = size(if self.options.append { self.len() } else { self.position })?;
-        let end = size((start + bytes.len()) as u64)?;
-        self.change(Change::Write(self.inode, start, bytes.into()))?;
-        tell(|| describe_write(&self.path, start, bytes));
-        self.position = end as u64;
-        Ok(bytes.len())
+        self.check_writable()?;
+        let start = if self.options.append { self.open.length() } else { self.position };
+        let count = self.open.write(start, bytes)?;
+        self.position = start + count as u64;
+        Ok(count)
     }
 
     fn fill(&mut self, buf: &mut ReadBuf<'_>) -> io::Result<()> {
-        if self.inode == DIRECTORY {
+        if self.open.inode == DIRECTORY {
             return Err(ErrorKind::IsADirectory.into());
         } else if !self.options.read {
             return Err(io::Error::other("the file is not open for reading"));
         }
-        let state = self.machine.lock();
-        let rest = state
-            .disk
-            .contents(self.inode)
-            .get(self.position.min(LARGEST) as usize..)
-            .unwrap_or_default();
-        let count = rest.len().min(buf.remaining());
-        buf.put_slice(&rest[..count]);
-        self.position += count as u64;
+        let bytes = self.open.read(self.position, buf.remaining());
+        buf.put_slice(&bytes);
+        self.position += bytes.len() as u64;
         Ok(())
     }
 }
@@ -221,7 +212,7 @@ impl AsyncSeek for File {
     fn start_seek(mut self: Pin<&mut Self>, position: SeekFrom) -> io::Result<()> {
         let position = match position {
             SeekFrom::Start(at) => Some(at),
-            SeekFrom::End(by) => self.len().checked_add_signed(by),
+            SeekFrom::End(by) => self.open.length().checked_add_signed(by),
             SeekFrom::Current(by) => self.position.checked_add_signed(by),
         };
         self.position = position.ok_or(ErrorKind::InvalidInput)?;
@@ -271,7 +262,7 @@ pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
 /// Reads a whole file.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     let mut file = File::open(path).await?;
-    let mut bytes = vec![0; file.len() as usize];
+    let mut bytes = vec![0; file.open.length() as usize];
     file.fill(&mut ReadBuf::new(&mut bytes))?;
     Ok(bytes)
 }
@@ -284,7 +275,11 @@ pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
 
 /// Replaces the contents of a file, without a sync.
 pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Result<()> {
-    File::create(path).await?.put(contents.as_ref()).map(drop)
+    let (mut file, mut rest) = (File::create(path).await?, contents.as_ref());
+    while !rest.is_empty() {
+        rest = &rest[file.put(rest)?..];
+    }
+    Ok(())
 }
 
 /// Renames a file atomically, and replaces the file `to`.
@@ -307,17 +302,17 @@ pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
 pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
     let (machine, path) = (Machine::current(), normal(path));
     let disk = &mut machine.lock().disk;
-    match disk.find(&path) {
+    match disk.image.find(&path) {
         Ok(DIRECTORY) => {}
         Ok(_) => return Err(ErrorKind::AlreadyExists.into()),
-        Err(_) => _ = disk.change(Change::Create(path, DIRECTORY)),
+        Err(_) => disk.change(Change::Create(path, DIRECTORY)),
     }
     Ok(())
 }
 
 /// Lists a directory, by name.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
-    let names = Machine::current().lock().disk.list(&normal(&path))?;
+    let names = Machine::current().lock().disk.image.list(&normal(&path))?;
     let entries: Vec<DirEntry> =
         names.iter().map(|name| DirEntry(path.as_ref().join(name))).collect();
     Ok(ReadDir(entries.into_iter()))

@@ -1,7 +1,7 @@
 //! Fault-tolerance tests in `cargo test`.
 //!
 //! A bug that needs a crash at the wrong moment rarely shows in an ordinary test. This crate runs your code many times on a
-//! simulated clock, network and disk, each time under other faults. On Linux with glibc the code needs no change: it keeps
+//! simulated clock, network and disk, each time under other faults. On Linux with glibc, library code needs no change: it keeps
 //! using `std`, tokio and its other dependencies.
 //!
 //! # Example

@@ -1,7 +1,7 @@
 //! TCP with the signatures of `tokio::net`.
 //!
 //! Node 0 is the host `n0`, with the address 10.0.0.1. Lost segments are sent again, so loss and partitions show as
-//! delay. A crash is silent: a peer learns of it when it sends to the restarted node.
+//! delay. A crash is silent: a peer learns of it when it sends to the restarted node. A kill closes the connections.
 
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
@@ -16,6 +16,7 @@ use self::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use crate::host::System;
 use crate::host::hosts::{address, literal};
 use crate::host::machine::Machine;
+use crate::host::stream::Stream;
 use crate::host::tcp::Link;
 
 /// What names a host and a port.
@@ -144,9 +145,15 @@ struct Socket {
     link: Link,
 }
 
+impl Socket {
+    const fn stream(&self) -> Stream<'_> {
+        Stream(&self.machine, self.link)
+    }
+}
+
 impl Drop for Socket {
     fn drop(&mut self) {
-        self.machine.lock().tcp.connection(self.link).close();
+        self.stream().close();
     }
 }
 
@@ -162,17 +169,18 @@ impl TcpStream {
             .system()
             .node_at(address.ip(), machine.lock().id)
             .ok_or(ErrorKind::HostUnreachable)?;
-        let link = machine.lock().tcp.connect(peer, address.port());
+        let link = machine.lock().tcp.connect(0, peer, address);
         let socket = Socket { machine, link };
         let refused = |error: io::Error| {
+            if error.kind() != ErrorKind::ConnectionRefused {
+                return error;
+            }
             io::Error::new(
                 error.kind(),
                 format!("{error}: nothing at {peer} listens on 0.0.0.0:{}", address.port()),
             )
         };
-        poll_fn(|cx| socket.machine.lock().tcp.connection(link).poll_connected(cx))
-            .await
-            .map_err(refused)?;
+        poll_fn(|cx| socket.stream().poll_connected(cx)).await.map_err(refused)?;
         Ok(Self(Arc::new(socket)))
     }
 
@@ -224,7 +232,7 @@ pub mod tcp {
 
     impl Drop for OwnedWriteHalf {
         fn drop(&mut self) {
-            self.0.machine.lock().tcp.connection(self.0.link).shut_down();
+            self.0.stream().with(|connection| connection.end_stream(false));
         }
     }
 }
@@ -233,14 +241,16 @@ macro_rules! halves {
     ($($reader:ty, $writer:ty;)*) => {$(
         impl AsyncRead for $reader {
             fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-                let taken = self.0.machine.lock().tcp.connection(self.0.link).poll_take(buf.remaining(), false, cx);
+                let taken = self.0.stream().poll_read(buf.remaining(), false, cx);
                 taken.map_ok(|bytes| buf.put_slice(&bytes))
             }
         }
 
         impl AsyncWrite for $writer {
             fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-                self.0.machine.lock().tcp.connection(self.0.link).poll_write(buf, cx)
+                let count = ready!(self.0.stream().poll_write(buf, cx))?;
+                self.0.stream().note_write(count, buf.len());
+                Poll::Ready(Ok(count))
             }
 
             fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -248,7 +258,7 @@ macro_rules! halves {
             }
 
             fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-                self.0.machine.lock().tcp.connection(self.0.link).shut_down();
+                self.0.stream().with(|connection| connection.end_stream(false));
                 Poll::Ready(Ok(()))
             }
         }

@@ -20,7 +20,7 @@ pub(crate) fn capture() {
                 format!("panicked at {place}: {}", info.payload_as_str().unwrap_or("no message"));
             #[cfg(feature = "tokio")]
             if let Some(machine) = crate::host::machine::Machine::try_current() {
-                return machine.fail(text);
+                return machine.end(crate::host::supervisor::Cause::Panic, text);
             }
             if !IS_SEARCHING.get() {
                 return usual(info);

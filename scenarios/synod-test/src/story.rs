@@ -13,8 +13,15 @@ const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
 /// A longer story keeps only its last messages, and then only its two ends.
 const MOST_LINES: usize = 70;
 const LAST_MESSAGES: usize = 12;
-const MARKED: &str = "on marked number";
 const WIDEST: usize = 160;
+
+/// How the lines of hosted code begin that a story counts, joins or leaves out first.
+pub(crate) const READS: &str = "reads from";
+pub(crate) const WRITES: &str = "writes to";
+pub(crate) const BEGINS: &str = "begins operation";
+
+/// So many like reads or writes in a row become one line.
+const SHORTEST_SERIES: usize = 3;
 
 const CAUSES: &str = "The usual causes: the order of a HashMap or HashSet; a random generator that is not seeded by `random()`; \
 std::time; a thread; a static or a captured fixture that one run changes for the next.";
@@ -26,8 +33,8 @@ pub(crate) struct Style<'a> {
     /// The nodes that have names of their own.
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) has_clients: bool,
-    /// How a fault names the mark that it waits for.
-    pub(crate) marked: &'static str,
+    /// Words for the events that faults wait for, each with its replacement.
+    pub(crate) triggers: &'static [[&'static str; 2]],
     /// Why runs may differ.
     pub(crate) causes: String,
 }
@@ -39,7 +46,7 @@ impl<'a> Style<'a> {
             is_shown: |_| true,
             names: Vec::new(),
             has_clients: true,
-            marked: MARKED,
+            triggers: &[],
             causes: CAUSES.to_owned(),
         }
     }
@@ -66,11 +73,16 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     }
     let end = again.first_violation().map_or(again.ended, |it| it.at);
     let steps: Vec<&Step> = trace.steps.iter().filter(|step| step.at <= end).collect();
-    let mut size = case.faults.replace(MARKED, style.marked).replace("after at ", "after ");
+    let mut size = case.faults.clone();
+    for [general, own] in style.triggers {
+        size = size.replace(general, own);
+    }
     if style.has_clients {
         let requests = steps.iter().filter(|step| step.kind == StepKind::Request);
         let count =
             requests.map(|step| step.value).collect::<std::collections::BTreeSet<_>>().len();
+        // Those of the calm phase are no requests.
+        let count = count.max(steps.iter().filter(|step| logged(step, BEGINS).is_some()).count());
         size += &format!("; {count} operation{}", if count == 1 { "" } else { "s" });
     }
     let mut lines = vec![headline(&again), String::new(), format!("{}: {size}.", case.origin)];
@@ -127,10 +139,14 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
         _ => (style.is_shown)(step),
     };
     let merged = with_misses(steps);
-    let mut steps: Vec<&Step> = merged.iter().filter(is_told).collect();
+    let told = Vec::from_iter(merged.iter().filter(is_told));
+    let joined = with_series_joined(&told);
+    let mut steps = if is_whole { told } else { Vec::from_iter(&joined) };
     let all = steps.len();
     if all > MOST_LINES && !is_whole {
-        let is_message = |step: &Step| step.ends.is_some() || step.kind == StepKind::Timer;
+        let is_message = |step: &Step| {
+            step.ends.is_some() || step.kind == StepKind::Timer || logged(step, READS).is_some()
+        };
         let mut later = steps.iter().filter(|step| is_message(step)).count();
         steps.retain(|step| {
             later -= usize::from(is_message(step));
@@ -152,6 +168,42 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
         ));
     }
     lines
+}
+
+/// The line that a step has logged, if it begins with these words.
+fn logged<'a>(step: &'a Step, start: &str) -> Option<&'a str> {
+    step.what.strip_prefix("log: ").filter(|line| line.starts_with(start))
+}
+
+/// A read or a write, apart from its offset.
+fn transfer(step: &Step) -> Option<(&str, Option<u64>)> {
+    let line = logged(step, WRITES).or_else(|| logged(step, READS))?;
+    let parts =
+        line.rsplit_once(" at ").and_then(|(what, at)| Some((what, Some(at.parse().ok()?))));
+    Some(parts.unwrap_or((line, None)))
+}
+
+fn with_series_joined(steps: &[&Step]) -> Vec<Step> {
+    let are_alike = |one: &&Step, other: &&Step| {
+        one.node == other.node
+            && transfer(one).zip(transfer(other)).is_some_and(|(one, other)| one.0 == other.0)
+    };
+
+    let mut joined = Vec::new();
+    for series in steps.chunk_by(are_alike) {
+        if series.len() < SHORTEST_SERIES {
+            joined.extend(series.iter().copied().cloned());
+            continue;
+        }
+        // The count comes first, because a long line loses its end.
+        let mut first = series[0].clone();
+        first.what = first.what.replacen("log: ", &format!("log: {} times: ", series.len()), 1);
+        if let Some((_, Some(last))) = transfer(series[series.len() - 1]) {
+            first.what += &format!(" … {last}");
+        }
+        joined.push(first);
+    }
+    joined
 }
 
 /// The steps, with one for a message that arrives at a node that is down. The kernel has two.

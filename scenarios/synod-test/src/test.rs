@@ -28,8 +28,8 @@ pub struct Test {
     pub(crate) system: Option<crate::host::System>,
 }
 
-/// What a test that passed has tried.
-#[derive(Clone, Debug)]
+/// What a test that passed has tried. It prints as the summary of [`Test::run`].
+#[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Passed {
     /// The runs of the search.
@@ -40,6 +40,28 @@ pub struct Passed {
     pub replayed: usize,
     /// The virtual time of the search.
     pub simulated: Duration,
+    /// The operations of client closures that returned `Ok`.
+    pub succeeded: u64,
+    /// Those that returned an error.
+    pub failed: u64,
+    /// Those that did not return.
+    pub hung: u64,
+    /// How often a node ended after an injected error, and was started again.
+    pub restarts: u64,
+    /// Why the pass shows less than it seems to: a named fault had no effect, or a service did not recover.
+    pub warnings: Vec<String>,
+    /// The rest of the summary of a test of closures.
+    pub(crate) evidence: String,
+}
+
+impl fmt::Display for Passed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { runs, undecided, replayed, simulated, evidence, .. } = self;
+        write!(
+            f,
+            "no violation; runs: {runs} ({undecided} undecided), virtual time: {simulated:.0?}, kept cases: {replayed}{evidence}"
+        )
+    }
 }
 
 /// Why a test failed. It prints as the message of [`Test::run`].
@@ -115,9 +137,16 @@ impl Test {
         // The test harness holds back what `eprintln!` writes until the test has ended.
         self.task.announce = |line| _ = writeln!(std::io::stderr(), "{line}");
         match self.try_run() {
-            Ok(Passed { runs, undecided, replayed, simulated }) => println!(
-                "no violation; runs: {runs} ({undecided} undecided), virtual time: {simulated:.0?}, kept cases: {replayed}"
-            ),
+            Ok(passed) => {
+                println!("{passed}");
+                for warning in &passed.warnings {
+                    _ = writeln!(
+                        std::io::stderr(),
+                        "warning: {}: {warning}",
+                        thread::current().name().unwrap_or("main")
+                    );
+                }
+            }
             Err(failure) => panic!("{failure}"),
         }
     }
@@ -153,15 +182,15 @@ impl Test {
             return crate::closures::search(system, self.task, name, _watchdog);
         }
         let found = testing::search(&self.task)?;
-        conclude(found, &story::Style::of_protocol(name))
+        conclude(&found, &story::Style::of_protocol(name))
     }
 }
 
 /// The result of a search.
-pub(crate) fn conclude(found: Found, style: &story::Style<'_>) -> Result<Passed, String> {
-    let Found { runs, undecided, replayed, .. } = found;
+pub(crate) fn conclude(found: &Found, style: &story::Style<'_>) -> Result<Passed, String> {
+    let Found { runs, undecided, replayed, .. } = *found;
     found.notes.iter().for_each(|note| println!("{note}"));
-    if let Some(text) = story::failure(&found, style) {
+    if let Some(text) = story::failure(found, style) {
         return Err(text);
     }
     if undecided * 2 > runs {
@@ -174,6 +203,7 @@ pub(crate) fn conclude(found: Found, style: &story::Style<'_>) -> Result<Passed,
         undecided,
         replayed,
         simulated: Duration::from_nanos(found.simulated.as_nanos()),
+        ..Passed::default()
     })
 }
 

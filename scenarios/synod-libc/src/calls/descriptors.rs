@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use libc::*;
 
-use crate::argument::{Argument, Buffers};
-use crate::os::{Error, Fd, Os, Result};
+use crate::argument::{self, Argument, Buffers};
+use crate::os::{Error, Fd, Os, Result, Schedule};
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     let fd = arguments[0].int();
@@ -18,6 +18,8 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 let buffers = Buffers::new(first, count.int() as usize)?;
                 buffers.scatter(&os.read(fd, buffers.room())?)
             }
+            // `malloc` reports a damaged heap in this way, so it must not allocate.
+            (SYS_writev, _) if fd <= STDERR_FILENO => Err(Error::Real),
             (SYS_writev, [_, first, count, ..]) => {
                 os.write(fd, &Buffers::new(first, count.int() as usize)?.gather()?)
             }
@@ -29,6 +31,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                     let wanted = if value.get::<c_int>()? == 0 { 0 } else { O_NONBLOCK };
                     os.set_flags(fd, flags & !O_NONBLOCK | wanted).map(|()| 0)
                 }
+                (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
                 (FIOCLEX, _) => Ok(0),
                 _ => Err(Error::Errno(ENOTTY)),
             },
@@ -36,20 +39,59 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_eventfd2, [count, flags, ..]) => {
                 Ok(os.event((count.0 as u32).into(), flags.int())? as usize)
             }
+            (SYS_pipe2, [_, flags, ..]) if flags.int() & O_DIRECT != 0 => Err(Error::unsupported()),
+            (SYS_pipe2, [ends, flags, ..]) => ends.put(os.pair(None, flags.int())?).map(|()| 0),
+            (SYS_timerfd_create, [clock, flags, ..]) => {
+                Ok(os.timer(super::process::clock(clock), flags.int())? as usize)
+            }
+            (SYS_timerfd_gettime, [_, old, ..]) => schedule(os, fd, 0, Argument(0), old),
+            (SYS_timerfd_settime, [_, flags, new, old, ..]) => {
+                schedule(os, fd, flags.int(), new, old)
+            }
+
             (SYS_epoll_create1, _) => Ok(os.epoll()? as usize),
             (SYS_epoll_ctl, [_, operation, watched, event, ..]) => {
                 let interest =
                     if operation.int() == EPOLL_CTL_DEL { None } else { Some(event.get()?) };
-                os.watch(fd, watched.int(), interest).map(|()| 0)
+                os.watch(fd, operation.int(), watched.int(), interest).map(|()| 0)
             }
             (SYS_epoll_pwait, [_, events, most, timeout, ..]) => {
                 let most = most.int().max(0) as usize;
                 events.fill(most, &os.events(fd, most, timeout.millis())?)
             }
+            (SYS_epoll_pwait2, [_, events, most, timeout, ..]) => {
+                let most = most.int().max(0) as usize;
+                events.fill(most, &os.events(fd, most, timeout.time()?)?)
+            }
             (SYS_ppoll, [first, count, timeout, ..]) => poll(os, first, count.0, timeout.time()?),
             _ => super::sockets::call(os, number, arguments),
         }
     }
+}
+
+unsafe fn schedule(
+    os: &dyn Os,
+    fd: Fd,
+    flags: c_int,
+    new: Argument,
+    old: Argument,
+) -> Result<usize> {
+    if flags & !TFD_TIMER_ABSTIME != 0 {
+        return Err(Error::Refused(format!("whose flags {flags:#x} are not simulated")));
+    }
+    // SAFETY: each is null, or an interval and a first expiry.
+    unsafe {
+        let mut wanted = None;
+        if let Some(interval) = new.time()? {
+            let first = Argument(new.0 + size_of::<timespec>()).time()?;
+            wanted = first.map(|first| Schedule { first, interval });
+        }
+        let before = os.schedule(fd, wanted, flags != 0)?;
+        if !old.is_null() {
+            old.put([before.interval, before.first].map(argument::timespec))?;
+        }
+    }
+    Ok(0)
 }
 
 unsafe fn poll(
@@ -73,10 +115,12 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
         F_DUPFD | F_DUPFD_CLOEXEC => return Ok(os.duplicate(fd)? as usize),
         F_GETFL => return Ok(os.flags(fd)? as usize),
         F_SETFL => os.set_flags(fd, value.int())?,
-        // A node is one process, so nobody inherits a descriptor, and no record lock is in its way.
-        F_SETFD | F_SETLK | F_SETLKW | F_OFD_SETLK | F_OFD_SETLKW => _ = os.flags(fd)?,
-        // SAFETY: these commands take a `flock`, which begins with its type.
-        F_GETLK | F_OFD_GETLK => unsafe { value.put(F_UNLCK as c_short) }?,
+        // A node is one process, so nobody inherits a descriptor.
+        F_SETFD => _ = os.flags(fd)?,
+        F_SETLK | F_SETLKW | F_GETLK | F_OFD_SETLK | F_OFD_SETLKW | F_OFD_GETLK => {
+            // SAFETY: these commands take a `flock`.
+            unsafe { super::files::lock_range(os, fd, command, value) }?;
+        }
         _ => return Err(Error::Refused(format!("whose command {command} is not simulated"))),
     }
     Ok(0)

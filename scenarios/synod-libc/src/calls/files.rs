@@ -1,15 +1,18 @@
-//! The system calls of files and directories.
+//! The system calls of open files and directories.
 
 use std::io::{self, SeekFrom};
-use std::mem;
+use std::os::unix::ffi::OsStrExt as _;
 
 use libc::*;
 
+use super::status;
 use crate::argument::{Argument, Buffers};
-use crate::os::{At, Error, Os, Result, Status};
+use crate::os::{Error, Fd, Os, RangeLock, Result};
 use crate::real;
 
-const BLOCK_BYTES: u32 = 4096;
+/// The crate `libc` lacks these two on AArch64.
+const SYS_fadvise: c_long = if cfg!(target_arch = "x86_64") { 221 } else { 223 };
+const SYS_sync_range: c_long = if cfg!(target_arch = "x86_64") { 277 } else { 84 };
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     let fd = arguments[0].int();
@@ -33,22 +36,30 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                     offset.offset()?,
                 );
             }
+            (SYS_preadv2 | SYS_pwritev2, _) => return with_flags(os, number, arguments),
+            (SYS_getdents64, [_, buffer, room, ..]) => {
+                return buffer.fill(room.0, &entries(os, fd, room.0 as u32 as usize)?);
+            }
             (SYS_lseek, [_, offset, whence, ..]) => {
                 return Ok(os.seek(fd, position(offset, whence)?)? as usize);
             }
             (SYS_ftruncate, [_, length, ..]) => os.resize(fd, length.offset()?)?,
-            (SYS_fallocate, [_, mode, offset, length, ..]) => match mode.int() {
-                0 => {
-                    os.resize(fd, os.status(fd)?.length.max(offset.offset()? + length.offset()?))?;
-                }
-                FALLOC_FL_KEEP_SIZE => {}
-                _ => return Err(Error::Errno(EOPNOTSUPP)),
-            },
+            (SYS_fallocate, [_, mode, offset, length, ..]) => {
+                allocate(os, fd, mode.int(), offset.offset()?, length.offset()?)?;
+            }
+            (SYS_fadvise, [_, _, _, advice, ..]) if advice.int() == POSIX_FADV_DONTNEED => {
+                os.evict(fd)?;
+            }
+            // These are hints. The last makes nothing durable, as its manual page warns.
+            (SYS_fadvise | SYS_readahead | SYS_sync_range, _) => _ = os.flags(fd)?,
+            (SYS_sync | SYS_syncfs, _) => os.sync_disk()?,
             (SYS_fsync | SYS_fdatasync, _) => os.sync(fd)?,
             (SYS_flock, [_, operation, ..]) => os.lock(fd, operation.int())?,
-            (SYS_fstat, [_, status, ..]) => status.put(as_stat(os.status(fd)?))?,
-            // Files have no owners or permissions.
-            (SYS_fchmod | SYS_fchown, _) => _ = os.flags(fd)?,
+            (SYS_fstat, [_, out, ..]) => out.put(status::as_stat(os.status(fd)?))?,
+            (SYS_fstatfs, [_, out, ..]) => out.put(status::as_statfs(os.space()))?,
+            (SYS_fchmod, [_, mode, ..]) => os.set_mode(fd, mode.0 as u32)?,
+            // Files have no owners.
+            (SYS_fchown, _) => _ = os.flags(fd)?,
             // Callers then copy by reading and writing.
             (SYS_copy_file_range | SYS_splice, _) => {
                 return Err(Error::Errno(if fd < 0 { EBADF } else { EINVAL }));
@@ -62,59 +73,97 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 let address = real::syscall(number, registers);
                 return usize::try_from(address).map_err(|_| io::Error::last_os_error().into());
             }
-            _ => return with_path(os, number, arguments),
+            _ => return super::paths::call(os, number, arguments),
         }
     }
     Ok(0)
 }
 
-unsafe fn with_path(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
-    // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
-    unsafe {
-        let at = || arguments[1].path_in(arguments[0]);
-        match (number, arguments) {
-            (SYS_openat, [_, _, flags, ..]) => return Ok(os.open(at()?, flags.int())? as usize),
-            (SYS_newfstatat, [_, _, out, flags, ..]) => {
-                out.put(as_stat(status(os, at()?, flags)?))?;
-            }
-            (SYS_statx, [_, _, flags, _, out, _]) => {
-                out.put(as_statx(status(os, at()?, flags)?))?;
-            }
-            // Files have no times either.
-            (SYS_utimensat, [fd, path, ..]) if path.is_null() => _ = os.flags(fd.int())?,
-            (SYS_faccessat | SYS_faccessat2 | SYS_fchmodat | SYS_fchownat | SYS_utimensat, _) => {
-                _ = os.status_at(at()?)?;
-            }
-            (SYS_readlinkat, _) => {
-                let is_link = os.canonical(at()?)?.is_symlink();
-                return Err(if is_link { Error::Real } else { Error::Errno(EINVAL) });
-            }
-            (SYS_mkdirat, _) => os.create_directory(at()?)?,
-            (SYS_unlinkat, [_, _, flags, ..]) => {
-                os.remove(at()?, flags.int() & AT_REMOVEDIR != 0)?;
-            }
-            (SYS_linkat, [_, _, directory, to, ..]) => os.link(at()?, to.path_in(directory)?)?,
-            (SYS_renameat2, [_, _, directory, to, flags, _])
-                if flags.0 as u32 & !RENAME_NOREPLACE == 0 =>
-            {
-                os.rename(at()?, to.path_in(directory)?, flags.int() == 0)?;
-            }
-            #[cfg(target_arch = "x86_64")]
-            (SYS_renameat, [_, _, directory, to, ..]) => {
-                os.rename(at()?, to.path_in(directory)?, true)?;
-            }
-            #[cfg(target_arch = "x86_64")]
-            (SYS_open, [path, flags, ..]) => {
-                return Ok(
-                    os.open(path.path_in(Argument(AT_FDCWD as usize))?, flags.int())? as usize
-                );
-            }
-            _ => {
-                return Err(Error::Refused(format!("whose system call {number} is not simulated")));
-            }
-        }
+/// `preadv2` and `pwritev2`, for which the offset −1 stands for the position.
+unsafe fn with_flags(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
+    let [fd, _, _, offset, _, flags] = arguments;
+    if flags.int() & !(RWF_DSYNC | RWF_SYNC | RWF_HIPRI) != 0 {
+        // Linux answers so on a file system that lacks a flag, and callers then do without.
+        return Err(Error::Errno(EOPNOTSUPP));
     }
-    Ok(0)
+
+    let plain = match (number, offset.0 == usize::MAX) {
+        (SYS_preadv2, true) => SYS_readv,
+        (SYS_preadv2, false) => SYS_preadv,
+        (_, true) => SYS_writev,
+        (_, false) => SYS_pwritev,
+    };
+    // SAFETY: the plain call has the same first arguments.
+    let count = unsafe { super::descriptors::call(os, plain, arguments) }?;
+    if number == SYS_pwritev2 && flags.int() & (RWF_DSYNC | RWF_SYNC) != 0 {
+        os.sync(fd.int())?;
+    }
+    Ok(count)
+}
+
+/// As many of the next names of a directory as fit, each as a `linux_dirent64`.
+fn entries(os: &dyn Os, fd: Fd, room: usize) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while let Some((name, status)) = os.next_entry(fd)? {
+        let length = (std::mem::offset_of!(dirent64, d_name) + name.len() + 1).next_multiple_of(8);
+        let end = bytes.len() + length;
+        if end > room {
+            os.seek(fd, SeekFrom::Current(-1))?;
+            return if bytes.is_empty() { Err(Error::Errno(EINVAL)) } else { Ok(bytes) };
+        }
+
+        bytes.extend(status.inode.to_ne_bytes());
+        bytes.extend(os.seek(fd, SeekFrom::Current(0))?.to_ne_bytes());
+        bytes.extend((length as u16).to_ne_bytes());
+        bytes.push(if status.kind == S_IFDIR { DT_DIR } else { DT_REG });
+        bytes.extend(name.as_bytes());
+        bytes.resize(end, 0);
+    }
+    Ok(bytes)
+}
+
+fn allocate(os: &dyn Os, fd: Fd, mode: c_int, start: u64, count: u64) -> Result {
+    let (end, length) = (start + count, os.status(fd)?.length);
+    match mode & !FALLOC_FL_KEEP_SIZE {
+        0 => os.allocate(fd, start..end)?,
+        FALLOC_FL_PUNCH_HOLE => return os.punch_hole(fd, start..end.min(length)),
+        _ => return Err(Error::Errno(EOPNOTSUPP)),
+    }
+    if mode == 0 && end > length { os.resize(fd, end) } else { Ok(()) }
+}
+
+pub(super) unsafe fn lock_range(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Result {
+    // SAFETY: the command takes a `flock`.
+    let mut given: flock = unsafe { value.get() }?;
+    let origin = match given.l_whence.into() {
+        SEEK_CUR => os.seek(fd, SeekFrom::Current(0))?,
+        SEEK_END => os.status(fd)?.length,
+        _ => 0,
+    };
+    let one = origin.checked_add_signed(given.l_start).ok_or(Error::Errno(EINVAL))?;
+    let other = if given.l_len == 0 { u64::MAX } else { one.saturating_add_signed(given.l_len) };
+    let wanted = RangeLock {
+        kind: given.l_type.into(),
+        start: one.min(other),
+        end: one.max(other),
+        is_of_process: matches!(command, F_SETLK | F_SETLKW | F_GETLK),
+    };
+    if !matches!(command, F_GETLK | F_OFD_GETLK) {
+        return os.lock_range(fd, wanted, matches!(command, F_SETLKW | F_OFD_SETLKW));
+    }
+
+    given.l_type = F_UNLCK as c_short;
+    if let Some(held) = os.conflicting_lock(fd, wanted)? {
+        given = flock {
+            l_type: held.kind as c_short,
+            l_whence: SEEK_SET as c_short,
+            l_start: held.start as i64,
+            l_len: if held.end == u64::MAX { 0 } else { (held.end - held.start) as i64 },
+            l_pid: if held.is_of_process { os.process_id() as pid_t } else { -1 },
+        };
+    }
+    // SAFETY: these two commands write their answer there.
+    unsafe { value.put(given) }
 }
 
 fn position(offset: Argument, whence: Argument) -> Result<SeekFrom> {
@@ -124,31 +173,4 @@ fn position(offset: Argument, whence: Argument) -> Result<SeekFrom> {
         SEEK_END => Ok(SeekFrom::End(offset.0 as i64)),
         _ => Err(Error::Errno(EINVAL)),
     }
-}
-
-fn status(os: &dyn Os, at: At<'_>, flags: Argument) -> Result<Status> {
-    let is_of_descriptor = flags.int() & AT_EMPTY_PATH != 0 && at.1.as_os_str().is_empty();
-    if is_of_descriptor { os.status(at.0) } else { os.status_at(at) }
-}
-
-const fn mode(status: Status) -> u32 {
-    status.kind | if status.kind == S_IFDIR { 0o700 } else { 0o600 }
-}
-
-fn as_stat(status: Status) -> stat {
-    // SAFETY: it has only integers.
-    let mut out: stat = unsafe { mem::zeroed() };
-    (out.st_mode, out.st_ino, out.st_nlink) = (mode(status), status.inode, 1);
-    (out.st_size, out.st_blocks) = (status.length as i64, status.length.div_ceil(512) as i64);
-    out.st_blksize = BLOCK_BYTES as blksize_t;
-    out
-}
-
-fn as_statx(status: Status) -> statx {
-    // SAFETY: it has only integers.
-    let mut out: statx = unsafe { mem::zeroed() };
-    (out.stx_mode, out.stx_ino, out.stx_nlink) = (mode(status) as u16, status.inode, 1);
-    (out.stx_size, out.stx_blocks) = (status.length, status.length.div_ceil(512));
-    (out.stx_mask, out.stx_blksize) = (STATX_BASIC_STATS, BLOCK_BYTES);
-    out
 }

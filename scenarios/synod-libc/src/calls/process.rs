@@ -1,4 +1,4 @@
-//! The system calls of time, entropy and threads.
+//! The system calls of time, entropy, threads and signals.
 
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
@@ -6,8 +6,9 @@ use std::time::Duration;
 use libc::*;
 
 use crate::argument::{self, Argument};
-use crate::os::{Clock, Error, Os, Result};
+use crate::os::{Clock, Ending, Error, Os, Result};
 use crate::real::{self, Futex};
+use crate::signals::{self, MASK};
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
@@ -35,17 +36,76 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_getpid, _) => return Ok(os.process_id() as usize),
             (SYS_sched_yield, _) => os.yield_now(),
             (SYS_sched_getaffinity, [_, size, set, ..]) => {
-                set.fill(size.0, &vec![0_u8; size.0])?;
+                set.pointer::<u8>()?.write_bytes(0, size.0);
                 return set.fill(size.0, &((1_u64 << os.processors()) - 1).to_le_bytes());
             }
             (SYS_futex, _) => return futex(os, arguments),
+            (SYS_gettid, _) => return Ok(os.thread_id() as usize),
+            (SYS_uname, [out, ..]) => {
+                let mut names: utsname = std::mem::zeroed();
+                uname(&raw mut names);
+                names.nodename.fill(0);
+                Argument(names.nodename.as_mut_ptr() as usize)
+                    .fill(names.nodename.len() - 1, os.host_name().as_bytes())?;
+                out.put(names)?;
+            }
+            (SYS_exit_group, [status, ..]) => os.exit(Ending::Exit(status.0 as u8))?,
+
+            (SYS_tgkill, [_, _, signal, ..]) if signal.int() == SIGABRT => {
+                signals::abort_within_glibc()
+            }
+            (SYS_rt_sigprocmask, [how, new, old, ..]) => change_mask(how.int(), new, old)?,
+            // A node gets no signals, and its handler would keep Ctrl-C from ending the test, or replace the trap.
+            (SYS_rt_sigaction, [signal, _, old, ..])
+                if matches!(signal.int(), SIGINT | SIGTERM | SIGHUP | SIGQUIT | SIGSYS) =>
+            {
+                if !old.is_null() {
+                    old.put([0_usize; 4])?;
+                }
+            }
+            // These would change the real thread, on which all others run too. The seed decides who runs in any case.
+            (SYS_sigaltstack, [new, ..]) if !new.is_null() => {}
+            (
+                SYS_sched_setaffinity
+                | SYS_sched_setscheduler
+                | SYS_sched_setparam
+                | SYS_setpriority
+                | SYS_ioprio_set,
+                _,
+            ) => {}
 
             // These concern only the memory and the identity of the caller.
             (
-                SYS_munmap | SYS_mprotect | SYS_madvise | SYS_mremap | SYS_brk | SYS_mlock
-                | SYS_munlock | SYS_membarrier | SYS_gettid | SYS_getuid | SYS_geteuid | SYS_getgid
-                | SYS_getegid | SYS_getcpu | SYS_getcwd | SYS_uname | SYS_prctl | SYS_prlimit64
-                | SYS_getrusage | SYS_sysinfo | SYS_clock_getres,
+                SYS_munmap
+                | SYS_mprotect
+                | SYS_madvise
+                | SYS_mremap
+                | SYS_brk
+                | SYS_mlock
+                | SYS_munlock
+                | SYS_mincore
+                | SYS_msync
+                | SYS_membarrier
+                | SYS_getuid
+                | SYS_geteuid
+                | SYS_getgid
+                | SYS_getegid
+                | SYS_getgroups
+                | SYS_getppid
+                | SYS_getcpu
+                | SYS_getcwd
+                | SYS_prctl
+                | SYS_prlimit64
+                | SYS_getrusage
+                | SYS_sysinfo
+                | SYS_clock_getres
+                | SYS_getpriority
+                | SYS_sched_getparam
+                | SYS_sched_getscheduler
+                | SYS_sched_get_priority_min
+                | SYS_sched_get_priority_max
+                | SYS_rt_sigaction
+                | SYS_sigaltstack,
                 _,
             ) => return Err(Error::Real),
             _ => return super::descriptors::call(os, number, arguments),
@@ -54,10 +114,26 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
     Ok(0)
 }
 
-const fn clock(id: Argument) -> Clock {
+pub(super) const fn clock(id: Argument) -> Clock {
     match id.int() {
         CLOCK_REALTIME | CLOCK_REALTIME_COARSE | CLOCK_TAI => Clock::Wall,
+        CLOCK_PROCESS_CPUTIME_ID | CLOCK_THREAD_CPUTIME_ID => Clock::Processor,
         _ => Clock::Monotonic,
+    }
+}
+
+unsafe fn change_mask(how: c_int, new: Argument, old: Argument) -> Result {
+    let before = MASK.get();
+    // SAFETY: each is a set of signals or null.
+    unsafe {
+        MASK.set(match (new.get::<u64>(), how) {
+            (Err(_), _) => before,
+            (Ok(signals), SIG_BLOCK) => before | signals,
+            (Ok(signals), SIG_UNBLOCK) => before & !signals,
+            (Ok(signals), SIG_SETMASK) => signals,
+            _ => return Err(Error::Errno(EINVAL)),
+        });
+        if old.is_null() { Ok(()) } else { old.put(before) }
     }
 }
 

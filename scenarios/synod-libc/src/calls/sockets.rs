@@ -3,7 +3,7 @@
 use libc::*;
 
 use crate::argument::{Argument, Buffers};
-use crate::os::{Fd, Os, Result};
+use crate::os::{Error, Fd, Os, Result};
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     let fd = arguments[0].int();
@@ -13,11 +13,15 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_socket, [family, kind, ..]) => {
                 return Ok(os.socket(family.int(), kind.int())? as usize);
             }
+            (SYS_socketpair, [family, kind, _, ends, ..]) if family.int() == AF_UNIX => {
+                let flags = kind.int() & (SOCK_NONBLOCK | SOCK_CLOEXEC);
+                ends.put(os.pair(Some(kind.int() & !flags), flags)?)?;
+            }
             (SYS_bind, [_, address, ..]) => os.bind(fd, address.address()?)?,
-            (SYS_listen, _) => os.listen(fd)?,
+            (SYS_listen, [_, backlog, ..]) => os.listen(fd, backlog.0 as u32 as usize)?,
             (SYS_accept4, [_, address, length, flags, ..]) => {
-                let accepted = os.accept(fd, flags.int())?;
-                address.put_address(length, os.peer_address(accepted)?)?;
+                let (accepted, peer) = os.accept(fd, flags.int())?;
+                address.put_address(length, peer)?;
                 return Ok(accepted as usize);
             }
             (SYS_connect, [_, address, ..]) => os.connect(fd, address.address()?)?,
@@ -43,7 +47,8 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
                 let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
                 from.put_address(length, sender)?;
-                return buffer.fill(count.0, &bytes);
+                let taken = buffer.fill(count.0, &bytes)?;
+                return Ok(if flags.int() & MSG_TRUNC == 0 { taken } else { bytes.len() });
             }
             (SYS_sendmsg, [_, message, flags, ..]) => {
                 return send(os, fd, &*message.pointer()?, flags.int());
@@ -69,6 +74,11 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
 unsafe fn send(os: &dyn Os, fd: Fd, message: &msghdr, flags: c_int) -> Result<usize> {
     // SAFETY: a message has so many readable buffers, and an address or null.
     unsafe {
+        if CMSG_FIRSTHDR(message).as_ref().is_some_and(|first| first.cmsg_level == SOL_SOCKET) {
+            return Err(Error::Refused(
+                "but descriptors and credentials cannot be sent".to_owned(),
+            ));
+        }
         let bytes =
             Buffers::new(Argument(message.msg_iov as usize), message.msg_iovlen)?.gather()?;
         os.send(fd, &bytes, flags, Argument(message.msg_name as usize).address().ok())

@@ -1,36 +1,47 @@
-//! The files of a node, as a log of changes on the kernel's disk.
+//! The files of a machine: what its page cache shows, and the log of changes from which a power failure draws.
 //!
-//! The kernel syncs every record by itself. So being in the log only lets a change survive; a later `Sync` makes it sure.
+//! Each sync is a record on the kernel's disk. So the kernel decides how long it takes, and whether it has counted when
+//! the power fails.
+
+mod contents;
+mod image;
+mod sectors;
+mod power;
+mod errors;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use sim_core::digest::Digest;
 use sim_core::message::{DiskMark, Record, Stored};
-use sim_core::rng::Random as _;
+use sim_core::rng::Draw;
+use sim_core::time::Time;
 
+use self::errors::Errors;
+use self::image::Image;
+pub(crate) use self::image::{Change, DIRECTORY, Inode};
+use super::config::{Config, Tearing};
+use super::logs::MOST_QUOTED_BYTES;
 use super::machine::{draw, wait};
 
-pub(crate) type Inode = u64;
+/// Files are kept in memory, but for their holes.
+const MOST_STORED: u64 = 1 << 28;
+pub(super) const CAPACITY: u64 = 1 << 40;
 
-/// All directories share one inode, as they share the journal of a file system.
-pub(crate) const DIRECTORY: Inode = 0;
+/// Of a series of writes to one file, so many are disk events, and then ever fewer.
+const FIRST_WRITES: u64 = 4;
 
-/// Files are kept in memory.
-pub(crate) const LARGEST: u64 = 1 << 28;
+pub(crate) fn size(bytes: u64) -> io::Result<u64> {
+    if bytes > CAPACITY { Err(too_large()) } else { Ok(bytes) }
+}
 
-pub(crate) fn size(bytes: u64) -> io::Result<usize> {
-    if bytes > LARGEST {
-        return Err(io::Error::new(
-            ErrorKind::FileTooLarge,
-            "a simulated file has at most 256 MiB",
-        ));
-    }
-    Ok(bytes as usize)
+fn too_large() -> io::Error {
+    io::Error::new(
+        ErrorKind::FileTooLarge,
+        "a simulated file has at most 256 MiB of data, and a length of 1 TiB",
+    )
 }
 
 /// A path in a story, where the working directory is `/`.
@@ -38,261 +49,276 @@ pub(super) fn shown(path: &Path) -> String {
     Path::new("/").join(path).display().to_string()
 }
 
-/// The pages of a database would fill a story.
-const MOST_QUOTED_BYTES: usize = 200;
-
-pub(crate) fn describe_write(path: &Path, start: usize, bytes: &[u8]) -> String {
-    if bytes.len() > MOST_QUOTED_BYTES {
-        return format!("writes to {} {} bytes at {start}", shown(path), bytes.len());
-    }
-    format!("writes to {} \"{}\"", shown(path), bytes.escape_ascii())
-}
-
-#[derive(Clone, Debug, Hash)]
-pub(crate) enum Change {
-    /// The changes before it are of an earlier life.
+/// What the kernel stores.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
+pub(crate) enum Receipt {
+    /// The number of a boot, and a place in its log.
+    Change(u64, usize),
+    /// Only an [old case](Config::is_of_old_case) has this.
     Boot,
-    Create(PathBuf, Inode),
-    /// Without a new name it is a removal.
-    Rename(PathBuf, Option<PathBuf>),
-    Write(Inode, usize, Arc<[u8]>),
-    Resize(Inode, usize),
-    /// Of a file and of all names.
-    Sync(Inode),
-    SyncFile(Inode),
-    SyncDirectory(PathBuf),
-    /// A real file or directory is replaced by a copy, which is as durable as it was.
-    Adopt(PathBuf, Inode, Arc<[u8]>),
 }
 
-impl Change {
-    fn paths(&self) -> Vec<&PathBuf> {
-        match self {
-            Self::Create(path, _) | Self::Rename(path, None) => vec![path],
-            Self::Rename(from, Some(to)) => vec![from, to],
-            _ => Vec::new(),
-        }
-    }
-}
-
-/// Takes the changes of names that the sync of a directory makes durable: those within it, and the earlier ones that
-/// they build on, such as the creation of that directory.
-fn take_synced<'a>(unsynced: &mut Vec<&'a Change>, directory: &Path) -> Vec<&'a Change> {
-    let (mut synced, mut needed) = (Vec::new(), BTreeSet::<&PathBuf>::new());
-    for place in (0..unsynced.len()).rev() {
-        let paths = unsynced[place].paths();
-        let is_needed = |path: &&PathBuf| {
-            path.parent() == Some(directory)
-                || directory.starts_with(path) && matches!(unsynced[place], Change::Create(..))
-                || needed.iter().any(|later| later.starts_with(path) || path.starts_with(later))
-        };
-        if paths.iter().any(is_needed) {
-            needed.extend(paths);
-            synced.push(unsynced.remove(place));
-        }
-    }
-    synced.reverse();
-    synced
-}
-
-impl Record for Change {
+impl Record for Receipt {
     sim_core::kinds! { _ => "write" }
 }
 
-#[derive(Default)]
+/// Metadata, which no crash loses. `None` stands for the default.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Attributes {
+    pub(super) mode: Option<u32>,
+    pub(super) created: Option<Time>,
+    pub(super) modified: Option<Time>,
+    /// The bytes up to here have room on the disk.
+    pub(super) reserved: u64,
+}
+
+/// The number that `stat` shows. Directories and real files have no inode of their own.
+pub(super) fn identity(path: &Path, inode: Inode) -> u64 {
+    if inode == DIRECTORY { Digest::of(&path) } else { inode }
+}
+
 pub(crate) struct Disk {
-    names: BTreeMap<PathBuf, Inode>,
-    files: BTreeMap<Inode, Vec<u8>>,
-    last_inode: Inode,
-    /// The real paths that it has adopted.
-    hidden: BTreeSet<PathBuf>,
+    config: Config,
+    random: Draw,
+    pub(super) wall_clock: Time,
     /// Whether any sync makes all names durable, as `synod_test::fs` promises.
     pub(crate) syncs_all_names: bool,
+    pub(super) errors: Errors,
+
+    /// What processes see.
+    pub(crate) image: Image,
+    pub(super) attributes: BTreeMap<u64, Attributes>,
+    boots: u64,
+    at_boot: Image,
+    log: Vec<Change>,
+    /// For each dirty file, the place of its first unsynced change.
+    dirty: BTreeMap<Inode, usize>,
+    dirty_directories: BTreeSet<PathBuf>,
+
     /// What the kernel has not got yet.
-    changes: Vec<Change>,
+    pub(super) receipts: Vec<Receipt>,
     written: u64,
     durable: u64,
     waiting: Vec<Waker>,
+
+    /// Whether something has happened in this step at which the search can aim a fault.
+    pub(super) has_event: bool,
+    pub(super) is_before_sync: bool,
+    writes_in_series: u64,
+    /// The mark of the last sync that had something to write.
+    last_useful_sync: u64,
 }
 
 impl Disk {
-    /// The files after a crash, and what that crash has lost. Each later boot finds the same losses in the same log.
+    pub(super) fn new(config: Config, seed: u64) -> Self {
+        Self {
+            config,
+            random: draw(Digest::of(&(seed, "disk"))),
+            wall_clock: Time::ZERO,
+            syncs_all_names: false,
+            errors: Errors::default(),
+            image: Image::default(),
+            attributes: BTreeMap::new(),
+            boots: 0,
+            at_boot: Image::default(),
+            log: Vec::new(),
+            dirty: BTreeMap::new(),
+            dirty_directories: BTreeSet::new(),
+            receipts: Vec::new(),
+            written: 0,
+            durable: 0,
+            waiting: Vec::new(),
+            has_event: false,
+            is_before_sync: false,
+            writes_in_series: 0,
+            last_useful_sync: 0,
+        }
+    }
+
+    /// Takes over what a power failure has left of an earlier disk, and returns the losses in words.
     pub(super) fn recover(
-        log: &[Stored<Change>],
+        &mut self,
+        earlier: Self,
+        stored: &[Stored<Receipt>],
         written: DiskMark,
         seed: u64,
-    ) -> (Self, Vec<String>) {
-        let mut disk = Self { written: written.0, durable: written.0, ..Self::default() };
-        let log: Vec<&Change> = log
-            .iter()
-            .filter_map(|it| if let Stored::Intact(change) = it { Some(change) } else { None })
-            .collect();
-        let mut losses = Vec::new();
-        for (life, changes) in log.split(|it| matches!(it, Change::Boot)).enumerate() {
-            losses.clear();
-            let is_strict = changes
-                .iter()
-                .any(|it| matches!(it, Change::SyncFile(_) | Change::SyncDirectory(_)));
-            for (inode, mut unsynced) in disk.apply_synced(changes) {
-                let seed = Digest::of(&(seed, life as u64, inode));
-                if inode == DIRECTORY && is_strict {
-                    disk.apply_one_directory(&mut unsynced, !seed);
+    ) -> Vec<String> {
+        let (mut confirmed, mut stored_boots) = (BTreeSet::new(), 0);
+        for receipt in stored {
+            match *receipt {
+                Stored::Intact(Receipt::Change(boot, place)) if boot == earlier.boots => {
+                    _ = confirmed.insert(place);
                 }
-                losses.extend(disk.apply_some(inode, &unsynced, seed));
+                Stored::Intact(Receipt::Boot) => stored_boots += 1,
+                _ => {}
             }
         }
-        if !log.is_empty() {
-            disk.change(Change::Boot);
-        }
-        (disk, losses)
-    }
 
-    /// Returns the other changes, by inode.
-    fn apply_synced<'a>(&mut self, changes: &[&'a Change]) -> BTreeMap<Inode, Vec<&'a Change>> {
-        let mut unsynced: BTreeMap<Inode, Vec<&Change>> = BTreeMap::new();
-        for change in changes {
-            // The inode of a lost file is not used again, since its writes may have survived.
-            if let Change::Create(_, inode) | Change::Adopt(_, inode, _) = change {
-                self.last_inode = self.last_inode.max(*inode);
+        let (mut changes, mut losses) = (Vec::new(), Vec::new());
+        for (place, change) in earlier.log.iter().enumerate() {
+            if !self.needs_receipt(change) || confirmed.contains(&place) {
+                changes.push(change);
+            } else if !change.is_sync() {
+                losses = vec!["has lost its latest unsynced writes".to_owned()];
             }
-            let mut take = |inode: Inode| unsynced.remove(&inode).unwrap_or_default();
-            let synced = match change {
-                Change::Sync(inode) => [take(DIRECTORY), take(*inode)].concat(),
-                Change::SyncFile(inode) => take(*inode),
-                Change::SyncDirectory(path) => {
-                    take_synced(unsynced.entry(DIRECTORY).or_default(), path)
-                }
-                Change::Adopt(..) => vec![*change],
-                Change::Write(inode, ..) | Change::Resize(inode, _) => {
-                    unsynced.entry(*inode).or_default().push(change);
-                    continue;
-                }
-                Change::Boot | Change::Create(..) | Change::Rename(..) => {
-                    unsynced.entry(DIRECTORY).or_default().push(change);
-                    continue;
-                }
-            };
-            synced.into_iter().for_each(|change| self.apply(change));
         }
-        unsynced.retain(|_, changes| !changes.is_empty());
-        unsynced
+
+        let boot = if self.config.is_of_old_case() { stored_boots } else { earlier.boots };
+        self.at_boot = earlier.at_boot;
+        losses.extend(self.at_boot.survive(
+            &changes,
+            self.config.tearing.unwrap_or(Tearing::Prefix),
+            [seed, boot],
+        ));
+
+        self.image = self.at_boot.clone();
+        (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
+        (self.written, self.durable) = (written.0, written.0);
+        if self.config.is_of_old_case() && !stored.is_empty() {
+            self.receipts.push(Receipt::Boot);
+            self.written += 1;
+        }
+        losses
     }
 
-    /// May let one directory reach the disk ahead of the others.
-    fn apply_one_directory(&mut self, unsynced: &mut Vec<&Change>, seed: u64) {
-        let paths = unsynced.iter().flat_map(|change| change.paths());
-        let directories = BTreeSet::from_iter(paths.filter_map(|path| path.parent()));
-        let place = draw(seed).below(directories.len() as u64 + 1) as usize;
-        if let Some(directory) = directories.iter().nth(place).filter(|_| directories.len() > 1) {
-            take_synced(unsynced, directory).into_iter().for_each(|change| self.apply(change));
+    /// Takes the disk from a process that has ended. Its threads are left with a copy, which nobody else sees.
+    pub(super) fn detach(&mut self) -> Self {
+        let copy = Self { image: self.image.clone(), ..Self::new(self.config, 0) };
+        self.waiting.clear();
+        if !self.config.stale_pages {
+            self.evict_all();
+        }
+        std::mem::replace(self, copy)
+    }
+
+    const fn needs_receipt(&self, change: &Change) -> bool {
+        change.is_sync() || self.config.is_of_old_case()
+    }
+
+    fn append(&mut self, change: Change) {
+        if self.needs_receipt(&change) {
+            self.receipts.push(Receipt::Change(self.boots, self.log.len()));
+            self.written += 1;
+        }
+        self.log.push(change);
+    }
+
+    pub(crate) fn change(&mut self, change: Change) {
+        let goes_on = matches!((self.log.last(), &change), (Some(Change::Write(one, ..)), Change::Write(other, ..)) if one == other);
+        self.writes_in_series = if goes_on { self.writes_in_series + 1 } else { 1 };
+        self.has_event |= self.writes_in_series <= FIRST_WRITES
+            || self.writes_in_series.is_power_of_two()
+            || self.config.is_of_old_case();
+
+        self.stamp(&change);
+        if let Change::Write(inode, start, bytes) = &change {
+            self.revive_pages(*inode, *start..start + bytes.len() as u64);
+        }
+        self.image.apply(&change);
+        self.append(change);
+    }
+
+    /// Sets the times of what a change touches, and marks that as dirty.
+    fn stamp(&mut self, change: &Change) {
+        let now = Some(self.wall_clock);
+        for directory in change.paths().iter().filter_map(|path| path.parent()) {
+            self.dirty_directories.insert(directory.to_owned());
+            self.attributes.entry(identity(directory, DIRECTORY)).or_default().modified = now;
+        }
+
+        match change {
+            Change::Create(path, inode) if *inode == DIRECTORY || self.image.links(*inode) == 0 => {
+                self.attributes.insert(
+                    identity(path, *inode),
+                    Attributes { created: now, modified: now, ..Attributes::default() },
+                );
+            }
+            Change::Rename(from, Some(to)) => {
+                let moved = self.attributes.get(&identity(from, DIRECTORY)).copied();
+                self.attributes.extend(moved.map(|moved| (identity(to, DIRECTORY), moved)));
+            }
+            Change::Write(inode, ..) | Change::Resize(inode, _) => {
+                self.dirty.entry(*inode).or_insert(self.log.len());
+                let attributes = self.attributes.entry(*inode).or_default();
+                attributes.modified = now;
+                if let Change::Resize(_, length) = change
+                    && *length < self.image.contents(*inode).length()
+                {
+                    attributes.reserved = attributes.reserved.min(*length);
+                }
+            }
+            _ => {}
         }
     }
 
-    /// Applies none, all, or the first few with the next one torn. Returns the loss in words.
-    fn apply_some(&mut self, inode: Inode, unsynced: &[&Change], seed: u64) -> Option<String> {
-        if unsynced.is_empty() {
+    fn reserved(&self, inode: Inode) -> u64 {
+        self.attributes.get(&inode).map_or(0, |attributes| attributes.reserved)
+    }
+
+    /// Checks that a file can take so many more bytes.
+    pub(super) fn check_size(&self, inode: Inode, more: u64) -> io::Result<()> {
+        if self.image.contents(inode).stored_bytes().saturating_add(more) > MOST_STORED {
+            Err(too_large())
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The moment before a sync is a disk event, since the code may have answered after its last write.
+    pub(crate) fn announce_sync(&mut self, inode: Inode, path: &Path) {
+        self.is_before_sync |= self.is_dirty(inode, path);
+        self.has_event |= self.is_before_sync;
+    }
+
+    fn is_dirty(&self, inode: Inode, path: &Path) -> bool {
+        self.dirty.contains_key(&inode)
+            || self.dirty_directories.contains(path)
+            || self.config.is_of_old_case()
+    }
+
+    /// Begins to sync the file or the directory that was opened at this path. `None` if that fails.
+    pub(super) fn sync(&mut self, inode: Inode, path: &Path) -> Option<DiskMark> {
+        let is_useful = self.is_dirty(inode, path);
+        let dirty_since = self.dirty.remove(&inode);
+        self.dirty_directories.remove(path);
+        if is_useful && self.draws_failure() {
+            if let Some(since) = dirty_since {
+                self.drop_pages(inode, since);
+            }
             return None;
         }
-        let mut random = draw(seed);
-        let (kept, is_torn) = match random.below(3) {
-            0 => (0, false),
-            1 => (unsynced.len(), false),
-            _ => (random.below(unsynced.len() as u64) as usize, true),
-        };
-        unsynced[..kept].iter().for_each(|change| self.apply(change));
-        let mut torn = String::new();
-        if let Change::Write(_, start, bytes) = unsynced.get(kept)?
-            && is_torn
-            && bytes.len() > 1
-        {
-            let part = &bytes[..1 + random.below(bytes.len() as u64 - 1) as usize];
-            self.apply(&Change::Write(inode, *start, part.into()));
-            torn = match part.len() {
-                ..=MOST_QUOTED_BYTES => format!(", but for the torn \"{}\"", part.escape_ascii()),
-                length => format!(", but for {length} torn bytes at {start}"),
-            };
-        }
-        let what = match inode {
-            DIRECTORY => {
-                let paths = BTreeSet::from_iter(
-                    unsynced[kept..].iter().flat_map(|it| it.paths()).map(|it| shown(it)),
-                );
-                format!(
-                    "creations, renames or removals of {}: they need a sync of the directory",
-                    Vec::from_iter(paths).join(", ")
-                )
-            }
-            _ => format!("writes to {}", shown(self.names.iter().find(|it| *it.1 == inode)?.0)),
-        };
-        Some(format!("has lost unsynced {what}{torn}"))
-    }
 
-    fn apply(&mut self, change: &Change) {
-        match change {
-            Change::Boot | Change::Sync(_) | Change::SyncFile(_) | Change::SyncDirectory(_) => {}
-            Change::Adopt(path, inode, bytes) => {
-                self.hidden.insert(path.clone());
-                self.names.insert(path.clone(), *inode);
-                self.files.insert(*inode, bytes.to_vec());
-            }
-            Change::Create(path, inode) => _ = self.names.insert(path.clone(), *inode),
-            Change::Rename(from, to) => {
-                let within = self
-                    .names
-                    .range(from.clone()..)
-                    .map_while(|(name, _)| name.strip_prefix(from).ok());
-                for rest in Vec::from_iter(within.map(Path::to_owned)) {
-                    let inode = self.names.remove(&from.join(&rest));
-                    self.names
-                        .extend(to.as_ref().map(|to| to.iter().chain(&rest).collect()).zip(inode));
-                }
-            }
-            Change::Resize(inode, length) => {
-                resize(self.files.entry(*inode).or_default(), *length);
-            }
-            Change::Write(inode, start, bytes) => {
-                let (file, end) = (self.files.entry(*inode).or_default(), start + bytes.len());
-                resize(file, file.len().max(end));
-                file[*start..end].copy_from_slice(bytes);
-            }
-        }
-    }
-
-    /// Returns the mark that the kernel will give it.
-    pub(crate) fn change(&mut self, change: Change) -> DiskMark {
-        self.apply(&change);
-        self.changes.push(change);
-        self.written += 1;
-        DiskMark(self.written)
-    }
-
-    /// Syncs the file or the directory that was opened at this path.
-    pub(crate) fn sync(&mut self, inode: Inode, path: &Path) -> DiskMark {
-        self.change(match inode {
+        self.append(match inode {
             _ if self.syncs_all_names => Change::Sync(inode),
             DIRECTORY => Change::SyncDirectory(path.to_owned()),
             _ => Change::SyncFile(inode),
-        })
+        });
+        if is_useful {
+            self.last_useful_sync = self.written;
+        }
+        Some(DiskMark(self.written))
+    }
+
+    /// The same for everything.
+    pub(super) fn sync_all(&mut self) -> Option<DiskMark> {
+        for inode in Vec::from_iter(self.dirty.keys().copied()) {
+            self.sync(inode, Path::new(""))?;
+        }
+        self.append(Change::Sync(DIRECTORY));
+        Some(DiskMark(self.written))
     }
 
     /// Takes the place of a real file with these bytes, or of a real directory.
     pub(super) fn adopt(&mut self, path: &Path, bytes: Option<Vec<u8>>) -> Inode {
-        self.last_inode += 1;
-        let inode = if bytes.is_some() { self.last_inode } else { DIRECTORY };
+        self.image.last_inode += 1;
+        let inode = if bytes.is_some() { self.image.last_inode } else { DIRECTORY };
         self.change(Change::Adopt(path.to_owned(), inode, bytes.unwrap_or_default().into()));
         inode
     }
 
-    pub(super) fn hides(&self, path: &Path) -> bool {
-        path.ancestors().any(|path| self.hidden.contains(path))
-    }
-
-    pub(super) fn take_changes(&mut self) -> Vec<Change> {
-        std::mem::take(&mut self.changes)
-    }
-
     /// Returns the tasks that wait for a sync.
     pub(super) fn set_durable(&mut self, mark: DiskMark) -> Vec<Waker> {
+        self.has_event |= self.durable < self.last_useful_sync && !self.waiting.is_empty();
         self.durable = mark.0;
         std::mem::take(&mut self.waiting)
     }
@@ -301,58 +327,19 @@ impl Disk {
         if mark.0 <= self.durable { Poll::Ready(()) } else { wait(&mut self.waiting, cx) }
     }
 
-    pub(crate) fn find(&self, path: &Path) -> io::Result<Inode> {
-        match self.names.range(path.to_owned()..).next() {
-            _ if path.as_os_str().is_empty() => Ok(DIRECTORY),
-            Some((name, inode)) if name == path => Ok(*inode),
-            Some((name, _)) if name.starts_with(path) => Ok(DIRECTORY),
-            _ => Err(io::Error::new(
-                ErrorKind::NotFound,
-                format!("/{} does not exist", path.display()),
-            )),
-        }
-    }
-
-    pub(crate) fn list(&self, path: &Path) -> io::Result<BTreeSet<OsString>> {
-        if self.find(path)? != DIRECTORY {
-            return Err(ErrorKind::NotADirectory.into());
-        }
-        Ok(self
-            .names
-            .keys()
-            .filter(|name| name.has_root() == path.has_root())
-            .filter_map(|name| Some(name.strip_prefix(path).ok()?.iter().next()?.to_owned()))
-            .collect())
-    }
-
     pub(crate) fn create(&mut self, path: &Path) -> Inode {
-        self.last_inode += 1;
-        self.change(Change::Create(path.to_owned(), self.last_inode));
-        self.last_inode
+        self.image.last_inode += 1;
+        self.change(Change::Create(path.to_owned(), self.image.last_inode));
+        self.image.last_inode
     }
 
     pub(crate) fn rename(&mut self, from: &Path, to: Option<&Path>) -> io::Result<()> {
-        if self.find(from)? == DIRECTORY
-            || to.is_some_and(|to| matches!(self.find(to), Ok(DIRECTORY)))
+        if self.image.find(from)? == DIRECTORY
+            || to.is_some_and(|to| matches!(self.image.find(to), Ok(DIRECTORY)))
         {
             return Err(ErrorKind::IsADirectory.into());
         }
         self.change(Change::Rename(from.to_owned(), to.map(Path::to_owned)));
         Ok(())
-    }
-
-    pub(crate) fn contents(&self, inode: Inode) -> &[u8] {
-        self.files.get(&inode).map_or(&[], Vec::as_slice)
-    }
-}
-
-/// Tests are mostly built without optimisation, where `Vec::resize` takes a call for each byte of a preallocated file.
-fn resize(file: &mut Vec<u8>, length: usize) {
-    let mut zeros = vec![0; length.saturating_sub(file.len())];
-    if file.is_empty() {
-        *file = zeros;
-    } else {
-        file.append(&mut zeros);
-        file.truncate(length);
     }
 }

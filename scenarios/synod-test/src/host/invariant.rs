@@ -1,13 +1,14 @@
 //! Closures over the records of a run, as checkers.
 
 use std::any::type_name;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use sim_core::checker::{Checker, Class, Property, Witness};
 use sim_core::history::{Entry, Event};
+use sim_core::id::NodeId;
 use sim_core::obligations::Obligations;
 use sim_core::time::Time;
 
@@ -15,6 +16,8 @@ use super::problem::Note;
 
 /// The property that no task panics, and no node returns an error.
 pub(super) const NO_PANIC: &str = "no panic";
+/// The property that each client succeeds again after the last fault.
+pub(super) const RECOVERY: &str = "recovery";
 /// The records that a witness quotes.
 const QUOTED: usize = 8;
 
@@ -156,4 +159,43 @@ impl Checker<u32, Note> for NoPanic {
 
 pub(super) fn no_panic() -> Property<u32, Note> {
     Property { name: NO_PANIC, class: Class::Safety, checker: Box::new(NoPanic) }
+}
+
+/// Keeps a run going while some client is in its calm phase.
+struct Recovery {
+    is_required: bool,
+    troubles: BTreeMap<NodeId, String>,
+}
+
+impl Checker<u32, Note> for Recovery {
+    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+        match note(entry)? {
+            Note::Calm(Some(trouble)) => _ = self.troubles.insert(entry.node, trouble.0.clone()),
+            Note::Calm(None) => _ = self.troubles.remove(&entry.node),
+            _ => {}
+        }
+        None
+    }
+
+    fn report(&self, obligations: &mut Obligations<'_>) -> bool {
+        // What is missing only since now is never overdue.
+        let since = if self.is_required { Time::ZERO } else { obligations.now() };
+        match self.troubles.values().next() {
+            Some(trouble) => {
+                obligations.missing(since, || format!("long after the last fault, {trouble}"));
+            }
+            None => obligations.fulfilled(1),
+        }
+        true
+    }
+}
+
+pub(super) fn recovery(is_required: bool) -> Property<u32, Note> {
+    let checker = Box::new(Recovery { is_required, troubles: BTreeMap::new() });
+    // An invariant of a test without `recovers` may have that name.
+    Property {
+        name: if is_required { RECOVERY } else { "calm phase" },
+        class: Class::Liveness,
+        checker,
+    }
 }

@@ -10,6 +10,18 @@ use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Field, Interest, Level, Metadata, Subscriber};
 
 use super::machine::{Machine, Output};
+pub(crate) use crate::story::{BEGINS, READS, WRITES};
+
+/// The pages of a database would fill a story.
+pub(super) const MOST_QUOTED_BYTES: usize = 200;
+
+pub(super) fn quoted(bytes: &[u8]) -> String {
+    if bytes.len() > MOST_QUOTED_BYTES {
+        format!("{} bytes", bytes.len())
+    } else {
+        format!("\"{}\"", bytes.escape_ascii())
+    }
+}
 
 pub(crate) fn enable() {
     super::System::current().has_logs.store(true, Relaxed);

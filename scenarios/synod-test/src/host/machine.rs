@@ -1,7 +1,7 @@
-//! What the tasks of one life of a node share with the kernel.
+//! What the tasks of one process share with the kernel.
 //!
-//! Tasks only fill buffers, which the protocol empties after each step. Nobody empties them after a crash, so
-//! destructors can neither send nor write.
+//! Tasks only fill buffers, which the protocol empties after each step. When the process ends, the disk and the
+//! connections pass to its successor, so destructors can neither send nor write.
 
 use std::any::TypeId;
 use std::cell::RefCell;
@@ -10,19 +10,24 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
-use sim_core::id::{NodeId, OpId};
+use sim_core::id::NodeId;
 use sim_core::message::Message;
 use sim_core::rng::{Draw, Stream, Streams};
-use sim_core::time::Time;
+use sim_core::time::{Duration, Time};
 
+use super::config::Config;
 use super::disk::Disk;
 use super::problem::{Note, Value};
+use super::supervisor::{Cause, Fate, Injected};
 use super::tcp::{Segment, Tcp};
 use super::udp::{Datagram, Udp};
 use super::{System, lock};
 
 pub(super) const OUTSIDE: &str =
     "this part of synod_test works only in the nodes and clients of a `Test`";
+
+/// So many of the shortest timeouts of a program make its longest.
+const SHORTEST_TIMEOUTS: u64 = 100;
 
 thread_local!(static CURRENT: RefCell<Option<Machine>> = const { RefCell::new(None) });
 
@@ -31,6 +36,8 @@ pub(crate) enum Packet {
     Message(Value),
     Segment(Segment),
     Datagram(Datagram),
+    /// ICMP's answer to a datagram, with the ports from which and to which that was sent.
+    Unreachable([u16; 2]),
     /// Makes a node take a step after another has woken one of its tasks.
     Wake,
 }
@@ -41,6 +48,7 @@ impl fmt::Debug for Packet {
             Self::Message(value) => value.fmt(f),
             Self::Segment(segment) => segment.fmt(f),
             Self::Datagram(datagram) => datagram.fmt(f),
+            Self::Unreachable([_, port]) => write!(f, "ICMP: nothing has UDP port {port}"),
             Self::Wake => f.write_str("a wake-up through shared memory"),
         }
     }
@@ -51,7 +59,7 @@ impl Message for Packet {
         64 + match self {
             Self::Segment(segment) => segment.payload(),
             Self::Datagram(datagram) => datagram.bytes.len() as u32,
-            Self::Message(_) | Self::Wake => 0,
+            Self::Message(_) | Self::Unreachable(_) | Self::Wake => 0,
         }
     }
 }
@@ -60,7 +68,8 @@ pub(crate) enum Output {
     Send(NodeId, Packet),
     Note(Note),
     Log(String),
-    Ended(OpId),
+    /// The oldest operation of a client has ended.
+    Ended(Result<(), String>),
 }
 
 #[derive(Default)]
@@ -72,6 +81,7 @@ pub(crate) struct Inbox {
 pub(crate) struct State {
     pub(crate) id: NodeId,
     pub(crate) wall_clock: Time,
+    pub(super) uptime_at_start: std::time::Duration,
     pub(crate) random: Draw,
     pub(crate) outputs: Vec<Output>,
     pub(crate) inboxes: BTreeMap<TypeId, Inbox>,
@@ -81,16 +91,17 @@ pub(crate) struct State {
 }
 
 impl State {
-    fn new(id: NodeId, life: u64, disk: Disk) -> Self {
+    fn new(config: Config, id: NodeId, life: u64) -> Self {
         Self {
             id,
             wall_clock: Time::ZERO,
+            uptime_at_start: std::time::Duration::ZERO,
             random: draw(life),
             outputs: Vec::new(),
             inboxes: BTreeMap::new(),
-            tcp: Tcp::new(life),
+            tcp: Tcp::new(config, id, life),
             udp: Udp::default(),
-            disk,
+            disk: Disk::new(config, life),
         }
     }
 }
@@ -103,8 +114,10 @@ struct Shared {
     system: Arc<System>,
     label: String,
     state: Mutex<State>,
-    /// The first failure of this step. It may occur while the state is locked.
-    failure: Mutex<Option<String>>,
+    config: Config,
+    life: u64,
+    /// A panic may occur while the state is locked.
+    fate: Mutex<Fate>,
 }
 
 // Sockets and files are unwind safe. They reach the closures of the system through this, but never call them.
@@ -117,10 +130,34 @@ impl fmt::Debug for Machine {
 }
 
 impl Machine {
-    /// `life` is drawn at each boot.
-    pub(super) fn new(id: NodeId, life: u64, disk: Disk) -> Self {
-        let (system, state) = (System::current(), Mutex::new(State::new(id, life, disk)));
-        Self(Arc::new(Shared { label: system.label(id), system, state, failure: Mutex::default() }))
+    /// `life` is drawn for each process.
+    pub(super) fn new(config: Config, id: NodeId, life: u64) -> Self {
+        let (system, state) = (System::current(), Mutex::new(State::new(config, id, life)));
+        Self(Arc::new(Shared {
+            label: system.label(id),
+            system,
+            state,
+            config,
+            life,
+            fate: Mutex::default(),
+        }))
+    }
+
+    /// The same machine for its next process.
+    pub(super) fn successor(&self, life: u64) -> Self {
+        let mut state = self.lock();
+        let next = Self::new(self.0.config, state.id, life);
+        next.lock().tcp = state.tcp.detach();
+        next.lock().disk = state.disk.detach();
+        next
+    }
+
+    pub(super) fn config(&self) -> &Config {
+        &self.0.config
+    }
+
+    pub(super) fn life(&self) -> u64 {
+        self.0.life
     }
 
     pub(crate) fn system(&self) -> &Arc<System> {
@@ -133,20 +170,46 @@ impl Machine {
 
     /// Fails the run. The text follows the name of the node.
     pub(crate) fn fail(&self, text: String) {
-        lock(&self.0.failure).get_or_insert(text);
+        self.end(Cause::Unsupported, text);
     }
 
-    pub(super) fn has_failed(&self) -> bool {
-        lock(&self.0.failure).is_some()
+    /// Ends the process with this step. The first cause counts.
+    pub(crate) fn end(&self, cause: Cause, text: String) {
+        self.fate().end.get_or_insert((cause, text));
     }
 
-    pub(super) fn take_failure(&self) -> Option<String> {
-        lock(&self.0.failure).take()
+    pub(super) fn has_ended(&self) -> bool {
+        self.fate().end.is_some()
+    }
+
+    pub(super) fn fate(&self) -> MutexGuard<'_, Fate> {
+        lock(&self.0.fate)
+    }
+
+    /// Notes that a call has returned an error. Before the first fault of a run, none is injected.
+    pub(super) fn inject(&self, error: Injected) {
+        let mut run = self.system().run();
+        if run.has_faults {
+            run.injected.insert(error);
+            self.fate().injected.insert(error);
+        }
+    }
+
+    /// Notes that the program has stopped waiting for an answer. Its own timeouts show only in this way.
+    pub(super) fn give_up_after(&self, waited: Duration) {
+        if waited * SHORTEST_TIMEOUTS >= self.system().timescale() {
+            self.inject(Injected::LostPeer);
+        }
+    }
+
+    /// Whether this thread is within the simulation's own code, where it must keep its turn.
+    pub(super) fn is_locked(&self) -> bool {
+        matches!(self.0.state.try_lock(), Err(std::sync::TryLockError::WouldBlock))
     }
 
     /// Frees its files and buffers.
     pub(super) fn clear(&self) {
-        let empty = State::new(self.lock().id, 0, Disk::default());
+        let empty = State::new(self.0.config, self.lock().id, 0);
         // The destructor of a message may need the lock.
         let _old = std::mem::replace(&mut *self.lock(), empty);
     }
@@ -181,7 +244,15 @@ impl Machine {
         let mut state = self.lock();
         match packet {
             Packet::Segment(segment) => state.tcp.receive(from, segment),
-            Packet::Datagram(datagram) => state.udp.receive(datagram),
+            Packet::Datagram(datagram) => {
+                let refusal = datagram
+                    .is_connected
+                    .then_some(Packet::Unreachable([datagram.from.1, datagram.port]));
+                if !state.udp.receive(datagram) {
+                    state.outputs.extend(refusal.map(|packet| Output::Send(from, packet)));
+                }
+            }
+            Packet::Unreachable([own, other]) => state.udp.refuse(own, (from, other)),
             Packet::Wake => {}
             Packet::Message(value) => {
                 let inbox = state.inboxes.entry(value.kind()).or_default();

@@ -1,6 +1,12 @@
-//! Hosts async code as a protocol of the kernel. Each life of a node has a tokio runtime of its own.
+//! Hosts async code as a protocol of the kernel. Each process of a node has a tokio runtime of its own.
 
 pub(crate) mod disk;
+mod config;
+pub(crate) mod file;
+pub(crate) mod stream;
+pub(crate) mod supervisor;
+mod operations;
+pub(crate) mod evidence;
 pub(crate) mod invariant;
 pub(crate) mod linearizable;
 pub(crate) mod logs;
@@ -32,6 +38,14 @@ pub use self::system::TaskResult;
 
 pub(crate) fn span(real: std::time::Duration) -> Duration {
     Duration::from_nanos(real.as_nanos().min(Duration::LONGEST.as_nanos().into()) as u64)
+}
+
+/// A value that does not count when runs are compared.
+#[derive(Clone, Debug)]
+pub(crate) struct Uncompared<T>(T);
+
+impl<T> std::hash::Hash for Uncompared<T> {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
 type Boot = fn(&machine::Machine, u64) -> Box<dyn runtime::Runtime>;

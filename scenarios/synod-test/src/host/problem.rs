@@ -14,7 +14,8 @@ use sim_core::rng::{ChaCha, Draw, Random as _};
 use sim_core::workload::{GivenOperation, Retry, Workload};
 
 use super::machine::draw;
-use super::{System, invariant};
+use super::system::Run;
+use super::{System, Uncompared, invariant};
 
 /// One operation of a client. What it draws here stays the same when other operations are shrunk away.
 #[derive(Debug)]
@@ -25,9 +26,9 @@ pub struct Op {
 }
 
 impl Op {
-    pub(super) fn new(op: OpId, clients: usize, seed: u32) -> Self {
-        let id = u64::from(op.sequence) * clients as u64 + u64::from(op.client.0) + 1;
-        Self { id, client: op.client.0 as usize, random: Cell::new(draw(seed.into())) }
+    pub(super) fn new(earlier: u64, client: usize, clients: usize, seed: u32) -> Self {
+        let id = earlier * clients as u64 + client as u64 + 1;
+        Self { id, client, random: Cell::new(draw(seed.into())) }
     }
 
     /// A positive number that no other operation of the run has. It rises at each client.
@@ -96,8 +97,9 @@ impl Hash for Value {
     }
 }
 
-/// How the end of an operation reads in a trace.
+/// How the notes read in a trace that a story leaves out.
 pub(super) const ENDED: &str = "is no longer awaited";
+pub(super) const CALM: &str = "reports on its calm phase";
 
 #[derive(Clone, Hash)]
 pub(crate) enum Note {
@@ -108,6 +110,8 @@ pub(crate) enum Note {
     /// A panic, or an error of a node.
     Failure(String),
     Ended,
+    /// Why the calm phase of a client goes on; `None` at its end.
+    Calm(Option<Uncompared<String>>),
 }
 
 impl Debug for Note {
@@ -118,6 +122,7 @@ impl Debug for Note {
             Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
             Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
             Self::Ended => f.write_str(ENDED),
+            Self::Calm(_) => f.write_str(CALM),
         }
     }
 }
@@ -169,12 +174,14 @@ impl Problem for Tested {
     }
 
     fn properties(_: Cluster, _: &Promise) -> Vec<Property<u32, Note>> {
+        // The kernel asks once for each run, before its first boot.
         let system = System::current();
+        *system.run() = Run::default();
         system
             .invariants
             .iter()
             .map(invariant::Invariant::property)
-            .chain([invariant::no_panic()])
+            .chain([invariant::no_panic(), invariant::recovery(system.must_recover)])
             .collect()
     }
 }

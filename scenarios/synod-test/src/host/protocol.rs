@@ -1,27 +1,30 @@
 //! The state machine that the kernel sees: each input lets the tasks of a node run until all of them wait.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::error::Error;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
+use sim_core::machine::{MachineEvent, MachineFault};
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, DiskMark, Protocol, Stored};
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
-use sim_core::trace::{Step, StepKind};
+use sim_core::trace::{Step, StepKind, UNSYNCED};
 use tokio::task::spawn_local;
 
-use super::disk::{Change, Disk};
-use super::invariant::NO_PANIC;
+use super::config::Config;
+use super::disk::Receipt;
+use super::invariant::{NO_PANIC, RECOVERY};
 use super::machine::{Machine, Output, Packet};
-use super::problem::{ENDED, Note, Op, Tested};
+use super::operations::Operations;
+use super::problem::{CALM, ENDED, Note, Op, Tested};
 use super::runtime::{self, Input, Runtime};
+use super::supervisor::Cause;
 use super::system::System;
 use super::{logs, span, tcp};
 
@@ -32,57 +35,45 @@ const DISK: CoverageMark = CoverageMark {
     sign: MarkCondition::Named,
 };
 
-// These are not `Send`. A thread has one run at a time, and a run one life of each node.
-thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
+/// Those of them at which a power failure has most to choose from. A fault can wait only for a whole kind of event.
+const BEFORE_SYNC: ProtocolEvent = ProtocolEvent::Prepared { term: 0, index: 0 };
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[schemars(extend("x-hosted" = true))]
-pub(crate) struct Config {
-    /// Resolution of timers with neither interception nor `tokio_unstable`.
-    tick: Duration,
-}
+// These are not `Send`. A thread has one run at a time, and a run one process of each node.
+thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Timer {
     Wake,
-    /// The run stops waiting for a client that hangs. Its operations go on.
     GiveUp,
+    Calm,
+    /// The supervisor starts a process that has ended itself.
+    Restart,
 }
 
 #[derive(Debug)]
 pub(crate) struct Hosted {
     machine: Machine,
+    booted: Time,
     /// The monotonic clock at the last step, and when the next is due.
     now: Time,
     due: Option<Time>,
-    /// The operations that keep the run from ending.
-    open: BTreeSet<OpId>,
+    operations: Operations,
+    /// The faults that keep the process from starting.
+    kills: u32,
+    is_wiped: bool,
 }
 
 impl Hosted {
     fn step(&mut self, ctx: &mut Context<'_, Self>, input: Input<'_>) {
         let passed = real(ctx.elapsed().since(self.now));
         self.now = ctx.elapsed();
-        self.machine.lock().wall_clock = self.machine.system().dated(ctx.wall_clock());
+        let mut state = self.machine.lock();
+        state.wall_clock = self.machine.system().dated(ctx.wall_clock());
+        (state.disk.wall_clock, state.tcp.now) = (state.wall_clock, self.now);
+        drop(state);
 
-        let sleep = RUNTIMES.with_borrow_mut(|all| {
-            let runtime = all.get_mut(&ctx.me()).expect("it has booted");
-            let step = || self.machine.enter(|| runtime.step(passed, input));
-            let sleep = self.machine.system().watchdog.watch(self.machine.label(), step);
-
-            // A node runs only in its own steps, and only a message can give it one.
-            for (other, _) in all.iter().filter(|(_, runtime)| runtime.is_woken()) {
-                self.machine.system().seen().sharing.get_or_insert([ctx.me(), *other]);
-                self.machine.lock().outputs.push(Output::Send(*other, Packet::Wake));
-            }
-            sleep
-        });
-
+        let sleep = self.run_tasks(ctx.me(), passed, input);
         let resend = self.flush(ctx);
-        if let Some(text) = self.machine.take_failure() {
-            ctx.indicate(Note::Failure(format!("{} {text}", self.machine.label())));
-        }
         let next = sleep
             .and_then(|sleep| self.now.checked_add(span(sleep)))
             .into_iter()
@@ -93,33 +84,168 @@ impl Hosted {
             // A clock that drifts may round a shorter span to nothing.
             ctx.set_timer(Timer::Wake, next.since(self.now).max(Duration::from_micros(1)));
         }
+
+        let end = self.machine.fate().end.take();
+        if let Some((cause, text)) = end {
+            self.supervise(cause, &text, ctx);
+        }
     }
 
-    /// Hands the effects of the tasks to the kernel. Returns when TCP sends something again.
+    /// Returns the time until their next deadline.
+    fn run_tasks(
+        &self,
+        me: NodeId,
+        passed: std::time::Duration,
+        input: Input<'_>,
+    ) -> Option<std::time::Duration> {
+        RUNTIMES.with_borrow_mut(|all| {
+            let Some(runtime) = all.get_mut(&me) else {
+                // Without a process, the operating system still answers.
+                if let Input::Event(event) = input {
+                    event();
+                }
+                return None;
+            };
+            let step = || self.machine.enter(|| runtime.step(passed, input));
+            let sleep = self.machine.system().watchdog.watch(self.machine.label(), step);
+
+            // A node runs only in its own steps, and only a message can give it one.
+            for (other, _) in all.iter().filter(|(_, runtime)| runtime.is_woken()) {
+                self.machine.system().seen().sharing.get_or_insert([me, *other]);
+                self.machine.lock().outputs.push(Output::Send(*other, Packet::Wake));
+            }
+            sleep
+        })
+    }
+
+    /// Hands the effects of the tasks to the kernel. Returns when TCP has something to do again.
     fn flush(&mut self, ctx: &mut Context<'_, Self>) -> Option<Time> {
         // The kernel's barrier would make up for a missing sync.
         ctx.wait_for(DiskMark::PAST_DISK);
         let mut state = self.machine.lock();
-        let changes = state.disk.take_changes();
-        if changes.iter().any(|it| !matches!(it, Change::Boot)) {
+        if std::mem::take(&mut state.disk.has_event) {
             ctx.announce(DISK.reached());
         }
-        for change in changes {
-            ctx.persist(change);
+        if std::mem::take(&mut state.disk.is_before_sync) {
+            ctx.announce(BEFORE_SYNC);
+        }
+        for receipt in state.disk.receipts.drain(..) {
+            ctx.persist(receipt);
         }
         for output in state.outputs.drain(..) {
             match output {
                 Output::Send(to, packet) => ctx.send(to, packet),
                 Output::Note(note) => ctx.indicate(note),
                 Output::Log(line) => ctx.log(line),
-                Output::Ended(op) if self.open.remove(&op) => {
-                    ctx.answer(op, Note::Ended);
-                    wait_for_client(ctx);
-                }
-                Output::Ended(_) => {}
+                Output::Ended(result) => self.operations.end(result, ctx),
             }
         }
-        state.tcp.flush(self.now, |to, segment| ctx.send(to, Packet::Segment(segment)))
+        state.tcp.flush(|to, segment| ctx.send(to, Packet::Segment(segment)))
+    }
+
+    fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
+        machine.lock().inboxes.clear();
+        machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
+        self.now = ctx.elapsed();
+
+        let runtime = runtime::boot(
+            &machine,
+            machine.life(),
+            real(ctx.config().tick.max(Duration::from_millis(1))),
+        );
+        let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
+        assert!(earlier.is_none(), "a machine has one process at a time");
+
+        if id.index() < system.nodes.len() {
+            let start = move |_: &mut _| {
+                spawn_local(async move {
+                    if let Err(error) = system.nodes[id.index()](id.index()).await {
+                        machine.end(
+                            Cause::Error,
+                            format!("returned an error: {}", with_causes(&*error)),
+                        );
+                    }
+                });
+            };
+            self.step(ctx, Input::Job(Box::new(start)));
+        }
+    }
+
+    fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let successor = self.machine.successor(ctx.random().next_u64());
+        drop_runtime(&std::mem::replace(&mut self.machine, successor));
+        ctx.cancel_timer(Timer::Restart);
+        self.step(ctx, Input::Event(&mut || {}));
+    }
+
+    /// Handles a process that has ended itself.
+    fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        let waited = self.machine.lock().tcp.time_without_answer();
+        self.machine.give_up_after(waited);
+
+        let has_supervisor =
+            ctx.me().index() < system.nodes.len() && !ctx.config().is_of_old_case();
+        let sentence = format!("{} {text}", self.machine.label());
+        if !has_supervisor || !self.machine.fate().excuses(cause) {
+            system.seen().first_failure.get_or_insert_with(|| sentence.clone());
+            return ctx.indicate(Note::Failure(sentence));
+        }
+
+        ctx.log(format!("ends: it {}", text.lines().next().unwrap_or_default()));
+        self.end_process(ctx);
+        if cause == Cause::Success {
+            system.seen().first_exit.get_or_insert(sentence);
+        } else {
+            system.run().counts.restarts += 1;
+            system.seen().first_restart.get_or_insert(sentence);
+            // With the default timescale, that is the delay of systemd.
+            ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+        }
+    }
+
+    fn restart(&mut self, ctx: &mut Context<'_, Self>) {
+        // A pause may have held back the timer, so that a kill came too late to cancel it.
+        if self.kills == 0 && !RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+            ctx.log("starts again".to_owned());
+            self.start_process(ctx);
+        }
+    }
+
+    fn set_fault(&mut self, fault: MachineFault, begins: bool, ctx: &mut Context<'_, Self>) {
+        let machine = self.machine.clone();
+        match fault {
+            MachineFault::Kill if begins => {
+                self.kills += 1;
+                self.end_process(ctx);
+            }
+            MachineFault::Kill => {
+                self.kills -= 1;
+                self.restart(ctx);
+            }
+            MachineFault::Reset => {
+                self.step(ctx, Input::Event(&mut || machine.lock().tcp.set_resetting(begins)));
+            }
+            MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
+            MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
+            _ => unreachable!("the kernel has no other fault for a machine"),
+        }
+    }
+
+    fn operate(&mut self, op: Op, ctx: &mut Context<'_, Self>) {
+        let (system, machine) = (System::current(), self.machine.clone());
+        let start = move |client: &mut Option<_>| {
+            let task = client.get_or_insert_with(&system.clients[op.client()])(op);
+            spawn_local(async move {
+                let result = task.await.map_err(|error| with_causes(&*error));
+                if let Err(error) = &result {
+                    logs::tell(|| format!("ends its operation with an error: {error}"));
+                }
+                machine.lock().outputs.push(Output::Ended(result));
+            });
+        };
+        self.step(ctx, Input::Job(Box::new(start)));
     }
 }
 
@@ -140,20 +266,32 @@ fn with_causes(error: &dyn Error) -> String {
     text
 }
 
-fn wait_for_client(ctx: &mut Context<'_, Hosted>) {
-    ctx.set_timer(Timer::GiveUp, System::current().timescale() * 3);
+/// A test without clients still has one in the kernel, which sets the length of a run.
+fn has_closure(client: NodeId) -> bool {
+    let system = System::current();
+    client.index() < system.nodes.len() + system.clients.len()
 }
 
+fn drop_runtime(machine: &Machine) {
+    let id = machine.lock().id;
+    let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
+    // After a real crash no destructor runs, so nobody looks at their failures.
+    let label = format!(
+        "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
+        machine.label()
+    );
+    machine.system().watchdog.watch(&label, || machine.enter(|| drop(runtime)));
+}
+
+/// The power fails, or the run ends.
 impl Drop for Hosted {
     fn drop(&mut self) {
         let id = self.machine.lock().id;
-        let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
-        // After a real crash no destructor runs, so nobody looks at their failures.
-        let label = format!(
-            "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
-            self.machine.label()
-        );
-        self.machine.system().watchdog.watch(&label, || self.machine.enter(|| drop(runtime)));
+        let disk = self.machine.lock().disk.detach();
+        if !self.is_wiped {
+            self.machine.system().run().disks.insert(id, disk);
+        }
+        drop_runtime(&self.machine);
     }
 }
 
@@ -163,18 +301,23 @@ impl Protocol for Hosted {
     const MARKS: &'static [CoverageMark] = &[DISK];
     const CLIENTS_ON_NETWORK: bool = true;
     const HAS_COMMIT_MARKERS: bool = true;
+    const IS_MACHINE: bool = true;
     const EVENT_COST: u32 = 20;
     type Problem = Tested;
     type Config = Config;
     type Message = Packet;
     type Timer = Timer;
-    type Record = Change;
+    type Record = Receipt;
     type Monitor = NoInvariants;
 
     /// The faults of the test are its fault model, so none of them excuses a violation.
     fn contract(_: &Config, _: Cluster) -> Contract {
-        let names =
-            System::current().invariants.iter().map(|it| it.name).chain([NO_PANIC]).collect();
+        let names = System::current()
+            .invariants
+            .iter()
+            .map(|it| it.name)
+            .chain([NO_PANIC, RECOVERY])
+            .collect();
         let any = Assumptions { byzantine: 0, ..Assumptions::NONE };
         Contract { promise: Promise(names), safety: any, liveness: any }
     }
@@ -189,56 +332,55 @@ impl Protocol for Hosted {
         }))
     }
 
-    fn boot(log: &[Stored<Change>], ctx: &mut Context<'_, Self>) -> Self {
-        let (system, id, life) = (System::current(), ctx.me(), ctx.random().next_u64());
-        let (disk, losses) =
-            Disk::recover(log, ctx.written(), Digest::of(&(ctx.extras().seed(), id)));
-        losses.into_iter().for_each(|loss| ctx.log(loss));
-
-        let machine = Machine::new(id, life, disk);
-        let runtime =
-            runtime::boot(&machine, life, real(ctx.config().tick.max(Duration::from_millis(1))));
-        RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
-        let mut node =
-            Self { machine: machine.clone(), now: ctx.elapsed(), due: None, open: BTreeSet::new() };
-
-        if id.index() < system.nodes.len() {
-            let start = move |_: &mut _| {
-                spawn_local(async move {
-                    if let Err(error) = system.nodes[id.index()](id.index()).await {
-                        machine.fail(format!("returned an error: {}", with_causes(&*error)));
-                    }
-                });
-            };
-            node.step(ctx, Input::Job(Box::new(start)));
-        }
-        node
+    fn returns_disk_errors(config: &Config) -> bool {
+        !config.is_of_old_case()
     }
 
-    fn on_request(&mut self, op: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
-        let (system, machine) = (System::current(), self.machine.clone());
-        if op.client.0 as usize >= system.clients.len() {
-            return ctx.answer(op, Note::Ended);
+    fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
+        let (id, seed) = (ctx.me(), ctx.extras().seed());
+        let machine = Machine::new(*ctx.config(), id, ctx.random().next_u64());
+        machine.system().run().seed = seed;
+
+        let earlier = machine.system().run().disks.remove(&id);
+        if let Some(earlier) = earlier {
+            for loss in
+                machine.lock().disk.recover(earlier, stored, ctx.written(), Digest::of(&(seed, id)))
+            {
+                ctx.log(loss);
+            }
         }
-        if self.open.is_empty() {
-            wait_for_client(ctx);
+        Self {
+            machine,
+            booted: ctx.elapsed(),
+            now: ctx.elapsed(),
+            due: None,
+            operations: Operations::default(),
+            kills: 0,
+            is_wiped: false,
         }
-        self.open.insert(op);
-        let start = move |client: &mut Option<_>| {
-            let client = client.get_or_insert_with(&system.clients[op.client.0 as usize]);
-            let task = client(Op::new(op, system.clients.len(), seed));
-            spawn_local(async move {
-                match task.await.map_err(|error| with_causes(&*error)) {
-                    Ok(()) => system.seen().has_success = true,
-                    Err(error) => {
-                        logs::tell(|| format!("ends its operation with an error: {error}"));
-                        system.seen().first_error.get_or_insert(error);
-                    }
-                }
-                machine.lock().outputs.push(Output::Ended(op));
-            });
-        };
-        self.step(ctx, Input::Job(Box::new(start)));
+    }
+
+    fn on_machine(&mut self, event: MachineEvent, ctx: &mut Context<'_, Self>) {
+        let has_calm_phase = ctx.config().calm_phase && !ctx.config().is_of_old_case();
+        match event {
+            MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),
+            MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
+            MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
+            MachineEvent::Wiped => self.is_wiped = true,
+            MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
+            MachineEvent::Calm if has_calm_phase && has_closure(ctx.me()) => {
+                self.operations.begin_calm(ctx);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_request(&mut self, request: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
+        if !has_closure(ctx.me()) {
+            return ctx.answer(request, Note::Ended);
+        }
+        let op = self.operations.add(Some(request), seed, ctx);
+        self.operate(op, ctx);
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
@@ -250,18 +392,25 @@ impl Protocol for Hosted {
         match timer {
             Timer::Wake => {
                 self.due = None;
-                self.step(ctx, Input::Event(&mut || {}));
+                let machine = self.machine.clone();
+                self.step(ctx, Input::Event(&mut || machine.lock().tcp.expire()));
             }
-            Timer::GiveUp => std::mem::take(&mut self.open)
-                .into_iter()
-                .for_each(|op| ctx.answer(op, Note::Ended)),
+            Timer::GiveUp => self.operations.give_up(ctx),
+            Timer::Calm => {
+                if let Some(op) = self.operations.continue_calm(ctx) {
+                    self.operate(op, ctx);
+                }
+            }
+            Timer::Restart => self.restart(ctx),
         }
     }
 
     fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_, Self>) {
         let mut waiting = self.machine.lock().disk.set_durable(mark);
-        if !waiting.is_empty() {
+        if std::mem::take(&mut self.machine.lock().disk.has_event) {
             ctx.announce(DISK.reached());
+        }
+        if !waiting.is_empty() {
             self.step(ctx, Input::Event(&mut || super::machine::wake(&mut waiting)));
         }
     }
@@ -276,7 +425,8 @@ pub(crate) fn is_shown(step: &Step) -> bool {
     match step.kind {
         StepKind::Timer | StepKind::Durable | StepKind::Request => false,
         StepKind::Landmark => step.what.starts_with("log: "),
-        StepKind::Indicate => !step.what.ends_with(ENDED),
-        _ => !step.what.starts_with(tcp::CONTROL),
+        StepKind::Indicate => !step.what.ends_with(ENDED) && !step.what.ends_with(CALM),
+        // Reads tell what came of segments, and the next boot what came of syncs.
+        _ => !step.what.starts_with(tcp::PREFIX) && !step.what.starts_with(UNSYNCED),
     }
 }

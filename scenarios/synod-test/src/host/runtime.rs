@@ -1,4 +1,4 @@
-//! What runs the tasks of one boot of a node.
+//! What runs the tasks of one process.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub(super) enum Input<'a> {
     Event(&'a mut dyn FnMut()),
 }
 
-/// Dropping it is the crash of its node.
+/// Dropping it is the end of its process.
 pub(super) trait Runtime {
     /// Moves the clock, gives the input, and runs until all tasks wait. Returns the time until the next step.
     fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration>;

@@ -12,8 +12,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use sim_core::id::NodeId;
 use sim_core::time::{Duration, Time};
 
+use super::disk::Disk;
+use super::evidence::{Counts, Evidence};
 use super::invariant::Invariant;
 use super::problem::Op;
+use super::supervisor::Injected;
 use crate::watchdog::Watchdog;
 
 /// What the closure of a node or a client returns.
@@ -22,6 +25,9 @@ pub type TaskResult<T = ()> = Result<T, Box<dyn Error>>;
 type Task = Pin<Box<dyn Future<Output = TaskResult>>>;
 /// Makes the operations of one client in one run.
 pub(super) type Client = Box<dyn Fn(Op) -> Task>;
+
+/// What the kernel's wall clocks show at the start.
+pub(super) const START: Time = Time::from_nanos(10_u64.pow(18));
 
 thread_local!(static CURRENT: OnceCell<Arc<System>> = const { OnceCell::new() });
 
@@ -38,12 +44,30 @@ pub(crate) struct System {
     pub(crate) is_portable: bool,
     /// Whether a name needs a sync of its directory under `synod_test::fs` too.
     pub(crate) has_strict_directories: bool,
+    /// Whether each client has to succeed in the calm phase.
+    pub(crate) must_recover: bool,
+    /// The workers of the runtime of each node, unless that has only one thread.
+    pub(crate) workers: Option<usize>,
     /// The real working directory.
     pub(crate) directory: PathBuf,
     pub(crate) watchdog: Arc<Watchdog>,
     /// Whether runs make the lines of a story.
     pub(super) has_logs: AtomicBool,
     seen: Mutex<Seen>,
+    run: Mutex<Run>,
+}
+
+/// What the machines of the current run share.
+#[derive(Default)]
+pub(super) struct Run {
+    pub(super) seed: u64,
+    pub(super) has_faults: bool,
+    /// The disks of the machines that have no power.
+    pub(super) disks: BTreeMap<NodeId, Disk>,
+    pub(super) counts: Counts,
+    pub(super) injected: BTreeSet<Injected>,
+    /// Why the first client has given up its calm phase.
+    pub(super) unrecovered: Option<String>,
 }
 
 /// What has happened in any run of a search.
@@ -53,8 +77,12 @@ pub(crate) struct Seen {
     pub(crate) recorded: BTreeSet<&'static str>,
     /// The types of its messages, and whether `recv` was called for each.
     pub(crate) is_awaited: BTreeMap<&'static str, bool>,
-    /// Whether an operation has succeeded, and the first error of one.
-    pub(super) has_success: bool,
+    pub(crate) evidence: Evidence,
+    /// The first end of a process that has failed its run, the first that was restarted, and the first `exit(0)`.
+    pub(crate) first_failure: Option<String>,
+    pub(super) first_restart: Option<String>,
+    pub(super) first_exit: Option<String>,
+    /// The first error of an operation.
     pub(super) first_error: Option<String>,
     pub(super) real_files: BTreeSet<PathBuf>,
     /// The first listener that only its own node can reach.
@@ -77,17 +105,20 @@ impl System {
         super::lock(&self.seen)
     }
 
+    pub(super) fn run(&self) -> MutexGuard<'_, Run> {
+        super::lock(&self.run)
+    }
+
     pub(crate) const fn intercepts(&self) -> bool {
         super::THREADED.is_some() && !self.is_portable
     }
 
     /// Moves a wall clock of the kernel to the date of the test.
     pub(super) fn dated(&self, clock: Time) -> Time {
-        /// What the kernel's clocks show at the start.
-        const START_NANOS: u128 = 10_u128.pow(18);
         let Some(date) = self.date else { return clock };
         Time::from_nanos(
-            (date.as_nanos() + u128::from(clock.as_nanos())).saturating_sub(START_NANOS) as u64,
+            (date.as_nanos() + u128::from(clock.as_nanos())).saturating_sub(START.as_nanos().into())
+                as u64,
         )
     }
 
@@ -100,7 +131,7 @@ impl System {
     }
 
     /// The settings that follow from it, as words. Without clients, one that does nothing sets the length of a run.
-    pub(crate) fn settings(&self) -> [String; 6] {
+    pub(crate) fn settings(&self) -> [String; 7] {
         let scale = self.timescale();
         [
             format!("nodes={}", self.nodes.len()),
@@ -108,6 +139,7 @@ impl System {
             format!("workload.timeout={scale}"),
             format!("linger={scale}"),
             format!("tick={}", Duration::from_nanos(scale.as_nanos() / 200)),
+            "tearing=sectors".to_owned(),
             format!("liveness_timeout={}", scale * 10),
         ]
     }
@@ -120,6 +152,12 @@ impl System {
         // A literal may have become an `i32`.
         for (name, _) in seen.is_awaited.iter().filter(|(_, is_awaited)| !**is_awaited) {
             notes.push(format!("`{name}` was sent, but no `recv` has that type"));
+        }
+        if let Some(first) = &seen.first_restart {
+            notes.push(format!("the first restart after an injected error: {first}"));
+        }
+        if let Some(first) = &seen.first_exit {
+            notes.push(format!("{first}, after which only a fault starts it again"));
         }
         if !seen.real_files.is_empty() {
             let mut files = Vec::from_iter(
@@ -157,7 +195,7 @@ impl System {
     /// Why a search without a violation has shown nothing.
     pub(crate) fn unchecked(&self) -> Option<String> {
         let seen = self.seen();
-        if !self.clients.is_empty() && !seen.has_success {
+        if !self.clients.is_empty() && seen.evidence.counts.succeeded == 0 {
             return Some(match &seen.first_error {
                 Some(error) => {
                     format!("no operation of a client succeeded; the first error: {error}")
@@ -167,6 +205,9 @@ impl System {
                         .to_owned()
                 }
             });
+        }
+        if self.must_recover && seen.evidence.counts.recovered == 0 {
+            return Some("`recovery` was never checked: it needs clients, and a calm phase after the last fault".to_owned());
         }
         self.invariants.iter().find_map(|it| it.unchecked(&seen.recorded))
     }

@@ -1,307 +1,101 @@
 //! Ordered, reliable byte streams over the kernel's messages, which may be lost, duplicated or reordered.
 //!
-//! A listener keeps no state until the third segment of the handshake. It answers with a cookie that names its life, so
+//! A listener keeps no state until the third segment of the handshake. It answers with a cookie that names its boot, so
 //! that no segment of an old connection opens one after a restart.
 
+mod segment;
+mod timers;
+mod sender;
+mod connection;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fmt;
 use std::io::{self, ErrorKind};
-use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
+use sim_core::digest::Digest;
 use sim_core::id::NodeId;
+use sim_core::rng::{Draw, Random as _};
 use sim_core::time::{Duration, Time};
 
-use super::machine::{wait, wake};
+pub(super) use self::connection::Connection;
+use self::connection::RECEIVE_BUFFER;
+use self::segment::{Body, Uncompared};
+pub(crate) use self::segment::{Link, PREFIX, Segment};
+use self::sender::Sender;
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu")),
+    expect(unused_imports, reason = "only libc sets options")
+)]
+pub(super) use self::timers::{Keepalive, Options};
+use super::config::Config;
+use super::machine::{draw, wait, wake};
 
-/// How a segment that no task notices begins in a trace.
-pub(super) const CONTROL: &str = "TCP control";
-/// The payload of a segment on Ethernet.
-const SEGMENT_BYTES: usize = 1460;
-/// The unacknowledged segments at which a writer waits.
-const WINDOW: usize = 64;
-/// Linux's least retransmission timeout. It doubles only twice, so that a partition has no long aftermath.
-const RESEND_AFTER: Duration = Duration::from_millis(200);
 const FIRST_EPHEMERAL: u16 = 49_152;
 
-/// A connection, as one of its ends names it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Link {
-    pub(crate) peer: NodeId,
-    pub(crate) peer_port: u16,
-    pub(crate) port: u16,
-    /// Tells connections between the same ports apart.
-    number: u64,
-}
+/// `net.core.somaxconn`.
+const LONGEST_BACKLOG: usize = 4096;
 
-/// What arrives once and in order.
-#[derive(Clone, Hash, Debug)]
-enum Part {
-    Open,
-    Data(Arc<[u8]>),
-    End,
-    Encrypted(Ciphertext),
-}
-
-/// How a stream of TLS begins: a handshake record, of major version 3 (RFC 8446, 5.1).
-const TLS_START: [u8; 2] = [22, 3];
-
-/// Bytes of TLS. They tell a reader nothing, and some libraries mix the processor's own entropy into them. So neither they
-/// nor their number count when runs are compared.
-#[derive(Clone, Debug)]
-struct Ciphertext(Arc<[u8]>);
-
-impl std::hash::Hash for Ciphertext {
-    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
-}
-
-/// What a connection can do without waiting.
-pub(super) struct Readiness {
-    pub(super) has_bytes: bool,
-    pub(super) has_room: bool,
-    pub(super) has_ended: bool,
-    pub(super) is_reset: bool,
-}
-
-#[derive(Clone, Hash, Debug)]
-enum Body {
-    Syn,
-    Cookie,
-    Part(u64, Part),
-    /// All parts before this one have arrived.
-    Ack(u64),
-    Reset,
-}
-
-#[derive(Clone, Hash)]
-pub(crate) struct Segment {
-    /// As the sender names it.
-    link: Link,
-    cookie: Option<u64>,
-    body: Body,
-}
-
-impl Segment {
-    pub(super) fn payload(&self) -> u32 {
-        match &self.body {
-            Body::Part(_, Part::Data(bytes)) => bytes.len() as u32,
-            Body::Part(_, Part::Encrypted(_)) => SEGMENT_BYTES as u32,
-            _ => 0,
-        }
-    }
-}
-
-impl fmt::Debug for Segment {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.body {
-            Body::Part(_, Part::Data(bytes)) => write!(f, "\"{}\"", bytes.escape_ascii()),
-            Body::Part(_, Part::Encrypted(_)) => f.write_str("TLS data"),
-            Body::Reset => f.write_str("a TCP reset"),
-            body => write!(f, "{CONTROL} {body:?}"),
-        }
-    }
-}
+/// While the fault `reset` lasts, one in so many transfers of data ends its connection.
+const RESET_ODDS: u64 = 4;
 
 #[derive(Default)]
-pub(crate) struct Connection {
-    /// `None` during the handshake.
-    cookie: Option<u64>,
-    /// What tasks have written in this step.
-    written: Vec<u8>,
-    /// `None` before the first bytes.
-    is_tls: Option<bool>,
-    /// The parts from the number `acknowledged` on, of which the first `sent` are on their way.
-    outgoing: VecDeque<Part>,
-    acknowledged: u64,
-    sent: usize,
-    resend_at: Option<Time>,
-    resends: u32,
-    /// The number of the next part, and those that have overtaken it.
-    expected: u64,
-    early: BTreeMap<u64, Part>,
-    readable: VecDeque<u8>,
-    has_peer_ended: bool,
-    is_shut_down: bool,
-    /// Whether no task has it any more.
-    is_closed: bool,
-    is_reset: bool,
-    waiting: Vec<Waker>,
-}
-
-impl Connection {
-    pub(crate) fn poll_connected(&mut self, cx: &Context<'_>) -> Poll<io::Result<()>> {
-        match self.cookie {
-            Some(_) => Poll::Ready(Ok(())),
-            None if self.is_reset => Poll::Ready(Err(ErrorKind::ConnectionRefused.into())),
-            None => wait(&mut self.waiting, cx),
-        }
-    }
-
-    /// Its next change wakes the caller.
-    pub(super) fn watch(&mut self, cx: &Context<'_>) -> Readiness {
-        let _ = wait::<()>(&mut self.waiting, cx);
-        Readiness {
-            has_bytes: !self.readable.is_empty(),
-            has_room: self.cookie.is_some() && self.room() > 0,
-            has_ended: self.has_peer_ended,
-            is_reset: self.is_reset,
-        }
-    }
-
-    fn room(&self) -> usize {
-        (WINDOW.saturating_sub(self.outgoing.len()) * SEGMENT_BYTES)
-            .saturating_sub(self.written.len())
-    }
-
-    pub(super) fn stop_reading(&mut self) {
-        self.has_peer_ended = true;
-        wake(&mut self.waiting);
-    }
-
-    /// Reads at most so many bytes. If it `peeks`, they stay for the next call.
-    pub(crate) fn poll_take(
-        &mut self,
-        most: usize,
-        peeks: bool,
-        cx: &Context<'_>,
-    ) -> Poll<io::Result<Vec<u8>>> {
-        if self.readable.is_empty() && !self.has_peer_ended && most > 0 {
-            return if self.is_reset {
-                Poll::Ready(Err(ErrorKind::ConnectionReset.into()))
-            } else {
-                wait(&mut self.waiting, cx)
-            };
-        }
-        let count = self.readable.len().min(most);
-        let bytes = self.readable.make_contiguous()[..count].to_vec();
-        if !peeks {
-            self.readable.drain(..count);
-        }
-        Poll::Ready(Ok(bytes))
-    }
-
-    pub(crate) fn poll_write(&mut self, bytes: &[u8], cx: &Context<'_>) -> Poll<io::Result<usize>> {
-        if self.is_reset || self.is_shut_down {
-            return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
-        }
-        let room = self.room();
-        if room == 0 {
-            return wait(&mut self.waiting, cx);
-        }
-        let count = bytes.len().min(room);
-        self.written.extend(&bytes[..count]);
-        Poll::Ready(Ok(count))
-    }
-
-    pub(crate) fn shut_down(&mut self) {
-        if !std::mem::replace(&mut self.is_shut_down, true) {
-            self.cut_segments();
-            self.outgoing.push_back(Part::End);
-        }
-    }
-
-    pub(crate) fn close(&mut self) {
-        self.shut_down();
-        self.is_closed = true;
-        self.is_reset |= self.cookie.is_none();
-    }
-
-    fn cut_segments(&mut self) {
-        for bytes in self.written.chunks(SEGMENT_BYTES) {
-            let is_tls = *self.is_tls.get_or_insert(bytes.starts_with(&TLS_START));
-            self.outgoing.push_back(if is_tls {
-                Part::Encrypted(Ciphertext(bytes.into()))
-            } else {
-                Part::Data(bytes.into())
-            });
-        }
-        self.written.clear();
-    }
-
-    /// Returns the answer.
-    fn receive(&mut self, cookie: Option<u64>, body: Body) -> Option<Body> {
-        let is_current = cookie == self.cookie && !self.is_reset;
-        match body {
-            Body::Cookie if self.cookie.is_none() && !self.is_reset => {
-                (self.cookie, self.resend_at, self.resends) = (cookie, None, 0);
-                self.outgoing.push_back(Part::Open);
-            }
-            Body::Part(..) if !is_current => return Some(Body::Reset),
-            Body::Part(number, part) => return Some(self.receive_part(number, part)),
-            Body::Ack(next) if is_current && next > self.acknowledged => {
-                let count = (next - self.acknowledged) as usize;
-                self.outgoing.drain(..count);
-                (self.acknowledged, self.sent) = (next, self.sent - count);
-                (self.resend_at, self.resends) = (None, 0);
-            }
-            Body::Reset if is_current => self.is_reset = true,
-            _ => {}
-        }
-        None
-    }
-
-    fn receive_part(&mut self, number: u64, part: Part) -> Body {
-        if number >= self.expected {
-            self.early.insert(number, part);
-        }
-        while let Some(part) = self.early.remove(&self.expected) {
-            self.expected += 1;
-            match part {
-                Part::Open => {}
-                Part::Data(_) | Part::Encrypted(_) if self.is_closed => self.is_reset = true,
-                Part::Data(bytes) | Part::Encrypted(Ciphertext(bytes)) => {
-                    self.readable.extend(bytes.iter());
-                }
-                Part::End => self.has_peer_ended = true,
-            }
-        }
-        if self.is_reset { Body::Reset } else { Body::Ack(self.expected) }
-    }
-
-    /// Sends what is new or overdue. Returns when it has to send again.
-    fn flush(&mut self, now: Time, mut send: impl FnMut(Option<u64>, Body)) -> Option<Time> {
-        self.cut_segments();
-        if self.is_reset || self.cookie.is_some() && self.outgoing.is_empty() {
-            return None;
-        }
-        if self.resend_at.take_if(|at| *at <= now).is_some() {
-            (self.sent, self.resends) = (0, self.resends + 1);
-        }
-        if self.cookie.is_none() && self.resend_at.is_none() {
-            send(None, Body::Syn);
-        }
-        for (number, part) in (self.acknowledged..).zip(&self.outgoing).skip(self.sent) {
-            send(self.cookie, Body::Part(number, part.clone()));
-        }
-        self.sent = self.outgoing.len();
-        Some(*self.resend_at.get_or_insert(now + RESEND_AFTER * (1 << self.resends.min(2))))
-    }
-}
-
-#[derive(Default)]
-struct Listener {
+pub(super) struct Listener {
     /// The only node that reaches it, if it has a loopback address.
     only: Option<NodeId>,
+    /// Those that its connections begin with.
+    pub(super) options: Options,
+    pub(super) limit: usize,
     backlog: VecDeque<Link>,
     waiting: Vec<Waker>,
 }
 
-/// The sockets of one life of a node.
-#[derive(Default)]
+/// The sockets of one boot of a machine.
 pub(crate) struct Tcp {
+    config: Config,
+    me: NodeId,
     life: u64,
+    random: Draw,
+    pub(super) now: Time,
+    /// How many faults of the kind `reset` last.
+    resets: u32,
     opened: u64,
-    listeners: BTreeMap<u16, Listener>,
+    pub(super) listeners: BTreeMap<u16, Listener>,
     /// Closed ones stay, to recognise late duplicates.
     connections: BTreeMap<Link, Connection>,
-    /// Those that may have something to send.
+    /// Those that may have something to send, or a timer.
     active: BTreeSet<Link>,
     answers: Vec<Segment>,
 }
 
 impl Tcp {
-    pub(super) fn new(life: u64) -> Self {
-        Self { life, ..Self::default() }
+    pub(super) fn new(config: Config, me: NodeId, life: u64) -> Self {
+        Self {
+            config,
+            me,
+            life,
+            random: draw(Digest::of(&(life, "tcp"))),
+            now: Time::ZERO,
+            resets: 0,
+            opened: 0,
+            listeners: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            active: BTreeSet::new(),
+            answers: Vec::new(),
+        }
+    }
+
+    /// Closes the sockets of a process that has ended, and takes them from it.
+    pub(super) fn detach(&mut self) -> Self {
+        while let Some(mut first) = self.listeners.first_entry() {
+            first.get_mut().waiting.clear();
+            let port = *first.key();
+            self.stop_listening(port);
+        }
+        for (link, connection) in self.connections.iter_mut().filter(|(_, it)| !it.is_closed) {
+            connection.close(true);
+            self.active.insert(*link);
+        }
+        std::mem::replace(self, Self::new(self.config, self.me, 0))
     }
 
     pub(super) fn ephemeral_port(&mut self) -> u16 {
@@ -314,14 +108,23 @@ impl Tcp {
         if self.listeners.contains_key(&port) {
             return Err(ErrorKind::AddrInUse.into());
         }
-        self.listeners.insert(port, Listener { only, ..Listener::default() });
+        self.listeners
+            .insert(port, Listener { only, limit: LONGEST_BACKLOG, ..Listener::default() });
         Ok(port)
     }
 
-    pub(crate) fn stop_listening(&mut self, port: u16) {
-        for link in self.listeners.remove(&port).unwrap_or_default().backlog {
-            self.connection(link).close();
+    /// Whether a connection has this port, or has had it a short while ago.
+    pub(super) fn is_port_held(&self, port: u16) -> bool {
+        self.connections.iter().any(|(link, it)| link.port == port && it.holds_port(self.now))
+    }
+
+    /// Returns those who wait for it.
+    pub(crate) fn stop_listening(&mut self, port: u16) -> Vec<Waker> {
+        let listener = self.listeners.remove(&port).unwrap_or_default();
+        for link in listener.backlog {
+            self.connection(link).abort(ErrorKind::ConnectionReset);
         }
+        listener.waiting
     }
 
     pub(crate) fn poll_accept(&mut self, port: u16, cx: &Context<'_>) -> Poll<Link> {
@@ -336,13 +139,27 @@ impl Tcp {
         !listener.backlog.is_empty()
     }
 
-    pub(crate) fn connect(&mut self, peer: NodeId, peer_port: u16) -> Link {
-        Link {
+    /// `port` is that of this end, or 0 for any.
+    pub(crate) fn connect(&mut self, port: u16, peer: NodeId, to: std::net::SocketAddr) -> Link {
+        let free = self.ephemeral_port();
+        let link = Link {
             peer,
-            peer_port,
-            port: self.ephemeral_port(),
+            peer_port: to.port(),
+            port: if port == 0 { free } else { port },
+            is_loopback: to.ip().to_canonical().is_loopback(),
             number: self.life.wrapping_add(self.opened),
+        };
+        self.open(link).has_dialled = true;
+        link
+    }
+
+    /// Within one machine, Linux has large buffers and splits no write.
+    fn open(&mut self, link: Link) -> &mut Connection {
+        if link.peer != self.me && !self.config.is_of_old_case() {
+            let random = draw(Digest::of(&(self.life, link)));
+            self.connection(link).sender = Sender::drawn(random, self.config.split_writes);
         }
+        self.connection(link)
     }
 
     pub(crate) fn connection(&mut self, link: Link) -> &mut Connection {
@@ -350,54 +167,116 @@ impl Tcp {
         self.connections.entry(link).or_default()
     }
 
+    pub(super) fn time_without_answer(&self) -> Duration {
+        self.connections
+            .values()
+            .map(|it| it.time_without_answer(self.now))
+            .max()
+            .unwrap_or_default()
+    }
+
+    /// Begins or ends the fault `reset`, which first takes all connections to other machines.
+    pub(super) fn set_resetting(&mut self, begins: bool) {
+        if !begins {
+            self.resets -= 1;
+            return;
+        }
+
+        self.resets += 1;
+        for (link, connection) in &mut self.connections {
+            if link.peer != self.me
+                && connection.is_connected()
+                && !(connection.is_closed && connection.sender.is_empty())
+            {
+                connection.is_injected = true;
+                self.active.insert(*link);
+            }
+        }
+        self.expire();
+    }
+
     pub(super) fn receive(&mut self, from: NodeId, segment: Segment) {
-        let Segment { link: theirs, mut cookie, body } = segment;
-        let link = Link {
-            peer: from,
-            peer_port: theirs.port,
-            port: theirs.peer_port,
-            number: theirs.number,
-        };
+        let is_hit = self.resets > 0
+            && from != self.me
+            && segment.payload() > 0
+            && self.random.below(RESET_ODDS) == 0;
+        let Segment { link: theirs, mut cookie, window, body } = segment;
+        let link = Link { peer: from, peer_port: theirs.port, port: theirs.peer_port, ..theirs };
+
         let listener =
             self.listeners.get_mut(&link.port).filter(|it| it.only.is_none_or(|only| only == from));
-        let answer = match (&body, listener) {
-            _ if self.connections.contains_key(&link) => {
-                let connection = self.connection(link);
-                // Half of all segments are acknowledgements, which matter only to a writer without room.
-                if !matches!(body, Body::Ack(_)) || connection.room() == 0 {
-                    wake(&mut connection.waiting);
-                }
-                connection.receive(cookie, body)
-            }
-            (Body::Syn, Some(_)) => {
+        let mut answer = None;
+        match (&body, listener) {
+            _ if self.connections.contains_key(&link) => {}
+            // The peer will try again.
+            (Body::Syn | Body::Part(..), Some(listener))
+                if listener.backlog.len() > listener.limit.min(LONGEST_BACKLOG) => {}
+            (Body::Syn, Some(listener)) => {
                 cookie = Some(self.life);
-                Some(Body::Cookie)
+                answer =
+                    Some((Body::Cookie, listener.options.receive_buffer.unwrap_or(RECEIVE_BUFFER)));
             }
             (Body::Part(..), Some(listener)) if cookie == Some(self.life) => {
                 listener.backlog.push_back(link);
                 wake(&mut listener.waiting);
-                let connection = self.connection(link);
-                connection.cookie = cookie;
-                connection.receive(cookie, body)
+                let options = listener.options;
+                let connection = self.open(link);
+                (connection.cookie, connection.options) = (cookie, options);
             }
-            (Body::Syn | Body::Part(..), _) => Some(Body::Reset),
-            _ => None,
-        };
-        self.answers.extend(answer.map(|body| Segment { link, cookie, body }));
+            (Body::Syn | Body::Part(..) | Body::Probe, _) => {
+                answer = Some((Body::Reset { after: 0, is_injected: false }, 0));
+            }
+            _ => {}
+        }
+
+        if let Some(connection) = self.connections.get_mut(&link) {
+            self.active.insert(link);
+            if is_hit && connection.is_connected() {
+                connection.is_injected = true;
+                connection.expire(self.now);
+            }
+            answer = connection
+                .receive(self.now, cookie, window.0, body)
+                .map(|body| (body, connection.window()));
+        }
+        self.answers.extend(answer.map(|(body, window)| Segment {
+            link,
+            cookie,
+            window: Uncompared(window),
+            body,
+        }));
     }
 
-    /// Sends what is due. Returns when it has to send again.
-    pub(super) fn flush(
-        &mut self,
-        now: Time,
-        mut send: impl FnMut(NodeId, Segment),
-    ) -> Option<Time> {
+    /// Ends the connections whose time is up. That wakes tasks, so it belongs to the beginning of a step.
+    pub(super) fn expire(&mut self) {
+        for link in &self.active {
+            self.connections.get_mut(link).expect("none is ever removed").expire(self.now);
+        }
+    }
+
+    /// Sends what is due. Returns when it next has something to do.
+    pub(super) fn flush(&mut self, mut send: impl FnMut(NodeId, Segment)) -> Option<Time> {
         self.answers.drain(..).for_each(|segment| send(segment.link.peer, segment));
+
         let mut soonest: Option<Time> = None;
         self.active.retain(|&link| {
             let connection = self.connections.entry(link).or_default();
-            let next = connection
-                .flush(now, |cookie, body| send(link.peer, Segment { link, cookie, body }));
+            let can_be_hit =
+                self.resets > 0 && link.peer != self.me && connection.sender.has_news();
+            if can_be_hit && self.random.below(RESET_ODDS) == 0 {
+                connection.is_injected = true;
+                connection.sender.lose_news();
+            }
+
+            // Its tasks can learn of that only in the next step, and until then it sends nothing.
+            let (cookie, window) = (connection.cookie, connection.window());
+            let next = if connection.is_injected && !connection.is_dead {
+                Some(self.now)
+            } else {
+                connection.flush(self.now, |body| {
+                    send(link.peer, Segment { link, cookie, window: Uncompared(window), body });
+                })
+            };
             soonest = soonest.into_iter().chain(next).min();
             next.is_some()
         });

@@ -13,11 +13,16 @@ use super::machine::{wait, wake};
 /// Linux's default size of a socket's buffer (`net.core.rmem_default`).
 pub(super) const BUFFER_BYTES: usize = 212_992;
 
+/// Linux also charges a buffer for the bookkeeping of each datagram, so that the default one holds about 256 small ones.
+const OVERHEAD_BYTES: usize = 768;
+
 #[derive(Clone, Hash)]
 pub(crate) struct Datagram {
     pub(super) from: (NodeId, u16),
     pub(super) port: u16,
     pub(super) bytes: Arc<[u8]>,
+    /// Only a connected socket hears that nothing has its port.
+    pub(super) is_connected: bool,
 }
 
 impl fmt::Debug for Datagram {
@@ -32,6 +37,9 @@ pub(super) struct Port {
     only: Option<NodeId>,
     /// The only sender that it takes, if it is connected.
     pub(super) peer: Option<(NodeId, u16)>,
+    pub(super) buffer: Option<usize>,
+    /// Whether the next call reports that the peer has refused a datagram.
+    pub(super) is_refused: bool,
     queue: VecDeque<Datagram>,
     bytes: usize,
     waiting: Vec<Waker>,
@@ -44,17 +52,21 @@ impl Port {
         !self.queue.is_empty()
     }
 
+    pub(super) fn readable(&self) -> usize {
+        self.queue.front().map_or(0, |first| first.bytes.len())
+    }
+
     pub(super) fn poll_receive(&mut self, peeks: bool, cx: &Context<'_>) -> Poll<Datagram> {
         let Some(first) = self.queue.front().cloned() else { return wait(&mut self.waiting, cx) };
         if !peeks {
             self.queue.pop_front();
-            self.bytes -= first.bytes.len();
+            self.bytes -= first.bytes.len() + OVERHEAD_BYTES;
         }
         Poll::Ready(first)
     }
 }
 
-/// The ports of one boot of a node.
+/// The ports of one process.
 #[derive(Default)]
 pub(crate) struct Udp(BTreeMap<u16, Port>);
 
@@ -75,14 +87,24 @@ impl Udp {
         self.0.entry(port).or_default()
     }
 
-    pub(super) fn receive(&mut self, datagram: Datagram) {
-        if let Some(port) = self.0.get_mut(&datagram.port)
-            && port.only.is_none_or(|only| only == datagram.from.0)
-            && port.peer.is_none_or(|peer| peer == datagram.from)
-            && port.bytes < BUFFER_BYTES
-        {
-            port.bytes += datagram.bytes.len();
+    /// Returns whether a socket is there to take it.
+    pub(super) fn receive(&mut self, datagram: Datagram) -> bool {
+        let takes = |port: &&mut Port| {
+            port.only.is_none_or(|only| only == datagram.from.0)
+                && port.peer.is_none_or(|peer| peer == datagram.from)
+        };
+        let Some(port) = self.0.get_mut(&datagram.port).filter(takes) else { return false };
+        if port.bytes < port.buffer.unwrap_or(BUFFER_BYTES) {
+            port.bytes += datagram.bytes.len() + OVERHEAD_BYTES;
             port.queue.push_back(datagram);
+            wake(&mut port.waiting);
+        }
+        true
+    }
+
+    pub(super) fn refuse(&mut self, port: u16, peer: (NodeId, u16)) {
+        if let Some(port) = self.0.get_mut(&port).filter(|port| port.peer == Some(peer)) {
+            port.is_refused = true;
             wake(&mut port.waiting);
         }
     }

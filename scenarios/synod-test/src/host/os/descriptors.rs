@@ -9,12 +9,17 @@ use std::time::Duration;
 
 use synod_libc::Error::{Errno, Real, Refused};
 use synod_libc::libc::*;
-use synod_libc::{Descriptors, Error, FIRST_FD, Fd, Result, Sockets as _, Threads as _};
+use synod_libc::{
+    Clock, Descriptors, Error, FIRST_FD, Fd, Files as _, Result, Schedule, Sockets as _,
+    Threads as _,
+};
 
-use super::epoll::{Counter, Epoll};
+use super::counter::Counter;
+use super::epoll::Epoll;
 use super::files::File;
+use super::pipes::End;
 use super::process::Process;
-use super::sockets::Socket;
+use super::socket::Socket;
 use super::threads::Thread;
 use crate::host::lock;
 
@@ -31,7 +36,8 @@ pub(super) enum Kind {
     Socket(Mutex<Socket>),
     File(Mutex<File>),
     Epoll(Epoll),
-    Counter(Mutex<Counter>),
+    Counter(Arc<Mutex<Counter>>),
+    Pipe(End),
     /// `/dev/urandom`.
     Random,
     /// `/dev/null`.
@@ -54,6 +60,7 @@ impl Description {
         match &self.kind {
             Kind::Socket(socket) => lock(socket).watch(cx),
             Kind::Counter(counter) => lock(counter).watch(cx),
+            Kind::Pipe(end) => end.watch(cx),
             Kind::File(_) | Kind::Random | Kind::Null => EPOLLIN | EPOLLOUT,
             Kind::Epoll(_) | Kind::Real(_) => 0,
         }
@@ -102,8 +109,9 @@ impl Table {
         self.open.iter().flatten()
     }
 
-    pub(super) fn close_all(&mut self) {
-        if self.descriptions().next().is_none() {
+    /// After an exit, what is open belongs to a thread that never runs again, and a repetition needs the same numbers.
+    pub(super) fn close_all(&mut self, has_exited: bool) {
+        if has_exited || self.descriptions().next().is_none() {
             lock(&TAKEN).remove(&self.range);
         }
         self.open = Vec::new();
@@ -129,11 +137,13 @@ impl Thread {
     }
 
     pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
-        match lock(&self.process.descriptors).get(fd) {
+        let mut table = lock(&self.process.descriptors);
+        match table.get(fd) {
             Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
             Some(description) => Ok(description),
             None if fd <= STDERR_FILENO => Err(Real),
             None if fd < FIRST_FD => Err(opened_outside()),
+None if table.place(fd).is_some() => Err(Errno(EBADF)),
             None => Err(Refused(
                 "with a file or socket of another node, boot or run. A static or a captured variable has kept it".to_owned(),
             )),
@@ -156,11 +166,11 @@ impl Thread {
             return result;
         }
 
-        let poll = |cx: &Context<'_>| {
+        let mut poll = |cx: &Context<'_>| {
             if self.has_crashed() { Poll::Ready(self.fail_after_crash(EIO)) } else { poll(cx) }
         };
-        self.block(timeout, poll)
-            .map_err(|error| if error == Errno(ETIMEDOUT) { Errno(EAGAIN) } else { error })
+        // A connection has an `ETIMEDOUT` of its own, which must reach the caller.
+        self.block(timeout, |cx| poll(cx).map(Ok)).unwrap_or(Err(Errno(EAGAIN)))
     }
 }
 
@@ -179,7 +189,7 @@ impl Descriptors for Thread {
     fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
         let description = self.description(fd)?;
         match &description.kind {
-            Kind::Socket(_) => Ok(self.receive(fd, most, 0)?.0),
+            Kind::Socket(_) | Kind::Pipe(_) => Ok(self.receive(fd, most, 0)?.0),
             Kind::File(_) => self.read_file(fd, most, None),
             Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
                 lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
@@ -199,7 +209,7 @@ impl Descriptors for Thread {
             found => found?,
         };
         match &description.kind {
-            Kind::Socket(_) => return self.send(fd, bytes, 0, None),
+            Kind::Socket(_) | Kind::Pipe(_) => return self.send(fd, bytes, 0, None),
             Kind::File(_) => return self.write_file(fd, bytes, None),
             Kind::Counter(counter) => {
                 lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
@@ -213,8 +223,14 @@ impl Descriptors for Thread {
 
     fn close(&self, fd: Fd) -> Result {
         pass_real(fd)?;
-        let closed = lock(&self.process.descriptors).place(fd).and_then(Option::take);
-        drop(closed);
+        // A waker of another node or run may close what that had.
+        let Some(closed) = lock(&self.process.descriptors).place(fd).map(Option::take) else {
+            return Ok(());
+        };
+        match Arc::into_inner(closed.ok_or(Errno(EBADF))?).map(|last| last.kind) {
+            Some(Kind::Socket(socket)) => self.close_socket(socket),
+            other => drop(other),
+        }
         Ok(())
     }
 
@@ -238,24 +254,64 @@ impl Descriptors for Thread {
     }
 
     fn event(&self, count: u64, flags: i32) -> Result<Fd> {
-        if flags & EFD_SEMAPHORE != 0 {
-            return Err(Refused("whose semaphores are not simulated".to_owned()));
+        self.add(
+            Kind::Counter(Counter::event(count, flags & EFD_SEMAPHORE != 0)),
+            O_RDWR | flags & O_NONBLOCK,
+        )
+    }
+
+    fn timer(&self, clock: Clock, flags: i32) -> Result<Fd> {
+        self.add(Kind::Counter(lock(&self.process.timers).add(clock)), flags)
+    }
+
+    fn schedule(&self, fd: Fd, new: Option<Schedule>, is_absolute: bool) -> Result<Schedule> {
+        let Kind::Counter(timer) = &self.description(fd)?.kind else { return Err(Errno(EINVAL)) };
+        let clock = lock(timer).clock.ok_or(Errno(EINVAL))?;
+        let (reading, now) = (self.now(clock), self.process.scheduler.now());
+
+        let before = lock(timer).schedule(now);
+        if let Some(new) = new {
+            lock(timer).arm(new, if is_absolute { reading } else { Duration::ZERO }, now);
         }
-        let mut counter = Counter::default();
-        counter.add(count);
-        self.add(Kind::Counter(Mutex::new(counter)), flags)
+        Ok(before)
+    }
+
+    fn pair(&self, socket_type: Option<i32>, flags: i32) -> Result<[Fd; 2]> {
+        let [first, second] = End::pair(socket_type).map(Kind::Pipe);
+        let modes = if socket_type.is_some() { [O_RDWR; 2] } else { [O_RDONLY, O_WRONLY] };
+        Ok([self.add(first, modes[0] | flags)?, self.add(second, modes[1] | flags)?])
+    }
+
+    fn readable(&self, fd: Fd) -> Result<usize> {
+        self.preempt()?;
+        match &self.description(fd)?.kind {
+            Kind::Socket(socket) => Ok(lock(socket).readable()),
+            Kind::Pipe(end) => Ok(end.readable()),
+            Kind::File(_) => Ok(self
+                .status(fd)?
+                .length
+                .saturating_sub(self.seek(fd, std::io::SeekFrom::Current(0))?)
+                as usize),
+            _ => Err(Errno(ENOTTY)),
+        }
     }
 
     fn epoll(&self) -> Result<Fd> {
         self.add(Kind::Epoll(Epoll::default()), 0)
     }
 
-    fn watch(&self, epoll: Fd, fd: Fd, interest: Option<epoll_event>) -> Result {
+    fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
         let Some(interest) = interest else { return epoll.remove(fd) };
         let own = lock(&self.process.descriptors).get(fd);
-        epoll.set(fd, &own.map_or_else(|| self.description(fd), Ok)?, interest);
-        Ok(())
+        let watched = own.map_or_else(|| self.description(fd), Ok)?;
+        match watched.kind {
+            Kind::File(_) => Err(Errno(EPERM)),
+            Kind::Epoll(_) => {
+                Err(Refused("but one `epoll` within another is not simulated".to_owned()))
+            }
+            _ => epoll.set(fd, &watched, interest, operation == EPOLL_CTL_ADD),
+        }
     }
 
     fn events(
@@ -265,6 +321,7 @@ impl Descriptors for Thread {
         timeout: Option<Duration>,
     ) -> Result<Vec<epoll_event>> {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        self.count_call();
         let result = self.block(timeout, |cx| {
             // A worker of tokio answers a panic with an abort.
             let is_worker =

@@ -1,13 +1,11 @@
-//! `epoll` and `eventfd`, on which tokio waits.
+//! `epoll`, on which tokio waits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
 use synod_libc::Error::Errno;
-use synod_libc::libc::{
-    ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLIN, EPOLLONESHOT, EPOLLOUT, epoll_event,
-};
+use synod_libc::libc::{EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, epoll_event};
 use synod_libc::{Fd, Result};
 
 use super::descriptors::Description;
@@ -25,13 +23,25 @@ struct Interest {
     description: Weak<Description>,
     wanted: epoll_event,
     edge: Waker,
+    /// False after the one event of `EPOLLONESHOT`.
+    is_armed: bool,
 }
 
 /// The descriptors that may have events, and the threads that wait for some.
 #[derive(Default)]
 struct Changes {
     fds: BTreeSet<Fd>,
+    /// Where the next call goes on if the last had no room for all events, so that none starves.
+    resume_at: Fd,
     waiting: Vec<Waker>,
+}
+
+impl Changes {
+    fn take_next(&mut self) -> Option<Fd> {
+        let next = self.fds.range(self.resume_at..).next().or(self.fds.first()).copied();
+        self.resume_at = next.map_or(0, |fd| fd.saturating_add(1));
+        self.fds.take(&next?)
+    }
 }
 
 /// The waker that a descriptor calls when it changes.
@@ -46,11 +56,27 @@ impl Wake for Edge {
 }
 
 impl Epoll {
-    pub(super) fn set(&self, fd: Fd, description: &Arc<Description>, wanted: epoll_event) {
+    pub(super) fn set(
+        &self,
+        fd: Fd,
+        description: &Arc<Description>,
+        wanted: epoll_event,
+        is_new: bool,
+    ) -> Result {
+        let is_known = lock(&self.interests)
+            .get(&fd)
+            .is_some_and(|known| known.description.as_ptr() == Arc::as_ptr(description));
+        if is_known == is_new {
+            return Err(Errno(if is_new { EEXIST } else { ENOENT }));
+        }
+
         let edge = Waker::from(Arc::new(Edge(fd, Arc::clone(&self.changes))));
         edge.wake_by_ref();
-        lock(&self.interests)
-            .insert(fd, Interest { description: Arc::downgrade(description), wanted, edge });
+        lock(&self.interests).insert(
+            fd,
+            Interest { description: Arc::downgrade(description), wanted, edge, is_armed: true },
+        );
+        Ok(())
     }
 
     pub(super) fn remove(&self, fd: Fd) -> Result {
@@ -61,8 +87,8 @@ impl Epoll {
         let mut interests = lock(&self.interests);
         let (mut events, mut level_triggered) = (Vec::new(), Vec::new());
         while events.len() < most {
-            let Some(fd) = lock(&self.changes).fds.pop_first() else { break };
-            let Some(interest) = interests.get_mut(&fd) else { continue };
+            let Some(fd) = lock(&self.changes).take_next() else { break };
+            let Some(interest) = interests.get_mut(&fd).filter(|it| it.is_armed) else { continue };
             let Some(description) = interest.description.upgrade() else { continue };
 
             let wanted = interest.wanted.events as i32;
@@ -74,7 +100,7 @@ impl Epoll {
 
             events.push(epoll_event { events: ready as u32, ..interest.wanted });
             if wanted & EPOLLONESHOT != 0 {
-                interest.description = Weak::new();
+                interest.is_armed = false;
             } else if wanted & EPOLLET == 0 {
                 level_triggered.push(fd);
             }
@@ -83,32 +109,5 @@ impl Epoll {
         let mut changes = lock(&self.changes);
         changes.fds.extend(level_triggered);
         if events.is_empty() { wait(&mut changes.waiting, cx) } else { Poll::Ready(events) }
-    }
-}
-
-/// An `eventfd`.
-#[derive(Default)]
-pub(super) struct Counter {
-    count: u64,
-    waiting: Vec<Waker>,
-}
-
-impl Counter {
-    pub(super) fn add(&mut self, count: u64) {
-        self.count = self.count.saturating_add(count);
-        wake(&mut self.waiting);
-    }
-
-    pub(super) fn poll_take(&mut self, cx: &Context<'_>) -> Poll<u64> {
-        if self.count == 0 {
-            wait(&mut self.waiting, cx)
-        } else {
-            Poll::Ready(std::mem::take(&mut self.count))
-        }
-    }
-
-    pub(super) fn watch(&mut self, cx: &Context<'_>) -> i32 {
-        let _ = wait::<()>(&mut self.waiting, cx);
-        if self.count == 0 { EPOLLOUT } else { EPOLLIN | EPOLLOUT }
     }
 }

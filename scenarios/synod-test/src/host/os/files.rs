@@ -3,56 +3,65 @@
 use std::ffi::OsString;
 use std::fs;
 use std::io::SeekFrom;
+use std::ops::Range;
 use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use sim_core::digest::Digest;
+use sim_core::message::DiskMark;
+use sim_core::time::Time;
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
-use synod_libc::{At, Descriptors as _, Fd, Files, Result, Status};
+use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
 
 use super::descriptors::{Kind, pass_real};
+use super::locks::{Family, Held};
 use super::paths::Entry;
 use super::threads::Thread;
-use crate::host::disk::{Change, DIRECTORY, Inode, describe_write, shown, size};
+use crate::host::disk::{Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, shown};
+use crate::host::file::OpenFile;
 use crate::host::lock;
 use crate::host::logs::tell;
-use crate::host::machine::{wait, wake};
+
+/// `O_DIRECT` transfers only whole sectors.
+const DIRECT_ALIGNMENT: u64 = 512;
+
+const UMASK: u32 = 0o022;
+
+/// Where libraries look for their configuration, mostly once in a program.
+const OF_SYSTEM: [&str; 5] = ["/proc", "/sys", "/etc", "/usr", "/lib"];
 
 pub(super) struct File {
-    path: PathBuf,
+    open: OpenFile,
     entry: Entry,
     real: Option<fs::File>,
     /// In bytes, or in the names of a directory.
     position: u64,
     /// The names that a directory had when its listing began.
     names: Vec<OsString>,
-    /// The kind of its `flock`, and the threads that wait for the end of that.
-    lock: i32,
-    waiting: Vec<Waker>,
-}
-
-impl Drop for File {
-    fn drop(&mut self) {
-        wake(&mut self.waiting);
-    }
+    pub(super) locks: [Held; 2],
 }
 
 impl File {
-    const fn writable(&self, flags: i32) -> Result<Inode> {
+    const fn writable(&self, flags: i32) -> Result<&OpenFile> {
         match self.entry {
-            Entry::File(inode) if flags & O_ACCMODE != O_RDONLY => Ok(inode),
+            Entry::File(_) if flags & O_ACCMODE != O_RDONLY => Ok(&self.open),
             _ => Err(Errno(EBADF)),
         }
     }
 
-    fn is_same(&self, other: &Self) -> bool {
-        self.entry == other.entry
-            && (matches!(self.entry, Entry::File(_)) || self.path == other.path)
+    pub(super) fn identity(&self) -> u64 {
+        identity(&self.open.path, self.open.inode)
     }
+}
+
+const fn check_alignment(flags: i32, start: u64, count: usize) -> Result {
+    let is_aligned = (start | count as u64).is_multiple_of(DIRECT_ALIGNMENT);
+    if flags & O_DIRECT == 0 || is_aligned { Ok(()) } else { Err(Errno(EINVAL)) }
 }
 
 impl Thread {
@@ -64,7 +73,7 @@ impl Thread {
     }
 
     pub(super) fn path_of(&self, fd: Fd) -> Result<PathBuf> {
-        self.with_file(fd, |file, _| Ok(file.path.clone()))
+        self.with_file(fd, |file, _| Ok(file.open.path.clone()))
     }
 
     fn for_each_file(&self, action: impl Fn(&mut File)) {
@@ -78,8 +87,8 @@ impl Thread {
     /// Lets open files and directories follow a rename.
     pub(super) fn follow_rename(&self, from: &Path, to: &Path) {
         self.for_each_file(|file| {
-            if let Ok(rest) = file.path.strip_prefix(from) {
-                file.path = to.iter().chain(rest).collect();
+            if let Ok(rest) = file.open.path.strip_prefix(from) {
+                file.open.path = to.iter().chain(rest).collect();
             }
         });
     }
@@ -87,8 +96,8 @@ impl Thread {
     /// Lets the readers of a real file see the node's copy.
     pub(super) fn follow_copy(&self, path: &Path, inode: Inode) {
         self.for_each_file(|file| {
-            if file.path == path && file.real.take().is_some() {
-                file.entry = Entry::File(inode);
+            if file.open.path == path && file.real.take().is_some() {
+                (file.entry, file.open.inode) = (Entry::File(inode), inode);
             }
         });
     }
@@ -97,7 +106,9 @@ impl Thread {
     /// may keep what it has read, and the first run must schedule like the others.
     fn key_in_turn(&self, at: At<'_>) -> Result<PathBuf> {
         let key = self.key(at)?;
-        if !matches!(self.entry(&key), Ok(Entry::RealFile { .. })) && !key.starts_with("/proc") {
+        if !matches!(self.entry(&key), Ok(Entry::RealFile { .. }))
+            && !OF_SYSTEM.iter().any(|root| key.starts_with(root))
+        {
             self.preempt()?;
         }
         Ok(key)
@@ -111,13 +122,10 @@ impl Thread {
         }
         self.with_file(fd, |file, flags| {
             let start = offset.unwrap_or(file.position);
+            check_alignment(flags, start, most)?;
             let bytes = match (file.entry, &file.real) {
                 _ if flags & O_ACCMODE == O_WRONLY => return Err(Errno(EBADF)),
-                (Entry::File(inode), _) => {
-                    let state = self.machine().lock();
-                    let rest = state.disk.contents(inode).get(start as usize..).unwrap_or_default();
-                    rest[..most.min(rest.len())].to_vec()
-                }
+                (Entry::File(_), _) => file.open.read(start, most),
                 (_, Some(real)) => {
                     let mut bytes = vec![0; most];
                     let count = real.read_at(&mut bytes, start)?;
@@ -136,32 +144,31 @@ impl Thread {
     pub(super) fn write_file(&self, fd: Fd, bytes: &[u8], offset: Option<u64>) -> Result<usize> {
         self.delay();
         self.preempt()?;
-        self.with_file(fd, |file, flags| {
-            let inode = file.writable(flags)?;
+        let count = self.with_file(fd, |file, flags| {
+            let open = file.writable(flags)?;
             if bytes.is_empty() {
-                return Ok(());
+                return Ok(0);
             }
-            let length = self.status_of(&file.path, file.entry).length;
             let start =
-                size(if flags & O_APPEND == 0 { offset.unwrap_or(file.position) } else { length })?;
-            let end = size((start + bytes.len()) as u64)?;
+                if flags & O_APPEND == 0 { offset.unwrap_or(file.position) } else { open.length() };
+            check_alignment(flags, start, bytes.len())?;
 
-            self.machine().lock().disk.change(Change::Write(inode, start, bytes.into()));
-            tell(|| describe_write(&file.path, start, bytes));
+            let count = open.write(start, bytes)?;
             if offset.is_none() {
-                file.position = end as u64;
+                file.position = start + count as u64;
             }
-            Ok(())
+            Ok(count)
         })?;
 
+        self.pay_for_change();
         if self.flags(fd)? & O_DSYNC != 0 {
             self.sync(fd)?;
         }
-        Ok(bytes.len())
+        Ok(count)
     }
 
     /// What `open` finds or creates.
-    fn entry_to_open(&self, path: &Path, flags: i32) -> Result<Entry> {
+    fn entry_to_open(&self, path: &Path, flags: i32, mode: u32) -> Result<Entry> {
         let has = |bits: i32| flags & bits == bits;
         let writes = flags & O_ACCMODE != O_RDONLY;
         match self.entry(path) {
@@ -174,38 +181,34 @@ impl Thread {
             Ok(_) if writes => self.own(path).map(Entry::File),
             Err(_) if has(O_CREAT) => {
                 self.check_free(path)?;
+                self.machine().check_room(path)?;
                 tell(|| format!("creates {}", shown(path)));
-                Ok(Entry::File(self.machine().lock().disk.create(path)))
+                let inode = self.machine().lock().disk.create(path);
+                self.set_attribute(inode, |own| own.mode = Some(mode & !S_IFMT & !UMASK));
+                Ok(Entry::File(inode))
             }
             found => found,
         }
     }
 
-    fn poll_lock(&self, fd: Fd, kind: i32, cx: &Context<'_>) -> Poll<Result> {
-        let own = self.description(fd)?;
-        let Kind::File(file) = &own.kind else { return Poll::Ready(Err(Errno(EINVAL))) };
-        let mut file = lock(file);
-        // As in Linux, a lock that changes its kind is released first.
-        file.lock = LOCK_UN;
-        wake(&mut file.waiting);
+    fn set_attribute(&self, identity: u64, set: impl FnOnce(&mut Attributes)) {
+        set(self.machine().lock().disk.attributes.entry(identity).or_default());
+    }
 
-        for other in
-            lock(&self.process.descriptors).descriptions().filter(|other| !Arc::ptr_eq(other, &own))
-        {
-            let Kind::File(other) = &other.kind else { continue };
-            let mut other = lock(other);
-            let kinds = [kind, other.lock];
-            if other.is_same(&file) && kinds.contains(&LOCK_EX) && !kinds.contains(&LOCK_UN) {
-                return wait(&mut other.waiting, cx);
+    /// After a crash this succeeds at once. Careful code exits when a sync fails, and that would leak its thread.
+    fn wait_until_durable(&self, mark: DiskMark) -> Result {
+        self.block(None, |cx| {
+            if self.has_crashed() {
+                Poll::Ready(Ok(()))
+            } else {
+                self.machine().lock().disk.poll_durable(mark, cx).map(Ok)
             }
-        }
-        file.lock = kind;
-        Poll::Ready(Ok(()))
+        })
     }
 }
 
 impl Files for Thread {
-    fn open(&self, at: At<'_>, flags: i32) -> Result<Fd> {
+    fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd> {
         let path = self.key_in_turn(at)?;
         match self.absolute(&path).to_str() {
             Some("/dev/urandom" | "/dev/random") => return self.add(Kind::Random, flags),
@@ -213,41 +216,46 @@ impl Files for Thread {
             _ => {}
         }
 
-        let entry = self.entry_to_open(&path, flags)?;
+        let entry = self.entry_to_open(&path, flags, mode)?;
         let real =
             matches!(entry, Entry::RealFile { .. }).then(|| self.open_real(&path)).transpose()?;
         let file = File {
-            path,
+            open: OpenFile::new(self.machine(), path, entry.inode()),
             entry,
             real,
             position: 0,
             names: Vec::new(),
-            lock: LOCK_UN,
-            waiting: Vec::new(),
+            locks: Default::default(),
         };
         let truncates = flags & O_TRUNC != 0 && file.writable(flags).is_ok();
         let fd = self.add(Kind::File(Mutex::new(file)), flags)?;
         if truncates {
             self.resize(fd, 0)?;
+        } else if flags & O_CREAT != 0 {
+            self.pay_for_change();
         }
         Ok(fd)
     }
 
     fn status_at(&self, at: At<'_>) -> Result<Status> {
+        self.count_call();
         let key = self.key(at)?;
         Ok(self.status_of(&key, self.entry(&key)?))
     }
 
     fn status(&self, fd: Fd) -> Result<Status> {
         pass_real(fd)?;
+        self.count_call();
         let kind = match &self.description(fd)?.kind {
             Kind::File(_) => {
-                return self.with_file(fd, |file, _| Ok(self.status_of(&file.path, file.entry)));
+                return self
+                    .with_file(fd, |file, _| Ok(self.status_of(&file.open.path, file.entry)));
             }
-            Kind::Socket(_) => S_IFSOCK,
+            Kind::Pipe(end) if end.socket_type.is_none() => S_IFIFO,
+            Kind::Socket(_) | Kind::Pipe(_) => S_IFSOCK,
             _ => S_IFCHR,
         };
-        Ok(Status { kind, inode: 0, length: 0 })
+        Ok(Status { kind, mode: 0o600, links: 1, ..Status::default() })
     }
 
     fn canonical(&self, at: At<'_>) -> Result<PathBuf> {
@@ -264,12 +272,15 @@ impl Files for Thread {
     }
 
     fn seek(&self, fd: Fd, to: SeekFrom) -> Result<u64> {
+        if matches!(to, SeekFrom::End(_)) {
+            self.count_call();
+        }
         self.with_file(fd, |file, _| {
             let position = match to {
                 SeekFrom::Start(at) => Some(at),
                 SeekFrom::Current(by) => file.position.checked_add_signed(by),
                 SeekFrom::End(by) => {
-                    self.status_of(&file.path, file.entry).length.checked_add_signed(by)
+                    self.status_of(&file.open.path, file.entry).length.checked_add_signed(by)
                 }
             };
             file.position = position.ok_or(Errno(EINVAL))?;
@@ -279,41 +290,107 @@ impl Files for Thread {
 
     fn resize(&self, fd: Fd, length: u64) -> Result {
         self.with_file(fd, |file, flags| {
-            let change =
-                Change::Resize(file.writable(flags).map_err(|_| Errno(EINVAL))?, size(length)?);
-            if self.status_of(&file.path, file.entry).length != length {
-                self.machine().lock().disk.change(change);
-                tell(|| format!("sets the length of {} to {length}", shown(&file.path)));
+            let open = file.writable(flags).map_err(|_| Errno(EINVAL))?;
+            if open.length() != length {
+                open.resize(length)?;
             }
             Ok(())
-        })
+        })?;
+        self.pay_for_change();
+        Ok(())
+    }
+
+    fn allocate(&self, fd: Fd, bytes: Range<u64>) -> Result {
+        self.preempt()?;
+        self.with_file(fd, |file, flags| Ok(file.writable(flags)?.allocate(bytes)?))
+    }
+
+    fn punch_hole(&self, fd: Fd, bytes: Range<u64>) -> Result {
+        self.with_file(fd, |file, flags| {
+            let open = file.writable(flags)?;
+            let stored =
+                Vec::from_iter(self.machine().lock().disk.image.contents(open.inode).stored(bytes));
+            for part in stored {
+                open.write(part.start, &vec![0; (part.end - part.start) as usize])?;
+            }
+            Ok(())
+        })?;
+        self.pay_for_change();
+        Ok(())
     }
 
     fn sync(&self, fd: Fd) -> Result {
         self.preempt()?;
-        let (path, entry) = self.with_file(fd, |file, _| Ok((file.path.clone(), file.entry)))?;
-        let inode = match entry {
-            Entry::File(inode) => inode,
-            Entry::Directory => DIRECTORY,
-            Entry::RealFile { .. } => return Ok(()),
-        };
+        let description = self.description(fd)?;
+        let Kind::File(file) = &description.kind else { return Err(Errno(EINVAL)) };
+        if lock(file).real.is_none() {
+            lock(file).open.announce_sync();
+            self.pay_for_change();
+            let mark = lock(file).open.begin_sync()?;
+            self.wait_until_durable(mark)?;
+            lock(file).open.end_sync();
+        }
+        Ok(())
+    }
 
-        let mark = self.machine().lock().disk.sync(inode, &path);
-        // Careful code exits when a sync fails, and that would end all tests.
-        self.block(None, |cx| {
-            if self.has_crashed() {
-                Poll::Ready(Ok(()))
-            } else {
-                self.machine().lock().disk.poll_durable(mark, cx).map(Ok)
-            }
-        })?;
-        tell(|| format!("has synced {}", shown(&path)));
+    fn sync_disk(&self) -> Result {
+        let mark = self.machine().lock().disk.sync_all();
+        self.wait_until_durable(
+            mark.ok_or_else(|| self.machine().failed_sync(Path::new(""), true))?,
+        )?;
+        tell(|| "has synced its whole disk".to_owned());
+        Ok(())
+    }
+
+    fn evict(&self, fd: Fd) -> Result {
+        let inode = self.with_file(fd, |file, _| Ok(file.open.inode))?;
+        self.machine().lock().disk.evict(inode);
+        Ok(())
+    }
+
+    fn space(&self) -> [u64; 2] {
+        self.count_call();
+        [CAPACITY, if self.machine().lock().disk.errors.full.lasts() { 0 } else { CAPACITY }]
+    }
+
+    fn set_mode(&self, fd: Fd, mode: u32) -> Result {
+        let identity = self.with_file(fd, |file, _| Ok(file.identity()))?;
+        self.set_attribute(identity, |own| own.mode = Some(mode & !S_IFMT));
+        Ok(())
+    }
+
+    fn set_modified(&self, fd: Fd, time: Duration) -> Result {
+        let identity = self.with_file(fd, |file, _| Ok(file.identity()))?;
+        let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
+        self.set_attribute(identity, |own| own.modified = Some(Time::from_nanos(nanos)));
         Ok(())
     }
 
     fn lock(&self, fd: Fd, operation: i32) -> Result {
-        let blocks = operation & (LOCK_NB | LOCK_UN) == 0;
-        self.transfer(blocks, None, |cx| self.poll_lock(fd, operation & !LOCK_NB, cx))
+        let whole = |kind| RangeLock { kind, start: 0, end: u64::MAX, is_of_process: false };
+        let kind = match operation & !LOCK_NB {
+            LOCK_SH => F_RDLCK,
+            LOCK_EX => F_WRLCK,
+            _ => F_UNLCK,
+        };
+        self.transfer(operation & (LOCK_NB | LOCK_UN) == 0, None, |cx| {
+            // As in Linux, a lock that changes its kind is released first.
+            _ = self.poll_lock(fd, Family::Flock, whole(F_UNLCK), cx)?;
+            self.poll_lock(fd, Family::Flock, whole(kind), cx)
+        })
+    }
+
+    fn lock_range(&self, fd: Fd, wanted: RangeLock, waits: bool) -> Result {
+        let poll = |cx: &Context<'_>| self.poll_lock(fd, Family::Fcntl, wanted, cx);
+        // A free lock passes no turn on. Its caller may hold a mutex that all nodes share.
+        match poll(&Context::from_waker(Waker::noop())) {
+            Poll::Ready(result) => result,
+            Poll::Pending => self.transfer(waits, None, poll),
+        }
+    }
+
+    fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>> {
+        self.conflict(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
     }
 
     fn mappable(&self, fd: Fd) -> Result<Fd> {
@@ -321,7 +398,7 @@ impl Files for Thread {
             Some(real) => Ok(real.as_raw_fd()),
             None => Err(Refused(format!(
                 "but the simulated file {} cannot be mapped into memory",
-                shown(&file.path)
+                shown(&file.open.path)
             ))),
         })
     }
@@ -330,12 +407,17 @@ impl Files for Thread {
         self.with_file(fd, |file, _| {
             if file.position == 0 {
                 // A real listing has no order either.
-                file.names = Vec::from_iter(self.names_in(&file.path));
+                file.names = Vec::from_iter(self.names_in(&file.open.path));
                 file.names.sort_by_cached_key(|name| Digest::of(&(self.process.seed, name)));
+                file.names.splice(0..0, [".".into(), "..".into()]);
             }
             while let Some(name) = file.names.get(file.position as usize) {
                 file.position += 1;
-                let path = file.path.join(name);
+                let path = match name.to_str() {
+                    Some(".") => file.open.path.clone(),
+                    Some("..") => file.open.path.parent().unwrap_or(&file.open.path).to_owned(),
+                    _ => file.open.path.join(name),
+                };
                 if let Ok(entry) = self.entry(&path) {
                     return Ok(Some((name.clone(), self.status_of(&path, entry))));
                 }
@@ -344,11 +426,16 @@ impl Files for Thread {
         })
     }
 
-    fn create_directory(&self, at: At<'_>) -> Result {
+    fn create_directory(&self, at: At<'_>, mode: u32) -> Result {
         let path = self.key_in_turn(at)?;
         self.check_free(&path)?;
+        self.machine().check_room(&path)?;
         tell(|| format!("creates the directory {}", shown(&path)));
-        self.machine().lock().disk.change(Change::Create(path, DIRECTORY));
+        self.machine().lock().disk.change(Change::Create(path.clone(), DIRECTORY));
+        self.set_attribute(identity(&path, DIRECTORY), |own| {
+            own.mode = Some(mode & !S_IFMT & !UMASK);
+        });
+        self.pay_for_change();
         Ok(())
     }
 
@@ -357,6 +444,7 @@ impl Files for Thread {
         self.release(&path, is_directory)?;
         tell(|| format!("removes {}", shown(&path)));
         self.machine().lock().disk.change(Change::Rename(path, None));
+        self.pay_for_change();
         Ok(())
     }
 
@@ -373,6 +461,7 @@ impl Files for Thread {
         let inode = self.own(&from)?;
         tell(|| format!("links {} to {}", shown(&to), shown(&from)));
         self.machine().lock().disk.change(Change::Create(to, inode));
+        self.pay_for_change();
         Ok(())
     }
 }

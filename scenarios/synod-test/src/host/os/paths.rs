@@ -6,14 +6,14 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
 
-use sim_core::digest::Digest;
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
 use synod_libc::{At, Result, Status};
 
 use super::threads::Thread;
-use crate::host::disk::{Change, DIRECTORY, Inode, shown, size};
+use crate::host::disk::{Change, DIRECTORY, Inode, identity, shown};
 use crate::host::logs::tell;
 
 /// The most bytes of one name (`NAME_MAX`).
@@ -30,6 +30,12 @@ pub(super) enum Entry {
     RealFile { length: u64 },
 }
 
+impl Entry {
+    pub(super) const fn inode(self) -> Inode {
+        if let Self::File(inode) = self { inode } else { DIRECTORY }
+    }
+}
+
 impl Thread {
     /// The one name of a path on the disk. Within the working directory it is relative, so that stories are the same in
     /// every checkout, and `synod_test::fs` means the same file.
@@ -43,8 +49,12 @@ impl Thread {
             whole.push(self.path_of(directory)?);
         }
 
+        let key_of = |whole: &Path| whole.strip_prefix(working).unwrap_or(whole).to_owned();
         for part in path.components() {
             match part {
+                Component::ParentDir if self.entry(&key_of(&whole))? != Entry::Directory => {
+                    return Err(Errno(ENOTDIR));
+                }
                 Component::ParentDir => _ = whole.pop(),
                 Component::CurDir => {}
                 Component::Normal(name) if name.len() > LONGEST_NAME => {
@@ -53,7 +63,13 @@ impl Thread {
                 part => whole.push(part),
             }
         }
-        Ok(whole.strip_prefix(working).unwrap_or(&whole).to_owned())
+
+        let key = key_of(&whole);
+        let must_be_directory = path.as_os_str().as_encoded_bytes().ends_with(b"/");
+        if must_be_directory && self.entry(&key).is_ok_and(|entry| entry != Entry::Directory) {
+            return Err(Errno(ENOTDIR));
+        }
+        Ok(key)
     }
 
     pub(super) fn absolute(&self, key: &Path) -> PathBuf {
@@ -62,29 +78,43 @@ impl Thread {
 
     /// The real path, unless the node has replaced it.
     fn real(&self, key: &Path) -> Option<PathBuf> {
-        (key != CGROUPS && !self.machine().lock().disk.hides(key)).then(|| self.absolute(key))
+        (key != CGROUPS && !self.machine().lock().disk.image.hides(key)).then(|| self.absolute(key))
     }
 
     pub(super) fn entry(&self, key: &Path) -> Result<Entry> {
-        match self.machine().lock().disk.find(key) {
+        match self.machine().lock().disk.image.find(key) {
             Ok(DIRECTORY) => return Ok(Entry::Directory),
             Ok(inode) => return Ok(Entry::File(inode)),
             Err(_) => {}
         }
+        let is_own_file = |path: &Path| {
+            self.machine().lock().disk.image.find(path).is_ok_and(|inode| inode != DIRECTORY)
+        };
+        if key.ancestors().skip(1).any(is_own_file) {
+            return Err(Errno(ENOTDIR));
+        }
+
         let real = fs::metadata(self.real(key).ok_or(Errno(ENOENT))?)?;
         Ok(if real.is_dir() { Entry::Directory } else { Entry::RealFile { length: real.len() } })
     }
 
     pub(super) fn status_of(&self, key: &Path, entry: Entry) -> Status {
-        match entry {
-            Entry::Directory => Status { kind: S_IFDIR, inode: Digest::of(&key), length: 0 },
-            Entry::RealFile { length } => Status { kind: S_IFREG, inode: Digest::of(&key), length },
-            Entry::File(inode) => Status {
-                kind: S_IFREG,
-                inode,
-                length: self.machine().lock().disk.contents(inode).len() as u64,
-            },
-        }
+        let disk = &self.machine().lock().disk;
+        let (kind, mode, links, length) = match entry {
+            Entry::Directory => (S_IFDIR, 0o755, 1, 0),
+            Entry::RealFile { length } => (S_IFREG, 0o644, 1, length),
+            Entry::File(inode) => {
+                (S_IFREG, 0o644, disk.image.links(inode), disk.image.contents(inode).length())
+            }
+        };
+
+        // The true times of a real file differ between checkouts.
+        let inode = identity(key, entry.inode());
+        let own = disk.attributes.get(&inode).copied().unwrap_or_default();
+        let start = self.machine().system().dated(crate::host::system::START);
+        let [created, modified] = [own.created, own.modified]
+            .map(|time| Duration::from_nanos(time.unwrap_or(start).as_nanos()));
+        Status { kind, inode, length, mode: own.mode.unwrap_or(mode), links, created, modified }
     }
 
     pub(super) fn open_real(&self, key: &Path) -> Result<fs::File> {
@@ -104,7 +134,8 @@ impl Thread {
         match self.entry(key)? {
             Entry::File(inode) => Ok(inode),
             Entry::RealFile { length } => {
-                let mut bytes = Vec::with_capacity(size(length)?);
+                self.machine().lock().disk.check_size(DIRECTORY, length)?;
+                let mut bytes = Vec::new();
                 std::io::Read::read_to_end(&mut self.open_real(key)?, &mut bytes)?;
                 let inode = self.machine().lock().disk.adopt(key, Some(bytes));
                 self.follow_copy(key, inode);
@@ -123,7 +154,7 @@ impl Thread {
     }
 
     pub(super) fn names_in(&self, directory: &Path) -> BTreeSet<OsString> {
-        let mut names = self.machine().lock().disk.list(directory).unwrap_or_default();
+        let mut names = self.machine().lock().disk.image.list(directory).unwrap_or_default();
         if let Some(Ok(entries)) = self.real(directory).map(fs::read_dir) {
             names.extend(entries.flatten().map(|entry| entry.file_name()));
             names.retain(|name| self.entry(&directory.join(name)).is_ok());
@@ -167,6 +198,7 @@ impl Thread {
         self.machine().lock().disk.change(Change::Rename(from.to_owned(), Some(to.to_owned())));
         self.follow_rename(from, to);
         tell(|| format!("renames {} to {}", shown(from), shown(to)));
+        self.pay_for_change();
         Ok(())
     }
 }

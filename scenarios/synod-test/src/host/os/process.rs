@@ -1,4 +1,4 @@
-//! One boot of a node, and its end.
+//! The process of a node, and its end.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::Relaxed;
@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use sim_core::digest::Digest;
 
+use super::call_time::LONGEST_PAUSE;
+use super::counter::Timers;
 use super::descriptors::Table;
 use super::scheduler::Scheduler;
 use crate::host::lock;
@@ -40,10 +42,15 @@ const PHASES: [Phase; 4] = [Phase::Running, Phase::Crashed, Phase::Unwinding, Ph
 pub(super) struct Process {
     pub(super) machine: Machine,
     pub(super) seed: u64,
+    pub(super) uptime_at_start: Duration,
     pub(super) scheduler: Scheduler,
     pub(super) descriptors: Mutex<Table>,
     /// Nanoseconds since 1970. An allocator may read the clock, so that must take no lock.
     pub(super) wall_clock: AtomicU64,
+    pub(super) timers: Mutex<Timers>,
+    /// The nanoseconds that its calls have taken, and how many threads are within such a call.
+    pub(super) spent: AtomicU64,
+    pub(super) spending: AtomicU64,
     /// How many threads it has started.
     pub(super) started: AtomicU64,
     /// The real identities of its abandoned threads, which can never be joined.
@@ -54,12 +61,17 @@ pub(super) struct Process {
 impl Process {
     pub(super) fn new(machine: Machine, seed: u64) -> Arc<Self> {
         let descriptors = Mutex::new(Table::new(seed));
+        let uptime_at_start = machine.lock().uptime_at_start;
         let process = Arc::new(Self {
             machine,
             seed,
+            uptime_at_start,
             scheduler: Scheduler::new(Digest::of(&(seed, "threads"))),
             descriptors,
             wall_clock: AtomicU64::new(0),
+            timers: Mutex::default(),
+            spent: AtomicU64::new(0),
+            spending: AtomicU64::new(0),
             started: AtomicU64::new(0),
             abandoned: Mutex::default(),
             phase: AtomicU8::new(Phase::Running as u8),
@@ -78,20 +90,31 @@ impl Process {
 
     pub(super) fn advance(&self, passed: Duration) {
         self.scheduler.advance(passed);
+        lock(&self.timers).advance(self.scheduler.now());
         self.wall_clock.store(self.machine.lock().wall_clock.as_nanos(), Relaxed);
     }
 
     /// Runs the threads until all wait. Returns the time until the first deadline.
     pub(super) fn run(&self) -> Option<Duration> {
         self.scheduler.run();
-        if self.scheduler.is_deadlocked() && !self.is_released_from_outside() {
+        if self.machine.has_ended() || self.scheduler.is_halted.load(Relaxed) {
+            return None;
+        }
+
+        // Another node may hold a static lock during a call that takes time.
+        let is_deadlocked = self.scheduler.is_deadlocked();
+        if is_deadlocked && Self::all().iter().any(|other| other.spending.load(Relaxed) > 0) {
+            return Some(LONGEST_PAUSE);
+        }
+        if is_deadlocked && !self.is_released_from_outside() {
             self.machine.fail(
                 "is blocked: each of its threads waits for a lock, a channel or a join that none of them can end. \
-                 Look for a std::sync guard that is held across an await, a lock that nodes share, or a `block_on` within a task"
+                 Look for a std::sync guard that is held across an await, a lock that nodes share or that was held at an `exit`, or a `block_on` within a task"
                     .to_owned(),
             );
         }
-        self.scheduler.idle_time()
+        let timer = lock(&self.timers).idle_time(self.scheduler.now());
+        self.scheduler.idle_time().into_iter().chain(timer).min()
     }
 
     /// Another test may hold the lock. No virtual time passes meanwhile, so the run is the same as without that.
@@ -114,6 +137,7 @@ impl Process {
     }
 
     pub(super) fn crash(&self) {
+        self.scheduler.is_halted.store(false, Relaxed);
         for &phase in &PHASES[1..] {
             self.phase.store(phase as u8, Relaxed);
             self.scheduler.run_all();

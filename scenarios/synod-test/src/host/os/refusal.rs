@@ -28,7 +28,7 @@ impl Os for Thread {
 
 impl Thread {
     pub(super) fn fail_with_caller(&self, what: &str) {
-        if self.has_crashed() || self.machine().has_failed() {
+        if self.has_crashed() || self.machine().has_ended() {
             return;
         }
         // Stable Rust has the frames of a backtrace only as text.

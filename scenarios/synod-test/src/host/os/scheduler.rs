@@ -43,6 +43,8 @@ pub(super) struct Scheduler {
     kernel: Arc<Turn>,
     /// Whether a thread was woken since all of them last waited.
     any_woken: Arc<AtomicBool>,
+    /// Whether the process has exited, so that no thread may run until its machine has been taken from it.
+    pub(super) is_halted: AtomicBool,
     /// The threads that have not ended, in the order of their creation.
     slots: Mutex<Vec<Arc<Slot>>>,
     random: Mutex<Draw>,
@@ -54,6 +56,7 @@ impl Scheduler {
             now: AtomicU64::new(0),
             kernel: Turn::own(),
             any_woken: Arc::default(),
+            is_halted: AtomicBool::new(false),
             slots: Mutex::default(),
             random: Mutex::new(draw(seed)),
         }
@@ -106,6 +109,9 @@ impl Scheduler {
 
     /// Draws the thread that runs next.
     fn next(&self) -> Option<Arc<Turn>> {
+        if self.is_halted.load(Relaxed) {
+            return None;
+        }
         let slots = lock(&self.slots);
         let mut ready = slots.iter().filter(|slot| self.is_ready(slot));
         let count = ready.clone().count() as u64;

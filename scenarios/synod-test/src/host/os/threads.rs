@@ -11,11 +11,13 @@ use sim_core::digest::Digest;
 use sim_core::rng::{Draw, Random as _};
 use synod_libc::Error::{Errno, Real};
 use synod_libc::libc::{EINVAL, EIO, ETIMEDOUT, pthread_t};
-use synod_libc::{Clock, Futex, Os, Result, Threads, Turn, abandon_thread};
+use synod_libc::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
+use super::call_time::{SHORTEST_WAIT, Unpaid};
 use super::process::{Phase, Process};
 use super::scheduler::Slot;
 use crate::host::machine::{Machine, draw, wait};
+use crate::host::supervisor::Cause;
 use crate::host::{lock, logs};
 
 /// The monotonic clock at a boot. Code may subtract from an `Instant`.
@@ -30,9 +32,6 @@ const FAILURES_AFTER_CRASH: u32 = 32;
 
 /// A loop that only reads the clock is taken for endless after so many turns.
 const CLOCK_READS_AFTER_CRASH: u32 = 10_000;
-
-/// So many calls of `sched_yield` take time.
-const SPINS: u32 = 100;
 
 /// The number of the kernel's thread, which never waits in virtual time.
 const KERNEL: u64 = 0;
@@ -52,7 +51,7 @@ pub(super) struct Thread {
     delays: Mutex<Draw>,
     /// Whether only the destructors of its thread-locals are left.
     has_returned: AtomicBool,
-    yields: AtomicU32,
+    pub(super) unpaid: Unpaid,
     clock_reads_after_crash: AtomicU32,
     calls_after_crash: AtomicU32,
     failures_after_crash: AtomicU32,
@@ -73,7 +72,7 @@ impl Thread {
             entropy: Mutex::default(),
             delays: Mutex::new(draw(Digest::of(&(process.seed, number, "delays")))),
             has_returned: AtomicBool::new(false),
-            yields: AtomicU32::new(0),
+            unpaid: Unpaid::default(),
             clock_reads_after_crash: AtomicU32::new(0),
             calls_after_crash: AtomicU32::new(0),
             failures_after_crash: AtomicU32::new(0),
@@ -148,6 +147,7 @@ impl Thread {
 
     /// Begins a call that is slow in reality, so that other threads would run meanwhile.
     pub(super) fn preempt(&self) -> Result {
+        self.count_call();
         self.pass_turn();
         if self.calls_after_crash.load(Relaxed) > CALLS_AFTER_CRASH {
             self.fail_after_crash(EIO)
@@ -161,11 +161,15 @@ impl Thread {
     pub(super) fn delay(&self) {
         let power = lock(&self.delays).below(DELAY_POWERS * DELAY_ODDS);
         if self.number > MAIN && power < DELAY_POWERS {
-            let poll = |_: &Context<'_>| {
-                if self.has_crashed() { Poll::Ready(Ok(())) } else { Poll::Pending }
-            };
-            _ = self.block(Some(Duration::from_micros(1 << power)), poll);
+            self.pause(Duration::from_micros(1 << power));
         }
+    }
+
+    /// Lets time pass, unless the process has ended.
+    pub(super) fn pause(&self, time: Duration) {
+        _ = self.block(Some(time), |_| {
+            if self.has_crashed() { Poll::Ready(Ok(())) } else { Poll::Pending }
+        });
     }
 
     pub(super) fn fail_after_crash<T>(&self, number: i32) -> Result<T> {
@@ -185,6 +189,10 @@ impl Thread {
 
     fn abandon(&self) -> ! {
         self.machine().system().seen().abandoned_threads += 1;
+        self.stop()
+    }
+
+    fn stop(&self) -> ! {
         lock(&self.process.abandoned).insert(self.slot.real_id.load(Relaxed));
         self.abandon_futex();
         abandon_thread(Some(&self.end()))
@@ -206,9 +214,13 @@ impl Threads for Thread {
         {
             self.abandon();
         }
+        self.count_clock_read();
         match clock {
             Clock::Wall => Duration::from_nanos(self.process.wall_clock.load(Relaxed)),
-            Clock::Monotonic => UPTIME + self.process.scheduler.now(),
+            Clock::Monotonic => {
+                UPTIME + self.process.uptime_at_start + self.process.scheduler.now()
+            }
+            Clock::Processor => Duration::from_nanos(self.process.spent.load(Relaxed)),
         }
     }
 
@@ -226,6 +238,17 @@ impl Threads for Thread {
         REAL_PROCESS_IDS + self.process.seed as u32 % REAL_PROCESS_IDS
     }
 
+    fn thread_id(&self) -> u32 {
+        self.process_id() + self.number as u32 - MAIN as u32
+    }
+
+    fn whereabouts(&self) -> String {
+        let (node, seed) = (self.machine().label(), self.machine().system().run().seed);
+        format!(
+            "{node}, in the run with seed {seed}. That ends all tests. The same command repeats it; set SYNOD_REAL_THREADS=1 for a debugger"
+        )
+    }
+
     /// Enough for races within a pool, and the same on every machine.
     fn processors(&self) -> usize {
         2
@@ -239,25 +262,19 @@ impl Threads for Thread {
                 Poll::Pending
             }
         };
-        match self.block(Some(time), poll) {
+        match self.block(Some(with_slack(time)), poll) {
             Err(Errno(ETIMEDOUT)) => Ok(()),
             result => result,
         }
     }
 
     fn yield_now(&self) {
-        // A thread that spins for one that sleeps would otherwise stop the clock.
-        let scheduler = &self.process.scheduler;
-        let is_spinning =
-            self.yields.fetch_add(1, Relaxed) % SPINS == SPINS - 1 && !self.is_kernel();
-        match scheduler.idle_time().filter(|_| is_spinning) {
-            Some(time) => self.suspend(Some(scheduler.now() + time.min(Duration::from_millis(1)))),
-            None => self.pass_turn(),
-        }
+        self.count_call();
+        self.pass_turn();
     }
 
     fn wait(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {
-        if self.is_kernel() { Err(Real) } else { self.wait_at(futex, timeout) }
+        if self.is_kernel() { Err(Real) } else { self.wait_at(futex, timeout.map(with_slack)) }
     }
 
     fn wake(&self, address: usize, most: usize) -> Result<usize> {
@@ -298,11 +315,26 @@ impl Threads for Thread {
         })
     }
 
-    fn abort(&self) -> Result {
+    fn exit(&self, ending: Ending) -> Result {
         if self.is_kernel() {
             return Err(Real);
         }
-        self.machine().fail("called `abort`".to_owned());
-        self.abandon()
+        if self.has_crashed() {
+            self.abandon();
+        }
+
+        match ending {
+            Ending::Exit(0) => self.machine().end(Cause::Success, "called `exit(0)`".to_owned()),
+            Ending::Exit(status) => {
+                self.machine().end(Cause::Error, format!("called `exit({status})`"));
+            }
+            Ending::Abort => self.machine().end(Cause::Panic, "called `abort`".to_owned()),
+        }
+        self.process.scheduler.is_halted.store(true, Relaxed);
+        self.stop()
     }
+}
+
+const fn with_slack(time: Duration) -> Duration {
+    if time.is_zero() { SHORTEST_WAIT } else { time }
 }

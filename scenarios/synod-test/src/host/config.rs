@@ -1,0 +1,59 @@
+//! The settings of a test that concern its operating system.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_core::time::Duration;
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-hosted" = true))]
+pub(crate) struct Config {
+    /// Resolution of timers with neither interception nor `tokio_unstable`.
+    pub(super) tick: Duration,
+    /// What a power failure keeps of unsynced writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) tearing: Option<Tearing>,
+    /// Whether the pages that a failed sync has dropped can still be read after a restart of the process.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) stale_pages: bool,
+    /// Whether a single small write to a connection may arrive in parts.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) split_writes: bool,
+    /// Whether clients make further operations after the last fault.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) calm_phase: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Tearing {
+    /// Any version of each sector, and any of the file's lengths.
+    Sectors,
+    /// The same, and a sector may be torn.
+    Bytes,
+    /// The writes to a file in their order, up to some byte.
+    Prefix,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            tick: Duration::ZERO,
+            tearing: None,
+            stale_pages: false,
+            split_writes: true,
+            calm_phase: true,
+        }
+    }
+}
+
+impl Config {
+    /// Whether it is that of a case which 0.1.7 or an earlier release has saved; every test now sets `tearing`.
+    ///
+    /// Such a case aims its faults at the disk events and the messages of that release, and would miss among more of
+    /// them. Nor may a restart or a later operation hide its failure.
+    pub(super) const fn is_of_old_case(&self) -> bool {
+        self.tearing.is_none()
+    }
+}

@@ -1,0 +1,147 @@
+//! Names and files at one moment, and the changes that lead from one moment to the next.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::contents::Contents;
+
+pub(crate) type Inode = u64;
+
+/// All directories share one inode, as they share the journal of a file system.
+pub(crate) const DIRECTORY: Inode = 0;
+
+#[derive(Clone, Debug)]
+pub(crate) enum Change {
+    Create(PathBuf, Inode),
+    /// Without a new name it is a removal.
+    Rename(PathBuf, Option<PathBuf>),
+    Write(Inode, u64, Arc<[u8]>),
+    Resize(Inode, u64),
+    /// Of a file and of all names.
+    Sync(Inode),
+    SyncFile(Inode),
+    SyncDirectory(PathBuf),
+    /// A real file or directory is replaced by a copy, which is as durable as it was.
+    Adopt(PathBuf, Inode, Arc<[u8]>),
+}
+
+impl Change {
+    /// The file whose bytes it changes.
+    pub(super) const fn file(&self) -> Option<Inode> {
+        match self {
+            Self::Write(inode, ..) | Self::Resize(inode, _) | Self::Adopt(_, inode, _) => {
+                Some(*inode)
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) const fn is_sync(&self) -> bool {
+        matches!(self, Self::Sync(_) | Self::SyncFile(_) | Self::SyncDirectory(_))
+    }
+
+    pub(super) fn apply_to(&self, file: &mut Contents) {
+        match self {
+            Self::Write(_, start, bytes) => file.write(*start, bytes),
+            Self::Resize(_, length) => file.resize(*length),
+            Self::Adopt(_, _, bytes) => file.write(0, bytes),
+            _ => unreachable!("only these have a file"),
+        }
+    }
+
+    pub(super) fn paths(&self) -> Vec<&PathBuf> {
+        match self {
+            Self::Create(path, _) | Self::Rename(path, None) => vec![path],
+            Self::Rename(from, Some(to)) => vec![from, to],
+            _ => Vec::new(),
+        }
+    }
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Image {
+    pub(super) names: BTreeMap<PathBuf, Inode>,
+    pub(super) files: BTreeMap<Inode, Contents>,
+    links: BTreeMap<Inode, u32>,
+    pub(super) last_inode: Inode,
+    /// The real paths that it has adopted.
+    hidden: BTreeSet<PathBuf>,
+}
+
+impl Image {
+    pub(super) fn apply(&mut self, change: &Change) {
+        if let Some(inode) = change.file() {
+            change.apply_to(self.files.entry(inode).or_default());
+        }
+        match change {
+            Change::Adopt(path, inode, _) => {
+                self.hidden.insert(path.clone());
+                self.link(path.clone(), *inode);
+            }
+            Change::Create(path, inode) => self.link(path.clone(), *inode),
+            Change::Rename(from, to) => {
+                let within = self
+                    .names
+                    .range(from.clone()..)
+                    .map_while(|(name, _)| name.strip_prefix(from).ok());
+                for rest in Vec::from_iter(within.map(Path::to_owned)) {
+                    if let (Some(inode), Some(to)) = (self.unlink(&from.join(&rest)), to) {
+                        self.link(to.iter().chain(&rest).collect(), inode);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn link(&mut self, path: PathBuf, inode: Inode) {
+        self.unlink(&path);
+        self.names.insert(path, inode);
+        *self.links.entry(inode).or_default() += 1;
+    }
+
+    fn unlink(&mut self, path: &Path) -> Option<Inode> {
+        let inode = self.names.remove(path)?;
+        *self.links.get_mut(&inode)? -= 1;
+        Some(inode)
+    }
+
+    pub(crate) fn links(&self, inode: Inode) -> u32 {
+        self.links.get(&inode).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn hides(&self, path: &Path) -> bool {
+        path.ancestors().any(|path| self.hidden.contains(path))
+    }
+
+    pub(crate) fn find(&self, path: &Path) -> io::Result<Inode> {
+        match self.names.range(path.to_owned()..).next() {
+            _ if path.as_os_str().is_empty() => Ok(DIRECTORY),
+            Some((name, inode)) if name == path => Ok(*inode),
+            Some((name, _)) if name.starts_with(path) => Ok(DIRECTORY),
+            _ => Err(io::Error::new(
+                ErrorKind::NotFound,
+                format!("/{} does not exist", path.display()),
+            )),
+        }
+    }
+
+    pub(crate) fn list(&self, path: &Path) -> io::Result<BTreeSet<OsString>> {
+        if self.find(path)? != DIRECTORY {
+            return Err(ErrorKind::NotADirectory.into());
+        }
+        Ok(self
+            .names
+            .keys()
+            .filter(|name| name.has_root() == path.has_root())
+            .filter_map(|name| Some(name.strip_prefix(path).ok()?.iter().next()?.to_owned()))
+            .collect())
+    }
+
+    pub(crate) fn contents(&self, inode: Inode) -> &Contents {
+        self.files.get(&inode).unwrap_or(const { &Contents::EMPTY })
+    }
+}
