@@ -25,6 +25,7 @@ fn unsynced_writes_are_lost_kept_or_torn_and_stay_so() {
     fresh()
         .nodes(1, node)
         .faults("crash=n0 at=1s for=10ms crash=n0 at=1011ms for=10ms crash=n0 at=2s for=10ms")
+        .set("tearing=prefix")
         .always("a prefix", |seen: &[String]| {
             seen[0].len() >= 4 && "safe maybe".starts_with(&seen[0])
         })

@@ -32,7 +32,7 @@ fn wrong_words_are_refused() {
         ("crahs", "did you mean `crash`"),
         ("crash=n7", "n7"),
         ("crash=leader", "does not know their leader"),
-        ("kill", "power failure"),
+        ("stop=n0", "no signals"),
         ("surge", "cannot draw `surge`"),
         ("loss=1%,2%", "several values"),
         ("outage<1s", "invariants only"),

@@ -85,6 +85,9 @@ fn a_refused_call_fails_the_test_even_if_its_error_is_ignored() {
     refused("getaddrinfo`, but \"db.invalid\"", || _ = TcpStream::connect("db.invalid:80"));
     refused("posix_spawn", || _ = Command::new("true").status());
     refused("socket", || _ = std::os::unix::net::UnixDatagram::unbound());
+    refused("setsockopt`, but TCP_CORK", || {
+        _ = socket2::SockRef::from(&TcpListener::bind("0.0.0.0:0").unwrap()).set_tcp_cork(true);
+    });
 
     let path = folder().with_extension("opened");
     let file = std::fs::File::create(&path).unwrap();
@@ -93,12 +96,47 @@ fn a_refused_call_fails_the_test_even_if_its_error_is_ignored() {
 }
 
 #[test]
-fn an_exit_cannot_pass_the_tests() {
+fn the_test_program_outlives_the_exits_of_its_nodes() {
     match in_child("IS_CHILD") {
-        Some((has_passed, text)) => {
-            assert!(!has_passed && text.contains("n0 called `exit(0)`"), "{text}");
-        }
-        None => fresh().nodes(1, async |_| std::process::exit(0)).run(),
+        Some((has_passed, text)) => assert!(
+            has_passed && text.contains("n0 called `exit(0)`") && text.contains("1 passed"),
+            "{text}"
+        ),
+        None => fresh().nodes(2, async |_| std::process::exit(0)).runs(4).run(),
+    }
+}
+
+#[test]
+fn a_fatal_signal_names_its_node_and_seed() {
+    fn depth(left: u64) -> u64 {
+        if left == 0 { 0 } else { std::hint::black_box(depth(left - 1)) + 1 }
+    }
+    match in_child("SYNOD_SEED") {
+        Some((has_passed, text)) => assert!(
+            !has_passed
+                && text.contains("SIGSEGV")
+                && text.contains("in n1, in the run with seed 1"),
+            "{text}"
+        ),
+        None => fresh()
+            .nodes(2, async |id| {
+                record(depth(id as u64 * u64::MAX));
+                Ok(())
+            })
+            .run(),
+    }
+}
+
+#[test]
+fn a_panic_at_the_second_boot_is_shown_with_its_line() {
+    for nodes in [1, 2] {
+        let config = std::sync::OnceLock::new();
+        let node = async move |_| {
+            config.set(()).expect("set once");
+            Ok(())
+        };
+        let text = fails(fresh().nodes(nodes, node), &["isolation.rs:", "set once"]);
+        assert!(!text.contains("nondeterminism"));
     }
 }
 

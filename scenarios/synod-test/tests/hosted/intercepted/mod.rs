@@ -6,8 +6,12 @@
     reason = "these are what is simulated"
 )]
 
+mod classic;
 mod files;
 mod isolation;
+mod disk_faults;
+mod processes;
+mod summary;
 mod sockets;
 mod threads;
 

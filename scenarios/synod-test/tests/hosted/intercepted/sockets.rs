@@ -53,7 +53,7 @@ fn blocking_sockets_time_out_in_virtual_time() {
         let (mut stream, mut bytes) = (connect(7)?, [0; 2]);
         assert_eq!(stream.local_addr()?.ip().to_string(), "10.0.0.2");
         stream.write_all(b"hi")?;
-        assert_eq!(stream.peek(&mut [0; 9])?, 2);
+        while stream.peek(&mut [0; 9])? < 2 {}
         stream.read_exact(&mut bytes)?;
         assert_eq!(&bytes, b"hi");
 
@@ -127,4 +127,66 @@ fn a_listener_on_loopback_is_explained() {
         fresh().nodes(1, server).clients(1, client).runs(2),
         &["refused", "n0 listens on 127.0.0.1:80"],
     );
+}
+
+#[test]
+fn a_peer_on_loopback_has_that_address() {
+    completes(fresh(), async || {
+        let listener = TcpListener::bind("0.0.0.0:80").await?;
+        let near = TcpStream::connect("127.0.0.1:80").await?;
+        assert_eq!(listener.accept().await?.1, near.local_addr()?);
+        Ok(())
+    });
+}
+
+/// The times follow from tcp(7): the idle time and all intervals, unless the user timeout replaces their count.
+#[test]
+fn a_silent_peer_times_out_as_the_options_say() {
+    let seconds = Duration::from_secs;
+    for (has_keepalive, user_timeout, writes, expected) in [
+        (true, None, false, 2 + 3),
+        (true, Some(7), false, 7),
+        (false, Some(3), true, 1 + 3),
+        (true, None, true, 1 + 924),
+    ] {
+        let caller = async move |_| {
+            let (mut stream, start) = (std::net::TcpStream::connect("n0:7")?, Instant::now());
+            let socket = socket2::SockRef::from(&stream);
+            let probes = socket2::TcpKeepalive::new()
+                .with_time(seconds(2))
+                .with_interval(seconds(1))
+                .with_retries(3);
+            socket.set_tcp_keepalive(&probes)?;
+            socket.set_keepalive(has_keepalive)?;
+            socket.set_tcp_user_timeout(user_timeout.map(seconds))?;
+
+            sleep(seconds(1)).await;
+            stream.write_all(if writes { b"x" } else { b"" })?;
+            record((stream.read(&mut [0]).unwrap_err().kind(), start.elapsed().as_secs()));
+            Ok(())
+        };
+        let is_right = move |seen: &[(ErrorKind, u64)]| seen == [(ErrorKind::TimedOut, expected)];
+        fresh()
+            .nodes(1, echo)
+            .nodes(1, caller)
+            .faults("crash=n0 at=500ms")
+            .timescale(seconds(200))
+            .set("duration=3000s")
+            .eventually("in time", is_right)
+            .runs(1)
+            .run();
+    }
+}
+
+#[test]
+fn a_story_has_each_read_once() {
+    let caller = async |_| {
+        let mut stream = TcpStream::connect("n0:7").await?;
+        stream.write_u8(b'x').await?;
+        sleep(Duration::from_secs(1)).await;
+        panic!("got {}", stream.read_u8().await?);
+    };
+    let test = fresh().nodes(1, echo).nodes(1, caller).faults("duplicate=100% at=0s for=2s");
+    let story = fails(test, &["n0  reads from n1 \"x\"", "n1  reads from n0 \"x\""]);
+    assert_eq!(story.matches("\"x\"").count(), 2);
 }

@@ -125,12 +125,16 @@ fn a_node_that_cannot_go_on_is_named() {
     fails(second().nodes(1, deadlock), &["n1 is blocked"]);
 
     let spin = async |_| {
-        let start = Instant::now();
-        while start.elapsed().is_zero() {}
-        Ok(())
+        // The clock is read only so that the thread can be stopped once the test has failed.
+        loop {
+            for round in 0..20_000_000 {
+                std::hint::black_box(round);
+            }
+            std::hint::black_box(Instant::now());
+        }
     };
     fails(
-        second().nodes(1, spin).blocked_after(Duration::from_secs(2)),
+        second().nodes(1, spin).blocked_after(Duration::from_secs(1)),
         &["n1 is blocked or spins"],
     );
     fails(second().nodes(1, async |_| std::process::abort()), &["n1 called `abort`"]);
@@ -155,4 +159,36 @@ fn loops_that_never_sleep_can_wait_for_a_thread_and_end_with_the_run() {
         tokio::spawn(async move { (sender, std::future::pending::<()>().await) });
         Ok(())
     });
+}
+
+#[test]
+fn tasks_that_poll_let_time_pass() {
+    completes(fresh(), async || {
+        let sleeper = tokio::spawn(tokio::time::sleep(Duration::from_millis(20)));
+        while !sleeper.is_finished() {
+            tokio::task::yield_now().await;
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn nodes_can_write_under_a_lock_that_they_share() {
+    let lock = Mutex::new(());
+    let node = async move |_| {
+        let _guard = lock.lock();
+        Ok(std::fs::write("file", "text").map(record)?)
+    };
+    fresh()
+        .nodes(3, node)
+        .faults("none")
+        .eventually("all", |seen: &[()]| seen.len() == 3)
+        .runs(2)
+        .run();
+}
+
+#[test]
+fn a_service_with_workers_repeats_under_faults() {
+    let client = async |_| Ok(tokio::net::TcpStream::connect("n0:7").await.map(drop)?);
+    fresh().workers(2).nodes(1, super::sockets::echo).clients(1, client).recovers().runs(16).run();
 }
