@@ -74,6 +74,7 @@ fn pages() -> Vec<String> {
         "docs/reference/review.md",
         "docs/reference/search.md",
         "docs/reference/synod-test.md",
+        "docs/reference/simulated-linux.md",
         "docs/reference/code-map.md",
         "docs/reference/exit-codes.md",
         "docs/reference/extra-runs.md",

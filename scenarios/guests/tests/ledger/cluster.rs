@@ -19,4 +19,5 @@ pub fn cluster() -> Test {
             *balance += amount;
             balance.to_string()
         })
+        .recovers()
 }

@@ -22,11 +22,13 @@ impl Ledger {
         let mut log = File::options().read(true).append(true).create(true).open("ledger.log")?;
         File::open(".")?.sync_all()?;
 
-        // A crash may have left half a line.
+        // A crash may have left half a line or zeros, and a kill a line that is not synced.
         let mut text = String::new();
         log.read_to_string(&mut text)?;
+        text.truncate(text.find('\0').unwrap_or(text.len()));
         text.truncate(text.rfind('\n').map_or(0, |end| end + 1));
         log.set_len(text.len() as u64)?;
+        log.sync_data()?;
 
         let mut ledger = Self { log, balance: 0, answers: HashMap::new() };
         for line in text.lines() {
