@@ -19,25 +19,64 @@ const FIRST_EVENTS: u64 = 16;
 const EVENTS_OF_A_SYNC: u64 = 3;
 
 impl Stage<'_> {
-    /// The schedule of every second case: a crash or a kill at a disk event, and perhaps one more.
+    /// The schedule of most cases of code with files: one fault at a disk event, and perhaps a crash or a kill after it.
     pub(super) fn of_recovery(&self, number: u64, dice: &mut Dice) -> Option<Vec<Json>> {
-        let crash = Kind::Crash.name();
-        let name = if number.is_multiple_of(4) { KILL } else { crash };
-        if self.disk_events == 0 || number % 2 == 1 || !self.draws(name) {
+        if self.disk_events == 0 {
             return None;
         }
+        let crash = Kind::Crash.name();
+        let mut names = match number % 4 {
+            0 => vec![KILL],
+            1 => vec![Kind::DiskFull.name(), Kind::DiskFail.name()],
+            2 => vec![crash],
+            _ => return None,
+        };
+        names.retain(|name| self.draws(name));
+        let name = *dice.some(&names, 1).first()?;
 
+        let (target, event, nth) = self.aim(name, number / 4, dice);
+        // Code may write by itself, also after the last operation of a short load.
+        let until = self.window[0] + self.window[1].max(self.timeout * 4);
+        let lasts = part(self.timeout, dice.pick(&[1, 10, 100]));
+        let fault = |name: &str| {
+            let mut fault = json!({ "kind": name, "target": target, "on": event, "nth": nth, "until": time(until) });
+            fault[if name == crash || name == KILL { "restart_after" } else { "for" }] =
+                time(lasts);
+            if name == KILL {
+                (fault["kind"], fault["how"]) = (json!(crash), json!(KILL));
+            }
+            fault
+        };
+        if name == crash && dice.one_in(2) {
+            return Some(vec![fault(name)]);
+        }
+
+        // The second fault interrupts the recovery, or takes what the process has found in the page cache.
+        let mut second = fault(if self.draws(crash) { crash } else { KILL });
+        if dice.one_in(4) {
+            second["nth"] = json!(nth + 1 + dice.below(8));
+            second["until"] = time(until + lasts);
+        } else {
+            let uptime = part(self.timeout, dice.pick(&[30, 30, 4, 1]));
+            second["after"] = time(lasts + dice.around(uptime));
+        }
+        Some(vec![fault(name), second])
+    }
+
+    /// The target of a fault, and the kind and the number of the event that it waits for.
+    fn aim(&self, name: &str, turn: u64, dice: &mut Dice) -> (String, &'static str, u64) {
         // A power failure at the start of a sync can leave whatever an earlier one could, so most come there. Hosted code
-        // announces that moment as `prepared`. A kill loses nothing, so each change matters to it.
+        // announces that moment as `prepared`. To a kill and a full disk, each change matters.
         let syncs = self.disk_events / EVENTS_OF_A_SYNC;
-        let (event, count) = if name == crash && syncs > 0 && !dice.one_in(4) {
+        let is_of_sync = name == Kind::Crash.name() || name == Kind::DiskFail.name();
+        let (event, count) = if is_of_sync && syncs > 0 && !dice.one_in(4) {
             ("prepared", syncs)
         } else {
             ("marked", self.disk_events)
         };
 
-        // Half of these cases take each node, and then all, through the first events in turn. The others reach further.
-        let (turn, nodes) = (number / 4, u64::from(self.nodes));
+        // Half of the cases take each node, and then all, through the first events in turn. The others reach further.
+        let nodes = u64::from(self.nodes);
         let targets = if nodes == 1 { 1 } else { nodes + 1 };
         let (place, nth) = if turn.is_multiple_of(2) {
             (turn / 2 % targets, 1 + turn / 2 / targets % FIRST_EVENTS.min(count))
@@ -45,33 +84,7 @@ impl Stage<'_> {
             let reach = dice.pick(&[4, 8, 16, 32, 64, 256]).min(count);
             (dice.below(targets), 1 + dice.below(reach))
         };
-        let target = if place == nodes { "all".to_owned() } else { format!("n{place}") };
-
-        // Code may write by itself, also after the last operation of a short load.
-        let until = self.window[0] + self.window[1].max(self.timeout * 4);
-        let down = part(self.timeout, dice.pick(&[1, 10, 100]));
-        let mut first = json!({
-            "kind": crash, "target": target, "on": event, "nth": nth,
-            "until": time(until), "restart_after": time(down),
-        });
-
-        // After a kill, a power failure takes what the restarted process has found in the page cache.
-        let mut second = first.clone();
-        if name == KILL {
-            first["how"] = json!(KILL);
-        }
-        if !self.draws(crash) {
-            second["how"] = json!(KILL);
-        }
-        if dice.one_in(4) {
-            second["nth"] = json!(nth + 1 + dice.below(8));
-            second["until"] = time(until + down);
-        } else {
-            let uptime = part(self.timeout, dice.pick(&[30, 30, 4, 1]));
-            second["after"] = time(down + dice.around(uptime));
-        }
-
-        Some(if name == KILL || dice.one_in(2) { vec![first, second] } else { vec![first] })
+        (if place == nodes { "all".to_owned() } else { format!("n{place}") }, event, nth)
     }
 
     /// What an error of the disk has damaged shows only when the files are read again. So a kill follows some of them.
