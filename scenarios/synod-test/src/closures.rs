@@ -244,6 +244,8 @@ pub(crate) fn search(
         return Err("`workers` needs the interception of libc, and so Linux with glibc".to_owned());
     }
     warn_of_limits(&system);
+    system.has_stalls =
+        task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
     system.watchdog = watchdog;
     system.directory =
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;

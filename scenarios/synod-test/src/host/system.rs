@@ -46,6 +46,8 @@ pub(crate) struct System {
     pub(crate) has_strict_directories: bool,
     /// Whether each client has to succeed in the calm phase.
     pub(crate) must_recover: bool,
+    /// Whether the test allows pauses, and so those of single threads.
+    pub(crate) has_stalls: bool,
     /// The workers of the runtime of each node, unless that has only one thread.
     pub(crate) workers: Option<usize>,
     /// The real working directory.

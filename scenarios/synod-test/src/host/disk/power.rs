@@ -14,12 +14,22 @@ use crate::host::machine::draw;
 /// Takes the changes of names that the sync of a directory makes durable: those within it, and the earlier ones that
 /// they build on, such as the creation of that directory.
 fn take_synced<'a>(unsynced: &mut Vec<&'a Change>, directory: &Path) -> Vec<&'a Change> {
+    take_with_earlier(unsynced, |change, path| {
+        path.parent() == Some(directory)
+            || directory.starts_with(path) && matches!(change, Change::Create(..))
+    })
+}
+
+/// Takes the changes of which a path is wanted, and the earlier ones that concern the same names.
+fn take_with_earlier<'a>(
+    unsynced: &mut Vec<&'a Change>,
+    is_wanted: impl Fn(&Change, &Path) -> bool,
+) -> Vec<&'a Change> {
     let (mut synced, mut needed) = (Vec::new(), BTreeSet::<&PathBuf>::new());
     for place in (0..unsynced.len()).rev() {
         let paths = unsynced[place].paths();
         let is_needed = |path: &&PathBuf| {
-            path.parent() == Some(directory)
-                || directory.starts_with(path) && matches!(unsynced[place], Change::Create(..))
+            is_wanted(unsynced[place], path)
                 || needed.iter().any(|later| later.starts_with(path) || path.starts_with(later))
         };
         if paths.iter().any(is_needed) {
@@ -46,6 +56,9 @@ impl Image {
             let seed = Digest::of(&(seed, boot, inode));
             if inode == DIRECTORY && is_strict {
                 self.apply_one_directory(&mut unsynced, !seed);
+                if tearing != Tearing::Prefix {
+                    self.apply_one_name(&mut unsynced, Digest::of(&seed));
+                }
             }
 
             if inode == DIRECTORY || tearing == Tearing::Prefix {
@@ -105,6 +118,18 @@ impl Image {
         let place = draw(seed).below(directories.len() as u64 + 1) as usize;
         if let Some(directory) = directories.iter().nth(place).filter(|_| directories.len() > 1) {
             take_synced(unsynced, directory).into_iter().for_each(|change| self.apply(change));
+        }
+    }
+
+    /// May let one change overtake those of other names, as a removal can overtake a rename on Btrfs (Pillai and others).
+    fn apply_one_name(&mut self, unsynced: &mut Vec<&Change>, seed: u64) {
+        let mut random = draw(seed);
+        if unsynced.len() < 2 || random.below(2) == 0 {
+            return;
+        }
+        let chosen = unsynced[1 + random.below(unsynced.len() as u64 - 1) as usize];
+        for change in take_with_earlier(unsynced, |change, _| std::ptr::eq(change, chosen)) {
+            self.apply(change);
         }
     }
 

@@ -8,7 +8,10 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use sim_core::digest::Digest;
+
 use super::threads::Thread;
+use crate::host::logs::tell;
 
 const CALL_TIME: Duration = Duration::from_micros(1);
 const BATCH: u64 = 256;
@@ -21,6 +24,10 @@ pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(2);
 
 /// A wait for no time takes Linux's default timer slack.
 pub(super) const SHORTEST_WAIT: Duration = Duration::from_micros(50);
+
+/// In half of the processes, one in so many writes is followed by a stall, of up to this part of the timescale.
+const STALL_ODDS: u64 = 16;
+const STALLS_IN_A_TIMESCALE: u64 = 50;
 
 /// What a thread has done without waiting. An allocator may read the clock, so this takes no lock.
 #[derive(Default)]
@@ -61,6 +68,27 @@ impl Thread {
     pub(super) fn pay_for_change(&self) {
         if self.machine().lock().disk.has_event && !self.machine().config().is_of_old_case() {
             self.spend(CALL_TIME);
+        }
+    }
+
+    /// Ends a write. On a busy machine its thread may now lose the processor for longer than an answer takes.
+    pub(super) fn may_stall(&self) {
+        let (process, system) = (&self.process, self.machine().system());
+        let is_busy = system.has_stalls
+            && process.seed.is_multiple_of(2)
+            && !self.machine().config().is_of_old_case();
+        // A single thread has no other to race with.
+        if !is_busy || process.started.load(Relaxed) < 2 || std::thread::panicking() {
+            return;
+        }
+
+        let bits = Digest::of(&(process.seed, process.writes.fetch_add(1, Relaxed)));
+        if bits.is_multiple_of(STALL_ODDS) {
+            let time = Duration::from_nanos(
+                bits % (system.timescale().as_nanos() / STALLS_IN_A_TIMESCALE),
+            );
+            tell(|| format!("has a thread that stalls for {time:.1?} after a write"));
+            self.spend(time);
         }
     }
 

@@ -161,6 +161,7 @@ impl Thread {
         })?;
 
         self.pay_for_change();
+        self.may_stall();
         if self.flags(fd)? & O_DSYNC != 0 {
             self.sync(fd)?;
         }

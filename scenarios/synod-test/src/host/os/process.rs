@@ -51,6 +51,8 @@ pub(super) struct Process {
     /// The nanoseconds that its calls have taken, and how many threads are within such a call.
     pub(super) spent: AtomicU64,
     pub(super) spending: AtomicU64,
+    /// How many writes could have been followed by a stall.
+    pub(super) writes: AtomicU64,
     /// How many threads it has started.
     pub(super) started: AtomicU64,
     /// The real identities of its abandoned threads, which can never be joined.
@@ -72,6 +74,7 @@ impl Process {
             timers: Mutex::default(),
             spent: AtomicU64::new(0),
             spending: AtomicU64::new(0),
+            writes: AtomicU64::new(0),
             started: AtomicU64::new(0),
             abandoned: Mutex::default(),
             phase: AtomicU8::new(Phase::Running as u8),

@@ -130,6 +130,7 @@ impl Sockets for Thread {
         {
             Stream(self.machine(), link).note_write(count, bytes.len());
         }
+        self.may_stall();
         Ok(count)
     }
 

@@ -61,6 +61,28 @@ fn a_sector_that_is_written_after_a_truncation_has_no_old_bytes() {
 }
 
 #[test]
+fn a_removal_can_overtake_a_rename() {
+    let node = async |_| {
+        if fs::exists("ready")? {
+            record([fs::exists("old")?, fs::exists("current")?]);
+            return Ok(());
+        }
+        ["ready", "old", "new"].iter().try_for_each(|name| fs::write(name, ""))?;
+        File::open(".")?.sync_all()?;
+        fs::rename("new", "current")?;
+        Ok(fs::remove_file("old")?)
+    };
+    let test = || {
+        unshrunk()
+            .nodes(1, node)
+            .faults("crash=n0 at=1s for=1ms")
+            .always("one", |seen: &[[bool; 2]]| seen != [[false; 2]])
+    };
+    fails(test(), &["`one` is violated", "/current"]);
+    test().set("tearing=prefix").run();
+}
+
+#[test]
 fn a_failed_sync_is_reported_once_to_each_descriptor_and_loses_its_pages() {
     let work = |file: &File| {
         let other = File::open("file")?;

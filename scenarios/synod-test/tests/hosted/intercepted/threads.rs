@@ -192,3 +192,31 @@ fn a_service_with_workers_repeats_under_faults() {
     let client = async |_| Ok(tokio::net::TcpStream::connect("n0:7").await.map(drop)?);
     fresh().workers(2).nodes(1, super::sockets::echo).clients(1, client).recovers().runs(16).run();
 }
+
+#[test]
+fn an_answer_can_come_before_its_write_has_returned() {
+    use std::io::{Read as _, Write as _};
+
+    let caller = async |_| {
+        let mut stream = std::net::TcpStream::connect("n0:7")?;
+        let mut answers = stream.try_clone()?;
+        thread::spawn(move || {
+            while answers.read_exact(&mut [0]).is_ok() {
+                record(-1);
+            }
+        });
+        loop {
+            stream.write_all(b"x")?;
+            record(1);
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let test = || {
+        crate::unshrunk()
+            .nodes(1, super::sockets::echo)
+            .nodes(1, caller)
+            .always("asked first", |seen: &[i32]| seen.iter().sum::<i32>() >= 0)
+    };
+    fails(test().faults("pause"), &["`asked first` is violated", "stalls for"]);
+    test().faults("none").runs(4).run();
+}
