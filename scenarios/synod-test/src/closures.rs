@@ -266,6 +266,7 @@ pub(crate) fn search(
 
     let mut style = Style {
         is_shown: host::is_shown,
+        after_stall: System::idle_connections,
         triggers: &[
             ["on marked number", "at disk event"],
             ["on prepared number", "at the start of sync"],
@@ -290,6 +291,9 @@ pub(crate) fn search(
         }
         _ => {
             system.notes().lines().skip(1).for_each(|note| println!("{note}"));
+            if let Some(first) = &system.seen().first_restart {
+                println!("note: the first restart after an injected error: {first}");
+            }
             Ok(passed)
         }
     }

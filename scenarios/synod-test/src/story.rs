@@ -2,7 +2,7 @@
 
 use scenarios::testing::{Counterexample, Found};
 use sim_core::id::NodeId;
-use sim_core::outcome::Outcome;
+use sim_core::outcome::{Outcome, Verdict};
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind, UNSYNCED};
 
@@ -30,6 +30,8 @@ std::time; a thread; a static or a captured fixture that one run changes for the
 pub(crate) struct Style<'a> {
     pub(crate) test: &'a str,
     pub(crate) is_shown: fn(&Step) -> bool,
+    /// The lines that end the story of a liveness violation.
+    pub(crate) after_stall: fn() -> Vec<String>,
     /// The nodes that have names of their own.
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) has_clients: bool,
@@ -44,6 +46,7 @@ impl<'a> Style<'a> {
         Self {
             test,
             is_shown: |_| true,
+            after_stall: Vec::new,
             names: Vec::new(),
             has_clients: true,
             triggers: &[],
@@ -99,6 +102,9 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
             lines.extend(events(&steps, case.point.simulation.setup().nodes, style));
         }
     }
+    if again.verdict == Verdict::Stalled {
+        lines.extend((style.after_stall)());
+    }
     match &case.file {
         Ok(file) => lines.push(format!(
             "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}",
@@ -112,10 +118,9 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
 
 fn headline(outcome: &Outcome) -> String {
     match outcome.first_violation() {
-        // A refused call or a deadlock fails the same check as a panic, whose name would mislead.
+        // An error, a refused call or a deadlock fails the same check as a panic, whose name would mislead.
         Some(it)
-            if it.property == "no panic"
-                && !matches!(it.witness.split(' ').nth(1), Some("panicked" | "returned")) =>
+            if it.property == "no panic" && it.witness.split(' ').nth(1) != Some("panicked") =>
         {
             format!("At {:.4} s, {}", seconds(it.at), it.witness)
         }
@@ -142,7 +147,7 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     let told = Vec::from_iter(merged.iter().filter(is_told));
     let joined = with_series_joined(&told);
     let mut steps = if is_whole { told } else { Vec::from_iter(&joined) };
-    let all = steps.len();
+    let (all, mut gap) = (steps.len(), None);
     if all > MOST_LINES && !is_whole {
         let is_message = |step: &Step| {
             step.ends.is_some() || step.kind == StepKind::Timer || logged(step, READS).is_some()
@@ -154,6 +159,7 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
         });
         let (middle, mut places) =
             (MOST_LINES / 2..steps.len().saturating_sub(MOST_LINES / 2), 0..);
+        gap = (!middle.is_empty()).then_some(middle.start);
         steps.retain(|step| {
             places.next().is_some_and(|at| !middle.contains(&at)) || step.kind == StepKind::Fault
         });
@@ -161,6 +167,9 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     let widest = if is_whole { usize::MAX } else { WIDEST };
     let mut lines: Vec<String> =
         steps.iter().map(|step| clipped(line(step, nodes), widest)).collect();
+    if let Some(place) = gap {
+        lines.insert(place, "        …".to_owned());
+    }
     if steps.len() < all {
         lines.push(format!(
             "  {} events are left out; {EVENTS_VARIABLE}=all shows them",

@@ -51,6 +51,12 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
             (SYS_exit_group, [status, ..]) => os.exit(Ending::Exit(status.0 as u8))?,
 
+            // The signal 0 only asks whether a process exists, and a machine has one.
+            (SYS_kill, [process, signal, ..]) if signal.int() == 0 => {
+                if process.int() > 0 && process.int() as u32 != os.process_id() {
+                    return Err(Error::Errno(ESRCH));
+                }
+            }
             (SYS_tgkill, [_, _, signal, ..]) if signal.int() == SIGABRT => {
                 signals::abort_within_glibc()
             }

@@ -19,6 +19,7 @@ use crate::{MOMENT, adopt, c_path, check};
 
 probes![
     glibc_user,
+    glibc_process_exists,
     glibc_mutex,
     glibc_cond_signal,
     glibc_cond_timeout,
@@ -297,4 +298,10 @@ fn glibc_user(_: &Path) -> io::Result<impl Debug + use<>> {
         libc::getpwuid_r(0, &mut std::mem::zeroed(), text.as_mut_ptr(), text.len(), &raw mut found)
     };
     Ok((error, found.is_null()))
+}
+
+/// This is how a server checks a PID file. No process has so high a number.
+fn glibc_process_exists(_: &Path) -> io::Result<impl Debug + use<>> {
+    // SAFETY: the signal 0 is not sent.
+    Ok(unsafe { [libc::getpid(), i32::MAX].map(|process| libc::kill(process, 0)) })
 }

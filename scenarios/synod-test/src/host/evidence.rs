@@ -125,7 +125,7 @@ fn list(mut kinds: Vec<(&str, u64)>, found: &Found) -> String {
         words.push(if *count == 0 { (*kind).to_owned() } else { format!("{kind} {count}") });
     }
     if kinds.len() < all {
-        words.push(format!("{} more", all - kinds.len()));
+        words.push(format!("{} other kinds", all - kinds.len()));
     }
     if words.is_empty() { "none".to_owned() } else { words.join(", ") }
 }

@@ -140,7 +140,15 @@ impl Hosted {
                 Output::Ended(result) => self.operations.end(result, ctx),
             }
         }
-        state.tcp.flush(|to, segment| ctx.send(to, Packet::Segment(segment)))
+
+        let next = state.tcp.flush(|to, segment| ctx.send(to, Packet::Segment(segment)));
+        for (peer, reason) in state.tcp.reset_peers.drain(..) {
+            ctx.log(format!(
+                "resets a connection with {}: {reason}",
+                self.machine.system().label(peer)
+            ));
+        }
+        next
     }
 
     fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
@@ -290,6 +298,10 @@ impl Drop for Hosted {
         let disk = self.machine.lock().disk.detach();
         if !self.is_wiped {
             self.machine.system().run().disks.insert(id, disk);
+        }
+        if self.machine.system().has_logs.load(std::sync::atomic::Ordering::Relaxed) {
+            let ends = self.machine.lock().tcp.open_ends();
+            self.machine.system().run().open_ends.insert(id, ends);
         }
         drop_runtime(&self.machine);
     }

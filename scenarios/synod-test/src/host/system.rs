@@ -17,6 +17,7 @@ use super::evidence::{Counts, Evidence};
 use super::invariant::Invariant;
 use super::problem::Op;
 use super::supervisor::Injected;
+use super::tcp::Link;
 use crate::watchdog::Watchdog;
 
 /// What the closure of a node or a client returns.
@@ -66,6 +67,8 @@ pub(super) struct Run {
     pub(super) has_faults: bool,
     /// The disks of the machines that have no power.
     pub(super) disks: BTreeMap<NodeId, Disk>,
+    /// The connections that each machine had last, in a run with a story.
+    pub(super) open_ends: BTreeMap<NodeId, Vec<(Time, Link, String)>>,
     pub(super) counts: Counts,
     pub(super) injected: BTreeSet<Injected>,
     /// Why the first client has given up its calm phase.
@@ -82,7 +85,7 @@ pub(crate) struct Seen {
     pub(crate) evidence: Evidence,
     /// The first end of a process that has failed its run, the first that was restarted, and the first `exit(0)`.
     pub(crate) first_failure: Option<String>,
-    pub(super) first_restart: Option<String>,
+    pub(crate) first_restart: Option<String>,
     pub(super) first_exit: Option<String>,
     /// The first error of an operation.
     pub(super) first_error: Option<String>,
@@ -146,6 +149,31 @@ impl System {
         ]
     }
 
+    /// Lines on the connections that were idle for longest when the last run ended. A hang leaves no line in a story.
+    pub(crate) fn idle_connections() -> Vec<String> {
+        const MOST: usize = 6;
+        let system = Self::current();
+        let run = system.run();
+
+        let mut lines = Vec::new();
+        for (node, ends) in &run.open_ends {
+            for (since, link, state) in ends {
+                let [own, peer] = [*node, link.peer].map(|id| system.label(id));
+                let mut theirs = run.open_ends.get(&link.peer).into_iter().flatten();
+                let is_half_open = !theirs.any(|(_, other, _)| *other == link.reversed(*node));
+                let rest =
+                    if is_half_open { format!("; {peer} no longer has it") } else { String::new() };
+                lines.push((
+                    !is_half_open,
+                    *since,
+                    format!("      end  {own:3} has a connection with {peer} that {state}{rest}"),
+                ));
+            }
+        }
+        lines.sort();
+        lines.into_iter().take(MOST).map(|(_, _, line)| line).collect()
+    }
+
     /// Lines on what may explain a result, or limits it.
     pub(crate) fn notes(&self) -> String {
         const MOST_FILES: usize = 20;
@@ -154,9 +182,6 @@ impl System {
         // A literal may have become an `i32`.
         for (name, _) in seen.is_awaited.iter().filter(|(_, is_awaited)| !**is_awaited) {
             notes.push(format!("`{name}` was sent, but no `recv` has that type"));
-        }
-        if let Some(first) = &seen.first_restart {
-            notes.push(format!("the first restart after an injected error: {first}"));
         }
         if let Some(first) = &seen.first_exit {
             notes.push(format!("{first}, after which only a fault starts it again"));

@@ -65,6 +65,8 @@ pub(crate) struct Tcp {
     /// Those that may have something to send, or a timer.
     active: BTreeSet<Link>,
     answers: Vec<Segment>,
+    /// The peers that it has reset in this step, and why.
+    pub(super) reset_peers: Vec<(NodeId, &'static str)>,
 }
 
 impl Tcp {
@@ -81,6 +83,7 @@ impl Tcp {
             connections: BTreeMap::new(),
             active: BTreeSet::new(),
             answers: Vec::new(),
+            reset_peers: Vec::new(),
         }
     }
 
@@ -175,6 +178,12 @@ impl Tcp {
             .unwrap_or_default()
     }
 
+    /// The connections that a process still has, each with the time of its last transfer and its state in words.
+    pub(super) fn open_ends(&self) -> Vec<(Time, Link, String)> {
+        let open = self.connections.iter().filter(|(_, it)| it.is_connected() && !it.is_closed);
+        open.map(|(link, it)| (it.last_transfer, *link, it.describe())).collect()
+    }
+
     /// Begins or ends the fault `reset`, which first takes all connections to other machines.
     pub(super) fn set_resetting(&mut self, begins: bool) {
         if !begins {
@@ -201,7 +210,7 @@ impl Tcp {
             && segment.payload() > 0
             && self.random.below(RESET_ODDS) == 0;
         let Segment { link: theirs, mut cookie, window, body } = segment;
-        let link = Link { peer: from, peer_port: theirs.port, port: theirs.peer_port, ..theirs };
+        let link = theirs.reversed(from);
 
         let listener =
             self.listeners.get_mut(&link.port).filter(|it| it.only.is_none_or(|only| only == from));
@@ -261,6 +270,8 @@ impl Tcp {
         let mut soonest: Option<Time> = None;
         self.active.retain(|&link| {
             let connection = self.connections.entry(link).or_default();
+            self.reset_peers
+                .extend(connection.reset_reason.take().map(|reason| (link.peer, reason)));
             let can_be_hit =
                 self.resets > 0 && link.peer != self.me && connection.sender.has_news();
             if can_be_hit && self.random.below(RESET_ODDS) == 0 {

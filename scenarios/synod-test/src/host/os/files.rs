@@ -33,7 +33,9 @@ const DIRECT_ALIGNMENT: u64 = 512;
 const UMASK: u32 = 0o022;
 
 /// Where libraries look for their configuration, mostly once in a program.
-const OF_SYSTEM: [&str; 5] = ["/proc", "/sys", "/etc", "/usr", "/lib"];
+fn is_of_system(path: &Path) -> bool {
+    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| path.starts_with(root))
+}
 
 pub(super) struct File {
     open: OpenFile,
@@ -106,9 +108,7 @@ impl Thread {
     /// may keep what it has read, and the first run must schedule like the others.
     fn key_in_turn(&self, at: At<'_>) -> Result<PathBuf> {
         let key = self.key(at)?;
-        if !matches!(self.entry(&key), Ok(Entry::RealFile { .. }))
-            && !OF_SYSTEM.iter().any(|root| key.starts_with(root))
-        {
+        if !matches!(self.entry(&key), Ok(Entry::RealFile { .. })) && !is_of_system(&key) {
             self.preempt()?;
         }
         Ok(key)
@@ -217,7 +217,19 @@ impl Files for Thread {
             _ => {}
         }
 
-        let entry = self.entry_to_open(&path, flags, mode)?;
+        let entry = self.entry_to_open(&path, flags, mode);
+        if let Err(Errno(number @ (ENOENT | EEXIST))) = entry
+            && !is_of_system(&path)
+        {
+            tell(|| {
+                format!(
+                    "cannot open {}: {}",
+                    shown(&path),
+                    if number == ENOENT { "it does not exist" } else { "it exists already" }
+                )
+            });
+        }
+        let entry = entry?;
         let real =
             matches!(entry, Entry::RealFile { .. }).then(|| self.open_real(&path)).transpose()?;
         let file = File {

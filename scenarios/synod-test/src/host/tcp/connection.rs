@@ -57,6 +57,10 @@ pub(crate) struct Connection {
     pub(crate) is_dead: bool,
     error: Option<ErrorKind>,
     owes_reset: bool,
+    /// Why it has reset its peer, until a story has that.
+    pub(super) reset_reason: Option<&'static str>,
+    /// When it last sent or received new bytes.
+    pub(super) last_transfer: Time,
 
     pub(super) has_dialled: bool,
     /// Since when it has had no answer to its handshake or its writes, and in how many steps it has written.
@@ -180,6 +184,9 @@ impl Connection {
     pub(crate) fn close(&mut self, is_killed: bool) {
         self.waiting.clear();
         (self.is_closed, self.options.keepalive) = (true, None);
+        if self.is_connected() && !self.readable.is_empty() {
+            self.reset_reason = Some("it is closed with unread bytes");
+        }
         if self.cookie.is_none() || !self.readable.is_empty() || self.options.resets_on_close {
             self.abort(ErrorKind::ConnectionReset);
         } else {
@@ -207,6 +214,22 @@ impl Connection {
         let since =
             self.unanswered_since.filter(|_| self.has_dialled && !self.is_closed && !is_one_way);
         since.map_or(Duration::ZERO, |since| now.since(since))
+    }
+
+    /// What may keep its program waiting.
+    pub(super) fn describe(&self) -> String {
+        let mut text =
+            format!("has carried nothing since {:.4} s", self.last_transfer.as_millis_f64() / 1e3);
+        if self.room() == 0 {
+            text += "; its send buffer is full";
+        }
+        if !self.readable.is_empty() {
+            text += &format!("; {} bytes are unread", self.readable.len());
+        }
+        if self.has_peer_ended {
+            text += "; the peer has ended its stream";
+        }
+        text
     }
 
     pub(super) fn holds_port(&self, now: Time) -> bool {
@@ -253,7 +276,10 @@ impl Connection {
 
         match body {
             Body::Syn | Body::Cookie => {}
-            Body::Part(number, part) => return Some(self.receive_part(number, part)),
+            Body::Part(number, part) => {
+                self.last_transfer = now;
+                return Some(self.receive_part(number, part));
+            }
             Body::Probe => return Some(self.acknowledgement()),
             Body::Ack(next) => {
                 if self.sender.acknowledge(next) {
@@ -287,6 +313,7 @@ impl Connection {
                     (self.has_peer_ended, self.is_peer_killed) = (true, is_killed);
                 }
                 _ if self.is_closed => {
+                    self.reset_reason = Some("more bytes have come after its close");
                     self.die(ErrorKind::ConnectionReset);
                     return self.reset(self.sender.next_number());
                 }
@@ -318,6 +345,7 @@ impl Connection {
     pub(super) fn flush(&mut self, now: Time, mut send: impl FnMut(Body)) -> Option<Time> {
         if self.sender.has_news() || self.cookie.is_none() {
             self.unanswered_since.get_or_insert(now);
+            self.last_transfer = now;
             self.writing_steps += u32::from(self.sender.has_news());
         }
 

@@ -25,6 +25,13 @@ pub(crate) struct Link {
     pub(super) number: u64,
 }
 
+impl Link {
+    /// The same connection as the other end names it.
+    pub(crate) const fn reversed(self, owner: NodeId) -> Self {
+        Self { peer: owner, peer_port: self.port, port: self.peer_port, ..self }
+    }
+}
+
 /// What arrives once and in order.
 #[derive(Clone, Hash, Debug)]
 pub(super) enum Part {

@@ -190,3 +190,41 @@ fn a_story_has_each_read_once() {
     let story = fails(test, &["n0  reads from n1 \"x\"", "n1  reads from n0 \"x\""]);
     assert_eq!(story.matches("\"x\"").count(), 2);
 }
+
+#[test]
+fn the_story_of_a_hang_ends_with_the_state_of_the_connections() {
+    let test = |size: usize| {
+        let caller = async move |_| {
+            let mut stream = TcpStream::connect("n0:7").await?;
+            stream.write_all(&vec![0; size]).await?;
+            Ok(stream.read_u8().await.map(record)?)
+        };
+        crate::unshrunk()
+            .nodes(1, echo)
+            .nodes(1, caller)
+            .eventually("an answer", |seen: &[u8]| !seen.is_empty())
+    };
+    fails(
+        test(0).faults("crash=n0 at=1s for=1s"),
+        &["n1  has a connection with n0", "n0 no longer has it"],
+    );
+    fails(test(4 << 20).faults("none"), &["its send buffer is full", "bytes are unread"]);
+}
+
+#[test]
+fn a_story_says_why_a_connection_is_reset() {
+    let server = async |_| {
+        let _stream = TcpListener::bind("0.0.0.0:7").await?.accept().await?;
+        sleep(Duration::from_secs(1)).await;
+        Ok(())
+    };
+    let caller = async |_| {
+        let mut stream = TcpStream::connect("n0:7").await?;
+        stream.write_u8(1).await?;
+        Ok(stream.read_u8().await.map(drop)?)
+    };
+    fails(
+        fresh().nodes(1, server).nodes(1, caller).faults("none"),
+        &["n0  resets a connection with n1: it is closed with unread bytes"],
+    );
+}
