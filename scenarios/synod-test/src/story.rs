@@ -10,9 +10,13 @@ use crate::panics;
 use crate::test::RUNS_VARIABLE;
 
 const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
-/// A longer story keeps only its last messages, and then only its two ends.
+/// A longer story keeps only its last messages, then only the calls on files that lead to a fault or to the end, and
+/// then only its two ends.
 const MOST_LINES: usize = 70;
 const LAST_MESSAGES: usize = 12;
+const LAST_FILE_CALLS: usize = 12;
+const FILE_CALLS: [&str; 6] =
+    [WRITES, "has synced", "creates", "removes", "sets the length", "cannot open"];
 const WIDEST: usize = 160;
 
 /// How the lines of hosted code begin that a story counts, joins or leaves out first.
@@ -30,8 +34,8 @@ std::time; a thread; a static or a captured fixture that one run changes for the
 pub(crate) struct Style<'a> {
     pub(crate) test: &'a str,
     pub(crate) is_shown: fn(&Step) -> bool,
-    /// The lines that end the story of a liveness violation.
-    pub(crate) after_stall: fn() -> Vec<String>,
+    /// The lines that end the story of a liveness violation at this time.
+    pub(crate) after_stall: fn(Time) -> Vec<String>,
     /// The nodes that have names of their own.
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) has_clients: bool,
@@ -46,7 +50,7 @@ impl<'a> Style<'a> {
         Self {
             test,
             is_shown: |_| true,
-            after_stall: Vec::new,
+            after_stall: |_| Vec::new(),
             names: Vec::new(),
             has_clients: true,
             triggers: &[],
@@ -103,7 +107,7 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
         }
     }
     if again.verdict == Verdict::Stalled {
-        lines.extend((style.after_stall)());
+        lines.extend((style.after_stall)(end));
     }
     match &case.file {
         Ok(file) => lines.push(format!(
@@ -146,37 +150,77 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     let merged = with_misses(steps);
     let told = Vec::from_iter(merged.iter().filter(is_told));
     let joined = with_series_joined(&told);
-    let mut steps = if is_whole { told } else { Vec::from_iter(&joined) };
-    let (all, mut gap) = (steps.len(), None);
-    if all > MOST_LINES && !is_whole {
-        let is_message = |step: &Step| {
-            step.ends.is_some() || step.kind == StepKind::Timer || logged(step, READS).is_some()
-        };
-        let mut later = steps.iter().filter(|step| is_message(step)).count();
-        steps.retain(|step| {
-            later -= usize::from(is_message(step));
-            !is_message(step) || later < LAST_MESSAGES
-        });
-        let (middle, mut places) =
-            (MOST_LINES / 2..steps.len().saturating_sub(MOST_LINES / 2), 0..);
-        gap = (!middle.is_empty()).then_some(middle.start);
-        steps.retain(|step| {
-            places.next().is_some_and(|at| !middle.contains(&at)) || step.kind == StepKind::Fault
-        });
+    if is_whole {
+        return told.iter().map(|step| line(step, nodes)).collect();
     }
-    let widest = if is_whole { usize::MAX } else { WIDEST };
-    let mut lines: Vec<String> =
-        steps.iter().map(|step| clipped(line(step, nodes), widest)).collect();
-    if let Some(place) = gap {
-        lines.insert(place, "        …".to_owned());
+
+    let (mut lines, mut left_out, mut is_in_gap) = (Vec::new(), 0, false);
+    for (step, place) in joined.iter().zip(places(&joined)) {
+        match place {
+            Place::Shown => {
+                lines.push(clipped(line(step, nodes), WIDEST));
+                is_in_gap = false;
+            }
+            Place::Gap if !is_in_gap => {
+                lines.push("        …".to_owned());
+                is_in_gap = true;
+            }
+            Place::Gap | Place::Dropped => {}
+        }
+        left_out += usize::from(place != Place::Shown);
     }
-    if steps.len() < all {
-        lines.push(format!(
-            "  {} events are left out; {EVENTS_VARIABLE}=all shows them",
-            all - steps.len()
-        ));
+    if left_out > 0 {
+        lines.push(format!("  {left_out} events are left out; {EVENTS_VARIABLE}=all shows them"));
     }
     lines
+}
+
+/// What becomes of a step in a story.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Place {
+    Shown,
+    /// It is a detail, and leaves no mark.
+    Dropped,
+    Gap,
+}
+
+fn places(steps: &[Step]) -> Vec<Place> {
+    let mut places = vec![Place::Shown; steps.len()];
+    let shown = |places: &[Place]| {
+        Vec::from_iter((0..places.len()).filter(|at| places[*at] == Place::Shown))
+    };
+    if steps.len() <= MOST_LINES {
+        return places;
+    }
+
+    let is_message = |step: &Step| {
+        step.ends.is_some() || step.kind == StepKind::Timer || logged(step, READS).is_some()
+    };
+    for at in (0..steps.len()).rev().filter(|at| is_message(&steps[*at])).skip(LAST_MESSAGES) {
+        places[at] = Place::Dropped;
+    }
+    if shown(&places).len() <= MOST_LINES {
+        return places;
+    }
+
+    let mut later_calls = 0;
+    for (at, step) in steps.iter().enumerate().rev() {
+        if step.kind == StepKind::Fault {
+            later_calls = 0;
+        } else if FILE_CALLS.iter().any(|start| logged(step, start).is_some()) {
+            later_calls += 1;
+            if later_calls > LAST_FILE_CALLS {
+                places[at] = Place::Dropped;
+            }
+        }
+    }
+
+    for at in shown(&places).into_iter().skip(MOST_LINES / 2).rev().skip(MOST_LINES / 2) {
+        if steps[at].kind != StepKind::Fault {
+            places[at] = Place::Gap;
+        }
+    }
+    places
 }
 
 /// The line that a step has logged, if it begins with these words.

@@ -21,3 +21,10 @@ fn a_protocol_is_tested_by_its_problem() {
     assert!(failure.contains("  Δ "), "no changed field: {failure}");
     assert_eq!(test().set("read_quorum=2 write_quorum=2").try_run().unwrap().replayed, 1);
 }
+
+#[test]
+fn a_protocol_has_no_sockets_to_reset() {
+    let failure =
+        Test::protocol::<QuorumStore>().faults("crash=n0 how=reset").try_run().unwrap_err();
+    assert!(failure.to_string().contains("has no sockets to reset"), "{failure}");
+}

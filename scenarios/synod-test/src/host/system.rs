@@ -150,14 +150,16 @@ impl System {
     }
 
     /// Lines on the connections that were idle for longest when the last run ended. A hang leaves no line in a story.
-    pub(crate) fn idle_connections() -> Vec<String> {
+    pub(crate) fn idle_connections(end: Time) -> Vec<String> {
         const MOST: usize = 6;
         let system = Self::current();
         let run = system.run();
 
         let mut lines = Vec::new();
         for (node, ends) in &run.open_ends {
-            for (since, link, state) in ends {
+            for (since, link, state) in
+                ends.iter().filter(|(since, ..)| *since + system.timescale() < end)
+            {
                 let [own, peer] = [*node, link.peer].map(|id| system.label(id));
                 let mut theirs = run.open_ends.get(&link.peer).into_iter().flatten();
                 let is_half_open = !theirs.any(|(_, other, _)| *other == link.reversed(*node));

@@ -329,6 +329,9 @@ impl Connection {
     /// Ends it if it has timed out, or if a fault has chosen it.
     pub(super) fn expire(&mut self, now: Time) {
         if self.is_injected {
+            if self.is_connected() {
+                self.reset_reason = Some("the fault `reset` has hit it");
+            }
             self.abort(ErrorKind::ConnectionReset);
         } else if self
             .timers

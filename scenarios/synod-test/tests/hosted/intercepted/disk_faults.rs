@@ -157,6 +157,20 @@ fn like_writes_are_one_line_of_a_story() {
     fails(after(work).faults("none"), &["56 times: writes to /file 4096 bytes at 0 … 225280\n"]);
 }
 
+#[test]
+fn a_long_story_keeps_its_records_and_drops_calls_on_files() {
+    let work = |file: &File| {
+        for round in 0..40 {
+            file.write_all_at(&[round], 0)?;
+            file.sync_all()?;
+            record(round);
+        }
+        Err(io::Error::other("done"))
+    };
+    let story = fails(after(work).faults("none"), &["events are left out"]);
+    assert_eq!(story.matches("n0  records").count(), 40);
+}
+
 /// Release 0.1.7 saved the file for this code, and found the torn number at this time.
 #[test]
 fn a_case_of_an_earlier_release_keeps_its_tearing() {
