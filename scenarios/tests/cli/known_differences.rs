@@ -168,3 +168,8 @@ fn a_chart_of_a_fault_shows_what_its_title_says() {
     let cut = "patroni synchronous_mode=on regions=frankfurt,paris,london partition=frankfurt for=90s rate=5/s seeds=2";
     desk.says(cut, 0, "clients in frankfurt got no write through");
 }
+
+#[test]
+fn a_failover_of_sentinels_can_outlast_its_cause() {
+    check(&[("sentinel partition=leader for=5100ms rpo<2s", 12, "rpo")]);
+}
