@@ -1,5 +1,7 @@
 //! The state machine that the kernel sees: each input lets the tasks of a node run until all of them wait.
 
+mod life;
+
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -8,7 +10,7 @@ use sim_core::checker::NoInvariants;
 use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::machine::{MachineEvent, MachineFault};
+use sim_core::machine::MachineEvent;
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, DiskMark, Protocol, Stored};
 use sim_core::protocol_event::ProtocolEvent;
@@ -23,8 +25,7 @@ use super::invariant::{NO_PANIC, RECOVERY};
 use super::machine::{Machine, Output, Packet};
 use super::operations::Operations;
 use super::problem::{CALM, ENDED, Note, Op, Tested};
-use super::runtime::{self, Input, Runtime};
-use super::supervisor::Cause;
+use super::runtime::{Input, Runtime};
 use super::system::System;
 use super::{logs, span, tcp};
 
@@ -151,96 +152,6 @@ impl Hosted {
         next
     }
 
-    fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
-        let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
-        machine.lock().inboxes.clear();
-        machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
-        self.now = ctx.elapsed();
-
-        let runtime = runtime::boot(
-            &machine,
-            machine.life(),
-            real(ctx.config().tick.max(Duration::from_millis(1))),
-        );
-        let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
-        assert!(earlier.is_none(), "a machine has one process at a time");
-
-        if id.index() < system.nodes.len() {
-            let start = move |_: &mut _| {
-                spawn_local(async move {
-                    if let Err(error) = system.nodes[id.index()](id.index()).await {
-                        machine.end(
-                            Cause::Error,
-                            format!("returned an error: {}", with_causes(&*error)),
-                        );
-                    }
-                });
-            };
-            self.step(ctx, Input::Job(Box::new(start)));
-        }
-    }
-
-    fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
-        let successor = self.machine.successor(ctx.random().next_u64());
-        drop_runtime(&std::mem::replace(&mut self.machine, successor));
-        ctx.cancel_timer(Timer::Restart);
-        self.step(ctx, Input::Event(&mut || {}));
-    }
-
-    /// Handles a process that has ended itself.
-    fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
-        let system = System::current();
-        let waited = self.machine.lock().tcp.time_without_answer();
-        self.machine.give_up_after(waited);
-
-        let has_supervisor =
-            ctx.me().index() < system.nodes.len() && !ctx.config().is_of_old_case();
-        let sentence = format!("{} {text}", self.machine.label());
-        if !has_supervisor || !self.machine.fate().excuses(cause) {
-            system.seen().first_failure.get_or_insert_with(|| sentence.clone());
-            return ctx.indicate(Note::Failure(sentence));
-        }
-
-        ctx.log(format!("ends: it {}", text.lines().next().unwrap_or_default()));
-        self.end_process(ctx);
-        if cause == Cause::Success {
-            system.seen().first_exit.get_or_insert(sentence);
-        } else {
-            system.run().counts.restarts += 1;
-            system.seen().first_restart.get_or_insert(sentence);
-            // With the default timescale, that is the delay of systemd.
-            ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
-        }
-    }
-
-    fn restart(&mut self, ctx: &mut Context<'_, Self>) {
-        // A pause may have held back the timer, so that a kill came too late to cancel it.
-        if self.kills == 0 && !RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
-            ctx.log("starts again".to_owned());
-            self.start_process(ctx);
-        }
-    }
-
-    fn set_fault(&mut self, fault: MachineFault, begins: bool, ctx: &mut Context<'_, Self>) {
-        let machine = self.machine.clone();
-        match fault {
-            MachineFault::Kill if begins => {
-                self.kills += 1;
-                self.end_process(ctx);
-            }
-            MachineFault::Kill => {
-                self.kills -= 1;
-                self.restart(ctx);
-            }
-            MachineFault::Reset => {
-                self.step(ctx, Input::Event(&mut || machine.lock().tcp.set_resetting(begins)));
-            }
-            MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
-            MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
-            _ => unreachable!("the kernel has no other fault for a machine"),
-        }
-    }
-
     fn operate(&mut self, op: Op, ctx: &mut Context<'_, Self>) {
         let (system, machine) = (System::current(), self.machine.clone());
         let start = move |client: &mut Option<_>| {
@@ -278,33 +189,6 @@ fn with_causes(error: &dyn Error) -> String {
 fn has_closure(client: NodeId) -> bool {
     let system = System::current();
     client.index() < system.nodes.len() + system.clients.len()
-}
-
-fn drop_runtime(machine: &Machine) {
-    let id = machine.lock().id;
-    let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
-    // After a real crash no destructor runs, so nobody looks at their failures.
-    let label = format!(
-        "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
-        machine.label()
-    );
-    machine.system().watchdog.watch(&label, || machine.enter(|| drop(runtime)));
-}
-
-/// The power fails, or the run ends.
-impl Drop for Hosted {
-    fn drop(&mut self) {
-        let id = self.machine.lock().id;
-        let disk = self.machine.lock().disk.detach();
-        if !self.is_wiped {
-            self.machine.system().run().disks.insert(id, disk);
-        }
-        if self.machine.system().has_logs.load(std::sync::atomic::Ordering::Relaxed) {
-            let ends = self.machine.lock().tcp.open_ends();
-            self.machine.system().run().open_ends.insert(id, ends);
-        }
-        drop_runtime(&self.machine);
-    }
 }
 
 impl Protocol for Hosted {

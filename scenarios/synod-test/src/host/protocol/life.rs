@@ -1,0 +1,138 @@
+//! How the process of a machine starts and ends, and the faults that the machine outlives.
+
+use sim_core::machine::MachineFault;
+use sim_core::protocol::Context;
+use sim_core::rng::Random as _;
+use sim_core::time::Duration;
+use tokio::task::spawn_local;
+
+use super::{Hosted, RUNTIMES, Timer, real, with_causes};
+use crate::host::machine::Machine;
+use crate::host::problem::Note;
+use crate::host::runtime::{self, Input};
+use crate::host::supervisor::Cause;
+use crate::host::system::System;
+
+impl Hosted {
+    pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
+        machine.lock().inboxes.clear();
+        machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
+        self.now = ctx.elapsed();
+
+        let runtime = runtime::boot(
+            &machine,
+            machine.life(),
+            real(ctx.config().tick.max(Duration::from_millis(1))),
+        );
+        let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
+        assert!(earlier.is_none(), "a machine has one process at a time");
+
+        if id.index() < system.nodes.len() {
+            let start = move |_: &mut _| {
+                spawn_local(async move {
+                    if let Err(error) = system.nodes[id.index()](id.index()).await {
+                        machine.end(
+                            Cause::Error,
+                            format!("returned an error: {}", with_causes(&*error)),
+                        );
+                    }
+                });
+            };
+            self.step(ctx, Input::Job(Box::new(start)));
+        }
+    }
+
+    fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let successor = self.machine.successor(ctx.random().next_u64());
+        drop_runtime(&std::mem::replace(&mut self.machine, successor));
+        ctx.cancel_timer(Timer::Restart);
+        self.step(ctx, Input::Event(&mut || {}));
+    }
+
+    /// Handles a process that has ended itself.
+    pub(super) fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        let waited = self.machine.lock().tcp.time_without_answer();
+        self.machine.give_up_after(waited);
+
+        let has_supervisor =
+            ctx.me().index() < system.nodes.len() && !ctx.config().is_of_old_case();
+        let sentence = format!("{} {text}", self.machine.label());
+        if !has_supervisor || !self.machine.fate().excuses(cause) {
+            system.seen().first_failure.get_or_insert_with(|| sentence.clone());
+            return ctx.indicate(Note::Failure(sentence));
+        }
+
+        ctx.log(format!("ends: it {}", text.lines().next().unwrap_or_default()));
+        self.end_process(ctx);
+        if cause == Cause::Success {
+            system.seen().first_exit.get_or_insert(sentence);
+        } else {
+            system.run().counts.restarts += 1;
+            system.seen().first_restart.get_or_insert(sentence);
+            // With the default timescale, that is the delay of systemd.
+            ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+        }
+    }
+
+    pub(super) fn restart(&mut self, ctx: &mut Context<'_, Self>) {
+        // A pause may have held back the timer, so that a kill came too late to cancel it.
+        if self.kills == 0 && !RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+            ctx.log("starts again".to_owned());
+            self.start_process(ctx);
+        }
+    }
+
+    pub(super) fn set_fault(
+        &mut self,
+        fault: MachineFault,
+        begins: bool,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let machine = self.machine.clone();
+        match fault {
+            MachineFault::Kill if begins => {
+                self.kills += 1;
+                self.end_process(ctx);
+            }
+            MachineFault::Kill => {
+                self.kills -= 1;
+                self.restart(ctx);
+            }
+            MachineFault::Reset => {
+                self.step(ctx, Input::Event(&mut || machine.lock().tcp.set_resetting(begins)));
+            }
+            MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
+            MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
+            _ => unreachable!("the kernel has no other fault for a machine"),
+        }
+    }
+}
+
+fn drop_runtime(machine: &Machine) {
+    let id = machine.lock().id;
+    let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
+    // After a real crash no destructor runs, so nobody looks at their failures.
+    let label = format!(
+        "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
+        machine.label()
+    );
+    machine.system().watchdog.watch(&label, || machine.enter(|| drop(runtime)));
+}
+
+/// The power fails, or the run ends.
+impl Drop for Hosted {
+    fn drop(&mut self) {
+        let id = self.machine.lock().id;
+        let disk = self.machine.lock().disk.detach();
+        if !self.is_wiped {
+            self.machine.system().run().disks.insert(id, disk);
+        }
+        if self.machine.system().has_logs.load(std::sync::atomic::Ordering::Relaxed) {
+            let ends = self.machine.lock().tcp.open_ends();
+            self.machine.system().run().open_ends.insert(id, ends);
+        }
+        drop_runtime(&self.machine);
+    }
+}
