@@ -12,7 +12,7 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 use std::{ptr, thread};
 
-use crate::{MOMENT, c_path, check, skip};
+use crate::{MOMENT, c_path, check};
 
 probes![
     plain_write_read,
@@ -34,10 +34,12 @@ probes![
     file_mode,
     file_links,
     file_under_file,
+    #[ignore = "needs $ALL_PROBES"]
     file_direct_unaligned,
     file_ofd_lock,
     file_ofd_ranges,
     file_sparse_gigabyte,
+    #[ignore = "needs $ALL_PROBES"]
     file_punch_hole,
     file_truncate,
     file_close_twice,
@@ -246,9 +248,11 @@ fn file_direct_unaligned(dir: &Path) -> io::Result<impl Debug> {
         .write(true)
         .custom_flags(libc::O_DIRECT)
         .open(&path)
-        .map_err(|_| skip("the file system has no O_DIRECT"))?;
+        .map_err(|_| io::Error::other("the file system has no O_DIRECT"))?;
     let written = file.write(b"abc");
-    written.err().ok_or_else(|| skip("the file system does not enforce the alignment of O_DIRECT"))
+    written.err().ok_or_else(|| {
+        io::Error::other("the file system does not enforce the alignment of O_DIRECT")
+    })
 }
 
 fn file_ofd_lock(dir: &Path) -> io::Result<impl Debug> {
@@ -289,7 +293,7 @@ fn file_punch_hole(dir: &Path) -> io::Result<impl Debug> {
     // SAFETY: the call takes no pointer.
     let punched = check(unsafe { libc::fallocate(file.as_raw_fd(), mode, 0, 4096) });
     if punched.as_ref().is_err_and(|error| error.raw_os_error() == Some(libc::EOPNOTSUPP)) {
-        return Err(skip("the file system cannot punch holes"));
+        return Err(io::Error::other("the file system cannot punch holes"));
     }
     let mut edge = [9; 2];
     file.read_exact_at(&mut edge, 4095)?;

@@ -277,7 +277,7 @@ fn glibc_seekdir(dir: &Path) -> io::Result<impl Debug> {
 }
 
 fn glibc_mkstemps(dir: &Path) -> io::Result<impl Debug> {
-    let mut template = c_path(&dir.join("aXXXXXX.t")).into_bytes_with_nul();
+    let mut template = c_path(&dir.join(format!("a{}.t", "X".repeat(6)))).into_bytes_with_nul();
     // SAFETY: `template` is a writable C string, and the descriptor is new.
     let _file = unsafe { adopt(libc::mkstemps(template.as_mut_ptr().cast(), 2)) }?;
     Ok(names_in(dir)?.len())

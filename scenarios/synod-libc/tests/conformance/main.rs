@@ -3,6 +3,8 @@
 //! A probe gets an empty directory. Its answer must not depend on the user, the load, the sysctls
 //! or the tests in other threads. So it waits for an event and not for a time, and it reports a
 //! count only if Linux fixes that count. It runs several times in a process, so it has no statics.
+//!
+//! The ignored probes need IPv6 on loopback, or a file system such as ext4. With `ALL_PROBES` set, `.ci/run` runs them.
 
 #![cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 #![expect(
@@ -13,11 +15,12 @@
 
 /// Makes a test of each probe. The compiler reports a probe that is left out as dead code.
 macro_rules! probes {
-    ($($probe:ident),* $(,)?) => {
+    ($($(#[$ignored:meta])* $probe:ident),* $(,)?) => {
         pub(crate) const PROBES: &[&str] = &[$(stringify!($probe)),*];
 
         mod conforms {
             $(#[test]
+            $(#[$ignored])*
             fn $probe() {
                 crate::compare(stringify!($probe), |dir| {
                     super::$probe(dir).map(|answer| format!("{answer:?}"))
@@ -39,7 +42,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use std::{fmt, fs, io, process};
+use std::{fs, io, process};
 
 use synod_test::{Test, record};
 
@@ -109,10 +112,7 @@ fn compare(name: &str, probe: Probe) {
                 judge(name, &linux, &node);
             }
         }
-        Err(error) => match error.downcast::<Skip>() {
-            Ok(reason) => println!("skipped: {reason}"),
-            Err(error) => panic!("the probe fails on Linux: {error}"),
-        },
+        Err(error) => panic!("the probe fails on Linux: {error}"),
     }
     fs::remove_dir_all(root).unwrap();
 }
@@ -149,22 +149,6 @@ fn answers_of_node(probe: Probe, dir: &Path, kept: &Path) -> Vec<String> {
         Ok(_) => answers.lock().unwrap().clone(),
         Err(failure) => vec![failure.to_string()],
     }
-}
-
-/// Why this machine cannot serve as the reference. From a node, it is an error like any other.
-#[derive(Debug)]
-struct Skip(&'static str);
-
-impl fmt::Display for Skip {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0)
-    }
-}
-
-impl std::error::Error for Skip {}
-
-fn skip(reason: &'static str) -> io::Error {
-    io::Error::other(Skip(reason))
 }
 
 /// For sleeps and for timeouts that are meant to expire. Nothing has to happen within it.

@@ -14,7 +14,7 @@ use std::path::Path;
 use std::{iter, thread};
 
 use crate::waiting::{PATIENCE, fill, wait_for};
-use crate::{MOMENT, adopt, check, skip};
+use crate::{MOMENT, adopt, check};
 
 probes![
     plain_tcp_half_close,
@@ -37,7 +37,9 @@ probes![
     tcp_data_before_reset,
     tcp_backlog,
     tcp_bind_in_time_wait,
+    #[ignore = "needs $ALL_PROBES"]
     tcp_two_addresses,
+    #[ignore = "needs $ALL_PROBES"]
     tcp_wrong_family,
     tcp_loopback_peer,
     tcp_stop_listener,
@@ -120,7 +122,9 @@ fn in_both_families(bind_v4: fn() -> io::Result<TcpListener>) -> io::Result<[Tcp
 }
 
 fn require_ipv6() -> io::Result<()> {
-    TcpListener::bind(LOOPBACK_V6).map(drop).map_err(|_| skip("loopback has no IPv6 address"))
+    TcpListener::bind(LOOPBACK_V6)
+        .map(drop)
+        .map_err(|_| io::Error::other("loopback has no IPv6 address"))
 }
 
 /// The client's end of a new connection, and the server's.
