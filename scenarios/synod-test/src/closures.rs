@@ -227,7 +227,7 @@ fn warn_of_limits(system: &System) {
         OF_PLATFORM.call_once(|| warn(NOT_INTERCEPTED));
     }
     if !cfg!(tokio_unstable) {
-        OF_FLAG.call_once(|| warn("without `--cfg tokio_unstable`, the choices of tokio's `select!` and `watch` do not repeat"));
+        OF_FLAG.call_once(|| warn("without `--cfg tokio_unstable`, the choices of tokio's `select!` and `watch` do not repeat, and `workers` misses orders of tasks"));
     }
 }
 

@@ -60,7 +60,10 @@ fn check_then_create() {
 }
 
 /// With several workers, a task that is spawned later may run first.
+///
+/// Only under `tokio_unstable` can a worker lose its turn between two tasks. `scenarios/guests` sets that flag.
 #[test]
+#[cfg(tokio_unstable)]
 fn task_order() {
     pair("in order", |test, version| {
         let node = async move |_| {
