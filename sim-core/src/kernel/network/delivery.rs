@@ -5,6 +5,7 @@ use super::queues::Queues;
 use super::{Lane, Network, PacketInfo};
 use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
+use crate::values::id::NodeId;
 use crate::values::rng::{Draw, scale};
 use crate::values::time::{Duration, Time};
 
@@ -38,6 +39,35 @@ pub(crate) struct Delivery {
     pub(crate) clog: Option<usize>,
     /// The strikes that changed what becomes of it.
     pub(crate) strikes: Vec<usize>,
+    /// `None` unless a strike limits the bandwidth of its link.
+    pub(crate) throttle: Option<Throttle>,
+}
+
+/// How much of a message's delay is owed to strikes that limit the bandwidth.
+#[derive(Clone, Debug)]
+pub(crate) struct Throttle {
+    /// When it leaves its sender.
+    departs: Time,
+    /// How long it then waits in the queue of each strike.
+    waits: Vec<(usize, Duration)>,
+    /// The rest of its delay.
+    travels: Duration,
+    /// When its predecessor on a FIFO link arrives.
+    pub(crate) behind: Time,
+}
+
+impl Throttle {
+    /// When the message arrives if a strike ends `now`, and nothing is ahead of it.
+    pub(crate) fn arrival_without(&mut self, strike: usize, now: Time) -> Time {
+        let mut delay = self.travels;
+        for (cause, wait) in &mut self.waits {
+            if *cause == strike {
+                *wait = now.since(self.departs).min(*wait);
+            }
+            delay = delay.saturating_add(*wait);
+        }
+        self.departs.checked_add(delay).unwrap_or(Time::NEVER).max(now)
+    }
 }
 
 /// What A link fault does to a message that it meets.
@@ -75,6 +105,8 @@ struct Transit<'a> {
     back: Duration,
     /// The draws of the copies' delays.
     copies: Vec<u64>,
+    /// See [`Throttle::waits`].
+    waits: Vec<(usize, Duration)>,
     delivery: Delivery,
 }
 
@@ -86,7 +118,10 @@ impl Transit<'_> {
             LinkFault::Bandwidth { bytes_per_second, queue } => {
                 let name = (rule.name, packet.place());
                 match queues.take(name, packet.now, packet.bytes, *bytes_per_second, *queue) {
-                    Some(sent) => self.delay(sent),
+                    Some(sent) => {
+                        self.waits.extend(rule.strike.map(|strike| (strike, sent)));
+                        self.delay(sent)
+                    }
                     None => Act::Drops(Dropped::Overflowed),
                 }
             }
@@ -172,6 +207,7 @@ impl Network {
             add: self.detour_of(packet),
             back: Duration::ZERO,
             copies: Vec::new(),
+            waits: Vec::new(),
             delivery: Delivery::default(),
         };
         let standing = link.rules.iter().filter(|rule| rule.kinds.contains(packet.kind));
@@ -197,9 +233,21 @@ impl Network {
         let mut delivery = transit.delivery;
         let packet =
             &PacketInfo { now: packet.now.checked_add(wait).unwrap_or(Time::NEVER), ..*packet };
+        // On a FIFO link, other kinds of message wait behind those that are throttled.
+        if self.link_rules.iter().any(|rule| rule.throttles(packet)) {
+            let waits = transit.waits;
+            let travels = waits.iter().fold(delay, |rest, (_, wait)| rest.saturating_sub(*wait));
+            let behind = self.last_arrivals.get(&packet.place()).copied().unwrap_or(Time::ZERO);
+            delivery.throttle = Some(Throttle { departs: packet.now, waits, travels, behind });
+        }
         delivery.delay = self.arrival(packet, delay);
         delivery.copies = copies.into_iter().map(|copy| self.arrival(packet, copy)).collect();
         delivery
+    }
+
+    /// The last message on a FIFO link arrives earlier than was planned.
+    pub(crate) fn set_last_arrival(&mut self, from: NodeId, to: NodeId, at: Time) {
+        self.last_arrivals.insert(super::place(from, to), at);
     }
 
     #[cfg(test)]

@@ -92,10 +92,21 @@ impl ActiveRule {
     /// links: nothing may overtake what it holds.
     #[inline]
     pub(super) fn concerns(&self, packet: &PacketInfo, fifo: bool) -> bool {
-        let LinkRule { link_fault, senders, receivers, kinds, .. } = &self.link_rule;
+        let LinkRule { link_fault, kinds, .. } = &self.link_rule;
         let whole = fifo && *link_fault == LinkFault::Clog;
-        (whole || kinds.contains(packet.kind))
-            && senders.as_ref().is_none_or(|senders| senders.contains(packet.from))
+        (whole || kinds.contains(packet.kind)) && self.is_on_link_of(packet)
+    }
+
+    /// Whether it limits the bandwidth of some messages on the link of this one.
+    pub(super) fn throttles(&self, packet: &PacketInfo) -> bool {
+        matches!(self.link_rule.link_fault, LinkFault::Bandwidth { .. })
+            && self.is_on_link_of(packet)
+    }
+
+    #[inline]
+    fn is_on_link_of(&self, packet: &PacketInfo) -> bool {
+        let LinkRule { senders, receivers, .. } = &self.link_rule;
+        senders.as_ref().is_none_or(|senders| senders.contains(packet.from))
             && receivers.as_ref().is_none_or(|receivers| receivers.contains(packet.to))
     }
 }

@@ -4,6 +4,7 @@
 //! links of their region: it takes a link's latency, and is lost, delayed and cut off like any other
 //! message.
 
+use super::link_faults::{self, Parcel};
 use super::{World, instance_of};
 use crate::interface::benchmark::Benchmark;
 use crate::interface::problem::Answer;
@@ -127,11 +128,30 @@ impl World<'_> {
                 return self.drop_client_message(message, "lost");
             };
             if let Some(copy) = fate.copy {
-                self.copy_client_message(message, wait.saturating_add(copy), None);
+                let letter = self.copy_client_message(message);
+                let letter = self.letters.put(letter);
+                self.dispatch_letter(
+                    self.now.checked_add(wait.saturating_add(copy)),
+                    self.event,
+                    letter,
+                );
             }
             let (letter, delay) = (self.letters.put(message), wait.saturating_add(delay));
             return self.dispatch_letter(self.now.checked_add(delay), self.event, letter);
         }
+        self.pass_client_message(message, self.event, bytes, wait);
+    }
+
+    /// Sends a message of the event `sent` out into link faults.
+    #[inline]
+    pub(super) fn pass_client_message(
+        &mut self,
+        message: ClientMessage,
+        sent: u64,
+        bytes: u32,
+        wait: Duration,
+    ) {
+        let ClientMessage { from, to, .. } = message;
         let packet = PacketInfo { from, to, kind: KIND, bytes, now: self.now };
         let delivery = self.network.pass_after(&packet, wait);
         for strike in &delivery.strikes {
@@ -159,18 +179,16 @@ impl World<'_> {
         counts.delayed += u64::from(delivery.delayed);
         counts.reordered += u64::from(delivery.reordered);
         counts.clogged += u64::from(delivery.clog.is_some());
-        for delay in delivery.copies {
-            self.copy_client_message(message, wait.saturating_add(delay), delivery.clog);
+        for &delay in &delivery.copies {
+            let copy = self.copy_client_message(message);
+            let parcel = self.parcel_of(copy, sent);
+            self.carry(parcel, wait.saturating_add(delay), &delivery);
         }
-        self.dispatch_client_message(message, wait.saturating_add(delivery.delay), delivery.clog);
+        let parcel = self.parcel_of(message, sent);
+        self.carry(parcel, wait.saturating_add(delivery.delay), &delivery);
     }
 
-    fn copy_client_message(
-        &mut self,
-        message: ClientMessage,
-        delay: Duration,
-        clog: Option<usize>,
-    ) {
+    fn copy_client_message(&mut self, message: ClientMessage) -> ClientMessage {
         self.ledger.counts.duplicated += 1;
         let content = match message.content {
             Content::Answer { op, answer, slot, corrupt } => {
@@ -179,21 +197,12 @@ impl World<'_> {
             }
             other @ (Content::Request(_) | Content::Refusal(_)) => other,
         };
-        self.dispatch_client_message(ClientMessage { content, ..message }, delay, clog);
+        ClientMessage { content, ..message }
     }
 
-    fn dispatch_client_message(
-        &mut self,
-        message: ClientMessage,
-        delay: Duration,
-        clog: Option<usize>,
-    ) {
-        let ClientMessage { from, to, .. } = message;
-        let letter = self.letters.put(message);
-        match clog {
-            Some(strike) => self.hold_client_message(strike, from, to, letter, delay),
-            None => self.dispatch_letter(self.now.checked_add(delay), self.event, letter),
-        }
+    fn parcel_of(&mut self, message: ClientMessage, sent: u64) -> Parcel {
+        let content = link_faults::Content::Letter(self.letters.put(message));
+        Parcel { from: message.from, to: message.to, content, sent }
     }
 
     /// Drops what would arrive past the horizon.

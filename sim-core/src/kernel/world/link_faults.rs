@@ -4,8 +4,8 @@ use super::{Caused, Occurrence, World, client_messages};
 use crate::interface::erased::MessageId;
 use crate::interface::message::{Forger, Lie};
 use crate::kernel::cost::Cost;
-use crate::kernel::network::{Dropped, PacketInfo};
-use crate::results::trace::StepKind;
+use crate::kernel::network::{Delivery, Dropped, PacketInfo};
+use crate::results::trace::{Ends, StepKind};
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Draw;
 use crate::values::time::{Duration, Time};
@@ -14,20 +14,37 @@ use crate::values::time::{Duration, Time};
 pub(super) struct CloggedMessage {
     /// The strike that brought the clog.
     strike: usize,
-    from: NodeId,
-    to: NodeId,
-    content: Clogged,
-    /// The event in which it was sent.
-    sent: u64,
+    parcel: Parcel,
     /// When it would arrive without the clog.
     due: Option<Time>,
 }
 
-/// What a clog holds: a message of the protocol, or a request or answer of a client.
+/// Something that travels over a link.
 #[derive(Clone, Copy)]
-enum Clogged {
+pub(super) struct Parcel {
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    pub(super) content: Content,
+    /// The event in which it was sent.
+    pub(super) sent: u64,
+}
+
+/// A message of the protocol, or a request or answer of a client.
+#[derive(Clone, Copy)]
+pub(super) enum Content {
     Message(MessageId),
     Letter(u32),
+}
+
+impl Parcel {
+    pub(super) const fn of_message(Ends { from, to, sent }: Ends, message: MessageId) -> Self {
+        Self { from, to, content: Content::Message(message), sent }
+    }
+
+    /// The node under which a trace files its arrival.
+    pub(super) fn receiving_node(self) -> Option<NodeId> {
+        matches!(self.content, Content::Message(_)).then_some(self.to)
+    }
 }
 
 impl World<'_> {
@@ -37,8 +54,7 @@ impl World<'_> {
     #[inline(never)]
     pub(super) fn send_with_link_faults(
         &mut self,
-        from: NodeId,
-        to: NodeId,
+        ends @ Ends { from, to, .. }: Ends,
         bytes: u32,
         message: MessageId,
         held: Duration,
@@ -47,7 +63,8 @@ impl World<'_> {
         let takes = |delay| held + rushed.unwrap_or(delay);
         let packet = PacketInfo { from, to, kind: message.kind(), bytes, now: self.now };
         let queues = self.cost.as_ref().is_some_and(Cost::queues_at_sender);
-        let delivery = self.network.pass_after(&packet, if queues { held } else { Duration::ZERO });
+        let mut delivery =
+            self.network.pass_after(&packet, if queues { held } else { Duration::ZERO });
         for strike in &delivery.strikes {
             self.nemesis.active_faults[*strike].record.changed += 1;
         }
@@ -63,23 +80,23 @@ impl World<'_> {
             };
             *count += 1;
             self.count_late(from, to);
-            self.tell(StepKind::Lose, None, self.leaving(from, to), why);
+            self.tell(StepKind::Lose, None, ends, why);
             self.protocol.messages().discard(message);
             return;
         }
         counts.delayed += u64::from(delivery.delayed);
         counts.reordered += u64::from(delivery.reordered);
-        let message = match delivery.damage {
+        let message = match delivery.damage.take() {
             None => message,
             Some(draw) => match self.damage(from, to, message, draw) {
                 Some(damaged) => damaged,
                 None => return,
             },
         };
-        for delay in delivery.copies {
+        for &delay in &delivery.copies {
             self.ledger.counts.duplicated += 1;
             let copy = self.protocol.messages().copy(message);
-            self.carry(delivery.clog, takes(delay), from, to, copy);
+            self.carry(Parcel::of_message(ends, copy), takes(delay), &delivery);
         }
         self.ledger.counts.clogged += u64::from(delivery.clog.is_some());
         let delay = takes(delivery.delay);
@@ -87,7 +104,7 @@ impl World<'_> {
         if delay > self.prompt || delivery.clog.is_some() {
             self.count_late(from, to);
         }
-        self.carry(delivery.clog, delay, from, to, message);
+        self.carry(Parcel::of_message(ends, message), delay, &delivery);
     }
 
     /// What a message becomes that was damaged where nobody notices; dropped if nothing of its kind
@@ -121,36 +138,29 @@ impl World<'_> {
         self.safety_exceeded |= liars.len() > self.contract.safety.byzantine;
     }
 
-    /// Lets a message go its way, or lines it up behind a clog.
-    fn carry(
-        &mut self,
-        clog: Option<usize>,
-        delay: Duration,
-        from: NodeId,
-        to: NodeId,
-        message: MessageId,
-    ) {
-        match clog {
-            None => self.dispatch(delay, from, self.receiver(from, to, message), message),
-            Some(strike) => {
-                let due = self.now.checked_add(delay);
-                let content = Clogged::Message(message);
-                self.held.push(CloggedMessage { strike, from, to, content, sent: self.event, due });
+    /// Lets a parcel go its way, or lines it up behind a clog or a limit on the bandwidth.
+    #[inline]
+    pub(super) fn carry(&mut self, parcel: Parcel, delay: Duration, delivery: &Delivery) {
+        let due = self.now.checked_add(delay);
+        match (delivery.clog, &delivery.throttle) {
+            (Some(strike), _) => self.held.push(CloggedMessage { strike, parcel, due }),
+            (None, Some(throttle)) if self.exploration.is_none() => {
+                self.throttle(parcel, throttle.clone(), due.unwrap_or(Time::NEVER));
             }
+            _ => self.dispatch_at(due, self.arrival_of(parcel)),
         }
     }
 
-    /// Lines up a client's message behind a clog.
-    pub(super) fn hold_client_message(
-        &mut self,
-        strike: usize,
-        from: NodeId,
-        to: NodeId,
-        letter: u32,
-        delay: Duration,
-    ) {
-        let (content, due) = (Clogged::Letter(letter), self.now.checked_add(delay));
-        self.held.push(CloggedMessage { strike, from, to, content, sent: self.event, due });
+    /// Of an arrival the send is the cause, whatever held the parcel in between.
+    #[inline]
+    pub(super) fn arrival_of(&self, Parcel { from, to, content, sent }: Parcel) -> Caused {
+        let occurrence = match content {
+            Content::Message(message) => {
+                Occurrence::Arrive { from, to: self.receiver(from, to, message), message }
+            }
+            Content::Letter(letter) => Occurrence::Carried { letter },
+        };
+        Caused { cause: sent, occurrence }
     }
 
     /// A client's message is on its way; `sent` is the event in which it was sent.
@@ -193,18 +203,22 @@ impl World<'_> {
     /// nothing before it would have arrived anyway. Says whether there was any.
     pub(super) fn lift(&mut self, strike: usize) -> bool {
         let lifted = self.network.lift(strike);
+        if lifted {
+            self.end_throttle(strike);
+        }
         let held = std::mem::take(&mut self.held);
         for mut held in held {
             if held.strike != strike {
                 self.held.push(held);
                 continue;
             }
-            let CloggedMessage { from, to, content, sent, due, .. } = held;
+            let CloggedMessage { parcel: parcel @ Parcel { from, to, content, .. }, due, .. } =
+                held;
             let (kind, bytes) = match content {
-                Clogged::Message(message) => {
+                Content::Message(message) => {
                     (message.kind(), self.protocol.messages().bytes(message))
                 }
-                Clogged::Letter(_) => (client_messages::KIND, client_messages::BYTES),
+                Content::Letter(_) => (client_messages::KIND, client_messages::BYTES),
             };
             let packet = PacketInfo { from, to, kind, bytes, now: self.now };
             if let Some(next) = self.network.clogged_by(&packet) {
@@ -213,14 +227,7 @@ impl World<'_> {
                 self.held.push(held);
             } else {
                 let at = due.map(|due| due.max(self.now));
-                let occurrence = match content {
-                    Clogged::Message(message) => {
-                        Occurrence::Arrive { from, to: self.receiver(from, to, message), message }
-                    }
-                    Clogged::Letter(letter) => Occurrence::Carried { letter },
-                };
-                // Of a message the send is the cause, whatever held it in between.
-                self.dispatch_at(at, Caused { cause: sent, occurrence });
+                self.dispatch_at(at, self.arrival_of(parcel));
             }
         }
         lifted
@@ -234,7 +241,8 @@ impl World<'_> {
                 Occurrence::Carried { .. } => true,
                 _ => false,
             });
-        self.ledger.counts.beyond + self.held.len() as u64 + arriving.count() as u64
+        let waiting = self.held.len() + self.throttled.len();
+        self.ledger.counts.beyond + (waiting + arriving.count()) as u64
     }
 }
 
@@ -253,7 +261,6 @@ mod tests {
     use crate::kernel::nemesis::Nemesis;
     use crate::kernel::network::{Cut, LinkRule, Parts};
     use crate::results::outcome::Measure;
-    use crate::results::trace::Ends;
     use crate::values::id::OpId;
     use crate::values::rng::{Ratio, Streams};
 

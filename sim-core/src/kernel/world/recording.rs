@@ -221,6 +221,7 @@ impl World<'_> {
                 Occurrence::Swizzle { node, .. } => (EventKind::Clog, Some(node)),
                 Occurrence::Churn { node, .. } => (EventKind::Churn, Some(node)),
                 Occurrence::Carried { .. } => (EventKind::Arrival, None),
+                Occurrence::Throttled { node, .. } => (EventKind::Arrival, node),
                 Occurrence::Due { .. } => (EventKind::Request, None),
                 Occurrence::Redirected { .. } => (EventKind::Redirect, None),
                 Occurrence::GiveUp { .. } => (EventKind::Patience, None),
