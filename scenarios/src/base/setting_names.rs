@@ -35,10 +35,13 @@ pub(crate) const SHORT: [(&str, &str); 18] = [
 
 /// Further short names, at the top of a file and in its matrix. On the command line they give way to the
 /// keys of a protocol.
-pub(crate) const SHORT_IN_FILES: [(&str, &str); 7] = [
+pub(crate) const SHORT_IN_FILES: [(&str, &str); 10] = [
     ("kilobyte_cost", "workload.kilobyte_cost"),
     ("payload", "workload.payload"),
     ("send_cost", "workload.send_cost"),
+    ("tcp", "workload.tcp"),
+    ("tcp_slow_start_after_idle", "workload.tcp_slow_start_after_idle"),
+    ("tcp_window", "workload.tcp_window"),
     ("warm_up", "workload.warm_up"),
     ("layout", "network.layout"),
     ("witness", "network.witness"),

@@ -1,6 +1,6 @@
-//! The benchmark model of logs and stores: request size, warm-up and further CPU costs.
+//! The benchmark model of logs and stores: request size, warm-up, further CPU costs and connections.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use schemars::JsonSchema;
 use serde::de::Error as _;
@@ -11,6 +11,12 @@ use crate::values::extras::ExtraKeys;
 use crate::values::time::{Duration, Time};
 
 const LARGEST_PAYLOAD: u64 = 1 << 20;
+
+/// Half of the largest receive buffer, `tcp_rmem`, by default in Linux 6.1. The other half is overhead.
+const USUAL_WINDOW: u64 = 3 << 20;
+
+/// From two segments to the largest window that TCP can announce (RFC 7323).
+const WINDOWS: RangeInclusive<u64> = 4_000..=1 << 30;
 
 /// Keys of `[workload]`. A problem accepts them by listing [`KEYS`](Self::KEYS) in its `MORE_KEYS`, and lists
 /// [`steady::ALL`](crate::meaning::steady::ALL) last among its metrics.
@@ -34,15 +40,54 @@ pub struct Benchmark {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) kilobyte_cost: Option<Duration>,
+    /// Whether each link is a TCP connection, with slow start, retransmission and a fair share of the uplink; default:
+    /// false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    tcp: Option<bool>,
+    /// Most unacknowledged bytes of a connection, from 4 kB to 1 GiB; default: 3 MiB, as in Linux.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "bytes::size")]
+    #[schemars(schema_with = "bytes::schema", extend("x-drawn" = false, "x-needs" = "tcp"))]
+    tcp_window: Option<u64>,
+    /// Whether a connection gives up the part of its window that it does not use; default: true, as in Linux.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "tcp"))]
+    tcp_slow_start_after_idle: Option<bool>,
 }
 
 impl Benchmark {
-    /// The keys `payload`, `warm_up`, `send_cost` and `kilobyte_cost`.
-    pub const KEYS: ExtraKeys =
-        ExtraKeys::of::<Self>(&["payload", "warm_up", "send_cost", "kilobyte_cost"]);
+    /// Its keys.
+    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
+        "payload",
+        "warm_up",
+        "send_cost",
+        "kilobyte_cost",
+        "tcp",
+        "tcp_window",
+        "tcp_slow_start_after_idle",
+    ]);
 
-    pub(crate) const NONE: Self =
-        Self { payload: None, warm_up: None, send_cost: None, kilobyte_cost: None };
+    pub(crate) const NONE: Self = Self {
+        payload: None,
+        warm_up: None,
+        send_cost: None,
+        kilobyte_cost: None,
+        tcp: None,
+        tcp_window: None,
+        tcp_slow_start_after_idle: None,
+    };
+
+    /// Returns whether a run is a benchmark: whether it has one of these keys.
+    pub fn is_set(&self) -> bool {
+        let times = self.warm_up.or(self.send_cost).or(self.kilobyte_cost);
+        self.payload.is_some() || times.is_some() || self.tcp.is_some()
+    }
+
+    /// The largest window of a connection, and whether slow start restarts; `None` if links are no connections.
+    pub(crate) fn connections(&self) -> Option<(u64, bool)> {
+        let restarts = self.tcp_slow_start_after_idle.unwrap_or(true);
+        self.tcp?.then_some((self.tcp_window.unwrap_or(USUAL_WINDOW), restarts))
+    }
 
     /// The size of a message with so many payloads.
     pub(crate) fn size(&self, bytes: u32, payloads: usize) -> u32 {
@@ -61,6 +106,12 @@ impl Benchmark {
                 "payload",
                 "this protocol does not say which messages carry requests: set Protocol::PAYLOADS"
                     .to_owned(),
+            ));
+        }
+        if let Some(window) = self.tcp_window.filter(|it| !WINDOWS.contains(it)) {
+            return Some((
+                "tcp_window",
+                format!("tcp_window is {window} bytes, but must be from 4kB to 1GiB"),
             ));
         }
         let warm_up = self.warm_up.filter(|it| *it >= load)?;

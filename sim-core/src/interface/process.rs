@@ -86,7 +86,7 @@ impl Tcp {
 
     /// The first retransmission or SYN from `now` on. Both times count from the first segment that got no answer.
     pub(crate) fn next_attempt(self, round_trip: Duration, now: Duration) -> Duration {
-        let retransmission = backoff(round_trip.saturating_add(SHORTEST_RETRANSMISSION), now);
+        let retransmission = backoff(retransmission_timeout(round_trip), now);
         if retransmission < self.timeout {
             return retransmission;
         }
@@ -98,6 +98,11 @@ impl Tcp {
             if in_this_dial.is_zero() { in_this_dial } else { backoff(FIRST_SYN, in_this_dial) };
         self.timeout.saturating_add(earlier_dials).saturating_add(syn.min(self.dial_timeout))
     }
+}
+
+/// The first retransmission timeout, on a path whose delay hardly varies.
+pub(crate) const fn retransmission_timeout(round_trip: Duration) -> Duration {
+    round_trip.saturating_add(SHORTEST_RETRANSMISSION)
 }
 
 /// The first attempt from `now` on, if the waits between attempts double.

@@ -37,7 +37,7 @@ impl Cost {
         (takes_time || benchmark.send_cost.or(benchmark.kilobyte_cost).is_some()).then(|| Self {
             send: benchmark.send_cost.unwrap_or_default(),
             kilobyte: benchmark.kilobyte_cost.unwrap_or_default(),
-            is_benchmark: benchmark != Benchmark::NONE,
+            is_benchmark: benchmark.is_set(),
             kinds: messages.iter().map(of_kind).collect(),
             request: spec.request,
             verify: spec.verify,

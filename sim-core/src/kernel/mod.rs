@@ -7,6 +7,7 @@ pub(crate) mod disk;
 pub(crate) mod verified;
 pub(crate) mod node;
 pub(crate) mod cost;
+mod tcp;
 pub(crate) mod usage;
 pub(crate) mod clients;
 pub(crate) mod sides;

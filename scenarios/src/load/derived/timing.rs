@@ -76,6 +76,9 @@ const LONGEST_PERIOD: Duration = Duration::from_secs(60);
 /// Events that a run may take for each request and node.
 const EVENTS: u64 = 20;
 
+/// The events that a message may take on average in a TCP connection.
+const BURSTS: u64 = 16;
+
 /// The limit on events grows up to this cluster size. In larger clusters it also bounds the memory of a run.
 const MOST_SCALED_NODES: u64 = 100;
 
@@ -274,6 +277,10 @@ impl Derivation<'_> {
         for key in Process::NAMES {
             keys[key] = json!(self.read::<Duration>(&format!("protocol.{key}")));
         }
+        if self.read("workload.tcp") == Some(true) && keys["peer_timeout"].is_null() {
+            // Such connections stall until Linux gives them up.
+            keys["peer_timeout"] = json!(Duration::LONGEST);
+        }
         serde_json::from_value(keys).unwrap_or_default()
     }
 
@@ -365,6 +372,9 @@ impl Derivation<'_> {
             let each = until.min(horizon).as_nanos() / cycle.max(SHORTEST_CYCLE.as_nanos());
             let per_round = u64::from(workload.clients) * EVENTS * nodes.min(MOST_SCALED_NODES);
             events = events.max(each.saturating_mul(per_round).min(i64::MAX as u64));
+        }
+        if self.read("workload.tcp") == Some(true) {
+            events = events.max(usual).saturating_mul(BURSTS).min(i64::MAX as u64);
         }
         if events > usual {
             self.assume("limits.events", json!(events), "", "from the load and the duration");

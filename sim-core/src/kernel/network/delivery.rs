@@ -213,6 +213,9 @@ impl Network {
         let standing = link.rules.iter().filter(|rule| rule.kinds.contains(packet.kind));
         let link_rules = self.link_rules.iter().filter(|other| other.concerns(packet, self.fifo));
         for rule in standing.chain(link_rules.map(|other| &other.rule)) {
+            if self.has_tcp && rule.is_below_tcp(self.checksums) {
+                continue;
+            }
             match transit.meet(rule, &mut self.queues) {
                 Act::Spares => {}
                 Act::Changes => {
@@ -264,7 +267,7 @@ impl Network {
     }
 
     /// What the link of a message adds for the whole run.
-    fn detour_of(&self, packet: &PacketInfo) -> Duration {
+    pub(super) fn detour_of(&self, packet: &PacketInfo) -> Duration {
         /// The branch of the field in which detours are drawn, beyond the sorts of link fault.
         const DETOURS: u64 = 1 << 32;
         match self.detour {

@@ -4,9 +4,9 @@
 //! links of their region: it takes a link's latency, and is lost, delayed and cut off like any other
 //! message.
 
+use super::flows::Written;
 use super::link_faults::{self, Parcel};
 use super::{World, instance_of};
-use crate::interface::benchmark::Benchmark;
 use crate::interface::problem::Answer;
 use crate::kernel::network::{Dropped, PacketInfo};
 use crate::results::trace::StepKind;
@@ -100,7 +100,7 @@ impl World<'_> {
     /// The size of a message, and how long it waits at its sender. Outside of benchmarks it costs nothing to send.
     fn size_and_wait(&mut self, message: ClientMessage) -> (u32, Duration) {
         let payloads = match message.content {
-            _ if self.benchmark == Benchmark::NONE => return (BYTES, Duration::ZERO),
+            _ if !self.is_benchmark => return (BYTES, Duration::ZERO),
             Content::Refusal(_) => return (BYTES, Duration::ZERO),
             Content::Request(op) => self.protocol.application().request_payloads(op),
             Content::Answer { slot, .. } => self.protocol.application().answer_payloads(slot),
@@ -118,6 +118,16 @@ impl World<'_> {
         self.ledger.counts.messages += 1;
         let (bytes, wait) = self.size_and_wait(message);
         self.ledger.counts.bytes += u64::from(bytes);
+        if self.has_flows() {
+            let (parcel, ready) = (self.parcel_of(message, self.event), self.now + wait);
+            return self.write_to_flow(Written {
+                parcel,
+                bytes,
+                ready,
+                held: Duration::ZERO,
+                rushed: None,
+            });
+        }
         if let Some(strike) = self.network.stopped_by(from, to) {
             return self.cut_off_client(strike, message);
         }

@@ -472,7 +472,7 @@ impl World<'_> {
             true => self.nemesis.is_over_but_for(|fault| self.is_idle(fault)),
             false => self.nemesis.is_over(),
         };
-        if is_over {
+        if is_over && !self.waits_for_flows() {
             self.reach_gst();
         }
     }

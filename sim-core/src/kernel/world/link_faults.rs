@@ -241,7 +241,8 @@ impl World<'_> {
                 Occurrence::Carried { .. } => true,
                 _ => false,
             });
-        let waiting = self.held.len() + self.throttled.len();
+        let written = self.flows.as_ref().map_or(0, |flows| flows.messages());
+        let waiting = self.held.len() + self.throttled.len() + written;
         self.ledger.counts.beyond + (waiting + arriving.count()) as u64
     }
 }

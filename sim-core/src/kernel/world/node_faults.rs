@@ -141,6 +141,10 @@ impl World<'_> {
         let start = faults.processor_free.max(self.now);
         faults.processor_free = start + signing + cost.of_sending(bytes);
         self.usage.add(Resource::Cpu, identity, start..faults.processor_free);
+        if self.flows.is_some() {
+            // Its connection takes it through the interface.
+            return faults.processor_free.since(self.now);
+        }
         let start = faults.interface_free.max(faults.processor_free);
         faults.interface_free = start + cost.transmission(bytes);
         self.usage.add(Resource::Network, identity, start..faults.interface_free);

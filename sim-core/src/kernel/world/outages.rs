@@ -45,6 +45,7 @@ impl World<'_> {
         let owned = |instance: InstanceId| victims.contains(NodeId(instance.0));
         self.queue.retain_timers(|(instance, _)| !owned(*instance));
         self.close_connections_of(owned);
+        self.close_flows_of(victims);
         for identity in victims.iter() {
             let instance = instance_of(identity);
             if self.facts.is_machine && loss == Loss::Everything {

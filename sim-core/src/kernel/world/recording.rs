@@ -229,6 +229,7 @@ impl World<'_> {
                 Occurrence::StrikeEnd { .. } => (EventKind::StrikeEnd, None),
                 Occurrence::Started { node } => (EventKind::Churn, Some(node)),
                 Occurrence::Resumed { from, .. } => (EventKind::Clog, Some(identity(from))),
+                Occurrence::Flow { .. } | Occurrence::Uplink { .. } => (EventKind::Clog, None),
                 Occurrence::Disarm => (EventKind::Disarm, None),
                 Occurrence::Gst => (EventKind::Gst, None),
             },
