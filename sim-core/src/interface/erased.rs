@@ -19,6 +19,7 @@ use crate::interface::premises::Premises;
 use crate::interface::problem::{Answer, Span};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::quorum_group::QuorumGroup;
+use crate::interface::unsent::Unsent;
 use crate::interface::voters::{VoterChange, Voters};
 use crate::values::clock::{Clock, Sway};
 use crate::values::corrections::Corrections;
@@ -307,6 +308,7 @@ pub(crate) trait ErasedMessages {
     /// How many authenticators there were in all that nodes sent to others.
     fn authenticators(&self) -> u64;
     fn batches(&mut self) -> &mut Batches;
+    fn unsent(&mut self) -> &mut Unsent;
 }
 
 /// What uses the nodes of one run: the clients, and all that looks at the history.

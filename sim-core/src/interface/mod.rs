@@ -17,6 +17,7 @@ pub mod problem;
 pub(crate) mod premises;
 pub(crate) mod quorum_group;
 pub(crate) mod voters;
+pub(crate) mod unsent;
 pub(crate) mod erased;
 pub(crate) mod stores;
 pub(crate) mod application;

@@ -1,11 +1,13 @@
 //! Clients of a run: next requests, pending operations and timeouts.
 
 mod attempts;
+mod backoff;
 mod calls;
 mod measuring;
 mod recorded;
 mod whereabouts;
 
+pub(crate) use backoff::{Backoff, Overdue};
 pub(crate) use measuring::Measured;
 pub(crate) use recorded::{Kind, LONGEST_ATTEMPT, Recorded};
 

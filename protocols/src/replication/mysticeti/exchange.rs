@@ -19,6 +19,11 @@ const MOST_SENT: usize = 256;
 /// How often in a row the time between repetitions is doubled at most, while no request waits.
 const DOUBLINGS: u32 = 4;
 
+/// Whether what a replica lacks may still be waiting here.
+fn is_congested(to: NodeId, ctx: &Context<'_>) -> bool {
+    ctx.is_congested(to, ctx.config().fetch_after)
+}
+
 impl Replica {
     /// Looks after what it lacks some time later: blocks that others sent first may still arrive.
     pub(super) fn watch_suspended(&mut self, ctx: &mut Context<'_>) {
@@ -71,6 +76,9 @@ impl Replica {
         after: Round,
         ctx: &mut Context<'_>,
     ) {
+        if is_congested(from, ctx) {
+            return;
+        }
         if blocks.is_empty()
             && let Some(last) = &self.last
         {
@@ -123,7 +131,9 @@ impl Replica {
         };
         let behind: Vec<_> = self.cluster.others(self.me).filter(|node| !has_come(*node)).collect();
         for node in &behind {
-            ctx.send(*node, Message::Repeat(Arc::clone(last)));
+            if !is_congested(*node, ctx) {
+                ctx.send(*node, Message::Repeat(Arc::clone(last)));
+            }
         }
         if !behind.is_empty() {
             self.repeats += 1;
@@ -137,6 +147,7 @@ impl Replica {
         self.on_blocks(&[block], ctx);
         if let Some(last) = self.last.as_ref().filter(|last| last.reference.round >= round)
             && from != self.me
+            && !is_congested(from, ctx)
         {
             ctx.send(from, Message::Block(Arc::clone(last)));
         }

@@ -1,11 +1,13 @@
 //! The client of an ordering protocol, and the replies that it accepts.
 
+use sim_core::benchmark::Benchmark;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::protocol::{Context, Protocol};
 use sim_core::signature::{SIGNATURE_BYTES, Signature, Signer};
 
 use super::config::Submit;
+use super::routing::Routing;
 use super::wire::{Size, Wire};
 use crate::problem::kv::Response;
 use crate::problem::log::{Command, Indication, Log};
@@ -52,6 +54,8 @@ pub struct Client {
     /// Where it submits, unless to all: the nearest replica, and then the one that answered last.
     home: Option<NodeId>,
     asked: SortedMap<OpId, Asked>,
+    /// In a benchmark, this takes the place of those two.
+    routing: Option<Box<Routing>>,
 }
 
 /// An open operation.
@@ -68,6 +72,12 @@ const fn next(replica: NodeId, cluster: Cluster) -> NodeId {
     NodeId((replica.0 + 1) % cluster.n)
 }
 
+fn flush<P: ServesClients>(routing: &mut Routing, ctx: &mut Context<'_, P>) {
+    for (replica, request) in routing.outbox.drain(..) {
+        ctx.send(replica, P::REQUEST(request));
+    }
+}
+
 impl Client {
     /// The client that this node is; `None` for a replica.
     pub(crate) fn boot<P: ServesClients>(
@@ -76,7 +86,10 @@ impl Client {
     ) -> Option<Self> {
         let client = ctx.client()?;
         let home = (submit == Some(Submit::One)).then(|| ctx.nearest(client));
-        Some(Self { home, ..Self::default() })
+        let is_benchmark = ctx.extras().settings::<Benchmark>().is_set();
+        let routing =
+            home.filter(|_| is_benchmark).map(|it| Box::new(Routing::new(it, ctx.cluster())));
+        Some(Self { home, routing, ..Self::default() })
     }
 
     /// Signs a request and submits it.
@@ -87,6 +100,10 @@ impl Client {
         ctx: &mut Context<'_, P>,
     ) {
         let request = self.request(op, command, ctx.signer());
+        if let Some(routing) = &mut self.routing {
+            routing.submit(request, ctx.elapsed());
+            return flush(routing, ctx);
+        }
         let Some(home) = self.home else { return ctx.broadcast(P::REQUEST(request)) };
         let replica = self.asked.get(&op).map_or(home, |last| next(last.replica, ctx.cluster()));
         self.asked.insert(op, Asked { replica, request, refusals: 0 });
@@ -95,6 +112,10 @@ impl Client {
 
     /// Takes what it has asked of this replica to the next. Once all have refused, it waits for its timeout.
     pub(crate) fn on_refused<P: ServesClients>(&mut self, peer: NodeId, ctx: &mut Context<'_, P>) {
+        if let Some(routing) = &mut self.routing {
+            routing.refused(peer, ctx.elapsed());
+            return flush(routing, ctx);
+        }
         let cluster = ctx.cluster();
         for (_, asked) in self.asked.iter_mut() {
             if asked.replica == peer && asked.refusals + 1 < cluster.n {
@@ -112,7 +133,14 @@ impl Client {
         faults: u32,
         ctx: &mut Context<'_, P>,
     ) {
-        if self.hear(from, reply, faults, ctx.cluster()) {
+        let is_done = match &mut self.routing {
+            Some(routing) => {
+                reply.signature.covers(PROOF, &(reply.op, reply.position))
+                    && routing.answered(reply.op, from, ctx.elapsed())
+            }
+            None => self.hear(from, reply, faults, ctx.cluster()),
+        };
+        if is_done {
             ctx.answer(reply.op, Indication::Acknowledged { position: reply.position });
         }
     }

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use sim_core::coverage::CoverageMark;
-use sim_core::id::NodeId;
+use sim_core::id::{NodeId, OpId};
 use sim_core::protocol::{Context, DiskMark};
 use sim_core::time::Duration;
 
@@ -19,6 +19,7 @@ use super::config::Config;
 use super::payload::{Payload, Stored};
 use super::signed::{Certificate, Id, Signed, Votes};
 use super::transactions::Transactions;
+use crate::problem::place;
 use crate::replication::catch_up;
 use crate::replication::pbft::message::Batch;
 
@@ -68,6 +69,8 @@ pub(super) trait Host: ServesClients<Config = Config> {
 pub(super) struct SharedMempool {
     quorum: u32,
     batches: BTreeMap<Id, Batch>,
+    /// By client: the sequence number after the last one in these batches.
+    stored_until: Vec<u32>,
     /// Its own batches that are not ordered, each with its age in timeouts.
     own: BTreeMap<Id, u32>,
     acknowledgements: Votes<Stored>,
@@ -167,6 +170,9 @@ impl SharedMempool {
             Message::Available(certificate) => {
                 return certificate.is_valid(self.quorum) && self.admit(certificate);
             }
+            // An earlier answer may still be waiting, and the replica will ask another signer.
+            Message::FetchBatches(_)
+                if ctx.is_congested(from, ctx.config().view_change_timeout) => {}
             Message::FetchBatches(ids) => {
                 let mut held: Vec<Batch> =
                     ids.iter().filter_map(|id| self.batches.get(id)).cloned().collect();
@@ -203,6 +209,7 @@ impl SharedMempool {
     fn seal<H: Host>(&mut self, transactions: &mut Transactions, ctx: &mut Context<'_, H>) {
         let batch =
             transactions.take_own(ctx.config().batch).expect("clients submit to one replica");
+        let batch = self.without_spread(batch);
         let id = Id(batch.digest());
         if batch == Batch::Null {
             return;
@@ -217,6 +224,23 @@ impl SharedMempool {
         self.acknowledge(ctx.me(), batch, ctx);
     }
 
+    /// Leaves out the requests that are in a certified batch, since their clients have asked another replica before.
+    fn without_spread(&self, batch: Batch) -> Batch {
+        let is_new = |op: OpId| self.stored_until.get(op.client.0 as usize) <= Some(&op.sequence);
+        if batch.as_slice().iter().all(|request| is_new(request.op)) {
+            return batch;
+        }
+
+        let mut fresh = BTreeSet::from_iter(batch.as_slice().iter().map(|request| request.op));
+        for certificate in self.available.iter().chain(&self.unexecuted) {
+            for request in self.batches.get(&certificate.batch).map_or(&[][..], Batch::as_slice) {
+                fresh.remove(&request.op);
+            }
+        }
+        let kept = batch.as_slice().iter().filter(|request| fresh.contains(&request.op));
+        Batch::of(&Vec::from_iter(kept.copied()))
+    }
+
     /// Stores a batch. The acknowledgement follows the write, so it leaves only when the batch is durable.
     fn acknowledge<H: Host>(&mut self, author: NodeId, batch: Batch, ctx: &mut Context<'_, H>) {
         let stored = Stored { batch: Id(batch.digest()) };
@@ -226,6 +250,10 @@ impl SharedMempool {
 
     fn store<H: Host>(&mut self, batch: Batch, ctx: &mut Context<'_, H>) {
         if self.batches.insert(Id(batch.digest()), batch.clone()).is_none() {
+            for request in batch.as_slice() {
+                let until = place(&mut self.stored_until, request.op.client.0 as usize);
+                *until = (request.op.sequence + 1).max(*until);
+            }
             ctx.persist(H::RECORD(batch));
         }
     }
@@ -242,6 +270,7 @@ impl SharedMempool {
 
     /// Sends again what may have been lost of its own batches.
     fn repeat<H: Host>(&mut self, ctx: &mut Context<'_, H>) {
+        let timeout = ctx.config().view_change_timeout;
         for (&id, age) in &mut self.own {
             *age += 1;
             let is_due = *age > 1 && (age.is_power_of_two() || age.is_multiple_of(RAREST_REPEAT));
@@ -254,7 +283,9 @@ impl SharedMempool {
                 continue;
             }
             for other in ctx.cluster().others(ctx.me()) {
-                if !self.acknowledgements.has(&Stored { batch: id }, other) {
+                if !self.acknowledgements.has(&Stored { batch: id }, other)
+                    && !ctx.is_congested(other, timeout)
+                {
                     ctx.send(other, H::MESSAGE(Message::Batch(self.batches[&id].clone())));
                 }
             }

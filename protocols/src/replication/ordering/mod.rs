@@ -24,6 +24,7 @@ pub(crate) mod wire;
 mod signed;
 mod payload;
 pub(crate) mod invariants;
+mod routing;
 pub(crate) mod client;
 pub(crate) mod transactions;
 mod mempool;

@@ -201,8 +201,7 @@ impl Derivation<'_> {
 
     /// Near the peak, queues would end timeouts that were fitted to an idle network.
     fn outlast_queues(&mut self, load: Duration) {
-        let words = "timeouts outlast the load";
-        self.assume("workload.timeout", json!(load), "", REASON);
+        let words = "timeouts of nodes outlast the load";
         for time in pace::fitted(self.entry, Duration::ZERO, load, |key| {
             self.has(&format!("protocol.{key}"))
         }) {

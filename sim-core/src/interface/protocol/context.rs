@@ -132,6 +132,15 @@ impl<P: Protocol> Context<'_, P> {
             .unwrap_or(0)
     }
 
+    /// Returns whether messages to a node have waited in this node's uplink or connection for half of `timeout`.
+    ///
+    /// Ask this before you repeat a large message after that timeout. The first copy may not have left yet, and a second
+    /// one would lengthen the queue. It is always false outside of benchmarks.
+    pub fn is_congested(&self, to: NodeId, timeout: Duration) -> bool {
+        let delay = self.stores.messages.unsent.delay(self.call.me, to, self.call.now);
+        delay.as_nanos() > timeout.as_nanos() / 2
+    }
+
     /// Returns the signing key of this node.
     #[inline]
     pub const fn signer(&self) -> Signer {

@@ -125,7 +125,7 @@ impl World<'_> {
     }
 
     /// Writes a message to its connection.
-    pub(super) fn write(&mut self, written: Written) {
+    pub(super) fn write_to_flow(&mut self, written: Written) {
         let (Parcel { from, to, .. }, now) = (written.parcel, self.now);
         // There is no connection to a node that is down, and so no bandwidth goes to it. Its host may refuse.
         if self.common.cluster.contains(to)
@@ -144,7 +144,7 @@ impl World<'_> {
         match (flow.state, flow.lost) {
             (State::Idle, _) => self.send_bursts(number),
             (State::Closed, _) => {
-                self.wait(number, now + self.network.path(from, to, now).round_trip)
+                self.wait(number, now + self.network.path(from, to, now).round_trip);
             }
             // The acknowledgement of this message would show that an earlier one is missing.
             (State::Waiting(until), Some((_, false))) => {
@@ -155,7 +155,14 @@ impl World<'_> {
             }
             _ => {}
         }
+        self.show_unsent(number);
         self.watch_uplink(from);
+    }
+
+    fn show_unsent(&mut self, number: u32) {
+        let Flow { from, to, ref written, .. } = *self.flow(number);
+        let first = written.front().map(|it| it.ready);
+        self.protocol.messages().unsent().set_first(from, to, first);
     }
 
     fn wait(&mut self, number: u32, until: Time) {
@@ -286,6 +293,7 @@ impl World<'_> {
 
         if let Some(written) = flow.written.pop_front_if(|it| u64::from(it.bytes) == flow.offset) {
             flow.offset = 0;
+            self.show_unsent(number);
             self.release_written(written);
         }
     }
@@ -376,6 +384,7 @@ impl World<'_> {
         for written in std::mem::take(&mut flow.written) {
             self.drop_written(written.parcel);
         }
+        self.show_unsent(number);
 
         if let Some(uplink) = self.flows().uplinks.get_mut(from.index()) {
             uplink.cancel(number, now);

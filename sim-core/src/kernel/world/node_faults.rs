@@ -148,6 +148,13 @@ impl World<'_> {
         let start = faults.interface_free.max(faults.processor_free);
         faults.interface_free = start + cost.transmission(bytes);
         self.usage.add(Resource::Network, identity, start..faults.interface_free);
+        if cost.is_benchmark && faults.interface_free > start {
+            self.protocol.messages().unsent().enter_uplink(
+                identity,
+                self.now,
+                faults.interface_free,
+            );
+        }
         faults.interface_free.since(self.now)
     }
 

@@ -4,6 +4,7 @@ use super::{Attempt, Occurrence, World, instance_of};
 use crate::checking::service::outages::Fate;
 use crate::interface::erased::{Input, Seen, Subject};
 use crate::interface::problem::Span;
+use crate::kernel::clients::Overdue;
 use crate::kernel::nemesis::DrawId;
 use crate::results::trace::StepKind;
 use crate::values::id::{ClientId, InstanceId, NodeId, OpId};
@@ -143,7 +144,7 @@ impl World<'_> {
             && let Some(attempt) = self.clients.attempts(op)
             && let Some(at) = self.now.checked_add(timeout)
         {
-            self.queue.set_deadline(at, Attempt { op, attempt, cause: self.event });
+            self.queue.set_deadline(at, Attempt { op, attempt, timeouts: 1, cause: self.event });
         }
         let node = self.clients.node(op);
         if !self.repeats.is_empty() {
@@ -196,10 +197,22 @@ impl World<'_> {
     #[inline(never)]
     pub(super) fn lose_patience(&mut self, attempt: Attempt) {
         self.note(InstanceId(attempt.op.client.0), 6, 0);
+        if self.backs_off(attempt) {
+            let next = Attempt { timeouts: attempt.timeouts + 1, ..attempt };
+            return self.queue.set_deadline(self.now + self.clients.patience(), next);
+        }
         self.ledger.counts.retries += 1;
         self.clients.forget_refusals(attempt.op);
         self.clients.turn(attempt.op, None);
         self.request(attempt.op);
+    }
+
+    fn backs_off(&mut self, Attempt { op, attempt, timeouts, .. }: Attempt) -> bool {
+        let Some(backoff) = self.backoffs.get_mut(op.client.0 as usize) else { return false };
+        let request = Overdue { sequence: op.sequence, attempts: attempt, timeouts };
+        let has_ended = self.clients.is_exhausted(self.now);
+        self.exploration.is_none()
+            && !backoff.repeats(request, self.clients.patience(), has_ended, self.now)
     }
 
     pub(super) fn redirect(&mut self, op: OpId, hint: NodeId) {
@@ -235,6 +248,9 @@ impl World<'_> {
         };
         let Some(asked) = self.clients.settle(op, answer, self.now) else { return };
         self.service.answered(asked, self.now);
+        if let Some(backoff) = self.backoffs.get_mut(op.client.0 as usize) {
+            backoff.answered(op.sequence, asked, self.now);
+        }
         if done {
             self.note_acknowledgement(op);
         }
