@@ -221,7 +221,7 @@ fn write_latency(point: &Point, crosses_regions: bool) -> f64 {
 fn longest_pause(point: &Point) -> Option<f64> {
     const MEAN_PAUSES: f64 = 12.0;
     let load = point.simulation.workload();
-    let pause = MEAN_PAUSES * load.rate?.interval(1).as_millis_f64();
+    let pause = MEAN_PAUSES * load.rate?.interval(point.client_batch()).as_millis_f64();
     Some(pause.min(load.deadline.unwrap_or(load.timeout).as_millis_f64() / 2.0))
 }
 

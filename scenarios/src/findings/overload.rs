@@ -79,5 +79,9 @@ fn exceeds_workers(point: &Point) -> bool {
 fn exceeds_processors(point: &Point) -> bool {
     let setup = point.simulation.setup();
     let work = setup.cost.receive.as_nanos().saturating_mul(setup.nodes.into());
-    point.simulation.workload().rate.is_some_and(|rate| rate.interval(1).as_nanos() <= work)
+    point
+        .simulation
+        .workload()
+        .rate
+        .is_some_and(|rate| rate.interval(point.client_batch()).as_nanos() <= work)
 }

@@ -14,8 +14,11 @@ pub(crate) const RATE: &str = "workload.rate";
 /// Why a setting of a curve was derived.
 pub(crate) const REASON: &str = "for a curve";
 
-/// The requests that the measured time should have at the peak: random arrivals then vary by under 2 %.
-pub(crate) const REQUESTS: u64 = 5_000;
+/// The operations that the measured time should have at the peak. Random arrivals then vary by under 2 %. The batches
+/// of clients are evenly spaced, so fewer are enough.
+pub(crate) const fn operations(client_batch: u32) -> u64 {
+    if client_batch > 1 { 500 } else { 5_000 }
+}
 
 /// The lowest rate that a scenario can have.
 #[cfg(feature = "command-line")]

@@ -164,6 +164,12 @@ fn resolved_of(document: &Document) -> Json {
 }
 
 impl Point {
+    /// The requests that one operation of a client stands for.
+    pub(crate) fn client_batch(&self) -> u32 {
+        let load = serde_json::to_value(self.simulation.load()).unwrap_or_default();
+        load["client_batch"].as_u64().map_or(1, |count| count as u32)
+    }
+
     /// Whether its runs measure the outage of single clients, since a partition can separate them.
     pub(crate) fn has_client_outage(&self) -> bool {
         let metrics = super::placement::metrics(self.entry, self.simulation.as_ref());

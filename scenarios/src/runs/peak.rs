@@ -17,7 +17,7 @@ use super::capacity::{self, LEAST, at_rate, is_carried_in, value};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{
-    CURVE, LOWEST_RATE, REASON, REQUESTS, Search, TimeoutChange, WHOLE_RATES, rounded,
+    CURVE, LOWEST_RATE, REASON, Search, TimeoutChange, WHOLE_RATES, operations, rounded,
 };
 use crate::load::label::with_protocol;
 use crate::load::pace::{timeouts, usual_round_trip};
@@ -48,7 +48,8 @@ pub(crate) fn highest_rate(point: &Point) -> f64 {
     let workload = point.simulation.workload();
     let lasts =
         workload.until.unwrap_or(point.simulation.setup().horizon).saturating_sub(workload.start);
-    round((MOST_REQUESTS * 1e3 / lasts.as_millis_f64()).min(1e9), 2)
+    let requests = MOST_REQUESTS * f64::from(point.client_batch());
+    round((requests * 1e3 / lasts.as_millis_f64()).min(1e9), 2)
 }
 
 /// A rate to so many digits.
@@ -95,6 +96,7 @@ pub(crate) fn search(
         probe,
         on_trial,
         seconds,
+        batch: point.client_batch().into(),
         latency: None,
         answers: false,
     };
@@ -136,7 +138,7 @@ pub(crate) fn search(
 
         if let Some((from, to)) = carried.zip(beyond) {
             // About half of the load is warm-up.
-            let wanted = REQUESTS as f64 / (to * seconds / 2.0);
+            let wanted = operations(point.client_batch()) as f64 / (trials.operations(to) / 2.0);
             if can_stretch && wanted > 1.5 {
                 return Ok(longer(wanted.min(16.0)));
             }
@@ -165,6 +167,8 @@ struct Trials<'a> {
     on_trial: &'a (dyn Fn(f64) + Sync),
     /// The length of the load.
     seconds: f64,
+    /// The requests of one operation.
+    batch: f64,
     /// The longest latency at the highest rate that was carried, in seconds.
     latency: Option<f64>,
     /// Whether the service is known to answer.
@@ -172,6 +176,11 @@ struct Trials<'a> {
 }
 
 impl Trials<'_> {
+    /// The operations of a whole load at this rate.
+    fn operations(&self, rate: f64) -> f64 {
+        rate * self.seconds / self.batch
+    }
+
     /// The highest rate that is carried, between one that is and one that is not. Rates well below what an overloaded
     /// run has `answered` need no run.
     fn narrow(&mut self, (mut from, mut to): (f64, f64), answered: f64) -> Result<f64, Error> {
@@ -258,7 +267,7 @@ impl Trials<'_> {
             if is_overloaded {
                 // It stands for a whole run that fell behind.
                 outcome.metrics.carried_ratio = Measure::Value(0.0);
-                outcome.metrics.ops_count = Measure::Value(rate * self.seconds / 2.0);
+                outcome.metrics.ops_count = Measure::Value(self.operations(rate) / 2.0);
             }
             has_ended_early |= is_overloaded;
             outcomes.push(outcome);
@@ -318,14 +327,14 @@ impl Trials<'_> {
         }
         let nodes = u64::from(setup.nodes);
         let of_requests =
-            ((rate * self.seconds) as u64).saturating_mul(20 * nodes + 4 * nodes * nodes);
+            (self.operations(rate) as u64).saturating_mul(20 * nodes + 4 * nodes * nodes);
         of_requests.saturating_add(IDLE_EVENTS).min(setup.limits.events)
     }
 
     /// Ends the search if a light load gets no answers either, with all the time that the scenario allows for them. A
     /// service that only starts slowly goes on, and gets a longer load.
     fn require_answers(&mut self) -> Result<(), Error> {
-        let rate = round(FEW_REQUESTS / self.seconds, 2);
+        let rate = round(FEW_REQUESTS * self.batch / self.seconds, 2);
         let changes =
             [("limits.events", json!(self.most_events(rate))), ("workload.warm_up", json!("0s"))];
         let point = at_rate(self.point, rate, &changes)?;
@@ -360,7 +369,7 @@ impl Trials<'_> {
             if is_calm { Duration::ZERO } else { workload.start + warm_up.unwrap_or_default() };
         Some(Growth {
             from: Time::ZERO + from,
-            slack: (rate * seconds).max(100.0),
+            slack: (rate * seconds / self.batch).max(100.0),
             lowest: None,
             is_certain: false,
         })

@@ -12,6 +12,10 @@ use crate::values::time::{Duration, Time};
 
 const LARGEST_PAYLOAD: u64 = 1 << 20;
 
+/// The most requests in the batch of a client, and the most bytes.
+const LARGEST_BATCH: u32 = 100_000;
+const LARGEST_OPERATION: u64 = 16 << 20;
+
 /// Half of the largest receive buffer, `tcp_rmem`, by default in Linux 6.1. The other half is overhead.
 const USUAL_WINDOW: u64 = 3 << 20;
 
@@ -40,6 +44,15 @@ pub struct Benchmark {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) kilobyte_cost: Option<Duration>,
+    /// Cores of a node. One runs the protocol, and all others verify signatures; default: 1, which does both.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub(crate) cores: Option<u32>,
+    /// Requests that a client sends together, with one signature and one answer; default: 1. `rate`, `payload`, `batch`
+    /// and throughputs are still of single requests, but other metrics count the batches.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 100_000), extend("x-drawn" = false))]
+    client_batch: Option<u32>,
     /// Whether each link is a TCP connection, with slow start, retransmission and a fair share of the uplink; default:
     /// false.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,6 +75,8 @@ impl Benchmark {
         "warm_up",
         "send_cost",
         "kilobyte_cost",
+        "cores",
+        "client_batch",
         "tcp",
         "tcp_window",
         "tcp_slow_start_after_idle",
@@ -72,6 +87,8 @@ impl Benchmark {
         warm_up: None,
         send_cost: None,
         kilobyte_cost: None,
+        cores: None,
+        client_batch: None,
         tcp: None,
         tcp_window: None,
         tcp_slow_start_after_idle: None,
@@ -80,7 +97,21 @@ impl Benchmark {
     /// Returns whether a run is a benchmark: whether it has one of these keys.
     pub fn is_set(&self) -> bool {
         let times = self.warm_up.or(self.send_cost).or(self.kilobyte_cost);
-        self.payload.is_some() || times.is_some() || self.tcp.is_some()
+        self.payload.is_some()
+            || times.is_some()
+            || self.tcp.is_some()
+            || self.cores.or(self.client_batch).is_some()
+    }
+
+    /// Returns the requests that one operation of a client stands for.
+    #[inline]
+    pub fn client_batch(&self) -> u32 {
+        self.client_batch.unwrap_or(1).max(1)
+    }
+
+    /// The size of their payloads.
+    pub(crate) fn operation_bytes(&self) -> u64 {
+        self.payload.unwrap_or(0) * u64::from(self.client_batch())
     }
 
     /// The largest window of a connection, and whether slow start restarts; `None` if links are no connections.
@@ -91,8 +122,22 @@ impl Benchmark {
 
     /// The size of a message with so many payloads.
     pub(crate) fn size(&self, bytes: u32, payloads: usize) -> u32 {
-        let all = self.payload.unwrap_or(0).saturating_mul(payloads as u64);
+        let all = self.operation_bytes().saturating_mul(payloads as u64);
         bytes.saturating_add(u32::try_from(all).unwrap_or(u32::MAX))
+    }
+
+    fn batch_error(&self, count: u32, config: &dyn erased_serde::Serialize) -> Option<String> {
+        let batch = serde_json::to_value(config).ok()?["batch"].as_u64().unwrap_or(u64::MAX);
+        let reason = if !(1..=LARGEST_BATCH).contains(&count) {
+            format!("must be between 1 and {LARGEST_BATCH}")
+        } else if self.operation_bytes() > LARGEST_OPERATION {
+            "so many payloads take more than 16MiB; lower client_batch".to_owned()
+        } else if batch < count.into() {
+            format!("a proposal holds only {batch} requests; raise batch to {count} or a multiple")
+        } else {
+            return None;
+        };
+        Some(format!("client_batch is {count}, but {reason}"))
     }
 
     /// The key that cannot be used with a load of this length, and why.
@@ -100,7 +145,14 @@ impl Benchmark {
         &self,
         load: Duration,
         counts_payloads: bool,
+        config: &dyn erased_serde::Serialize,
     ) -> Option<(&'static str, String)> {
+        if self.cores == Some(0) {
+            return Some(("cores", "cores is 0, but must be at least 1".to_owned()));
+        }
+        if let Some(reason) = self.client_batch.and_then(|count| self.batch_error(count, config)) {
+            return Some(("client_batch", reason));
+        }
         if self.payload.is_some() && !counts_payloads {
             return Some((
                 "payload",

@@ -185,6 +185,8 @@ pub(crate) struct Clients {
     left_out: NodeSet,
     /// When the warm-up ends.
     pub(crate) warm: Option<Time>,
+    /// The requests that one operation stands for.
+    pub(crate) batch: u32,
 }
 
 /// A request as the judge of the service sees it.
@@ -267,6 +269,7 @@ impl Clients {
             calls: None,
             left_out: NodeSet::EMPTY,
             warm: None,
+            batch: 1,
         }
     }
 
@@ -366,7 +369,7 @@ impl Clients {
         let start = Time::ZERO + self.workload.start.saturating_add(ready);
         let pause = match (self.workload.rate, self.workload.arrivals) {
             (None, _) => Duration::ZERO,
-            (Some(rate), Arrivals::Even) => rate.interval(1) * u64::from(client.0),
+            (Some(rate), Arrivals::Even) => rate.interval(self.batch) * u64::from(client.0),
             (Some(_), Arrivals::Poisson) => self.pause(client)?,
         };
         let first = start.checked_add(pause)?;
@@ -380,7 +383,7 @@ impl Clients {
 
     /// The pause before the next request of an open loop.
     fn pause(&mut self, client: ClientId) -> Option<Duration> {
-        let mean = self.workload.rate?.interval(self.workload.clients);
+        let mean = self.workload.rate?.interval(self.workload.clients.saturating_mul(self.batch));
         Some(match self.workload.arrivals {
             Arrivals::Even => mean,
             Arrivals::Poisson => {

@@ -16,6 +16,8 @@ pub(crate) struct Cost {
     kinds: Vec<Duration>,
     request: Duration,
     verify: Duration,
+    /// The cores that only verify signatures.
+    pub(crate) verifiers: u64,
     pub(crate) sign: Duration,
     bytes_per_second: Option<u64>,
     /// Whether nothing is paid for twice: a node knows what it says to itself, and what it verified.
@@ -41,6 +43,7 @@ impl Cost {
             kinds: messages.iter().map(of_kind).collect(),
             request: spec.request,
             verify: spec.verify,
+            verifiers: benchmark.cores.map_or(0, |cores| cores.saturating_sub(1).into()),
             sign: spec.sign,
             bytes_per_second: spec.bytes_per_second,
             is_once: setup.has(Correction::CostsOnce),
@@ -58,8 +61,11 @@ impl Cost {
         match input {
             Input::Message(from, _) if self.is_once && from == node => Duration::ZERO,
             Input::Message(_, message) => {
+                let verifies = !self.verify.is_zero() && self.verifiers == 0;
+                let signatures =
+                    if verifies { self.unverified(message, messages, verified) } else { 0 };
                 self.kinds[message.kind()]
-                    + self.of_verifying(message, messages, verified)
+                    + self.verify * signatures
                     + self.of_bytes(|| messages.bytes(message))
             }
             Input::Request(..) => self.request,
@@ -75,22 +81,26 @@ impl Cost {
         }
     }
 
-    fn of_verifying(
+    /// For how long so many signatures occupy all verifying cores, and the least time that they take. A single
+    /// signature is no faster on many cores.
+    pub(crate) fn on_verifiers(&self, signatures: u64) -> [Duration; 2] {
+        let work = (self.verify * signatures).as_nanos().div_ceil(self.verifiers);
+        [Duration::from_nanos(work), self.verify * signatures.div_ceil(self.verifiers)]
+    }
+
+    /// The signatures of a message that its receiver has not verified before.
+    pub(crate) fn unverified(
         &self,
         message: MessageId,
         messages: &dyn ErasedMessages,
         verified: &mut VerifiedRequests,
-    ) -> Duration {
-        if self.verify.is_zero() {
-            return Duration::ZERO;
-        }
-
+    ) -> u64 {
         let mut known = 0;
         if self.is_once {
             known = messages.verified_before(message);
             messages.signed_requests(message, &mut |op| known += u32::from(!verified.insert(op)));
         }
-        self.verify * u64::from(messages.signatures(message).saturating_sub(known))
+        messages.signatures(message).saturating_sub(known).into()
     }
 
     /// The CPU time for a size, which is computed only if it has a cost.

@@ -125,6 +125,11 @@ impl Ledger {
         self.operations.warm = warm;
     }
 
+    /// Throughput is of requests, of which each operation has so many.
+    pub(crate) fn count_each_operation_as(&mut self, requests: u32) {
+        self.operations.batch = requests.into();
+    }
+
     /// A fault ends, or a node restarts.
     pub(crate) const fn recover(&mut self) {
         self.is_starting = false;

@@ -13,6 +13,8 @@ pub(crate) enum Resource {
     Cpu,
     Network,
     Disk,
+    /// The cores that only verify signatures, all together.
+    Verifiers,
 }
 
 /// The union of the periods in which a resource is busy.
@@ -23,7 +25,7 @@ struct Busy {
 }
 
 impl Busy {
-    const IDLE: [Self; 3] = [Self { total: Duration::ZERO, until: Time::ZERO }; 3];
+    const IDLE: [Self; 4] = [Self { total: Duration::ZERO, until: Time::ZERO }; 4];
 
     fn add(&mut self, from: Time, to: Time) {
         if to > self.until {
@@ -36,9 +38,9 @@ impl Busy {
 pub(crate) struct Usage {
     /// Empty if nothing is measured.
     pub(crate) window: Range<Time>,
-    nodes: Vec<[Busy; 3]>,
+    nodes: Vec<[Busy; 4]>,
     /// Where the leader rotates, the role can be saturated although no node is.
-    leader: [Busy; 3],
+    leader: [Busy; 4],
     /// The node that became leader last.
     pub(crate) leading: Option<NodeId>,
 }
@@ -78,7 +80,10 @@ impl Usage {
             return Vec::new();
         }
         let (mut replica, mut disk, mut client) = ([0; 2], 0, 0);
-        let nanos = |all: &[Busy; 3]| all.map(|it| it.total.as_nanos());
+        let nanos = |all: &[Busy; 4]| {
+            let [cpu, network, disk, verifiers] = all.map(|it| it.total.as_nanos());
+            [cpu.max(verifiers), network, disk]
+        };
         for (node, busy) in (0..).map(NodeId).zip(&self.nodes) {
             let [cpu, network, syncs] = nanos(busy);
             disk = disk.max(syncs);

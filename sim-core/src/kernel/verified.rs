@@ -1,6 +1,9 @@
-//! The requests whose signatures a node has verified, so that it pays for each once.
+//! The requests whose signatures a node has verified, so that it pays for each once, and its cores for that.
+
+use std::collections::VecDeque;
 
 use crate::values::id::{Incarnation, OpId};
+use crate::values::time::Time;
 
 /// A cache in the memory of one node.
 #[derive(Default)]
@@ -8,13 +11,17 @@ pub(crate) struct VerifiedRequests {
     incarnation: Incarnation,
     /// By client, one bit for each sequence number.
     bits: Vec<Vec<u64>>,
+    /// When the cores that only verify are free.
+    pub(crate) cores_free: Time,
+    /// When they have verified each input that waits for the first core.
+    pub(crate) ready: VecDeque<Time>,
 }
 
 impl VerifiedRequests {
     /// Returns the cache, which is empty if the node has restarted since its last use.
     pub(crate) fn of_life(&mut self, incarnation: Incarnation) -> &mut Self {
         if self.incarnation != incarnation {
-            *self = Self { incarnation, bits: Vec::new() };
+            *self = Self { incarnation, ..Self::default() };
         }
         self
     }

@@ -354,7 +354,9 @@ impl<P: Protocol> Experiment<P> {
             self.workload.until.unwrap_or(self.setup.horizon).saturating_sub(self.workload.start);
         let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
             .or_else(|| P::load_error(&self.config, &self.load))
-            .or_else(|| extras.settings::<Benchmark>().error(lasts, P::PAYLOADS.is_some()))
+            .or_else(|| {
+                extras.settings::<Benchmark>().error(lasts, P::PAYLOADS.is_some(), &self.config)
+            })
             .or_else(|| extras.get::<GivingUp>()?.error(&self.workload))
             .or_else(|| extras.get::<Placement>()?.error(&self.setup, self.workload.clients));
         let known = Known {

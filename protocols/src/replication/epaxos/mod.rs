@@ -146,7 +146,11 @@ impl Epaxos {
     /// Takes a command of a client, and proposes it when the batch is full or its time is over.
     fn collect(&mut self, operation: Operation, ctx: &mut Context<'_>) {
         self.sessions.enter(operation.op);
-        match self.batch.add(operation, ctx.config().batch, ctx.config().batch_delay) {
+        match self.batch.add(
+            operation,
+            ctx.operations(ctx.config().batch),
+            ctx.config().batch_delay,
+        ) {
             Due::Now => self.propose_collected(ctx),
             Due::After(delay) => ctx.set_timer(Timer::Batch, delay),
             Due::Set => {}

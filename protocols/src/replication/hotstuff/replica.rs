@@ -433,7 +433,11 @@ impl Replica {
         }
         self.proposed = view;
         let tail = self.branch(self.high.block.id(), self.committed.view);
-        let batch = self.transactions.offer(ctx.config().batch, tail.map(|it| &it.batch), ctx);
+        let batch = self.transactions.offer(
+            ctx.operations(ctx.config().batch),
+            tail.map(|it| &it.batch),
+            ctx,
+        );
         let block = Arc::new(Block::new(view, Arc::clone(&self.high), batch, ctx.signer()));
         self.add(Arc::clone(&block), ctx);
         // Only votes count, so a second proposal after a crash does no harm.

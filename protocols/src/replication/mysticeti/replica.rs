@@ -330,7 +330,7 @@ impl Replica {
         if rank == 0 {
             ctx.announce(ProtocolEvent::Leader { term: round });
         }
-        let mut own = self.transactions.take_own(ctx.config().batch);
+        let mut own = self.transactions.take_own(ctx.operations(ctx.config().batch));
         if let Some(batch) = own.as_mut().filter(|it| self.has_retries && **it != Batch::Null) {
             let under_way = self.under_way(&parents);
             let fresh = batch.as_slice().iter().filter(|it| !under_way.contains(&it.op));
@@ -340,7 +340,7 @@ impl Replica {
             0 => self.batch(rank as u32, &parents, ctx),
             _ => self.even_share(round, &parents, ctx),
         });
-        ctx.count_batch(batch.as_slice().len() >= ctx.config().batch as usize);
+        ctx.count_batch(batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize);
 
         let block = Arc::new(Block::new(round, parents, batch, ctx.signer()));
         self.add(Arc::clone(&block), ctx);
@@ -353,7 +353,7 @@ impl Replica {
     /// The requests for its block. All replicas have the same ones: the first of a round's leaders takes
     /// those that wait longest, the replica after it the next ones, and so on.
     fn batch(&self, rank: u32, parents: &[Reference], ctx: &Context<'_>) -> Batch {
-        let most = ctx.config().batch;
+        let most = ctx.operations(ctx.config().batch);
         // Under a low load, only the leader needs to know what is under way.
         if self.transactions.share(rank, most, &BTreeSet::new()) == Batch::Null {
             return Batch::Null;
@@ -368,7 +368,7 @@ impl Replica {
         let active: Vec<NodeId> = self.cluster.nodes().filter(is_active).collect();
 
         let under_way = self.under_way(parents);
-        self.transactions.select(ctx.config().batch, |op| {
+        self.transactions.select(ctx.operations(ctx.config().batch), |op| {
             let turn = u64::from(op.client.0) + u64::from(op.sequence) + round / ROUNDS_OF_SHARE;
             active[turn as usize % active.len()] == self.me && !under_way.contains(&op)
         })

@@ -67,7 +67,7 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
             return self.layer.mempool.offer(pending);
         }
 
-        let most = self.config().batch;
+        let most = self.operations(self.config().batch);
         let pending = pending.flat_map(|it| it.requests().as_slice()).map(|request| request.op);
         let batch = self.layer.transactions.next(most, &pending.collect());
         // A protocol may ask only to learn that nothing is new.

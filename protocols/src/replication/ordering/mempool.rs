@@ -142,7 +142,7 @@ impl SharedMempool {
         transactions: &mut Transactions,
         ctx: &mut Context<'_, H>,
     ) {
-        if transactions.untaken() >= ctx.config().batch as usize {
+        if transactions.untaken() >= ctx.operations(ctx.config().batch) as usize {
             self.stop(Timer::Seal, ctx);
             self.seal(transactions, ctx);
         } else {
@@ -207,8 +207,9 @@ impl SharedMempool {
 
     /// Sends the waiting requests of its own clients as one batch.
     fn seal<H: Host>(&mut self, transactions: &mut Transactions, ctx: &mut Context<'_, H>) {
-        let batch =
-            transactions.take_own(ctx.config().batch).expect("clients submit to one replica");
+        let batch = transactions
+            .take_own(ctx.operations(ctx.config().batch))
+            .expect("clients submit to one replica");
         let batch = self.without_spread(batch);
         let id = Id(batch.digest());
         if batch == Batch::Null {

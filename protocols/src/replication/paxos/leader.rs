@@ -137,7 +137,7 @@ impl<M: Machine> Paxos<M> {
         if let Role::Leader(leader) = &mut self.role
             && leader.proposed.insert(op)
         {
-            let (most, delay) = (ctx.config().batch, ctx.config().batch_delay);
+            let (most, delay) = (ctx.operations(ctx.config().batch), ctx.config().batch_delay);
             if most == 1 {
                 return self.propose(value, ctx);
             }

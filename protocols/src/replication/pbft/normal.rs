@@ -52,7 +52,7 @@ impl<M: Machine> Replica<M> {
     /// that is not full goes out only if nothing is under way: so batches fill under load and cost
     /// no time without (section 5.1.4 of the thesis bounds what is under way alike).
     pub(super) fn propose(&mut self, ctx: &mut Context<'_, M>) {
-        let most = ctx.config().batch as usize;
+        let most = ctx.operations(ctx.config().batch) as usize;
         while self.active && self.leads(ctx) && self.assigned < self.log.high() {
             let waiting = self.requests.unseen();
             if waiting == 0 || (waiting < most && self.assigned > self.executed) {

@@ -247,7 +247,7 @@ impl<M: Machine> Raft<M> {
         if self.batch.has(|(known, _)| *known == op) {
             return;
         }
-        let (most, delay) = (ctx.config().batch, ctx.config().batch_delay);
+        let (most, delay) = (ctx.operations(ctx.config().batch), ctx.config().batch_delay);
         if most == 1 {
             self.append(Payload::Command { op, command }, ctx);
             return self.sessions.await_answer(op);

@@ -335,9 +335,11 @@ impl Replica {
         ctx.announce(ProtocolEvent::Leader { term: height + u64::from(round) });
         let (batch, valid) = match &self.valid {
             Some((batch, valid)) => (batch.clone(), Some(Arc::clone(valid))),
-            None => (self.transactions.next(ctx.config().batch, &BTreeSet::new()), None),
+            None => {
+                (self.transactions.next(ctx.operations(ctx.config().batch), &BTreeSet::new()), None)
+            }
         };
-        ctx.count_batch(batch.as_slice().len() >= ctx.config().batch as usize);
+        ctx.count_batch(batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize);
         let signature = ctx.signer().sign("proposal", &());
         let mut proposal = Proposal { height, round, batch, valid, signature };
         proposal.signature = ctx.signer().sign("proposal", &proposal.claim());

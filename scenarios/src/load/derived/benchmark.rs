@@ -8,10 +8,13 @@ use sim_core::setup::{CostSpec, MAX_NODES, NetworkSpec};
 use sim_core::time::Duration;
 
 use super::{Assumed, DEFAULT, Derivation, times};
-use crate::base::document::{items, text_of};
-use crate::load::curve::{self, CURVE, REASON, REQUESTS, Search};
+use crate::base::document::{items, take_at, text_of};
+use crate::load::curve::{self, CURVE, REASON, Search};
 use crate::load::defaults::schemas;
 use crate::load::pace;
+
+/// The keys of `[workload]` that only a benchmark has.
+const KEYS: [&str; 5] = ["payload", "warm_up", "client_batch", "cores", "tcp"];
 
 const PLACEMENT: &str = "workload.client_placement";
 
@@ -38,13 +41,17 @@ fn rounded_up(time: Duration) -> Duration {
 }
 
 impl Derivation<'_> {
+    /// The requests that one operation of a client stands for.
+    pub(super) fn client_batch(&self) -> u32 {
+        self.read("workload.client_batch").unwrap_or(1).max(1)
+    }
+
     /// What holds for every benchmark, whether it is a curve, a comparison or a sweep.
     pub(super) fn benchmark(&mut self) {
         let is_set = |path: &str, value: &str| self.root.at(path).and_then(text_of) == Some(value);
         let is_spread = is_set("protocol.submit", "one") || is_set("protocol.mempool", "shared");
         let is_measured = curve::is_asked(self.root)
-            || self.has("workload.payload")
-            || self.has("workload.warm_up");
+            || KEYS.iter().any(|key| self.has(&format!("workload.{key}")));
         if !(is_measured || is_spread) || !self.entry.metrics.contains(&steady::THROUGHPUT.metric) {
             return;
         }
@@ -57,9 +64,28 @@ impl Derivation<'_> {
             self.one_client_for_each_node(nodes);
         }
 
+        if self.client_batch() > 1 && trial.workload().rate.is_some() {
+            // The number of requests in a second would otherwise vary as much as that of the few batches.
+            self.assume(
+                "workload.arrivals",
+                json!("even"),
+                "evenly spaced client batches",
+                "from client_batch",
+            );
+        }
+
         // These two defaults can decide a ranking. A curve names them below its table.
         let mut named = Vec::new();
         if let Some(batch) = json!(trial.config())["batch"].as_u64() {
+            let is_default = self.root.at("protocol.batch").is_none_or(|it| it.origin == Origin(0))
+                && !curve::is_asked(self.root)
+                && !self.has("corrections");
+            // By default a proposal has room for as many operations as without client batches.
+            let batch = batch * u64::from(if is_default { self.client_batch() } else { 1 });
+            if is_default && self.client_batch() > 1 {
+                take_at(self.root, "protocol.batch");
+                self.assume("protocol.batch", json!(batch), "", "from client_batch");
+            }
             named.push(("protocol.batch", format!("batches of up to {batch}")));
         }
         if schemas(self.entry).contains_key("submit") && !is_spread {
@@ -110,7 +136,9 @@ impl Derivation<'_> {
         }
         let [trip, sync] = self.exchange();
         let exchange = trip.saturating_add(sync);
-        let each = self.time_of_request(load["payload"].as_u64().unwrap_or(0), trial.setup().nodes);
+        let client_batch = u64::from(self.client_batch());
+        let payload = load["payload"].as_u64().unwrap_or(0) * client_batch;
+        let each = self.time_of_request(payload, trial.setup().nodes);
 
         let faults = self.root.get("fault").map_or(0, |it| items(it).len());
         for place in 0..faults {
@@ -119,7 +147,7 @@ impl Derivation<'_> {
         // Timeouts, which last several exchanges, set the pace under faults.
         let step =
             if faults > 0 { times(exchange, 4).max(Duration::from_millis(600)) } else { exchange };
-        let step = step.max(times(each, REQUESTS / EXCHANGES[1]));
+        let step = step.max(times(each, curve::operations(self.client_batch()) / EXCHANGES[1]));
         let step = times(step, Search::of(self.root.get(CURVE)).stretch.max(1).into());
         let [warm_up, measured] = EXCHANGES.map(|count| rounded_up(times(step, count)));
         self.assume("workload.warm_up", json!(warm_up), "", REASON);
@@ -143,6 +171,7 @@ impl Derivation<'_> {
             (times(exchange, EXCHANGES_OF_BATCH).as_nanos() / each.as_nanos())
                 .clamp(100, 1_000_000),
         );
+        let batch = (batch * client_batch).min(1_000_000_000);
         for (key, words) in [
             ("batch", format!("batches of up to {batch}")),
             ("max_entries_per_append", String::new()),

@@ -176,7 +176,7 @@ impl Derivation<'_> {
 
         self.end_repetitions();
         let faults_end = self.end_of_faults(nodes, moment.max);
-        let gap = workload.rate.map_or(workload.think, |rate| rate.interval(1));
+        let gap = workload.rate.map_or(workload.think, |rate| rate.interval(self.client_batch()));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
         let after = after.max(self.wait_of_connected_client(timeout));
         let after = after.max(self.wait_of_driver(trial.as_ref()));
@@ -354,9 +354,9 @@ impl Derivation<'_> {
         let usual = Limits::default().events;
         let mut events = released;
         if crate::load::defaults::edition(self.root).is_none_or(|it| it >= Edition::V4) {
-            let at_rate = workload
-                .rate
-                .map(|it| until.min(horizon).as_nanos() / it.interval(1).as_nanos().max(1));
+            let at_rate = workload.rate.map(|it| {
+                until.min(horizon).as_nanos() / it.interval(self.client_batch()).as_nanos().max(1)
+            });
             let asked = at_rate.into_iter().chain(workload.requests.map(u64::from)).min();
             let requests = asked.unwrap_or(0).max(workload.operations.len() as u64);
             let nodes = nodes.min(MOST_SCALED_NODES);
@@ -485,7 +485,8 @@ impl Derivation<'_> {
         let settled =
             rounded_up(workload.start + times(timeout.max(period).max(SECOND), 2), SECOND);
         let counted = workload.rate.zip(workload.requests).map(|(rate, count)| {
-            workload.start + times(rate.interval(1), count.saturating_sub(1).into())
+            workload.start
+                + times(rate.interval(self.client_batch()), count.saturating_sub(1).into())
         });
         let given = workload.operations.iter().map(|it| it.at).max();
         let end =

@@ -124,12 +124,19 @@ impl<P: Protocol> Context<'_, P> {
         }
     }
 
-    /// Returns the size of each value that clients write: the workload's `payload`, or 0.
+    /// Returns the size of each value that clients write: the workload's `payload` times its `client_batch`, or 0.
     pub fn payload(&self) -> u64 {
-        self.extras()
-            .get::<crate::interface::benchmark::Benchmark>()
-            .and_then(|it| it.payload)
-            .unwrap_or(0)
+        self.stores.messages.benchmark.operation_bytes()
+    }
+
+    /// Returns how many operations hold so many requests, but at least one. An operation stands for the workload's
+    /// `client_batch` requests, so pass each limit on a batch through this.
+    #[inline]
+    pub fn operations(&self, requests: u32) -> u32 {
+        match self.stores.messages.benchmark.client_batch() {
+            1 => requests,
+            each => (requests / each).max(1),
+        }
     }
 
     /// Returns whether messages to a node have waited in this node's uplink or connection for half of `timeout`.

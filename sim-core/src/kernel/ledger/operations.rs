@@ -28,6 +28,8 @@ pub(super) struct Operations {
     pub(super) start_up_ends: Option<Time>,
     /// When the warm-up ends.
     pub(super) warm: Option<Time>,
+    /// The requests that one operation stands for.
+    pub(super) batch: f64,
 }
 
 impl Default for Operations {
@@ -43,6 +45,7 @@ impl Default for Operations {
             calm: None,
             start_up_ends: Some(Time::ZERO),
             warm: None,
+            batch: 1.0,
         }
     }
 }
@@ -165,7 +168,7 @@ impl Operations {
     pub(super) fn throughput(&self, [from, to]: [Time; 2]) -> Measure {
         let ended = self.latencies.iter().filter_map(|(start, it)| start.checked_add(*it));
         let answers = ended.filter(|at| (from..=to).contains(at)).count();
-        Measure::Value(answers as f64 * 1e9 / to.since(from).as_nanos() as f64)
+        Measure::Value(answers as f64 * self.batch * 1e9 / to.since(from).as_nanos() as f64)
     }
 
     /// The slope of the cumulative answers in the steady state of a load that ends at `to`.
@@ -175,7 +178,7 @@ impl Operations {
         };
         let ended = self.latencies.iter().filter_map(|(start, it)| start.checked_add(*it));
         let answers = ended.fold(0.0, |sum, at| sum + weight(at, [from, to]));
-        Measure::Value(answers * 1e9 / to.since(from).as_nanos() as f64)
+        Measure::Value(answers * self.batch * 1e9 / to.since(from).as_nanos() as f64)
     }
 
     /// The time until the last answer; not over while somebody waits.

@@ -133,6 +133,8 @@ impl World<'_> {
         let warm = self.benchmark.warm_up.map(|it| self.clients.start() + it);
         self.ledger.warm_up_until(warm);
         self.clients.warm = warm;
+        self.clients.batch = self.benchmark.client_batch();
+        self.ledger.count_each_operation_as(self.clients.batch);
         if self.facts.metrics.contains(&steady::THROUGHPUT.metric)
             && let Some([from, to]) = self.clients.load_span(self.horizon)
         {

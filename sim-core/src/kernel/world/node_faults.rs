@@ -35,6 +35,9 @@ impl World<'_> {
         let waits = faults.pauses > 0;
         let slow = !faults.work.is_zero();
         faults.backlog.push_back(input);
+        if self.cost.as_ref().is_some_and(|cost| cost.verifiers > 0) {
+            self.begin_verifying(instance, input);
+        }
         if waits {
             self.witness(FaultKind::Pause, instance);
         }
@@ -48,6 +51,29 @@ impl World<'_> {
         self.work(instance, false);
     }
 
+    /// The further cores verify the signatures of a message while it waits for the first.
+    fn begin_verifying(&mut self, instance: InstanceId, input: Input) {
+        let node = &mut self.nodes[instance.index()];
+        let (incarnation, identity) = (node.incarnation, node.identity);
+        let Some(cost) = self.cost.as_ref().filter(|_| self.common.cluster.contains(identity))
+        else {
+            return;
+        };
+        let verified = node.node_faults().verified.get_or_insert_default().of_life(incarnation);
+        let signatures = match input {
+            Input::Message(from, message) if from != identity => {
+                cost.unverified(message, self.protocol.messages(), verified)
+            }
+            _ => 0,
+        };
+
+        let [occupied, least] = cost.on_verifiers(signatures);
+        let start = verified.cores_free.max(self.now);
+        verified.cores_free = start + occupied;
+        verified.ready.push_back(start + least);
+        self.usage.add(Resource::Verifiers, identity, start..verified.cores_free);
+    }
+
     /// Sets the processor to work on the front of the backlog, if it can. What takes no time is
     /// handled on the spot, unless the node has others to catch up with.
     pub(super) fn work(&mut self, instance: InstanceId, behind: bool) {
@@ -59,11 +85,15 @@ impl World<'_> {
             return;
         }
         let Some(front) = faults.backlog.front().copied() else { return };
-        let mut costs = faults.work;
+        let (mut costs, mut ready) = (faults.work, now);
         if let Some(cost) = &self.cost
             && (!cost.is_benchmark || self.common.cluster.contains(identity))
         {
             let verified = faults.verified.get_or_insert_default().of_life(incarnation);
+            // After a pause, the processor begins the same input again.
+            if verified.ready.len() == faults.backlog.len() {
+                ready = verified.ready.pop_front().unwrap_or(now).max(now);
+            }
             costs = costs + cost.of(front, identity, self.protocol.messages(), verified);
             if let Input::Request(op) = front {
                 let size =
@@ -71,7 +101,7 @@ impl World<'_> {
                 costs = costs + cost.of_bytes(size);
             }
         }
-        let start = faults.processor_free.max(now);
+        let start = faults.processor_free.max(ready);
         let free = start + costs;
         faults.processor_free = free;
         self.usage.add(Resource::Cpu, identity, start..free);

@@ -102,7 +102,9 @@ impl Replica {
     fn on_connected(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         self.gossip().strangers.remove(peer);
         self.tell(peer, Message::Status { height: self.height }, ctx);
-        for request in self.transactions.select(ctx.config().batch, |_| true).as_slice() {
+        for request in
+            self.transactions.select(ctx.operations(ctx.config().batch), |_| true).as_slice()
+        {
             self.tell(peer, Message::Request(*request), ctx);
         }
     }
