@@ -1,8 +1,10 @@
 //! Jolteon: HotStuff with a commit after two certified blocks, at the price of a quadratic view change.
 //!
 //! After Gelashvili and others, "Jolteon and Ditto" (arXiv 2106.10362). QC is a quorum certificate, and TC a timeout
-//! certificate. The paper assumes reliable links and constant load. Here timeouts are repeated and grow, missing blocks
+//! certificate. The paper assumes reliable links and constant load. Here timeouts are repeated, missing blocks
 //! are fetched, and an idle leader waits a third of the timeout before it proposes an empty block.
+//!
+//! The comments number the five rules that keep it safe.
 //!
 //! This file uses only the public API, so a copy of it compiles in any crate.
 
@@ -16,6 +18,7 @@ use protocols::wire;
 use sim_core::audit::RestartCheck;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::message::{Forger, Lie};
+use sim_core::pacing::Pacing;
 use sim_core::protocol::Mutant;
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::time::Duration;
@@ -25,7 +28,6 @@ type Qc = Certificate<Vote>;
 /// The timeouts of a quorum for one round, or none. They differ in `qc_round`, so each keeps its own signature.
 type Tc = Arc<[Signed<Timeout>]>;
 
-const MOST_DOUBLINGS: u32 = 6;
 const FORK: &[&str] = &["certificate_uniqueness", "committed_agreement", "agreement", "durability"];
 
 /// A block, with the QC of its parent.
@@ -44,6 +46,14 @@ impl Link for Block {
 
     fn payload(&self) -> &Payload {
         &self.payload
+    }
+
+    fn view(&self) -> Option<Round> {
+        Some(self.round)
+    }
+
+    fn voters(&self) -> NodeSet {
+        self.qc.signers()
     }
 }
 
@@ -114,16 +124,10 @@ pub struct Jolteon {
     state: Durable,
     blocks: BlockTree<Block>,
     votes: Votes<Vote>,
-    /// The timeouts of the current round.
+    /// The timeouts for the current leader.
     timeouts: BTreeMap<NodeId, Signed<Timeout>>,
-    /// The rounds that have ended in a TC since the last commit.
-    failures: u32,
     /// How often it has asked for blocks. Each time it asks another replica.
-    fetches: u64,
-}
-
-fn leader(round: Round, ctx: &Context<Jolteon>) -> NodeId {
-    NodeId((round % Round::from(ctx.cluster().n)) as u32)
+    fetches: u32,
 }
 
 impl Jolteon {
@@ -133,11 +137,14 @@ impl Jolteon {
 
     /// Verifies the certificates of a message, and moves to the round after them. Returns whether they are valid.
     fn learn(&mut self, qc: &Qc, tc: &Tc, ctx: &mut Context<Self>) -> bool {
+        // Rule 1: only a quorum's signatures count. Any two quorums share a correct replica, and all other rules rest on
+        // what that replica has promised.
         let is_certified = qc.is_valid(ctx.quorum()) || *qc == Qc::default() || ctx.mutant("J03");
         let timed_out =
             NodeSet::from_iter(tc.iter().filter(|it| it.round == tc[0].round).map(Signed::signer));
-        // The rule that makes two blocks enough. If a block is committed, f + 1 correct replicas hold its QC. One of them
-        // is in every later TC, so a QC that is as high as all of the TC extends that block.
+
+        // Rule 2: after a TC, a block extends a QC that is as high as all that the TC reports. If a block is committed,
+        // f + 1 correct replicas hold its QC. One of them is in every later TC, so the new block extends the committed one.
         let is_highest = tc.iter().all(|it| it.qc_round <= qc.round) || ctx.mutant("J01");
         if !(is_certified && is_highest && (tc.is_empty() || timed_out.len() >= ctx.quorum())) {
             return false;
@@ -153,9 +160,9 @@ impl Jolteon {
         }
         if tc.first().is_some_and(|timeout| timeout.round >= self.round()) {
             self.state.tc = tc.clone();
-            self.failures += 1;
+            ctx.pacemaker().fail();
             ctx.announce(ProtocolEvent::ViewChanged { term: self.round() });
-            ctx.send(leader(self.round(), ctx), Message::NewRound((qc.clone(), tc.clone())));
+            ctx.send(ctx.leader(self.round()), Message::NewRound((qc.clone(), tc.clone())));
         }
 
         if self.round() > before {
@@ -167,11 +174,11 @@ impl Jolteon {
     fn begin_round(&mut self, ctx: &mut Context<Self>) {
         let (round, timeout) = (self.round(), ctx.config().view_change_timeout);
         self.votes.retain(|vote| vote.round >= round);
-        self.timeouts.clear();
+        self.timeouts.retain(|_, timeout| timeout.round >= round);
 
-        // A faulty leader costs two rounds: its own, and the one whose votes it should have collected.
-        ctx.set_timer("round", timeout * (1 << (self.failures / 2).min(MOST_DOUBLINGS)));
-        if leader(round, ctx) == ctx.me() {
+        let patience = ctx.pacemaker().timeout();
+        ctx.set_timer("round", patience);
+        if ctx.leader(round) == ctx.me() {
             ctx.announce(ProtocolEvent::Leader { term: round });
             ctx.set_timer("idle", Duration::from_nanos(timeout.as_nanos().div_ceil(3)));
         }
@@ -180,7 +187,7 @@ impl Jolteon {
     /// As the leader, extends the highest QC if there is something to commit, or if it `has_waited` long enough.
     fn propose(&mut self, has_waited: bool, ctx: &mut Context<Self>) {
         let round = self.round();
-        if leader(round, ctx) != ctx.me() || self.state.voted >= round {
+        if ctx.leader(round) != ctx.me() || self.state.voted >= round {
             return;
         }
 
@@ -202,30 +209,36 @@ impl Jolteon {
 
     fn on_proposal(&mut self, block: &Signed<Block>, tc: &Tc, ctx: &mut Context<Self>) {
         let Block { round, ref qc, .. } = **block;
+        // A block that skips rounds needs the TC of the last one, or its leader could evade rule 2.
         let follows = tc.first().map_or(qc.round, |timeout| timeout.round) + 1 == round;
-        if block.signer() != leader(round, ctx) || !follows || !self.learn(qc, tc, ctx) {
+        if block.signer() != ctx.leader(round) || !follows || !self.learn(qc, tc, ctx) {
             return;
         }
         self.store(block, ctx);
 
-        // The commit rule: two certified blocks of successive rounds commit the first.
+        // Rule 3: two certified blocks of successive rounds commit the first. The second shows that a quorum holds the QC
+        // of the first, and between successive rounds there is no room for a rival with a higher one.
         let first = if ctx.mutant("J02") { (qc.round, qc.block) } else { qc.parent };
         if qc.parent.0 + 1 == qc.round && first > self.state.decided {
-            (self.state.decided, self.failures) = (first, 0);
+            self.state.decided = first;
+            ctx.pacemaker().succeed();
         }
         self.blocks.commit(self.state.decided.1, ctx);
 
+        // Rule 4: one vote in a round, also across a crash. No round can then have two certified blocks.
         if round == self.round() && round > self.state.voted {
             self.state.voted = round;
             ctx.persist(Record::State(self.state.clone()));
             let vote = Vote { round, block: Id::of(&**block), parent: (qc.round, qc.block) };
-            ctx.send(leader(round + 1, ctx), Message::Vote(ctx.sign(vote)));
+            ctx.send(ctx.leader(round + 1), Message::Vote(ctx.sign(vote)));
         }
     }
 
-    /// Gives the round up. It says so again until the round ends, since messages may be lost.
+    /// Gives the leader up. It says so again until the round ends, since messages may be lost.
     fn time_out(&mut self, ctx: &mut Context<Self>) {
-        self.state.voted = self.round();
+        // Rule 5: a replica votes in none of the rounds that its timeout covers. Otherwise it could help to commit a
+        // block whose QC is higher than the one that it has reported, and rule 2 would not protect that block.
+        self.state.voted = ctx.pacemaker().end_of_turn(self.round()).max(self.state.voted);
         ctx.persist(Record::State(self.state.clone()));
 
         let Durable { voted: round, qc, tc, .. } = self.state.clone();
@@ -236,7 +249,9 @@ impl Jolteon {
 
     fn on_timeout(&mut self, timeout: Signed<Timeout>, qc: &Qc, tc: &Tc, ctx: &mut Context<Self>) {
         // A claim of a QC that does not exist would make a TC that no proposal can satisfy.
-        if timeout.qc_round != qc.round || !self.learn(qc, tc, ctx) || timeout.round != self.round()
+        if timeout.qc_round != qc.round
+            || !self.learn(qc, tc, ctx)
+            || timeout.round != ctx.pacemaker().end_of_turn(self.round())
         {
             return;
         }
@@ -279,6 +294,8 @@ impl OrderingProtocol for Jolteon {
         Mutant { id: "J02", summary: "one certificate commits a block", breaks: FORK },
         Mutant { id: "J03", summary: "a certificate is not verified", breaks: FORK },
     ];
+    // A faulty leader costs two rounds: its own, and the one whose votes it should have collected.
+    const PACING: Option<Pacing> = Some(Pacing::USUAL.with_relayed_votes().with_growth(2, 6));
     type Message = Message;
     type Timer = &'static str;
     type Record = Record;
@@ -292,7 +309,7 @@ impl OrderingProtocol for Jolteon {
             }
         }
 
-        replica.catch_up(leader(0, ctx), ctx);
+        replica.catch_up(NodeId(0), ctx);
         replica.begin_round(ctx);
         replica.propose(false, ctx);
         replica
@@ -334,7 +351,7 @@ impl OrderingProtocol for Jolteon {
             "idle" => self.propose(true, ctx),
             _ => {
                 self.fetches += 1;
-                self.catch_up(leader(self.fetches, ctx), ctx);
+                self.catch_up(NodeId(self.fetches % ctx.cluster().n), ctx);
             }
         }
     }

@@ -7,6 +7,7 @@ mod rounds;
 mod timing;
 mod churn;
 mod benchmark;
+mod pacing;
 
 use protocols::problem::decision::{Answers, THEN};
 use records::guard::shielded;
@@ -47,6 +48,8 @@ pub(crate) struct Derived {
     pub(crate) requires: Vec<crate::load::mechanism::Requirement>,
     /// What its times follow from.
     pub(crate) timing: Option<Timing>,
+    /// The views in a row that its leaders need, if it has the pacemaker.
+    pub(crate) leader_views: Option<u32>,
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
     /// What that system's own files say beside their settings.
@@ -100,12 +103,13 @@ pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagno
     wrong.extend(derivation.distances().err());
     derivation.machines();
     derivation.churn_first();
+    let leader_views = derivation.pacing();
     derivation.curve();
     derivation.benchmark();
     derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
-    Derived { assumed: derivation.assumed, timing, ..Derived::default() }
+    Derived { assumed: derivation.assumed, timing, leader_views, ..Derived::default() }
 }
 
 /// Fills in nothing but the nodes and their regions.

@@ -267,18 +267,25 @@ fn load_with<'a>(
     Ok((scenarios, sources))
 }
 
-/// Gives all points the times that the slowest of them needs. `again` reads the scenario of a place with one more
-/// `--set`.
+/// Gives all points the times that the slowest of them needs, and one pacing of leaders. `again` reads the scenario of a
+/// place with one more `--set`.
 pub(crate) fn share_timing<E>(
     scenarios: &mut [Scenario],
     mut again: impl FnMut(usize, &Scenario, String) -> Result<Scenario, E>,
 ) -> Result<(), E> {
+    let points = scenarios.iter().flat_map(|scenario| &scenario.points);
+    let paced =
+        Vec::from_iter(points.filter_map(|it| Some((it.entry.name, it.derived.leader_views?))));
+    let are_several = paced.iter().any(|(name, _)| *name != paced[0].0);
+    let leader_views = paced.iter().map(|(_, views)| *views).max().filter(|_| are_several);
+
     // A longer timeout moves the faults, and these move the end of the load.
     for _ in 0..2 {
         let points = scenarios.iter().flat_map(|scenario| &scenario.points);
-        let Some(shared) = points.filter_map(|it| it.derived.timing).reduce(Timing::and) else {
+        let Some(mut shared) = points.filter_map(|it| it.derived.timing).reduce(Timing::and) else {
             break;
         };
+        shared.leader_views = shared.leader_views.or(leader_views);
         for (place, scenario) in scenarios.iter_mut().enumerate() {
             if scenario.points.iter().any(|it| it.derived.timing.is_some_and(|own| own != shared)) {
                 let timing = format!("{}={}", Timing::KEY, point::inline(&json!(shared)));

@@ -13,6 +13,7 @@ pub mod process;
 pub mod machine;
 pub mod model_calls;
 pub mod benchmark;
+pub mod pacing;
 pub mod problem;
 pub(crate) mod premises;
 pub(crate) mod quorum_group;

@@ -21,6 +21,7 @@ use crate::checking::report::Section;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{Message, Record};
+use crate::interface::pacing::Pacing;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::rising::{Readings, RisingNumber};
@@ -75,6 +76,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Keys of `[protocol]` that came after [`Config`](Self::Config) was released. A node reads them with
     /// [`Context::extras`].
     const EXTRA_KEYS: Option<ExtraKeys> = None;
+    /// Further sets of such keys.
+    const MORE_KEYS: &'static [ExtraKeys] = &[];
     /// The problem that the protocol solves.
     type Problem: Problem;
     /// The protocol's keys in the `[protocol]` of a scenario.
@@ -247,6 +250,11 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// The same, where it depends on additional keys.
     fn implied_timeout_with(config: &Self::Config, _extras: &Extras) -> Option<Duration> {
         Self::implied_timeout(config)
+    }
+
+    /// Returns how it paces leaders that follow each other in a fixed order. The derived liveness timeout allows for it.
+    fn pacing(_config: &Self::Config, _extras: &Extras) -> Option<Pacing> {
+        None
     }
 
     /// Returns how far the wall clocks may stay apart if requests are to be answered, where messages expire by them.

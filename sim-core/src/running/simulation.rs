@@ -18,6 +18,7 @@ use crate::interface::benchmark::Benchmark;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::giving_up::GivingUp;
 use crate::interface::message::{Message as _, Record as _};
+use crate::interface::pacing::Pacing;
 use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::process::Process;
@@ -124,6 +125,14 @@ pub trait Simulation: Send + Sync {
     /// [quorum groups](Protocol::quorum_groups) do.
     fn has_fixed_tolerance(&self) -> bool {
         true
+    }
+    /// Returns [how the protocol paces its leaders](Protocol::pacing).
+    fn pacing(&self) -> Option<Pacing> {
+        None
+    }
+    /// Returns the kinds of message that [`Outcome::messages_seen`] refers to; `None` for those of its [`Entry`].
+    fn message_kinds(&self) -> Option<&'static [&'static str]> {
+        None
     }
     /// Returns [what is charged as a signature](Protocol::signing).
     fn signing(&self) -> Option<&'static str> {
@@ -479,6 +488,14 @@ macro_rules! simulate {
             P::implied_timeout_with(&self.experiment().config, &self.extras())
         }
 
+        fn pacing(&self) -> Option<Pacing> {
+            P::pacing(&self.experiment().config, &self.extras())
+        }
+
+        fn message_kinds(&self) -> Option<&'static [&'static str]> {
+            Some(P::Message::KINDS)
+        }
+
         fn signing(&self) -> Option<&'static str> {
             P::signing(&self.experiment().config)
         }
@@ -744,7 +761,10 @@ fn build<P: Protocol>(
 }
 
 fn protocol_keys<P: Protocol>() -> impl Iterator<Item = ExtraKeys> {
-    P::EXTRA_KEYS.into_iter().chain(P::HAS_PROCESSES.then_some(Process::KEYS))
+    P::EXTRA_KEYS
+        .into_iter()
+        .chain(P::MORE_KEYS.iter().copied())
+        .chain(P::HAS_PROCESSES.then_some(Process::KEYS))
 }
 
 fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {

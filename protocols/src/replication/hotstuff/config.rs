@@ -2,10 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::extras::Extras;
 use sim_core::id::Cluster;
+use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
+use crate::replication::ordering::pacing;
 use crate::replication::pbft::certificates;
 use crate::support::config_errors::ConfigErrors;
 
@@ -13,12 +16,14 @@ use crate::support::config_errors::ConfigErrors;
 /// a proposal that carries the last.
 pub(super) const COMMITTING_VIEWS: u32 = 4;
 
+pub(super) const PACING: Pacing =
+    Pacing::USUAL.with_relayed_votes().with_leader_views(COMMITTING_VIEWS);
+
 /// Settings of HotStuff.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Time that a replica waits in a view before it gives the leader up; greater than 0, and doubled
-    /// with every such view in a row.
+    /// Time that a replica waits in a view before it gives the leader up; greater than 0.
     #[schemars(extend("x-above-zero" = "300ms"))]
     #[schemars(extend("x-round-trip" = true))]
     pub view_change_timeout: Duration,
@@ -42,6 +47,13 @@ impl Default for Config {
 }
 
 impl Config {
+    pub(super) fn pacing(&self, extras: &Extras) -> Pacing {
+        pacing::of(
+            PACING.with_timeout(self.view_change_timeout).with_leader_views(self.leader_views),
+            extras,
+        )
+    }
+
     pub(super) fn config_errors(&self, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(self);
         if certificates::liars(cluster) == 0 {

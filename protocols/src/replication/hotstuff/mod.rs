@@ -8,7 +8,7 @@
 //! - No dummy blocks stand for views that failed; instead, the views of the three blocks that commit
 //!   the first must follow each other.
 //! - A leader has several views in a row ([`Config::leader_views`]), and loses the rest of them when a
-//!   quorum gives it up (see `pacemaker`).
+//!   quorum gives it up (see `view_change`).
 //! - A leader waits while nobody requests anything.
 
 use std::hash::{Hash, Hasher};
@@ -17,14 +17,16 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::ExtraKeys;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
+use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{self, Assumptions, ConfigError, Contract, Mutant, Protocol, Stored};
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
 use super::ordering::config::Submission;
+use super::ordering::pacing::{self, Rules};
 use super::ordering::{client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT};
@@ -33,7 +35,7 @@ pub mod message;
 mod config;
 mod timeouts;
 pub mod replica;
-mod pacemaker;
+mod view_change;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
@@ -110,6 +112,7 @@ impl Protocol for HotStuff {
     const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
+    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS];
     type Problem = Log;
     type Config = Config;
     type Message = Message;
@@ -134,6 +137,14 @@ impl Protocol for HotStuff {
             safety,
             liveness: Assumptions { faulty, ..safety },
         }
+    }
+
+    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
+        Some(config.pacing(extras))
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        pacing::errors(extras)
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {

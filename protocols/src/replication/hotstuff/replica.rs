@@ -15,6 +15,7 @@ use super::timeouts::Timeouts;
 use super::{Context, Timer};
 use crate::replication::catch_up;
 use crate::replication::chain::{IdlePoll, Milestone, Transactions};
+use crate::replication::ordering::Pacemaker;
 use crate::replication::ordering::config::Submission;
 use crate::replication::pbft::certificates;
 use crate::replication::pbft::message::Fingerprint;
@@ -57,7 +58,8 @@ pub struct Replica {
     /// The view of the last block that a certificate inside a block commits: others know of it too.
     told: View,
     transactions: Transactions,
-    pub(super) pacemaker: Timeouts,
+    pub(super) timeouts: Timeouts,
+    pub(super) pacemaker: Pacemaker,
     /// Whether it looks whether it missed something, while there is nothing to commit.
     pub(super) is_polling: bool,
     pub(super) poll: IdlePoll,
@@ -102,7 +104,8 @@ impl Replica {
             height: 0,
             told: 0,
             transactions: Transactions::new(ctx.extras().settings::<Submission>().submit),
-            pacemaker: Timeouts::new(cluster),
+            timeouts: Timeouts::new(cluster),
+            pacemaker: Pacemaker::new(ctx.config().pacing(ctx.extras()), cluster),
             is_polling: false,
             poll: IdlePoll::default(),
             is_booting: true,
@@ -173,11 +176,8 @@ impl Replica {
         self.watch(ctx);
     }
 
-    /// The leader of a view, and the first view of the next one.
-    pub(super) fn leader(&self, view: View, ctx: &Context<'_>) -> (NodeId, View) {
-        let length = View::from(ctx.config().leader_views);
-        let reign = view / length;
-        (NodeId((reign % View::from(self.cluster.n)) as u32), (reign + 1) * length)
+    fn is_of_leader(&self, block: &Block) -> bool {
+        block.signature.signer() == self.pacemaker.leader(block.header.view)
     }
 
     fn knows(&self, block: Fingerprint) -> bool {
@@ -247,7 +247,8 @@ impl Replica {
 
     fn on_block(&mut self, from: NodeId, block: Arc<Block>, ctx: &mut Context<'_>) {
         let header = block.header;
-        let is_genuine = block.signature.signer() == self.leader(header.view, ctx).0
+        // With reputation, a replica that is behind does not know the leaders. It checks them when it votes.
+        let is_genuine = (self.is_of_leader(&block) || !self.pacemaker.is_fixed())
             && block.is_sound(self.cluster)
             && self.is_certified(&block.justify);
         if !is_genuine || self.knows(header.id()) {
@@ -290,14 +291,18 @@ impl Replica {
             return;
         }
         let is_safe = block.justify.block.view >= self.locked || ctx.mutant("H03");
-        let may_vote = header.view == self.view && header.view > self.voted;
-        if !is_safe || !may_vote || self.pacemaker.has_given_up(ctx.me(), header.view) {
+        let may_vote =
+            header.view == self.view && header.view > self.voted && self.is_of_leader(block);
+        if !is_safe || !may_vote || self.timeouts.has_given_up(ctx.me(), header.view) {
             return;
         }
         self.voted = header.view;
         ctx.persist(Record::Vote { voted: self.voted, locked: self.locked });
         let signature = ctx.signer().sign("vote", &header);
-        ctx.send(self.leader(header.view + 1, ctx).0, Message::Vote { block: header, signature });
+        ctx.send(
+            self.pacemaker.leader(header.view + 1),
+            Message::Vote { block: header, signature },
+        );
     }
 
     /// Collects votes as the leader of the next view.
@@ -305,7 +310,7 @@ impl Replica {
         let next = block.view + 1;
         let is_due = next >= self.view && block.view <= self.view + VIEWS_AHEAD;
         if !is_due
-            || self.leader(next, ctx).0 != ctx.me()
+            || self.pacemaker.leader(next) != ctx.me()
             || !self.cluster.contains(signature.signer())
             || !signature.covers("vote", &block)
         {
@@ -383,6 +388,8 @@ impl Replica {
             self.height += 1;
             let id = block.header.id();
             self.milestones.push(Milestone::Committed { height: self.height, block: id });
+            let voters = || block.justify.votes.iter().map(Signature::signer).collect();
+            self.pacemaker.commit(block.header.view, voters);
             self.transactions.commit(&block.batch, self.is_booting, ctx);
         }
         self.committed = last.header;
@@ -396,7 +403,7 @@ impl Replica {
         let before = std::mem::replace(&mut self.view, view);
         self.votes.retain(|block, _| block.view + 1 >= view);
         self.early = self.early.split_off(&view);
-        self.pacemaker.restart(ctx);
+        self.timeouts.restart(ctx);
         self.announce_leader(Some(before), ctx);
         if let Some(block) = self.early.remove(&view) {
             self.vote(&block, ctx);
@@ -405,12 +412,10 @@ impl Replica {
     }
 
     fn announce_leader(&self, before: Option<View>, ctx: &mut Context<'_>) {
-        let (leader, next) = self.leader(self.view, ctx);
-        let is_new = before.is_none_or(|before| self.leader(before, ctx).1 != next);
-        if is_new && leader == ctx.me() {
-            ctx.announce(ProtocolEvent::Leader {
-                term: next / View::from(ctx.config().leader_views),
-            });
+        let turn = self.pacemaker.turn(self.view);
+        let is_new = before.is_none_or(|before| self.pacemaker.turn(before) != turn);
+        if is_new && self.pacemaker.leader(self.view) == ctx.me() {
+            ctx.announce(ProtocolEvent::Leader { term: turn + 1 });
         }
     }
 
@@ -424,9 +429,9 @@ impl Replica {
     /// until the last request is committed everywhere.
     fn propose(&mut self, ctx: &mut Context<'_>) {
         let view = self.view;
-        if self.leader(view, ctx).0 != ctx.me()
+        if self.pacemaker.leader(view) != ctx.me()
             || self.proposed >= view
-            || self.pacemaker.has_given_up(ctx.me(), view)
+            || self.timeouts.has_given_up(ctx.me(), view)
             || !self.has_work()
         {
             return;

@@ -12,8 +12,6 @@ use super::{Context, Timer};
 pub(super) struct Timeouts {
     /// By replica: the last view that it gave up, 0 for none.
     pub(super) given_up: Vec<View>,
-    /// View changes without a commit between them.
-    pub(super) failures: u32,
     /// How often the timer expired.
     pub(super) expired: u32,
     /// When the time in the view is over, if it runs. A slow node can hear of a timer that was stopped.
@@ -22,17 +20,12 @@ pub(super) struct Timeouts {
 
 impl Timeouts {
     pub(super) fn new(cluster: Cluster) -> Self {
-        Self { given_up: vec![0; cluster.n as usize], failures: 0, expired: 0, due: None }
+        Self { given_up: vec![0; cluster.n as usize], expired: 0, due: None }
     }
 
     /// Whether a replica gave up this view or a later one.
     pub(super) fn has_given_up(&self, node: NodeId, view: View) -> bool {
         self.given_up[node.index()] >= view
-    }
-
-    /// A block was committed.
-    pub(super) const fn succeed(&mut self) {
-        self.failures = 0;
     }
 
     /// A view began: its time starts anew, if there is something to commit.

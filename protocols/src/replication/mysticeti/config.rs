@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::id::Cluster;
+use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
@@ -43,6 +44,10 @@ impl Default for Config {
 }
 
 impl Config {
+    pub(super) const fn pacing(&self) -> Pacing {
+        Pacing::USUAL.with_timeout(self.view_change_timeout)
+    }
+
     pub(super) fn config_errors(&self, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(self);
         errors.need_within("leaders", 1..=cluster.n.max(1), self.leaders);

@@ -18,8 +18,9 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::ExtraKeys;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
+use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Mutant, Preset, Protocol, Stored,
@@ -165,6 +166,10 @@ impl Protocol for Mysticeti {
             safety,
             liveness: Assumptions { faulty: f, ..safety },
         }
+    }
+
+    fn pacing(config: &Config, _: &Extras) -> Option<Pacing> {
+        Some(config.pacing())
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {

@@ -22,9 +22,6 @@ use crate::replication::more_than_two_thirds;
 use crate::replication::ordering::config::Submission;
 use crate::replication::pbft::message::Batch;
 
-/// How often in a row the time for a leader is doubled at most.
-const DOUBLINGS: u32 = 8;
-
 /// For how many rounds a request stays in the share of one replica, which may be censoring it.
 const ROUNDS_OF_SHARE: Round = 32;
 
@@ -297,8 +294,8 @@ impl Replica {
             if self.is_ready(round) {
                 self.failures = 0;
             } else {
-                let doublings = self.failures.min(DOUBLINGS);
-                let until = self.since + ctx.config().view_change_timeout * (1 << doublings);
+                let timeout = ctx.config().pacing().timeout_after(self.failures);
+                let until = self.since + timeout;
                 if ctx.elapsed() < until {
                     return self.wait(until, ctx);
                 }

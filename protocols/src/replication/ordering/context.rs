@@ -12,6 +12,7 @@ use sim_core::time::{Duration, Time};
 use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Milestone;
 use super::mempool::SharedMempool;
+use super::pacemaker::Pacemaker;
 use super::payload::Payload;
 use super::signed::{Id, Signed};
 use super::transactions::Transactions;
@@ -25,6 +26,7 @@ pub(super) struct Layer {
     /// It stays empty under a local mempool.
     pub(super) mempool: SharedMempool,
     pub(super) is_shared: bool,
+    pub(super) pacemaker: Pacemaker,
     /// The number of committed blocks.
     pub(super) height: u64,
     pub(super) is_booting: bool,
@@ -98,6 +100,16 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
     /// shows a bug long before two logs differ.
     pub fn certified(&mut self, round: u64, block: Id) {
         self.layer.milestones.push(Milestone::Certified { view: round, height: 0, block: block.0 });
+    }
+
+    /// Returns the leader of a view, from the [`Pacemaker`].
+    pub fn leader(&self, view: u64) -> NodeId {
+        self.layer.pacemaker.leader(view)
+    }
+
+    /// Returns the pacemaker of this replica. A protocol that uses it sets [`OrderingProtocol::PACING`].
+    pub const fn pacemaker(&mut self) -> &mut Pacemaker {
+        &mut self.layer.pacemaker
     }
 
     /// Returns [the size of a quorum](OrderingProtocol::quorum).

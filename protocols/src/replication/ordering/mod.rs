@@ -15,11 +15,14 @@ use sim_core::audit::RestartCheck;
 use sim_core::extras::ExtraKeys;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::message::{Forger, Lie};
+use sim_core::pacing::Pacing;
 use sim_core::protocol::Mutant;
 
 use super::pbft::certificates;
 
 pub(crate) mod config;
+pub(crate) mod pacing;
+mod pacemaker;
 pub(crate) mod wire;
 mod signed;
 mod payload;
@@ -39,6 +42,7 @@ pub use config::{Config, Mempool, Submit};
 pub use context::Context;
 pub use envelope::{Envelope, Record, Timer};
 pub use node::Ordered;
+pub use pacemaker::Pacemaker;
 pub use payload::Payload;
 pub use signed::{Certificate, Id, Signed, Votes};
 pub use tree::{BlockTree, Link};
@@ -54,6 +58,9 @@ pub trait OrderingProtocol: Clone + Debug + Hash + Send + 'static {
     const MUTANTS: &'static [Mutant] = &[];
     /// Whether leaders take turns without any fault. A change of the leader is then no failover.
     const ROTATES_LEADER: bool = true;
+    /// Its default pacing, if it takes its leaders and timeouts from the [`Pacemaker`]. It then has the settings of
+    /// that, and a comparison gives it the same pacing as the other sides.
+    const PACING: Option<Pacing> = None;
     /// Settings beside those of [`Config`]. A handler reads them with `ctx.extras().settings()`.
     const SETTINGS: Option<ExtraKeys> = None;
 

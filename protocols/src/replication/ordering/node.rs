@@ -6,8 +6,9 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::ExtraKeys;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
+use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{self, Assumptions, ConfigError, Contract, Mutant, Protocol, Stored};
 
@@ -18,6 +19,8 @@ use super::context::{Context, Layer};
 use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Invariants;
 use super::mempool::{self, BATCH_FETCHED, SharedMempool};
+use super::pacemaker::Pacemaker;
+use super::pacing::{self, Rules, Turns};
 use super::transactions::Transactions;
 use super::wire::payloads;
 use crate::problem::log::{Command, Log};
@@ -80,6 +83,8 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
     ];
     const ROTATES_LEADER: bool = P::ROTATES_LEADER;
     const EXTRA_KEYS: Option<ExtraKeys> = P::SETTINGS;
+    const MORE_KEYS: &'static [ExtraKeys] =
+        if P::PACING.is_some() { &[Turns::KEYS, Rules::KEYS] } else { &[] };
     const CLIENTS_ON_NETWORK: bool = true;
     const EVENT_COST: u32 = 2;
     const MOST_NODES: u32 = 500;
@@ -109,6 +114,20 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         }
     }
 
+    fn refine_contract(contract: &mut Contract, _: Cluster, extras: &Extras) {
+        if P::PACING.is_some_and(|own| pacing::of(own, extras).leader_views < own.leader_views) {
+            contract.liveness.faulty = 0;
+        }
+    }
+
+    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
+        Some(pacing::of(P::PACING?.with_timeout(config.view_change_timeout), extras))
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        pacing::errors(extras)
+    }
+
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(config);
         if config.mempool == Mempool::Shared && config.submit == Some(Submit::All) {
@@ -132,10 +151,13 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
             return Self(Role::Client(client));
         }
 
+        let usual = Pacing::USUAL.with_timeout(inner.config().view_change_timeout);
+        let pacing = Self::pacing(inner.config(), inner.extras()).unwrap_or(usual);
         let mut layer = Box::new(Layer {
             transactions: Transactions::new(submit),
             mempool: SharedMempool::new(P::quorum(inner.cluster())),
             is_shared: inner.config().mempool == Mempool::Shared,
+            pacemaker: Pacemaker::new(pacing, inner.cluster()),
             height: 0,
             is_booting: true,
             timers: Default::default(),

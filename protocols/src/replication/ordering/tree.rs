@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use sim_core::id::NodeSet;
+
 use super::OrderingProtocol;
 use super::context::Context;
 use super::payload::Payload;
@@ -17,6 +19,16 @@ pub trait Link: Clone + std::hash::Hash {
     fn parent(&self) -> Id;
     /// Returns its content.
     fn payload(&self) -> &Payload;
+
+    /// Returns its view. `leader_reputation` needs this and [`voters`](Self::voters).
+    fn view(&self) -> Option<u64> {
+        None
+    }
+
+    /// Returns the replicas whose votes it carries.
+    fn voters(&self) -> NodeSet {
+        NodeSet::EMPTY
+    }
 }
 
 /// Blocks by their digests. They may arrive in any order.
@@ -94,6 +106,10 @@ impl<B: Link> BlockTree<B> {
             self.heights.insert(id, height);
             self.last_committed = id;
             ctx.commit_at(height, id, block.payload());
+            match block.view() {
+                Some(view) => ctx.pacemaker().commit(view, || block.voters()),
+                None => assert!(ctx.pacemaker().is_fixed(), "leader_reputation needs `Link::view`"),
+            }
         }
         !branch.is_empty()
     }

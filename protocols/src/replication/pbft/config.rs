@@ -2,7 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::extras::ExtraKeys;
 use sim_core::id::Cluster;
+use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
@@ -55,10 +57,32 @@ impl Default for Config {
     }
 }
 
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Pipeline {
+    /// Number of unexecuted batches from which on the primary proposes only full ones; default: 1. A deeper pipeline
+    /// has a lower latency, and more messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pipeline: Option<u64>,
+}
+
+impl Pipeline {
+    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["pipeline"]);
+
+    pub(super) fn depth(self) -> u64 {
+        self.pipeline.unwrap_or(1)
+    }
+}
+
 /// The most replicas: what they keep of each other grows with the square of their number, here to 1 GB.
 const MOST_REPLICAS: u32 = 4_000;
 
 impl Config {
+    pub(super) const fn pacing(&self) -> Pacing {
+        Pacing::USUAL.with_timeout(self.view_change_timeout)
+    }
+
     pub(super) fn config_errors(&self, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(self);
         if cluster.n > MOST_REPLICAS {

@@ -27,7 +27,9 @@
 use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, OpId};
+use sim_core::pacing::Pacing;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, DiskMark, Mutant, Protocol, Request, Stored,
@@ -105,6 +107,7 @@ impl<M: Machine> Protocol for Pbft<M> {
     const MUTANTS: &'static [Mutant] = invariants::MUTANTS;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, EXECUTED];
+    const EXTRA_KEYS: Option<ExtraKeys> = Some(config::Pipeline::KEYS);
     const CLIENTS_ON_NETWORK: bool = true;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads::<M>);
     const FETCHED: Option<sim_core::protocol::Fetched<Self>> =
@@ -139,6 +142,14 @@ impl<M: Machine> Protocol for Pbft<M> {
         let Promise(all) = M::promise(false);
         let promise = Promise(all.into_iter().filter(|name| *name != TOTALITY).collect());
         Contract { promise, safety, liveness: Assumptions { faulty: f, ..safety } }
+    }
+
+    fn pacing(config: &Config, _: &Extras) -> Option<Pacing> {
+        Some(config.pacing())
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        sim_core::bounds::violated(&extras.settings::<config::Pipeline>())
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {

@@ -8,6 +8,7 @@ use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
 
 use super::Context;
+use super::config::Pipeline;
 use super::message::{
     Batch, Delivered, Message, Phase, PrePrepare, Proposal, Request, Seal, Sequence,
 };
@@ -49,13 +50,16 @@ impl<M: Machine> Replica<M> {
     }
 
     /// As primary, assigns sequence numbers to what waits, as far as the watermarks allow. A batch
-    /// that is not full goes out only if nothing is under way: so batches fill under load and cost
+    /// that is not full goes out only if the pipeline has room: so batches fill under load and cost
     /// no time without (section 5.1.4 of the thesis bounds what is under way alike).
     pub(super) fn propose(&mut self, ctx: &mut Context<'_, M>) {
         let most = ctx.operations(ctx.config().batch) as usize;
         while self.active && self.leads(ctx) && self.assigned < self.log.high() {
             let waiting = self.requests.unseen();
-            if waiting == 0 || (waiting < most && self.assigned > self.executed) {
+            let under_way = self.assigned.saturating_sub(self.executed);
+            if waiting == 0
+                || (waiting < most && under_way >= ctx.extras().settings::<Pipeline>().depth())
+            {
                 return;
             }
             let taken = self.requests.take(most, self.view);

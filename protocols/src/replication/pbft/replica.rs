@@ -20,9 +20,6 @@ use super::{Context, Timer};
 use crate::replication::catch_up::{Asked, Pace};
 use crate::replication::machine::Machine;
 
-/// How often in a row the time for a view change is doubled at most.
-const DOUBLINGS: u32 = 8;
-
 /// What a replica said itself, and counts when its disk has it.
 #[derive(Clone, Debug, Hash)]
 pub(super) enum Own {
@@ -273,8 +270,7 @@ impl<M: Machine> Replica<M> {
 
     /// How long it waits for one thing.
     fn limit(&self, ctx: &Context<'_, M>) -> Duration {
-        let doublings = self.attempts.saturating_sub(1).min(DOUBLINGS);
-        ctx.config().view_change_timeout * (1 << doublings)
+        ctx.config().pacing().timeout_after(self.attempts.saturating_sub(1))
     }
 
     /// Begins to wait, if there is something new to wait for.

@@ -74,7 +74,7 @@ impl Derivation<'_> {
             );
         }
 
-        // These two defaults can decide a ranking. A curve names them below its table.
+        // These defaults can decide a ranking. A curve names them below its table.
         let mut named = Vec::new();
         if let Some(batch) = json!(trial.config())["batch"].as_u64() {
             let is_default = self.root.at("protocol.batch").is_none_or(|it| it.origin == Origin(0))
@@ -90,6 +90,9 @@ impl Derivation<'_> {
         }
         if schemas(self.entry).contains_key("submit") && !is_spread {
             named.push(("protocol.submit", "requests to all replicas".to_owned()));
+        }
+        if schemas(self.entry).contains_key("pipeline") {
+            named.push(("protocol.pipeline", "a pipeline of 1 partial batch".to_owned()));
         }
         for (path, words) in named {
             let is_open = self.root.at(path).is_none_or(|it| it.origin == Origin(0));
@@ -152,7 +155,11 @@ impl Derivation<'_> {
         let [warm_up, measured] = EXCHANGES.map(|count| rounded_up(times(step, count)));
         self.assume("workload.warm_up", json!(warm_up), "", REASON);
         // The latency of leaders that keep their turn for several views differs by their regions.
-        let turn = json!(trial.config())["leader_views"].as_u64().unwrap_or(0)
+        let turn = trial
+            .pacing()
+            .map(|it| u64::from(it.leader_views))
+            .filter(|views| *views > 1)
+            .unwrap_or(0)
             * u64::from(trial.setup().nodes);
         let measured = measured.max(rounded_up(times(exchange, turn.min(LONGEST_TURN))));
         let length = self.read("workload.warm_up").unwrap_or(warm_up) + measured;

@@ -40,6 +40,9 @@ pub(crate) struct Timing {
     until: Duration,
     /// Time that anything due may take after the faults.
     wait: Duration,
+    /// Views in a row of each leader, where several protocols with a pacemaker are compared.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) leader_views: Option<u32>,
 }
 
 impl Timing {
@@ -52,6 +55,7 @@ impl Timing {
             timeout: self.timeout.max(other.timeout),
             until: self.until.max(other.until),
             wait: self.wait.max(other.wait),
+            leader_views: self.leader_views.max(other.leader_views),
         }
     }
 }
@@ -154,6 +158,7 @@ impl Derivation<'_> {
         let mut wait = times(SECOND, 10).max(times(timeout, 10)).max(round);
         for settings in self.deployed(trial.setup().nodes).iter().chain([&trial]) {
             wait = wait.max(self.longest_wait(settings.as_ref(), loss));
+            wait = wait.max(self.longest_recovery(settings.as_ref()));
         }
         // A request may have to wait for the work of others.
         let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
@@ -228,7 +233,7 @@ impl Derivation<'_> {
         let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
         let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
         self.event_limit(workload, nodes, (until, horizon), released);
-        Some(Timing { timeout, until, wait })
+        Some(Timing { timeout, until, wait, ..least })
     }
 
     /// How long a client with a connection may need to be served again; zero for other clients. It can begin its longest

@@ -238,10 +238,11 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
         section::<Duration>(&draft.root, "horizon", &mut draft.errors);
         return draft.stop_at_errors();
     };
-    let Derived { assumed, timing, .. } =
+    let Derived { assumed, timing, leader_views, .. } =
         derived::fill_in(&mut draft.root, entry, &mut draft.errors);
     draft.context.derived.assumed.extend(assumed);
     draft.context.derived.timing = timing;
+    draft.context.derived.leader_views = leader_views;
     Ok(())
 }
 

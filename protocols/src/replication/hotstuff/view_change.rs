@@ -1,4 +1,4 @@
-//! The pacemaker: when a replica gives a leader up, and how all come to the same view.
+//! The change of a view: how a replica gives a leader up, and how all come to the same view.
 //!
 //! The paper leaves it open (section 4.4). Here replicas tell all others that they give up; a quorum of
 //! that begins the first view of the next leader, and f+1 of it, one of them honest, lets others join.
@@ -13,22 +13,18 @@ use super::message::{Message, Timeout};
 use super::replica::Replica;
 use super::{Context, Timer};
 
-/// How often in a row the time in a view is doubled at most.
-const DOUBLINGS: u32 = 8;
-
 impl Replica {
     /// Runs the timer while there is something to commit.
     pub(super) fn watch(&mut self, ctx: &mut Context<'_>) {
         let has_work = self.has_work();
-        match self.pacemaker.due {
+        match self.timeouts.due {
             None if has_work => {
-                let doublings = self.pacemaker.failures.min(DOUBLINGS);
-                let patience = ctx.config().view_change_timeout * (1 << doublings);
-                self.pacemaker.due = Some(ctx.elapsed() + patience);
+                let patience = self.pacemaker.timeout();
+                self.timeouts.due = Some(ctx.elapsed() + patience);
                 ctx.set_timer(Timer::View, patience);
             }
             Some(_) if !has_work => {
-                self.pacemaker.due = None;
+                self.timeouts.due = None;
                 ctx.cancel_timer(Timer::View);
             }
             _ => {}
@@ -51,24 +47,24 @@ impl Replica {
     }
 
     pub(super) fn on_view_timeout(&mut self, ctx: &mut Context<'_>) {
-        if self.pacemaker.due.is_none_or(|due| ctx.elapsed() < due) {
+        if self.timeouts.due.is_none_or(|due| ctx.elapsed() < due) {
             return;
         }
-        self.pacemaker.due = None;
-        self.pacemaker.expired += 1;
-        self.fetch_wanted(self.pacemaker.expired, ctx);
+        self.timeouts.due = None;
+        self.timeouts.expired += 1;
+        self.fetch_wanted(self.timeouts.expired, ctx);
         self.leave(ctx);
     }
 
     /// Gives the current view up, and tells all others.
     fn leave(&mut self, ctx: &mut Context<'_>) {
-        self.pacemaker.give_up(ctx.me(), self.view);
+        self.timeouts.give_up(ctx.me(), self.view);
         self.say_timeout(ctx);
         self.count_timeouts(ctx);
     }
 
     fn timeout(&self, ctx: &Context<'_>) -> Arc<Timeout> {
-        let view = self.pacemaker.given_up[ctx.me().index()];
+        let view = self.timeouts.given_up[ctx.me().index()];
         Arc::new(Timeout::new(view, Arc::clone(&self.high), ctx.signer()))
     }
 
@@ -98,9 +94,9 @@ impl Replica {
             }
             self.learn(high, false, ctx);
         }
-        self.pacemaker.give_up(from, *view);
+        self.timeouts.give_up(from, *view);
         let knows_more = self.high.block.view > high.block.view
-            || self.pacemaker.has_given_up(ctx.me(), view + 1);
+            || self.timeouts.has_given_up(ctx.me(), view + 1);
         if asks && *view < self.view && knows_more {
             let answer = self.timeout(ctx);
             ctx.send(from, Message::CatchUp(answer));
@@ -110,17 +106,17 @@ impl Replica {
 
     fn count_timeouts(&mut self, ctx: &mut Context<'_>) {
         let (by_quorum, by_some) =
-            (self.pacemaker.given_up_by(self.quorum), self.pacemaker.given_up_by(self.liars + 1));
-        let next = self.leader(by_quorum, ctx).1;
+            (self.timeouts.given_up_by(self.quorum), self.timeouts.given_up_by(self.liars + 1));
+        let next = self.pacemaker.end_of_turn(by_quorum) + 1;
         // A quorum has left this leader, also for a replica that saw one more of its views.
         // Views begin at 1: the 0 of an idle poll means that its sender has given up none.
         let has_left = by_quorum > 0 && next > self.view;
         if by_quorum >= self.view || has_left {
-            self.pacemaker.give_up(ctx.me(), by_quorum.max(self.view));
-            self.pacemaker.failures += 1;
+            self.timeouts.give_up(ctx.me(), by_quorum.max(self.view));
+            self.pacemaker.fail();
             ctx.announce(ProtocolEvent::ViewChanged { term: next });
             self.enter(next, ctx);
-        } else if by_some >= self.view && !self.pacemaker.has_given_up(ctx.me(), by_some) {
+        } else if by_some >= self.view && !self.timeouts.has_given_up(ctx.me(), by_some) {
             self.view = by_some;
             self.leave(ctx);
         }

@@ -1,0 +1,90 @@
+//! The pacing of leaders: the same for all compared sides, named in the answer, and allowed for by the liveness timeout.
+
+use serde_json::json;
+use sim_core::fault::{Fault, FaultSpec};
+use sim_core::pacing::Pacing;
+use sim_core::setup::MAX_NODES;
+use sim_core::simulation::Simulation;
+use sim_core::time::Duration;
+
+use super::{Assumed, DEFAULT, Derivation, Timing};
+use crate::load::defaults::schemas;
+use crate::systems::runs::resolve;
+
+const VIEWS: &str = "protocol.leader_views";
+const GROWTH: &str = "protocol.timeout_growth";
+const SHARED: &str = "the same for all compared protocols";
+
+fn of_views(views: u32) -> String {
+    match views {
+        1 => "a new leader in each view".to_owned(),
+        _ => format!("leaders keep {views} views"),
+    }
+}
+
+fn of_growth(pacing: Pacing) -> String {
+    let grows = match pacing.growth {
+        _ if pacing.growth_steps == 0 => return "constant timeout".to_owned(),
+        2_000 => "doubles".to_owned(),
+        thousandths => format!("grows {}-fold", f64::from(thousandths) / 1e3),
+    };
+    match pacing.growth_after {
+        1 => format!("timeout {grows} after each failed view"),
+        views => format!("timeout {grows} after {views} failed views"),
+    }
+}
+
+impl Derivation<'_> {
+    /// Applies and names the pacing. Returns the views in a row that the protocol asks for; `None` if it has no pacemaker.
+    pub(super) fn pacing(&mut self) -> Option<u32> {
+        let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes))?;
+        // A stored run has all its settings.
+        if !schemas(self.entry).contains_key("timeout_growth") || self.has("corrections") {
+            return None;
+        }
+        let own = self.trial(nodes)?.pacing()?;
+        let wanted = if self.has(VIEWS) { 1 } else { own.leader_views };
+
+        // Without faults no timeout ends.
+        let has_faults = self.has("fault") || self.has("network.loss");
+        if let Some(views) = self.read::<Timing>(Timing::KEY).and_then(|it| it.leader_views) {
+            self.assume(VIEWS, json!(views), &of_views(views), SHARED);
+            let steps = self.read("protocol.growth_steps").unwrap_or(Pacing::USUAL.growth_steps);
+            let shared =
+                Pacing::USUAL.with_growth(self.read("protocol.growth_after").unwrap_or(1), steps);
+            let words = if has_faults { of_growth(shared) } else { String::new() };
+            self.assume(GROWTH, json!(f64::from(shared.growth) / 1e3), &words, SHARED);
+        }
+
+        for (path, words) in [(VIEWS, of_views(own.leader_views)), (GROWTH, of_growth(own))] {
+            if has_faults && !self.has(path) {
+                self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
+            }
+        }
+        Some(wanted)
+    }
+
+    /// How long the views of all faulty leaders may take.
+    pub(super) fn longest_recovery(&self, trial: &dyn Simulation) -> Duration {
+        let Some(pacing) = trial.pacing() else { return Duration::ZERO };
+        let tolerated = trial.contract().safety.byzantine;
+
+        let mut faulty = 0;
+        for fault in self.faults() {
+            let count = match fault.read::<FaultSpec>() {
+                Ok(spec) if spec.every.is_some() || spec.rate.is_some() => 0,
+                Ok(FaultSpec { fault: Fault::Heal | Fault::Restart { .. }, .. }) => continue,
+                Ok(spec) => {
+                    let (named, drawn) = resolve(trial, &spec.fault.targets());
+                    (named.len() + drawn) as u32
+                }
+                Err(_) => 0,
+            };
+            // A profile, a region or a fault that comes again can take any number.
+            faulty = (faulty + if count == 0 { tolerated } else { count }).min(tolerated);
+        }
+
+        let [trip, sync] = self.exchange();
+        pacing.longest_recovery(faulty, trip.saturating_add(sync))
+    }
+}
