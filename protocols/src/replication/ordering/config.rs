@@ -39,6 +39,8 @@ pub enum Mempool {
     /// Each replica spreads batches of its own clients' requests, a quorum certifies that it has stored them, and
     /// proposals carry these certificates.
     Shared,
+    /// Clients send each request to all replicas, and proposals carry its digest.
+    Digests,
 }
 
 /// Settings of every ordering protocol.
@@ -53,7 +55,7 @@ pub struct Config {
     /// Maximum number of requests in a proposal, or in a batch of the shared mempool; at least 1.
     #[schemars(range(min = 1))]
     pub batch: u32,
-    /// Whether requests travel in proposals or through a shared mempool.
+    /// Whether requests travel in proposals, through a shared mempool, or only from their clients.
     pub mempool: Mempool,
     /// Time for which the shared mempool collects requests before it sends a batch that is not full.
     #[schemars(extend("x-needs" = "mempool=shared", "x-assumed" = "mempool batches every {}"))]
@@ -80,7 +82,7 @@ impl Config {
     /// Where clients submit. A shared mempool exists so that only one replica has to send a request to the others.
     pub(super) const fn receivers(&self) -> Option<Submit> {
         match self.mempool {
-            Mempool::Local => self.submit,
+            Mempool::Local | Mempool::Digests => self.submit,
             Mempool::Shared => Some(Submit::One),
         }
     }

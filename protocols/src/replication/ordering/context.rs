@@ -9,6 +9,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Draw;
 use sim_core::time::{Duration, Time};
 
+use super::config::Mempool;
 use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Milestone;
 use super::mempool::SharedMempool;
@@ -76,7 +77,10 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
         if !batch.as_slice().is_empty() {
             self.inner.count_batch(batch.as_slice().len() >= most as usize);
         }
-        Payload::new(batch, Vec::new())
+        match self.config().mempool {
+            Mempool::Digests => Payload::of_digests(batch),
+            _ => Payload::new(batch, Vec::new()),
+        }
     }
 
     /// Reports the commit of the next block. The layer executes the requests that are new, and answers their clients.

@@ -7,6 +7,7 @@ use sim_core::message::{self, Forger, Lie};
 
 use super::OrderingProtocol;
 use super::client::Reply;
+use super::digests::Digests;
 use super::mempool;
 use super::payload::Stored;
 use super::signed::Id;
@@ -28,6 +29,10 @@ pub(super) enum Content<M> {
     Reply(Reply),
     Protocol(M),
     Mempool(mempool::Message),
+    /// The requests that a replica lacks of a message with digests, and the answer. That message travels along for
+    /// free, in place of waiting at its receiver.
+    FetchRequests(Digests, Box<M>),
+    Requests(Batch, Box<M>),
 }
 
 impl<P: OrderingProtocol> Envelope<P> {
@@ -57,6 +62,8 @@ impl<P: OrderingProtocol> Wire for Envelope<P> {
         match &self.0 {
             Content::Request(request) => request.measure(size),
             Content::Reply(reply) => reply.measure(size),
+            Content::FetchRequests(digests, _) => digests.measure(size),
+            Content::Requests(requests, _) => requests.measure(size),
             Content::Protocol(message) => message.measure(size),
             Content::Mempool(message) => message.measure(size),
         }
@@ -76,6 +83,9 @@ impl<P: OrderingProtocol> message::Message for Envelope<P> {
             Content::Mempool(message) => {
                 CLIENT_KINDS.len() + P::Message::KINDS.len() + message.kind()
             }
+            // They have the names of the mempool's fetch, so that a protocol's own kinds can have any other.
+            Content::FetchRequests(..) => const { message::index_of("fetch-batches", Self::KINDS) },
+            Content::Requests(..) => const { message::index_of("batches", Self::KINDS) },
         }
     }
 
@@ -100,7 +110,7 @@ impl<P: OrderingProtocol> message::Message for Envelope<P> {
             Content::Mempool(Batches(all)) => {
                 Content::Mempool(Batches(all.iter().map(shortened).collect()))
             }
-            Content::Request(_) | Content::Mempool(_) => return None,
+            _ => return None,
         }))
     }
 
@@ -123,6 +133,10 @@ impl<P: OrderingProtocol> fmt::Debug for Envelope<P> {
         match &self.0 {
             Content::Request(request) => write!(f, "Request({request:?})"),
             Content::Reply(reply) => write!(f, "Reply({:?} at {})", reply.op, reply.position),
+            Content::FetchRequests(Digests(requests), _) => {
+                write!(f, "FetchRequests({requests:?})")
+            }
+            Content::Requests(requests, _) => write!(f, "Requests({requests:?})"),
             Content::Protocol(message) => message.fmt(f),
             Content::Mempool(message) => message.fmt(f),
         }

@@ -31,6 +31,7 @@ mod routing;
 pub(crate) mod client;
 pub(crate) mod transactions;
 mod mempool;
+mod digests;
 mod envelope;
 mod context;
 mod node;

@@ -16,6 +16,7 @@ use super::OrderingProtocol;
 use super::client::{Client, Reply, ServesClients};
 use super::config::{Config, Mempool, Submit};
 use super::context::{Context, Layer};
+use super::digests::Digests;
 use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Invariants;
 use super::mempool::{self, BATCH_FETCHED, SharedMempool};
@@ -133,6 +134,9 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         if config.mempool == Mempool::Shared && config.submit == Some(Submit::All) {
             errors.refuse("submit", "the clients of a shared mempool submit to one replica; remove submit, or set mempool = \"local\"");
         }
+        if config.mempool == Mempool::Digests && config.submit == Some(Submit::One) {
+            errors.refuse("submit", "digests need clients that submit to all replicas; remove submit, or set mempool = \"shared\"");
+        }
 
         let least = (1..=Self::MOST_NODES).find(|n| P::faults(Cluster { n: *n }) > 0);
         if let Some(least) = least.filter(|least| cluster.n < *least) {
@@ -205,7 +209,22 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
             }
             _ if !inner.cluster().contains(from) => return,
             Content::Reply(_) => return,
+            Content::FetchRequests(Digests(requests), message) => {
+                return inner.send(from, Envelope(Content::Requests(requests, message)));
+            }
+            Content::Requests(requests, message) => {
+                for request in requests.as_slice() {
+                    layer.transactions.enter(*request);
+                }
+                return consensus.on_message(from, *message, &mut Context { layer, inner });
+            }
             Content::Protocol(message) => {
+                if inner.config().mempool == Mempool::Digests
+                    && let Some(missing) = Digests::missing(&message, &layer.transactions)
+                {
+                    return inner
+                        .send(from, Envelope(Content::FetchRequests(missing, Box::new(message))));
+                }
                 return consensus.on_message(from, message, &mut Context { layer, inner });
             }
             Content::Mempool(message) => layer.mempool.on_message(from, message, inner),

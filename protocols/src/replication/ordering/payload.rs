@@ -15,7 +15,7 @@ pub(super) struct Stored {
 }
 crate::wire!(struct Stored { batch });
 
-/// The content of a block: requests, or with a shared mempool the certificates of batches. The default is empty.
+/// The content of a block: requests, their digests, or the certificates of batches. The default is empty.
 ///
 /// Only the layer fills one, so it is always valid. A clone is cheap, but each copy in a message is charged in full.
 #[derive(Clone, Default)]
@@ -24,17 +24,27 @@ pub struct Payload(Option<Arc<Content>>);
 struct Content {
     id: Id,
     requests: Batch,
+    /// Whether only the digests of the requests travel.
+    is_by_digest: bool,
     certificates: Vec<Certificate<Stored>>,
 }
 
 impl Payload {
     pub(super) fn new(requests: Batch, certificates: Vec<Certificate<Stored>>) -> Self {
+        Self::with(requests, false, certificates)
+    }
+
+    pub(super) fn of_digests(requests: Batch) -> Self {
+        Self::with(requests, true, Vec::new())
+    }
+
+    fn with(requests: Batch, is_by_digest: bool, certificates: Vec<Certificate<Stored>>) -> Self {
         if requests == Batch::Null && certificates.is_empty() {
             return Self(None);
         }
 
         let id = Id::of(&(requests.digest(), &certificates));
-        Self(Some(Arc::new(Content { id, requests, certificates })))
+        Self(Some(Arc::new(Content { id, requests, is_by_digest, certificates })))
     }
 
     /// Returns whether it has nothing to execute.
@@ -46,7 +56,7 @@ impl Payload {
         self.0.as_ref().map(|it| it.id)
     }
 
-    pub(super) fn requests(&self) -> &Batch {
+    pub(crate) fn requests(&self) -> &Batch {
         self.0.as_ref().map_or(&Batch::Null, |it| &it.requests)
     }
 
@@ -78,7 +88,10 @@ impl fmt::Debug for Payload {
 
 impl Wire for Payload {
     fn measure(&self, size: &mut Size<'_>) {
-        self.requests().measure(size);
+        match &self.0 {
+            Some(content) if content.is_by_digest => size.add_digests(content.requests.as_slice()),
+            _ => self.requests().measure(size),
+        }
         self.certificates().measure(size);
     }
 }

@@ -11,7 +11,7 @@ use sim_core::id::{NodeId, NodeSet};
 use sim_core::message::Forger;
 use sim_core::signature::{SIGNATURE_BYTES, Signature, Signer};
 
-use super::wire::{Size, Statement, Wire};
+use super::wire::{DIGEST_BYTES, Size, Statement, Wire};
 
 /// The digest that names a block or a batch. It takes 32 bytes, as one of SHA-256 does.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -35,7 +35,7 @@ impl fmt::Debug for Id {
 
 impl Wire for Id {
     fn measure(&self, size: &mut Size<'_>) {
-        size.add(32, 0);
+        size.add(DIGEST_BYTES, 0);
     }
 }
 

@@ -11,6 +11,8 @@ use crate::replication::pbft::message::{Batch, Request};
 const HEADER_BYTES: u32 = 16;
 /// The bytes of an operation, its command and its signature. The workload's `payload` is added to them.
 const REQUEST_BYTES: u32 = 16 + SIGNATURE_BYTES;
+/// As of SHA-256.
+pub(super) const DIGEST_BYTES: u32 = 32;
 
 /// The sum over the parts of a message.
 pub struct Size<'a> {
@@ -18,6 +20,7 @@ pub struct Size<'a> {
     pub(crate) signatures: u32,
     requests: usize,
     each_request: Option<&'a mut dyn FnMut(OpId)>,
+    each_digest: Option<&'a mut dyn FnMut(&Request)>,
 }
 
 impl<'a> Size<'a> {
@@ -31,9 +34,27 @@ impl<'a> Size<'a> {
     /// Measures a message, and calls `each_request` for the requests in it.
     #[inline]
     pub(crate) fn of(message: &impl Wire, each_request: Option<&'a mut dyn FnMut(OpId)>) -> Self {
-        let mut size = Self { bytes: HEADER_BYTES, signatures: 0, requests: 0, each_request };
+        let mut size = Self {
+            bytes: HEADER_BYTES,
+            signatures: 0,
+            requests: 0,
+            each_request,
+            each_digest: None,
+        };
         message.measure(&mut size);
         size
+    }
+
+    /// Calls `each` for the requests that a message names by their digests.
+    pub(super) fn each_digest(message: &impl Wire, each: &'a mut dyn FnMut(&Request)) {
+        message.measure(&mut Self { each_digest: Some(each), ..Self::of(&(), None) });
+    }
+
+    pub(super) fn add_digests(&mut self, requests: &[Request]) {
+        self.add(DIGEST_BYTES.saturating_mul(requests.len() as u32), 0);
+        if let Some(each) = &mut self.each_digest {
+            requests.iter().for_each(each);
+        }
     }
 
     #[inline]

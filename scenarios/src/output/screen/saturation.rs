@@ -128,6 +128,8 @@ fn model(point: &Point) -> Vec<String> {
         let config = json!(point.simulation.config());
         own.push(if config["mempool"] == "shared" {
             "clients submit to one replica, which spreads their requests"
+        } else if config["mempool"] == "digests" {
+            "clients submit to all replicas, and proposals carry digests"
         } else if config["submit"] == "one" {
             "clients submit to one replica"
         } else {
