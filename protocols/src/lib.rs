@@ -149,7 +149,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<replication::epaxos::Epaxos>(),
     Entry::of::<dissemination::gossip::Gossip>(),
     Entry::of::<membership::heartbeat::Heartbeat>(),
-    Entry::of::<replication::hotstuff::HotStuff>(),
+    replication::hotstuff::ENTRY,
     Entry::of::<replication::ordering::Ordered<replication::jolteon::Jolteon>>(),
     Entry::of::<coordination::lease::Lease>(),
     Entry::of::<replication::paxos::Paxos>(),

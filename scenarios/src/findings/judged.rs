@@ -142,7 +142,14 @@ fn never(plan: &Plan, folds: &[Aggregate]) -> Vec<(&'static str, Vec<String>)> {
     }
     let of = |protocol: &'static str| {
         let own = || plan.points.iter().zip(folds).filter(|(it, _)| it.entry.name == protocol);
-        let seen = own().fold(0, |seen, (_, fold)| seen | fold.messages_seen);
+        // The settings of a protocol can change the numbers of its kinds.
+        let is_seen = |kind: &str| {
+            own().any(|(point, fold)| {
+                let kinds = point.simulation.message_kinds().filter(|own| own.contains(&kind));
+                let place = kinds.unwrap_or(point.entry.messages).iter().position(|it| *it == kind);
+                place.is_some_and(|place| fold.messages_seen >> (place & 63) & 1 == 1)
+            })
+        };
         let timers = own().flat_map(|(_, fold)| fold.timers.keys());
         let fired = |name: &String| own().any(|(_, fold)| fold.timers.get(name) == Some(&true));
         let mut idle: Vec<String> =
@@ -151,8 +158,8 @@ fn never(plan: &Plan, folds: &[Aggregate]) -> Vec<(&'static str, Vec<String>)> {
         idle.dedup();
         let kinds = own().next().map_or(&[][..], |(point, _)| point.entry.messages);
         let is_new = own().any(|(_, fold)| !fold.properties.is_empty());
-        let missed = kinds.iter().enumerate().take(64).filter(|(place, _)| seen >> place & 1 == 0);
-        idle.extend(missed.filter(|_| is_new).map(|(_, kind)| format!("message {kind}")));
+        let missed = kinds.iter().take(64).filter(|kind| !is_seen(kind));
+        idle.extend(missed.filter(|_| is_new).map(|kind| format!("message {kind}")));
         (protocol, idle)
     };
     protocols.into_iter().map(of).filter(|(_, never)| !never.is_empty()).collect()

@@ -2,13 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::Extras;
+use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::Cluster;
 use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
-use crate::replication::ordering::pacing;
+use crate::replication::ordering::{Mempool, pacing};
 use crate::replication::pbft::certificates;
 use crate::support::config_errors::ConfigErrors;
 
@@ -22,6 +22,7 @@ pub(super) const PACING: Pacing =
 /// Settings of HotStuff.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-marks-need" = { "batch_fetched": { "values": { "mempool": ["shared"] } } }))]
 pub struct Config {
     /// Time that a replica waits in a view before it gives the leader up; greater than 0.
     #[schemars(extend("x-above-zero" = "300ms"))]
@@ -64,5 +65,32 @@ impl Config {
             errors.add("nodes", reason, true);
         }
         errors.0
+    }
+}
+
+/// The keys that select the ordering layer.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Pool {
+    /// Whether requests travel in proposals, through a shared mempool, or only from their clients; default: local.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    mempool: Option<Mempool>,
+    /// Time for which the shared mempool collects requests before it sends a batch that is not full; default: 100 ms.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "mempool=shared", "x-assumed" = "mempool batches every {}"))]
+    batch_delay: Option<Duration>,
+}
+
+impl Pool {
+    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["mempool", "batch_delay"]);
+
+    pub(super) fn error(self) -> Option<ConfigError> {
+        self.mempool.filter(|it| *it != Mempool::Local).map(|_| ConfigError {
+            path: "mempool".to_owned(),
+            reason: "the type HotStuff has only the local mempool; register hotstuff::ENTRY"
+                .to_owned(),
+            runnable: false,
+        })
     }
 }

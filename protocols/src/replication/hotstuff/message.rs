@@ -65,18 +65,33 @@ pub struct Block {
 impl Block {
     /// A block, signed by its leader.
     pub fn new(view: View, justify: Arc<Certificate>, batch: Batch, signer: Signer) -> Self {
-        let header = Header { view, parent: justify.block.id(), content: batch.digest() };
+        let content = batch.digest();
+        Self::with(view, justify, (batch, content), signer)
+    }
+
+    pub(super) fn with(
+        view: View,
+        justify: Arc<Certificate>,
+        (batch, content): (Batch, Fingerprint),
+        signer: Signer,
+    ) -> Self {
+        let header = Header { view, parent: justify.block.id(), content };
         Self { header, justify, batch, signature: signer.sign("proposal", &header) }
     }
 
     /// Whether its parts belong together, and clients made its requests.
     pub fn is_sound(&self, cluster: Cluster) -> bool {
-        let Self { header, justify, batch, signature } = self;
+        self.is_linked()
+            && self.header.content == self.batch.digest()
+            && self.batch.is_genuine(cluster)
+    }
+
+    /// Whether its header is signed, and follows the block of its certificate.
+    pub(super) fn is_linked(&self) -> bool {
+        let Self { header, justify, signature, .. } = self;
         signature.covers("proposal", header)
             && header.view > justify.block.view
             && header.parent == justify.block.id()
-            && header.content == batch.digest()
-            && batch.is_genuine(cluster)
     }
 }
 

@@ -23,19 +23,23 @@ use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{self, Assumptions, ConfigError, Contract, Mutant, Protocol, Stored};
 use sim_core::rising::{Readings, RisingNumber, Scope};
+use sim_core::simulation::Entry;
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
 use super::ordering::config::Submission;
 use super::ordering::pacing::{self, Rules};
-use super::ordering::{client::ServesClients, wire::payloads};
+use super::ordering::{Mempool, Ordered, client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT};
 
 pub mod message;
 mod config;
 mod timeouts;
+mod host;
 pub mod replica;
 mod view_change;
+mod direct;
+mod layered;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
@@ -46,6 +50,18 @@ use message::{Message, Record};
 use replica::Replica;
 
 type Context<'a> = protocol::Context<'a, HotStuff>;
+
+/// The registry entry of HotStuff with all mempools. The type [`HotStuff`] alone has the local one.
+pub const ENTRY: Entry = Entry {
+    build: |protocol, workload, setup| {
+        let entry = match protocol.get("mempool").and_then(|it| it.read().ok()) {
+            None | Some(Mempool::Local) => Entry::of::<HotStuff>(),
+            Some(_) => Entry::of::<Ordered<layered::Layered>>(),
+        };
+        (entry.build)(protocol, workload, setup)
+    },
+    ..Entry::of::<HotStuff>()
+};
 
 /// The timers of a replica.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -105,14 +121,13 @@ impl Protocol for HotStuff {
         },
         Mutant { id: "H03", summary: "a replica votes without looking at its lock", breaks: FORK },
     ];
-    const MARKS: &'static [CoverageMark] =
-        &[CoverageMark::VIEW_CHANGED, CoverageMark::LEADER_CHANGED, CoverageMark::RETRY_ANSWERED];
+    const MARKS: &'static [CoverageMark] = Ordered::<layered::Layered>::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, HEIGHT];
     const CLIENTS_ON_NETWORK: bool = true;
     const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS, config::Pool::KEYS];
     type Problem = Log;
     type Config = Config;
     type Message = Message;
@@ -144,7 +159,9 @@ impl Protocol for HotStuff {
     }
 
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        pacing::errors(extras)
+        let mut errors = pacing::errors(extras);
+        errors.extend(extras.settings::<config::Pool>().error());
+        errors
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
@@ -196,14 +213,14 @@ impl Protocol for HotStuff {
         if let Self::Replica(replica) = self
             && let Self::Replica(after) = check.restarted()
         {
-            replica.compare_restart(&after, check);
+            replica.consensus.compare_restart(&after.consensus, check);
         }
     }
 
     fn check_step(&self, step: &mut StepCheck<'_, Self>) {
         let quorum = super::intersecting_quorum(step.cluster());
         match self {
-            Self::Replica(replica) => replica.justify(step),
+            Self::Replica(replica) => replica.consensus.justify(step),
             Self::Client(_) => step.require_heard(|_| quorum),
         }
     }

@@ -10,15 +10,16 @@ use sim_core::protocol::{DiskMark, Stored};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
 
+use super::Timer;
+pub use super::direct::Replica;
+use super::host::Host;
 use super::message::{Block, Certificate, Header, Message, Record, View};
 use super::timeouts::Timeouts;
-use super::{Context, Timer};
 use crate::replication::catch_up;
-use crate::replication::chain::{IdlePoll, Milestone, Transactions};
+use crate::replication::chain::{IdlePoll, Milestone};
 use crate::replication::ordering::Pacemaker;
-use crate::replication::ordering::config::Submission;
 use crate::replication::pbft::certificates;
-use crate::replication::pbft::message::Fingerprint;
+use crate::replication::pbft::message::{Batch, Fingerprint};
 
 /// The most blocks without a known parent that are kept.
 const MOST_ORPHANS: usize = 64;
@@ -27,9 +28,9 @@ const MOST_FETCHED: usize = 256;
 /// How far ahead of its view a replica keeps votes.
 const VIEWS_AHEAD: View = 64;
 
-/// One replica.
+/// The consensus of one replica.
 #[derive(Clone, Debug, Hash)]
-pub struct Replica {
+pub(super) struct Consensus {
     pub(super) cluster: Cluster,
     pub(super) quorum: u32,
     pub(super) liars: u32,
@@ -54,36 +55,20 @@ pub struct Replica {
     votes: SortedMap<Header, Vec<Signature>>,
     committed: Header,
     /// How many blocks it committed.
-    height: u64,
+    pub(super) height: u64,
     /// The view of the last block that a certificate inside a block commits: others know of it too.
     told: View,
-    transactions: Transactions,
     pub(super) timeouts: Timeouts,
     pub(super) pacemaker: Pacemaker,
     /// Whether it looks whether it missed something, while there is nothing to commit.
     pub(super) is_polling: bool,
     pub(super) poll: IdlePoll,
     is_booting: bool,
-    milestones: Vec<Milestone>,
+    pub(super) milestones: Vec<Milestone>,
 }
 
-impl Replica {
-    /// The current view.
-    pub const fn view(&self) -> View {
-        self.view
-    }
-
-    /// The number of committed blocks.
-    pub const fn height(&self) -> u64 {
-        self.height
-    }
-
-    /// What it reached since its last input.
-    pub fn milestones(&self) -> &[Milestone] {
-        &self.milestones
-    }
-
-    pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
+impl Consensus {
+    pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut impl Host) -> Self {
         let cluster = ctx.cluster();
         let mut replica = Self {
             cluster,
@@ -103,9 +88,8 @@ impl Replica {
             committed: Header::default(),
             height: 0,
             told: 0,
-            transactions: Transactions::new(ctx.extras().settings::<Submission>().submit),
             timeouts: Timeouts::new(cluster),
-            pacemaker: Pacemaker::new(ctx.config().pacing(ctx.extras()), cluster),
+            pacemaker: Pacemaker::new(ctx.pacing(), cluster),
             is_polling: false,
             poll: IdlePoll::default(),
             is_booting: true,
@@ -122,7 +106,7 @@ impl Replica {
             replica.say_timeout(ctx);
         }
         replica.announce_leader(None, ctx);
-        if replica.transactions.need_blocks() && disk.is_empty() {
+        if ctx.has_requests() && disk.is_empty() {
             replica.propose(ctx);
         }
         replica.watch(ctx);
@@ -130,7 +114,7 @@ impl Replica {
     }
 
     /// Takes up what one record says. A block after one that is damaged is fetched again.
-    fn replay(&mut self, record: &Record, ctx: &mut Context<'_>) {
+    fn replay(&mut self, record: &Record, ctx: &mut impl Host) {
         match record {
             Record::Block(block) if self.knows(block.header.parent) => {
                 if block.signature.signer() == ctx.me() {
@@ -147,14 +131,13 @@ impl Replica {
         }
     }
 
-    pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
-        self.milestones.clear();
+    pub(super) fn on_requests(&mut self, ctx: &mut impl Host) {
+        self.propose(ctx);
+        self.watch(ctx);
+    }
+
+    pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut impl Host) {
         match message {
-            Message::Request(request) => {
-                if self.transactions.on_request(request, ctx) {
-                    self.propose(ctx);
-                }
-            }
             _ if !self.cluster.contains(from) => {}
             Message::Proposal(block) => self.on_block(from, block, ctx),
             Message::Vote { block, signature } => self.on_vote(block, signature, ctx),
@@ -162,13 +145,12 @@ impl Replica {
             Message::CatchUp(timeout) => self.on_timeout(from, &timeout, false, ctx),
             Message::Fetch { block, committed } => self.on_fetch(from, block, committed, ctx),
             Message::Blocks(blocks) => self.on_blocks(from, &blocks, ctx),
-            Message::Reply(_) => {}
+            Message::Request(_) | Message::Reply(_) => {}
         }
         self.watch(ctx);
     }
 
-    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
-        self.milestones.clear();
+    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut impl Host) {
         match timer {
             Timer::View => self.on_view_timeout(ctx),
             Timer::Idle => self.on_idle(ctx),
@@ -197,14 +179,14 @@ impl Replica {
     }
 
     /// Asks a replica for a block, and for what is between that and the last committed one.
-    pub(super) fn fetch(&mut self, from: NodeId, block: Fingerprint, ctx: &mut Context<'_>) {
-        if self.asked.again(ctx.config().view_change_timeout, ctx) {
+    pub(super) fn fetch(&mut self, from: NodeId, block: Fingerprint, ctx: &mut impl Host) {
+        if ctx.may_ask(&mut self.asked) {
             ctx.send(from, Message::Fetch { block, committed: self.committed.view });
         }
     }
 
     /// Asks for the block of the highest certificate, if that is lacking.
-    pub(super) fn fetch_wanted(&mut self, attempt: u32, ctx: &mut Context<'_>) {
+    pub(super) fn fetch_wanted(&mut self, attempt: u32, ctx: &mut impl Host) {
         if let Some(wanted) = &self.wanted
             && let Some(vote) = wanted.votes.get(attempt as usize % wanted.votes.len().max(1))
         {
@@ -212,13 +194,13 @@ impl Replica {
         }
     }
 
-    fn on_fetch(&self, from: NodeId, block: Fingerprint, committed: View, ctx: &mut Context<'_>) {
+    fn on_fetch(&self, from: NodeId, block: Fingerprint, committed: View, ctx: &mut impl Host) {
         let mut chain: Vec<_> = self.branch(block, committed).map(Arc::clone).collect();
         chain.reverse();
         chain.truncate(MOST_FETCHED);
 
         // The next part begins after the asker's last commit, so this one goes on until it proves the commit of its blocks.
-        let part = catch_up::blocks(chain.iter().map(|it| it.batch.as_slice().len()), 1, ctx);
+        let part = ctx.part(chain.iter().map(Arc::as_ref));
         let proves = |end: &usize| chain[end - 4].header.view + 2 == chain[end - 2].header.view;
         chain.truncate((part + 3..chain.len()).find(proves).unwrap_or(chain.len()));
         if !chain.is_empty() {
@@ -226,7 +208,7 @@ impl Replica {
         }
     }
 
-    fn on_blocks(&mut self, from: NodeId, blocks: &[Arc<Block>], ctx: &mut Context<'_>) {
+    fn on_blocks(&mut self, from: NodeId, blocks: &[Arc<Block>], ctx: &mut impl Host) {
         let before = self.blocks.len();
         self.asked.answered();
         blocks.iter().for_each(|block| self.on_block(from, Arc::clone(block), ctx));
@@ -245,11 +227,11 @@ impl Replica {
         std::iter::successors(get(&block), move |block| get(&block.header.parent))
     }
 
-    fn on_block(&mut self, from: NodeId, block: Arc<Block>, ctx: &mut Context<'_>) {
+    fn on_block(&mut self, from: NodeId, block: Arc<Block>, ctx: &mut impl Host) {
         let header = block.header;
         // With reputation, a replica that is behind does not know the leaders. It checks them when it votes.
         let is_genuine = (self.is_of_leader(&block) || !self.pacemaker.is_fixed())
-            && block.is_sound(self.cluster)
+            && ctx.is_sound(&block)
             && self.is_certified(&block.justify);
         if !is_genuine || self.knows(header.id()) {
             return;
@@ -269,7 +251,7 @@ impl Replica {
     }
 
     /// Adds a block whose parent is known, and votes for it if that is safe.
-    fn add(&mut self, block: Arc<Block>, ctx: &mut Context<'_>) {
+    fn add(&mut self, block: Arc<Block>, ctx: &mut impl Host) {
         ctx.persist(Record::Block(Arc::clone(&block)));
         self.blocks.insert(block.header.id(), Arc::clone(&block));
         self.learn(&block.justify, true, ctx);
@@ -281,7 +263,7 @@ impl Replica {
 
     /// Votes for a block of the current view that extends the locked one, or has a certificate of a
     /// later view (`safeNode`, Algorithm 1).
-    fn vote(&mut self, block: &Arc<Block>, ctx: &mut Context<'_>) {
+    fn vote(&mut self, block: &Arc<Block>, ctx: &mut impl Host) {
         let header = block.header;
         if header.view > self.view {
             self.early.insert(header.view, Arc::clone(block));
@@ -306,7 +288,7 @@ impl Replica {
     }
 
     /// Collects votes as the leader of the next view.
-    fn on_vote(&mut self, block: Header, signature: Signature, ctx: &mut Context<'_>) {
+    fn on_vote(&mut self, block: Header, signature: Signature, ctx: &mut impl Host) {
         let next = block.view + 1;
         let is_due = next >= self.view && block.view <= self.view + VIEWS_AHEAD;
         if !is_due
@@ -333,7 +315,7 @@ impl Replica {
         &mut self,
         certificate: &Arc<Certificate>,
         is_carried: bool,
-        ctx: &mut Context<'_>,
+        ctx: &mut impl Host,
     ) {
         let header = certificate.block;
         let Some(block) = self.blocks.get(&header.id()).cloned() else {
@@ -368,7 +350,7 @@ impl Replica {
 
     /// The block that a certificate of `block` commits: the first of three certified blocks of
     /// successive views (section 5).
-    fn committed_by(&self, block: &Arc<Block>, ctx: &Context<'_>) -> Option<Arc<Block>> {
+    fn committed_by(&self, block: &Arc<Block>, ctx: &impl Host) -> Option<Arc<Block>> {
         let parent = self.blocks.get(&block.header.parent)?;
         let follows = |one: &Block, other: &Block| one.header.view + 1 == other.header.view;
         if ctx.mutant("H02") && follows(parent, block) {
@@ -380,7 +362,7 @@ impl Replica {
     }
 
     /// Commits a block with those before it.
-    fn commit(&mut self, last: &Arc<Block>, ctx: &mut Context<'_>) {
+    fn commit(&mut self, last: &Arc<Block>, ctx: &mut impl Host) {
         let mut blocks: Vec<_> =
             self.branch(last.header.id(), self.committed.view).map(Arc::clone).collect();
         blocks.reverse();
@@ -390,7 +372,7 @@ impl Replica {
             self.milestones.push(Milestone::Committed { height: self.height, block: id });
             let voters = || block.justify.votes.iter().map(Signature::signer).collect();
             self.pacemaker.commit(block.header.view, voters);
-            self.transactions.commit(&block.batch, self.is_booting, ctx);
+            ctx.execute(&block, self.is_booting);
         }
         self.committed = last.header;
         self.pacemaker.succeed();
@@ -399,7 +381,7 @@ impl Replica {
     }
 
     /// Begins a view.
-    pub(super) fn enter(&mut self, view: View, ctx: &mut Context<'_>) {
+    pub(super) fn enter(&mut self, view: View, ctx: &mut impl Host) {
         let before = std::mem::replace(&mut self.view, view);
         self.votes.retain(|block, _| block.view + 1 >= view);
         self.early = self.early.split_off(&view);
@@ -411,7 +393,7 @@ impl Replica {
         self.propose(ctx);
     }
 
-    fn announce_leader(&self, before: Option<View>, ctx: &mut Context<'_>) {
+    fn announce_leader(&self, before: Option<View>, ctx: &mut impl Host) {
         let turn = self.pacemaker.turn(self.view);
         let is_new = before.is_none_or(|before| self.pacemaker.turn(before) != turn);
         if is_new && self.pacemaker.leader(self.view) == ctx.me() {
@@ -420,30 +402,26 @@ impl Replica {
     }
 
     /// Whether anything is left to commit, or to tell others of.
-    pub(super) fn has_work(&self) -> bool {
-        let open = |block: &Arc<Block>| !block.batch.as_slice().is_empty();
-        self.transactions.need_blocks() || self.branch(self.high.block.id(), self.told).any(open)
+    pub(super) fn has_work(&self, ctx: &impl Host) -> bool {
+        let open = |block: &Arc<Block>| block.header.content != Batch::Null.digest();
+        ctx.has_requests() || self.branch(self.high.block.id(), self.told).any(open)
     }
 
     /// As leader, extends the block of the highest certificate. Blocks without requests follow only
     /// until the last request is committed everywhere.
-    fn propose(&mut self, ctx: &mut Context<'_>) {
+    fn propose(&mut self, ctx: &mut impl Host) {
         let view = self.view;
         if self.pacemaker.leader(view) != ctx.me()
             || self.proposed >= view
             || self.timeouts.has_given_up(ctx.me(), view)
-            || !self.has_work()
+            || !self.has_work(ctx)
         {
             return;
         }
         self.proposed = view;
         let tail = self.branch(self.high.block.id(), self.committed.view);
-        let batch = self.transactions.offer(
-            ctx.operations(ctx.config().batch),
-            tail.map(|it| &it.batch),
-            ctx,
-        );
-        let block = Arc::new(Block::new(view, Arc::clone(&self.high), batch, ctx.signer()));
+        let content = ctx.offer(tail.map(Arc::as_ref));
+        let block = Arc::new(Block::with(view, Arc::clone(&self.high), content, ctx.signer()));
         self.add(Arc::clone(&block), ctx);
         // Only votes count, so a second proposal after a crash does no harm.
         ctx.wait_for(DiskMark::NONE);

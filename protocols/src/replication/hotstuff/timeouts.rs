@@ -4,8 +4,9 @@ use sim_core::id::{Cluster, NodeId};
 use sim_core::order::Order as _;
 use sim_core::time::Time;
 
+use super::Timer;
+use super::host::Host;
 use super::message::View;
-use super::{Context, Timer};
 
 /// What a replica knows of who gave up.
 #[derive(Clone, Debug, Hash)]
@@ -29,7 +30,7 @@ impl Timeouts {
     }
 
     /// A view began: its time starts anew, if there is something to commit.
-    pub(super) fn restart(&mut self, ctx: &mut Context<'_>) {
+    pub(super) fn restart(&mut self, ctx: &mut impl Host) {
         if self.due.take().is_some() {
             ctx.cancel_timer(Timer::View);
         }

@@ -9,14 +9,15 @@ use std::sync::Arc;
 use sim_core::id::NodeId;
 use sim_core::protocol_event::ProtocolEvent;
 
+use super::Timer;
+use super::host::Host;
 use super::message::{Message, Timeout};
-use super::replica::Replica;
-use super::{Context, Timer};
+use super::replica::Consensus;
 
-impl Replica {
+impl Consensus {
     /// Runs the timer while there is something to commit.
-    pub(super) fn watch(&mut self, ctx: &mut Context<'_>) {
-        let has_work = self.has_work();
+    pub(super) fn watch(&mut self, ctx: &mut impl Host) {
+        let has_work = self.has_work(ctx);
         match self.timeouts.due {
             None if has_work => {
                 let patience = self.pacemaker.timeout();
@@ -31,14 +32,14 @@ impl Replica {
         }
         if !has_work && !self.is_polling {
             self.is_polling = true;
-            ctx.set_timer(Timer::Idle, ctx.config().view_change_timeout);
+            ctx.set_timer(Timer::Idle, ctx.timeout());
         }
     }
 
     /// Nothing was to be committed for a while: it may have missed something.
-    pub(super) fn on_idle(&mut self, ctx: &mut Context<'_>) {
+    pub(super) fn on_idle(&mut self, ctx: &mut impl Host) {
         self.is_polling = false;
-        if !self.has_work()
+        if !self.has_work(ctx)
             && let Some(other) = self.poll.look(ctx.me(), self.cluster)
         {
             let timeout = self.timeout(ctx);
@@ -46,7 +47,7 @@ impl Replica {
         }
     }
 
-    pub(super) fn on_view_timeout(&mut self, ctx: &mut Context<'_>) {
+    pub(super) fn on_view_timeout(&mut self, ctx: &mut impl Host) {
         if self.timeouts.due.is_none_or(|due| ctx.elapsed() < due) {
             return;
         }
@@ -57,18 +58,18 @@ impl Replica {
     }
 
     /// Gives the current view up, and tells all others.
-    fn leave(&mut self, ctx: &mut Context<'_>) {
+    fn leave(&mut self, ctx: &mut impl Host) {
         self.timeouts.give_up(ctx.me(), self.view);
         self.say_timeout(ctx);
         self.count_timeouts(ctx);
     }
 
-    fn timeout(&self, ctx: &Context<'_>) -> Arc<Timeout> {
+    fn timeout(&self, ctx: &impl Host) -> Arc<Timeout> {
         let view = self.timeouts.given_up[ctx.me().index()];
         Arc::new(Timeout::new(view, Arc::clone(&self.high), ctx.signer()))
     }
 
-    pub(super) fn say_timeout(&self, ctx: &mut Context<'_>) {
+    pub(super) fn say_timeout(&self, ctx: &mut impl Host) {
         let timeout = self.timeout(ctx);
         ctx.broadcast(Message::Timeout(timeout));
     }
@@ -79,7 +80,7 @@ impl Replica {
         from: NodeId,
         timeout: &Timeout,
         asks: bool,
-        ctx: &mut Context<'_>,
+        ctx: &mut impl Host,
     ) {
         let Timeout { view, high, signature } = timeout;
         let is_genuine = signature.signer() == from
@@ -104,7 +105,7 @@ impl Replica {
         self.count_timeouts(ctx);
     }
 
-    fn count_timeouts(&mut self, ctx: &mut Context<'_>) {
+    fn count_timeouts(&mut self, ctx: &mut impl Host) {
         let (by_quorum, by_some) =
             (self.timeouts.given_up_by(self.quorum), self.timeouts.given_up_by(self.liars + 1));
         let next = self.pacemaker.end_of_turn(by_quorum) + 1;

@@ -5,8 +5,8 @@
 //! [`Payload`] by [`Context::next_payload`], and reports its commit by [`Context::commit`].
 //!
 //! To add a protocol, implement [`OrderingProtocol`] and register `Entry::of::<Ordered<Yours>>()`.
-//! [Jolteon](super::jolteon) is the worked example. HotStuff, Tendermint and Mysticeti use the same clients, batches and
-//! sizes, but with their own message types, which have no room for the [shared mempool](Mempool::Shared).
+//! [Jolteon](super::jolteon) is the worked example. Tendermint and Mysticeti use the same clients, batches and sizes, but
+//! with their own message types, which have no room for the [shared mempool](Mempool::Shared).
 
 use std::fmt::Debug;
 use std::hash::Hash;

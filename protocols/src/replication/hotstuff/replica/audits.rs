@@ -1,15 +1,20 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
+use sim_core::protocol::Protocol;
 use sim_core::protocol_event::ProtocolEvent;
 
 use super::super::HotStuff;
 use super::super::message::{Message, Record};
-use super::Replica;
+use super::Consensus;
 use crate::replication::intersecting_quorum;
 
-impl Replica {
-    pub(crate) fn compare_restart(&self, after: &Self, check: &mut RestartCheck<'_, HotStuff>) {
+impl Consensus {
+    pub(crate) fn compare_restart(
+        &self,
+        after: &Self,
+        check: &mut RestartCheck<'_, impl Protocol>,
+    ) {
         check.at_least("last vote", &self.voted, &after.voted);
         check.at_least("last proposal", &self.proposed, &after.proposed);
         // Only a vote promises a lock: that on the grandparent of its block.
@@ -64,7 +69,7 @@ impl Replica {
             intersecting_quorum(self.cluster),
             did,
             "have voted in it or later",
-            |it| matches!(it, HotStuff::Replica(it) if it.voted >= view),
+            |it| matches!(it, HotStuff::Replica(it) if it.consensus.voted >= view),
         );
     }
 }
