@@ -65,7 +65,7 @@
     expect(dead_code, reason = "only protocols use some of the helpers")
 )]
 
-// Jolteon names this crate as a user would.
+// Jolteon and Simplex name this crate as a user would.
 #[cfg(feature = "built-in")]
 extern crate self as protocols;
 
@@ -166,6 +166,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<security::secure_messaging::SecureMessaging>(),
     Entry::of::<validation::server::Server>(),
     Entry::of::<agreement::signed_messages::SignedMessages>(),
+    Entry::of::<replication::ordering::Ordered<replication::simplex::Simplex>>(),
     Entry::of::<membership::swim::Swim>(),
     Entry::of::<replication::tendermint::Tendermint>(),
     Entry::of::<replication::viewstamped::Viewstamped>(),

@@ -13,6 +13,7 @@ pub mod viewstamped;
 pub mod epaxos;
 pub mod hotstuff;
 pub mod jolteon;
+pub mod simplex;
 pub mod tendermint;
 pub mod mysticeti;
 pub mod primary_backup;

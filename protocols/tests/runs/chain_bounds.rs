@@ -5,6 +5,7 @@ use protocols::replication::hotstuff::{Config as HotStuffs, HotStuff};
 use protocols::replication::jolteon::Jolteon;
 use protocols::replication::mysticeti::Mysticeti;
 use protocols::replication::ordering::{self, Mempool, Ordered};
+use protocols::replication::simplex::Simplex;
 use protocols::replication::tendermint::Tendermint;
 use sim_core::adversary::Strategy;
 use sim_core::experiment::Experiment;
@@ -175,6 +176,20 @@ fn jolteon_commits_two_message_delays_before_hotstuff() {
 #[test]
 fn jolteon_survives_as_many_liars_as_it_promises() {
     survives_liars::<Ordered<Jolteon>>();
+}
+
+/// The proposal, the votes and the votes to finalize.
+#[test]
+fn simplex_is_final_after_three_message_delays() {
+    for n in [4, 7, 10] {
+        let run = quiet::<Ordered<Simplex>>(n, Default::default()).run(1);
+        assert_eq!(value(run.metrics.decide_max_ms), 2.0 + 3.0);
+    }
+}
+
+#[test]
+fn simplex_survives_as_many_liars_as_it_promises() {
+    survives_liars::<Ordered<Simplex>>();
 }
 
 /// n0 keeps its batches from n1, and answers no fetch. Totality holds only if n1 gets them from the other signers.

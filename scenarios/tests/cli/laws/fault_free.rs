@@ -7,7 +7,7 @@ use sim_core::trace::StepKind;
 use super::{PERIODS, check, load, value};
 
 /// Protocols that change their leader on purpose, for each block or job. A timeout shows as a view change.
-const ROTATING: [&str; 5] = ["hotstuff", "jolteon", "lease", "mysticeti", "tendermint"];
+const ROTATING: [&str; 6] = ["hotstuff", "jolteon", "lease", "mysticeti", "simplex", "tendermint"];
 
 fn passes(outcome: &Outcome, text: &str) -> Result<(), String> {
     if outcome.verdict == Verdict::Pass {
