@@ -7,7 +7,7 @@
 use crate::error::Error;
 use crate::plot::Picture;
 use crate::plot::{self, Asked, CHARTS, Chart, ChartSpec, Drawing, Frame, Size};
-use crate::row::{HistRow, Runs, Tables};
+use crate::row::{HistRow, LatencyRow, Runs, Tables};
 use crate::table::write_points;
 use rayon::prelude::*;
 use std::fs::{self, File};
@@ -146,6 +146,9 @@ fn read(dir: &Path, asked: &[Asked]) -> Result<Tables, Error> {
         chosen.chain([None]).flat_map(|points| plot::pictured(runs, points)).collect()
     })?;
     tables.hist.extend(HistRow::read(&dir.join(HistRow::THROUGHPUT_FILE))?);
+    for row in LatencyRow::read(&dir.join(LatencyRow::FILE))? {
+        row.append_to(&mut tables.hist);
+    }
     Ok(tables)
 }
 

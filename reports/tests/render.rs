@@ -267,6 +267,10 @@ fn a_folder_with_runs_alone_is_rendered_as_far_as_it_goes() {
                 "throughput-over-time",
                 "there is no throughput.csv, which logs and stores have under faults"
             ),
+            (
+                "latency-over-time",
+                "there are no rows in latency-over-time.csv, which logs and stores have under faults since 0.1.8"
+            ),
         ]
     );
     assert_eq!(rendered.figures.len(), 3);

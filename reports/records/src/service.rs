@@ -135,8 +135,27 @@ impl Service {
 
     /// The buckets of each region; none if a run is missing from them.
     pub fn buckets(&self) -> impl Iterator<Item = (&str, Bucket)> {
-        self.regions.iter().filter(|_| !self.is_partial).flat_map(|(region, tallies)| {
-            let mut slices = vec![Vec::new(); Outcome::BUCKETS];
+        self.regions.keys().flat_map(move |region| {
+            let slices = self.slices_of(|name| name == region.as_str());
+            joined(slices).into_iter().map(move |bucket| (region.as_str(), bucket))
+        })
+    }
+
+    /// A bucket for each slice that has requests, with all regions pooled; none if a run is missing from them.
+    pub fn slices(&self) -> Vec<Bucket> {
+        self.slices_of(|_| true)
+    }
+
+    fn slices_of(&self, is_included: impl Fn(&str) -> bool) -> Vec<Bucket> {
+        if self.is_partial {
+            return Vec::new();
+        }
+
+        let mut slices: Vec<Vec<(Kind, u64)>> = vec![Vec::new(); Outcome::BUCKETS];
+        for (region, tallies) in &self.regions {
+            if !is_included(region.as_str()) {
+                continue;
+            }
             for (fate, tally) in FATES.into_iter().zip(tallies) {
                 for (key, count) in tally.counts().iter() {
                     slices[(key % SLICES) as usize].push(((fate, (key / SLICES) as u16), *count));
@@ -145,17 +164,18 @@ impl Service {
             // Like a refused request, one that was never sent has no latency.
             for (slice, count) in self.withheld.get(region).into_iter().flatten() {
                 slices[*slice].push(((Fate::Refused, 0), *count));
-                sum_by_key(&mut slices[*slice]);
             }
-            let slices = (0..).zip(slices).filter(|(_, kinds)| !kinds.is_empty());
-            let slices = slices.map(|(from, kinds)| Bucket {
-                from,
-                to: from + 1,
-                due: kinds.iter().map(|it| it.1).sum(),
-                kinds,
-            });
-            joined(slices.collect()).into_iter().map(move |bucket| (region.as_str(), bucket))
-        })
+        }
+
+        let mut buckets = Vec::new();
+        for (from, mut kinds) in (0_u16..).zip(slices) {
+            if !kinds.is_empty() {
+                sum_by_key(&mut kinds);
+                let due = kinds.iter().map(|it| it.1).sum();
+                buckets.push(Bucket { from, to: from + 1, due, kinds });
+            }
+        }
+        buckets
     }
 }
 
@@ -234,11 +254,35 @@ impl Bucket {
             is_bound |= *fate == Fate::Open;
             seen * 100 >= total * percent
         })?;
-        let middle = if is_bound || *bin == 0 { 0 } else { 1 << (COARSE - 1) };
-        let nanos = Histogram::least((u64::from(*bin) << COARSE) + middle)?;
-        let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(2));
-        Some(((nanos / step * step) as f64 / 1e6, is_bound))
+        Some((bin_ms(*bin, is_bound)?, is_bound))
     }
+
+    /// How many requests stayed open, were refused or lost, or could not be sent.
+    pub fn unserved(&self) -> u64 {
+        self.count(Fate::Open) + self.count(Fate::Refused)
+    }
+
+    /// The median latency of all due requests in milliseconds. Unserved ones rank as slower than any answer, so
+    /// there is no median if they are the majority.
+    pub fn median_of_due(&self) -> Option<f64> {
+        // Kinds ascend by fate first, and a late answer is slower than any that came in time.
+        let mut seen = 0;
+        for &((fate, bin), count) in &self.kinds {
+            seen += count;
+            if fate <= Fate::Late && 2 * seen >= self.due {
+                return bin_ms(bin, false);
+            }
+        }
+        None
+    }
+}
+
+/// The middle of a bin in milliseconds, or its lower end for a lower bound, cut to three digits.
+fn bin_ms(bin: u16, is_bound: bool) -> Option<f64> {
+    let middle = if is_bound || bin == 0 { 0 } else { 1 << (COARSE - 1) };
+    let nanos = Histogram::least((u64::from(bin) << COARSE) + middle)?;
+    let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(2));
+    Some((nanos / step * step) as f64 / 1e6)
 }
 
 #[cfg(test)]
@@ -287,6 +331,30 @@ mod tests {
             assert!((calm.0 - 10.0).abs() < 0.16 && !calm.1, "{calm:?}");
             assert!((4_900.0..=5_000.0).contains(&outage.0) && outage.1, "{outage:?}");
         }
+    }
+
+    #[test]
+    fn pooled_median_ranks_unserved_requests_last() {
+        let waits = |millis: &[u64]| -> Vec<(Time, Duration)> {
+            millis.iter().map(|it| (Time::ZERO, Duration::from_millis(*it))).collect()
+        };
+        let pooled = |refused: &[u64]| {
+            let [mut east, mut west] = ["east", "west"]
+                .map(|name| RegionRequests { region: name.to_owned(), ..Default::default() });
+            (east.in_time, east.open) = (waits(&[40]), waits(&[5]));
+            (west.in_time, west.refused) = (waits(&[10, 20]), waits(refused));
+
+            let mut service = Service::default();
+            service.add(
+                &Outcome { requests: vec![east, west], ..Outcome::panicked(0, String::new()) },
+                1,
+            );
+            let slice = service.slices().remove(0);
+            (slice.due, slice.unserved(), slice.median_of_due().map(f64::round))
+        };
+        assert_eq!(pooled(&[]), (4, 1, Some(20.0)));
+        assert_eq!(pooled(&[1]), (5, 2, Some(40.0)));
+        assert_eq!(pooled(&[1, 1, 1]), (7, 4, None));
     }
 
     #[test]

@@ -164,6 +164,7 @@ pub(super) fn draw(tables: &Tables, axes: &[Axis; 2]) -> Result<Drawing, Undrawn
         names: all.iter().map(name).collect(),
         scales: [(x, x_name), (y, "Operations answered".to_owned())],
         axes,
+        foot: 0.0,
     };
     overlay.draw(&shown, told, |panel| paint(panel, all, shows_tail))
 }

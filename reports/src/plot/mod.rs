@@ -42,7 +42,9 @@ mod latency_cdf;
 mod latency_vs_loss;
 mod opinions;
 mod time_to_detect;
+mod over_time;
 mod throughput;
+mod latency_over_time;
 mod trend;
 mod trends;
 mod verdicts;
@@ -139,6 +141,7 @@ pub const CHARTS: &[Chart] = &[
     welfare::CHART,
     choices::CHART,
     throughput::CHART,
+    latency_over_time::CHART,
 ];
 
 /// Draws a chart that somebody asks for, or says what it lacks.
@@ -178,8 +181,11 @@ impl Asked {
 type DrawOn = fn(&Tables, &[Axis; 2]) -> Result<Drawing, Undrawn>;
 
 /// The charts whose axes can be set.
-const ADJUSTABLE: [(&str, DrawOn); 2] =
-    [(latency_cdf::CHART.name, latency_cdf::draw), (throughput::CHART.name, throughput::draw)];
+const ADJUSTABLE: [(&str, DrawOn); 3] = [
+    (latency_cdf::CHART.name, latency_cdf::draw),
+    (throughput::CHART.name, throughput::draw),
+    (latency_over_time::CHART.name, latency_over_time::draw),
+];
 
 impl Chart {
     /// Whether it follows [`Asked::axes`].

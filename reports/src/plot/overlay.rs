@@ -15,6 +15,8 @@ pub(super) struct Overlay<'a> {
     /// The horizontal and the vertical axis, each with its usual name.
     pub(super) scales: [(Scale, String); 2],
     pub(super) axes: &'a [Axis; 2],
+    /// The room below the name of the horizontal axis, in pixels.
+    pub(super) foot: f64,
 }
 
 impl Overlay<'_> {
@@ -32,7 +34,7 @@ impl Overlay<'_> {
         let legend = Legend::of(&self.names, canvas);
         let (left, right, top) =
             (MARGIN + y.0.room(), canvas - MARGIN - 8.0, TOP + legend.height() + Y_NAME + 4.0);
-        let fixed = top - TOP + X_LABELS;
+        let fixed = top - TOP + X_LABELS + self.foot;
         let height = told.fitted(fixed, [((right - left) * 0.62).min(330.0).round(), 60.0]);
         let picture = told.picture(self.chart, fixed + height, |sheet| {
             legend.paint(sheet, TOP, false)?;

@@ -1,16 +1,13 @@
 //! Answers per second over the time of a run with faults, for all points in one frame.
 
-use super::curves::Panel;
-use super::dots::visible;
-use super::label::{clean, shorten, width};
 use super::overlay::Overlay;
-use super::palette::{DASHES, INK, MUTED, SERIES, SERIES_MAX};
+use super::palette::SERIES_MAX;
 use super::scale::{Axis, Scale, rough};
-use super::series::{Series, among, counts, marks, named, subject};
-use super::sheet::{Anchor, Drawn, SMALL, Told};
-use super::{Chart, Drawing, Undrawn};
+use super::series::{Series, among, counts, marks, named};
+use super::sheet::Told;
+use super::{Chart, Drawing, Undrawn, over_time};
 use crate::cell::{Cell, CsvText};
-use crate::row::{FaultRow, HistRow, Point, Tables};
+use crate::row::{HistRow, Point, Tables};
 
 pub(super) const CHART: Chart = Chart {
     name: "throughput-over-time",
@@ -64,8 +61,7 @@ pub(super) fn draw(tables: &Tables, axes: &[Axis; 2]) -> Result<Drawing, Undrawn
         .filter_map(|it| Some(format!("{}: {} at the end", it.name, rough(it.marks.last()?.1))));
     let told = Told {
         frame: tables.frame(),
-        // The legend names several lines, and the bands name the faults.
-        subject: if all.len() > 1 { String::new() } else { subject(all.iter().map(|it| it.point)) },
+        subject: over_time::subject(all),
         description: format!(
             "Answers per second over time. {}.",
             last.collect::<Vec<_>>().join("; ")
@@ -91,45 +87,9 @@ pub(super) fn draw(tables: &Tables, axes: &[Axis; 2]) -> Result<Drawing, Undrawn
         names,
         scales: [(x, x_name), (y, y_name)],
         axes,
+        foot: 0.0,
     };
     overlay.draw(&shown, told, |panel| {
-        shade(
-            panel,
-            tables.faults.iter().filter(|row| all.iter().any(|it| it.point.id == row.point_id)),
-        )?;
-        for (place, series) in all.iter().enumerate() {
-            for piece in
-                visible(&Vec::from_iter(series.marks.iter().copied().map(Some)), &panel.x, &panel.y)
-            {
-                panel.curve(&piece, SERIES[place], 1.8, DASHES[place])?;
-            }
-        }
-        Ok(())
+        over_time::paint(panel, tables, all, |rates| rates.iter().copied().map(Some).collect())
     })
-}
-
-/// Shades the union of the faults' times, and names each fault where there is room.
-fn shade<'a>(panel: &mut Panel<'_, '_>, faults: impl Iterator<Item = &'a FaultRow>) -> Drawn {
-    let mut faults: Vec<&FaultRow> = faults.collect();
-    faults.sort_by(|one, next| one.from_ms.total_cmp(&next.from_ms));
-
-    let (mut shaded, mut written) = (0.0, panel.rect.left);
-    for fault in faults {
-        let (from, to) = (fault.from_ms / 1e3, fault.to_ms.unwrap_or(f64::INFINITY) / 1e3);
-        if to > shaded {
-            let edges =
-                [panel.y.from(), panel.y.to()].map(|y| vec![(from.max(shaded), y), (to, y)]);
-            panel.band(edges, MUTED, 0.12)?;
-            shaded = to;
-        }
-
-        let left = panel.pixel((from, 0.0)).0 + 4.0;
-        if panel.x.has(from) && left > written {
-            let name = if fault.label.is_empty() { &fault.kind } else { &fault.label };
-            let name = shorten(&clean(name), SMALL, panel.rect.right - left);
-            panel.sheet.text((left, panel.rect.top + 9.0), &name, SMALL, INK, Anchor::Start)?;
-            written = left + width(&name, SMALL) + 8.0;
-        }
-    }
-    Ok(())
 }

@@ -7,12 +7,14 @@
 
 mod cells;
 mod pooled;
+mod latency;
 mod quorums;
 mod run;
 mod series;
 mod service;
 
 pub use cells::open_table;
+pub use latency::LatencyRow;
 pub use pooled::{FaultRow, HistRow, TimelineRow};
 pub use quorums::QuorumRow;
 pub use run::{

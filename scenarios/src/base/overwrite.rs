@@ -90,13 +90,14 @@ pub(crate) fn is_server_file(path: &Path) -> bool {
 }
 
 /// The files in which a sweep keeps its runs, beside its scenarios and the folder of its parts.
-const SWEEP_DATA: [&str; 15] = [
+const SWEEP_DATA: [&str; 16] = [
     "manifest.json",
     "capacity.csv",
     "decisions.csv",
     "failures.csv",
     "faults.csv",
     "hist.csv",
+    "latency-over-time.csv",
     "plan.csv",
     "points.csv",
     "quorums.csv",

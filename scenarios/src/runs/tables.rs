@@ -3,7 +3,7 @@
 use records::aggregate::Aggregate;
 use records::cells::write_row;
 use reports::cell::{number_cell, text_cell};
-use reports::row::{FaultRow, HistRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
+use reports::row::{FaultRow, HistRow, LatencyRow, QuorumRow, SeriesRow, ServiceRow, TimelineRow};
 use reports::stats::Bucket;
 use sim_core::outcome::Outcome;
 
@@ -16,7 +16,7 @@ use crate::runs::results::{Folder, Lines, bytes, lines};
 use crate::runs::sweep::RunResult;
 use crate::runs::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
 
-/// Larger sweeps have no `throughput.csv`: nobody looks at each of their points over time.
+/// Larger sweeps have no `throughput.csv` or `latency-over-time.csv`: nobody looks at each of their points over time.
 const MOST_LOADS: usize = 100;
 
 /// The tables that grow with the runs, and the folder for the others.
@@ -26,7 +26,7 @@ pub struct Tables<'a> {
     grown: Vec<Lines>,
     /// `decisions.csv` if there are recorded answers, and how its rows begin for each point, after the run.
     decisions: Option<(Lines, Vec<Vec<u8>>)>,
-    /// The points of `throughput.csv`, each with the end of its load in nanoseconds.
+    /// The points of `throughput.csv` and `latency-over-time.csv`, each with the end of its load in nanoseconds.
     loads: Vec<(usize, u64)>,
 }
 
@@ -148,6 +148,9 @@ impl<'a> Tables<'a> {
                 .iter()
                 .filter_map(|(at, until)| Some(throughput_rows(*at, folds.get(*at)?, *until)));
             folder.write(HistRow::THROUGHPUT_FILE, &bytes(&HistRow::HEADER, rows.flatten()))?;
+
+            let rows = loads.iter().filter_map(|(at, _)| Some(latency_rows(*at, folds.get(*at)?)));
+            folder.write(LatencyRow::FILE, &bytes(&LatencyRow::HEADER, rows.flatten()))?;
         }
         grown.extend(decisions.map(|(table, _)| table));
         let write = |file, header: &[&str], rows: fn(&str, &Aggregate) -> Vec<Vec<String>>| {
@@ -205,6 +208,22 @@ fn throughput_rows(point: usize, aggregate: &Aggregate, until_ns: u64) -> Vec<Ve
         vec![format!("p{point}"), HistRow::ANSWERED_AT.to_owned(), from, to, count.to_string()]
     };
     counts.iter().enumerate().skip(first.unwrap_or(0)).map(row).collect()
+}
+
+fn latency_rows(point: usize, aggregate: &Aggregate) -> Vec<Vec<String>> {
+    let millis = |slice: u16| Some((u64::from(slice) * aggregate.slice_ns) as f64 / 1e6);
+    let mut rows = Vec::new();
+    for slice in aggregate.service.slices() {
+        rows.push(vec![
+            format!("p{point}"),
+            number_cell(millis(slice.from)),
+            number_cell(millis(slice.to)),
+            slice.due.to_string(),
+            slice.unserved().to_string(),
+            number_cell(slice.median_of_due()),
+        ]);
+    }
+    rows
 }
 
 fn timeline_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {

@@ -245,6 +245,7 @@ fn figures_have_all_protocols_in_one_frame() {
     for (keys, part) in [
         ("x = 'region', y = 'latency', y_range = [0, 600]", "600"),
         ("kind = 'latency-cdf', y_scale = 'log'", "99 %"),
+        ("kind = 'latency-over-time', y_scale = 'log'", "Median latency (ms, log)"),
         ("kind = 'throughput-over-time', x_label = 'A <b>'", "A &lt;b&gt;"),
     ] {
         draw(keys).exits(0);
@@ -268,6 +269,74 @@ fn figures_have_all_protocols_in_one_frame() {
     }
     assert!(checked > 5);
     draw("y = 'latency', y_scale = 'log', y_range = [0, 9]").exits(3);
+}
+
+/// One node, 10 ms away from a client that makes a request every 2.5 ms from 1 s on.
+const SINGLE_NODE: &str =
+    "raft nodes=1 latency=10ms sync=0ms message_cost=0us arrivals=even rate=400/s seeds=1..3";
+
+/// The time, the unserved requests and the median of each slice that `latency-over-time` has drawn.
+fn latency_slices(desk: &Desk) -> Vec<(f64, u64, Option<f64>)> {
+    let table = desk.text("results/latest/figures/fig-latency-over-time.csv");
+    let mut slices = Vec::new();
+    for row in table.lines().skip(1) {
+        let cells: Vec<&str> = row.split(',').collect();
+        let [.., time, _, unserved, median] = cells[..] else { panic!("{row}") };
+        slices.push((time.parse().expect(row), unserved.parse().expect(row), median.parse().ok()));
+    }
+    assert!(slices.len() > 100, "{table}");
+    slices
+}
+
+#[test]
+fn latency_over_time_falls_towards_the_end_of_a_pause() {
+    let desk = Desk::new("latency-pause");
+    let line = format!("{SINGLE_NODE} pause=all at=3s for=2s --chart latency-over-time.svg");
+    desk.says(&line, 0, "PASS");
+    let svg = desk.text("latency-over-time.svg");
+    assert!(svg.contains("pause") && !svg.contains("unserved"));
+
+    // A request takes a round trip. One that arrives in the pause is answered at 5 s, and the answer takes 10 ms.
+    for (t_ms, _, median) in latency_slices(&desk) {
+        let exact = if (2_990.0..4_990.0).contains(&t_ms) { 5_010.0 - t_ms } else { 20.0 };
+        near(median.expect("a median"), exact);
+    }
+}
+
+#[test]
+fn latency_over_time_shows_unanswered_requests() {
+    let desk = Desk::new("latency-unanswered");
+    desk.says(&format!("{SINGLE_NODE} crash=all at=3s --chart latency-over-time.svg"), 11, "FAIL");
+
+    // Two runs have 400 requests a second from 1 s to 8 s. Those from 2.99 s on arrive after the crash.
+    assert!(desk.text("latency-over-time.svg").contains("4008 of 5600 unserved"));
+    for (t_ms, unserved, median) in latency_slices(&desk) {
+        assert_eq!(unserved > 0, t_ms > 2_990.0, "at {t_ms} ms");
+        assert_eq!(median.is_none(), t_ms > 2_990.0, "at {t_ms} ms");
+    }
+}
+
+#[test]
+fn latency_over_time_is_drawn_from_stored_results() {
+    let desk = Desk::new("latency-stored");
+    let sweep = "sweep raft regions=east,west,north round_trip=20ms rate=100/s crash=east at=3s for=2s seeds=0..4";
+    for rest in ["whole --jobs 1", "s0 --shard 0/2 --jobs 2", "s1 --shard 1/2 --jobs 2"] {
+        desk.says(&format!("{sweep} -o {rest}"), 0, "");
+    }
+    desk.synod(&["merge", "s1", "s0", "-o", "both"]).exits(0);
+    let table = "both/latest/latency-over-time.csv";
+    assert_eq!(desk.text(table), desk.text("whole/latest/latency-over-time.csv"));
+    for file in ["latency-over-time.png", "latency-over-time.pdf"] {
+        desk.says(&format!("report both/latest --chart {file}"), 0, file);
+    }
+
+    // The folders of earlier releases lack the table.
+    std::fs::remove_file(desk.path(table)).expect("the table");
+    desk.says(
+        "report both/latest --chart latency-over-time.svg",
+        4,
+        "no rows in latency-over-time.csv",
+    );
 }
 
 #[test]

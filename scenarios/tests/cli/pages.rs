@@ -413,7 +413,9 @@ fn what_a_chart_is_drawn_from_is_measured_by_somebody() {
             let is_there = match chart["table"].as_str() {
                 Some("runs.csv") => metrics.contains(feed) || feed == "verdict",
                 Some("series.csv") => curves.contains(feed),
-                Some("timeline.csv" | "hist.csv" | "throughput.csv") => true,
+                Some("timeline.csv" | "hist.csv" | "throughput.csv" | "latency-over-time.csv") => {
+                    true
+                }
                 _ => false,
             };
             assert!(is_there, "nobody measures `{feed}` of {chart}");

@@ -2,7 +2,8 @@
 
 use crate::cell::number_cell;
 use crate::row::{
-    FaultRow, HistRow, Point, QuorumRow, Run, Runs, SeriesRow, Tables, TimelineRow, Verdict,
+    FaultRow, HistRow, LatencyRow, Point, QuorumRow, Run, Runs, SeriesRow, Tables, TimelineRow,
+    Verdict,
 };
 
 /// Two protocols at three loss rates, twelve runs each.
@@ -634,6 +635,17 @@ fn with_throughput() -> Tables {
             lt_ms: row.t_ms + row.bucket_ms,
             count: if (3e3..5e3).contains(&row.t_ms) { 0 } else { 400 },
         });
+
+        let is_unserved = row.point_id == "p0" && (3e3..5e3).contains(&row.t_ms);
+        let latency = LatencyRow {
+            point_id: row.point_id.clone(),
+            from_ms: row.t_ms,
+            to_ms: row.t_ms + row.bucket_ms,
+            due_count: 400,
+            unserved_count: if is_unserved { 400 } else { 0 },
+            p50_ms: if is_unserved { None } else { row.p50_ms },
+        };
+        latency.append_to(&mut tables.hist);
     }
     tables
 }

@@ -149,7 +149,7 @@ fn a_researcher_comes_from_a_copy_of_jolteon_to_its_curve() {
     }
 
     if page::is_updating() {
-        for name in ["scaling.png", "throughput-over-time.png"] {
+        for name in ["scaling.png", "throughput-over-time.png", "latency-over-time.png"] {
             fs::copy(folder.join(name), root().join("reports/gallery").join(name)).expect(name);
         }
     }
