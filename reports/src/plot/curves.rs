@@ -292,7 +292,14 @@ impl<'s, 'a> Panel<'s, 'a> {
         color: RGBColor,
         (name, remark): (String, String),
     ) {
-        self.names.push(EndLabel { end: self.pixel(end), color, name, remark });
+        self.names.push(EndLabel { end: self.pixel(end), color, name, remark, sample: None });
+    }
+
+    /// Adds a sample of its curve to the name that was noted last.
+    pub(super) fn add_sample(&mut self, sample: Sample) {
+        if let Some(label) = self.names.last_mut() {
+            label.sample = Some(sample);
+        }
     }
 
     /// Writes the names of the curves beside the axes.
@@ -345,8 +352,20 @@ pub(super) struct EndLabel {
     pub(super) name: String,
     /// What is said below the name; may be empty.
     pub(super) remark: String,
+    pub(super) sample: Option<Sample>,
 }
 
+/// What links a name to its curve without colour, where several curves end in one place.
+#[derive(Clone, Copy)]
+pub(super) enum Sample {
+    /// Drawn below the name.
+    Line(Dash),
+    /// Drawn before the name.
+    Marker(Marker),
+}
+
+/// The length of the sample of a line.
+const SAMPLE: f64 = 26.0;
 /// Room for numbers in the place of names.
 const NUMBERS: f64 = 40.0;
 /// From the panel's edge to the names.
@@ -387,6 +406,16 @@ fn write_names(sheet: &Sheet<'_>, rect: Rect, labels: &[EndLabel]) -> Drawn {
             sheet.line(&[(x + CLEAR, y), joint[0]], label.color, 0.5)?;
         }
         sheet.line(&joint, label.color, 0.7)?;
+        match label.sample {
+            Some(Sample::Line(dash)) if labels.len() > 1 => {
+                let below = centre + lines.len() as f64 * LINE / 2.0;
+                sheet.sample((left, below), SAMPLE, label.color, dash)?;
+            }
+            Some(Sample::Marker(marker)) if labels.len() > 1 => {
+                sheet.marker(marker, (left - 7.0, first), label.color)?;
+            }
+            _ => {}
+        }
         for (row, (line, ink)) in lines.iter().enumerate() {
             let at = (left, first + row as f64 * LINE);
             sheet.text(at, line, SMALL, *ink, Anchor::Start)?;

@@ -6,7 +6,7 @@
 
 use super::curves::{Curves, Room};
 use super::distribution::{self, Distribution, Look, durations};
-use super::palette::{Dash, MUTED, SERIES};
+use super::palette::{DASHES, MUTED, SERIES};
 use super::scale::{Scale, rough};
 use super::series::{counts, subject, with_metric};
 use super::sheet::{Anchor, SMALL, Told};
@@ -22,11 +22,9 @@ pub(super) const CHART: Chart = Chart {
     draw: |tables| Drawing::of(draw(tables)),
 };
 
-/// Who has noticed, the column that tells when, and the line that shows it.
-const STAGES: [(&str, &str, Dash); 2] = [
-    ("first node", "detect_first_periods", None),
-    ("all nodes", "detect_all_periods", Some((7.0, 4.0))),
-];
+/// Who has noticed, the column that tells when, and which of a point's two dashes shows it.
+const STAGES: [(&str, &str, usize); 2] =
+    [("first node", "detect_first_periods", 0), ("all nodes", "detect_all_periods", 1)];
 /// More points than this, at two curves each, cannot be told apart.
 const POINTS_MAX: usize = 3;
 /// Probes at random among very many: periods until the first member suspects, on average; e/(e−1).
@@ -48,8 +46,9 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     }
     let mut places = 0..;
     let shown = with_metric(runs, STAGES[0].1, POINTS_MAX).flat_map(|(point, name)| {
-        let color = SERIES[places.next().unwrap_or(0)];
-        STAGES.map(|(who, metric, dash)| {
+        let place: usize = places.next().unwrap_or(0);
+        STAGES.map(|(who, metric, stage)| {
+            let (color, dash) = (SERIES[place], DASHES[STAGES.len() * place + stage]);
             let sample = CensoredSample::new(runs.observations(point, metric));
             Distribution { point, name: format!("{name}, {who}"), sample, color, dash }
         })
@@ -70,8 +69,8 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
         subject: subject(all.iter().map(|one| one.point)),
         description: format!("Time from a crash until it was detected. {}.", told.join("; ")),
         caption: format!(
-            "N = {} runs per curve, the first crash of each. Solid: first node that detects it; \
-             dashed: all members. Band: exact pointwise 95 % interval. {censoring} Thin line: \
+            "N = {} runs per curve, the first crash of each. Detection by the first node, \
+             and by all members. Band: exact pointwise 95 % interval. {censoring} Thin line: \
              e/(e − 1), the expected time to first detection with random probing in a large group.",
             counts(all.iter().map(|one| one.sample.len() as u64)),
         ),

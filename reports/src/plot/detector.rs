@@ -3,7 +3,7 @@
 //! The curve tells for every threshold who would have been caught by the suspicion of one run; the
 //! numbered marks are the thresholds that were run, with all that an alarm then does to either.
 
-use super::curves::{Curves, Panel, Room};
+use super::curves::{Curves, Panel, Room, Sample};
 use super::palette::{DASHES, INK, MARKERS, SERIES, SERIES_MAX};
 use super::scale::{Scale, number, rough};
 use super::series::{Line, along, by_place, counts, subject};
@@ -185,6 +185,7 @@ fn paint(panel: &mut Panel<'_, '_>, all: &[Series<'_>]) -> Drawn {
         }
         // Low thresholds are on the right, where the names are.
         panel.name(line[0], color, &series.name);
+        panel.add_sample(Sample::Line(DASHES[place]));
     }
     write_numbers(panel.sheet, numbers)
 }

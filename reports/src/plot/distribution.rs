@@ -3,7 +3,7 @@
 //! A duration that was watched in vain is longer than all others, not as long as the watching: the
 //! curve stops below it.
 
-use super::curves::{EndLabel, Panel};
+use super::curves::{EndLabel, Panel, Sample};
 use super::palette::{DASHES, Dash, SERIES, SERIES_MAX};
 use super::series::with_metric;
 use super::shares;
@@ -105,7 +105,13 @@ pub(super) fn paint(panel: &mut Panel<'_, '_>, all: &[Distribution<'_>], look: L
             end.0 = rect.right;
         }
         let (name, remark) = (one.name.clone(), one.in_vain(look.waiting));
-        panel.names.push(EndLabel { end, color, name, remark });
+        panel.names.push(EndLabel {
+            end,
+            color,
+            name,
+            remark,
+            sample: Some(Sample::Line(one.dash)),
+        });
     }
     Ok(())
 }

@@ -197,7 +197,7 @@ fn paint(
         let end = view.fan.paint(&mut panel, (1.0, Course::Stepped), color)?;
         let end = end.map_or((rect.right, rect.bottom), |end| panel.pixel(end));
         if above == 0.0 {
-            panel.names.push(EndLabel { end, color, name, remark });
+            panel.names.push(EndLabel { end, color, name, remark, sample: None });
         }
         panel.finish()?;
         top = rect.bottom + GAP;

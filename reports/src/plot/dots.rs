@@ -1,6 +1,7 @@
 //! Paints one series of a metric over a setting: its line or bars, its intervals and its markers.
 
 use super::curves::Panel;
+use super::hatching::Fill;
 use super::palette::{INK, MARKERS, SERIES, SERIES_MAX};
 use super::scale::Scale;
 use super::sheet::{Drawn, Rect};
@@ -72,7 +73,7 @@ pub(super) fn paint(panel: &mut Panel<'_, '_>, place: usize, dots: &[Dot], style
                     top: y,
                     bottom: panel.rect.bottom,
                 };
-                sheet.fill(&bar.outline()[..4], color, 0.8)?;
+                Fill::of_series(place).paint(sheet, bar)?;
                 if value > panel.y.to() {
                     triangle(-8.0)?;
                 }

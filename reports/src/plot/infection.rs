@@ -3,7 +3,7 @@
 //! Beside the median of the runs stands what the mean field says: of all that are ignorant, the
 //! share that is reached in a round is what it would be if everybody did as the average does.
 
-use super::curves::{Curves, Panel, Room};
+use super::curves::{Curves, Panel, Room, Sample};
 use super::fan::{self, Column, Course, Fan};
 use super::palette::{Dash, MUTED, SERIES};
 use super::pictured::{Pictured, each_point};
@@ -128,6 +128,7 @@ impl View<'_> {
             let Some(end) = points.last() else { continue };
             let name = format!("mean field, {contact}");
             panel.name(*end, color, name);
+            panel.add_sample(Sample::Line(*dash));
         }
         Ok(())
     }

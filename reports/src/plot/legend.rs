@@ -2,6 +2,7 @@
 
 use plotters::style::RGBColor;
 
+use super::hatching::Fill;
 use super::label::{shorten, width};
 use super::palette::{DASHES, INK, MARKERS, SERIES, SERIES_MAX};
 use super::sheet::{Anchor, Drawn, MARGIN, Rect, SMALL, Sheet};
@@ -34,20 +35,21 @@ impl Legend {
 
     /// The same for bars, which follow each other in the order of the names.
     pub(super) fn paint_bars(&self, sheet: &Sheet<'_>, top: f64) -> Drawn {
-        self.paint_fills(sheet, (0.0, top), &SERIES.map(|colour| (colour, 0.8)))
+        let fills: [Fill; SERIES_MAX] = std::array::from_fn(Fill::of_series);
+        self.paint_fills(sheet, (0.0, top), &fills)
     }
 
-    /// The same with a colour and an opacity for each name, moved to the right by `indent`.
+    /// The same with a fill for each name, moved to the right by `indent`.
     pub(super) fn paint_fills(
         &self,
         sheet: &Sheet<'_>,
         (indent, top): (f64, f64),
-        fills: &[(RGBColor, f64)],
+        fills: &[Fill],
     ) -> Drawn {
-        for ((name, (x, y)), &(colour, opacity)) in self.0.iter().zip(fills) {
+        for ((name, (x, y)), fill) in self.0.iter().zip(fills) {
             let x = indent + x;
             let sample = Rect::within((x, top + y - 6.0), (SAMPLE, 12.0), 0.0);
-            sheet.fill(&sample.outline()[..4], colour, opacity)?;
+            fill.paint(sheet, sample)?;
             sheet.text((x + SAMPLE + 6.0, top + y), name, SMALL, INK, Anchor::Start)?;
         }
         Ok(())
@@ -72,15 +74,8 @@ impl Legend {
     ) -> Drawn {
         for (place, (name, (x, y))) in self.0.iter().enumerate() {
             let (place, y) = (place % SERIES_MAX, top + y);
-            let (on, off) = DASHES[place].filter(|_| !has_markers).unwrap_or((SAMPLE, 0.0));
-            let starts = (0..).map(|dash| f64::from(dash) * (on + off));
-            for from in starts.take_while(|from| *from < SAMPLE) {
-                sheet.line(
-                    &[(x + from, y), (x + (from + on).min(SAMPLE), y)],
-                    colors[place],
-                    2.0,
-                )?;
-            }
+            let dash = if has_markers { None } else { DASHES[place] };
+            sheet.sample((*x, y), SAMPLE, colors[place], dash)?;
             if has_markers {
                 sheet.marker(MARKERS[place], (x + SAMPLE / 2.0, y), colors[place])?;
             }

@@ -16,6 +16,7 @@ mod outlines;
 mod scale;
 mod raster;
 mod sheet;
+mod hatching;
 mod shown;
 mod curves;
 mod legend;

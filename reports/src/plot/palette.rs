@@ -1,7 +1,7 @@
 //! Colours, dashes and markers.
 //!
 //! The colours are after Okabe and Ito, darkened until they carry thin lines on white. No series is
-//! told apart by colour alone: each also has a dash, a marker and its name beside it.
+//! told apart by colour alone: each also has a dash, a marker, a hatching or its name beside it.
 
 use plotters::style::RGBColor;
 

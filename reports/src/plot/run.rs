@@ -5,6 +5,7 @@
 use plotters::style::RGBColor;
 
 use super::curves::Y_NAME;
+use super::hatching::Hatching;
 use super::palette::{ALARM, GRID, HATCH, INK, MUTED, SERIES};
 use super::scale::{Scale, number};
 use super::sheet::{Anchor, Drawn, MARGIN, Rect, SMALL, Sheet, TOP, Told, X_LABELS, Y_LABELS};
@@ -126,6 +127,16 @@ const fn look(state: State) -> (RGBColor, &'static str) {
     }
 }
 
+/// The hatching of a state whose tint is the same grey as that of a leader, or of progress.
+const fn hatching(state: State) -> Hatching {
+    match state {
+        State::Impaired => Hatching::Level,
+        State::CutOff => Hatching::Falling,
+        State::Byzantine | State::Harm(_) => Hatching::Crossed,
+        _ => Hatching::Plain,
+    }
+}
+
 /// Where the lanes are, in pixels.
 struct Layout<'a> {
     lanes: &'a Lanes,
@@ -215,10 +226,15 @@ impl<'a> Layout<'a> {
         for span in &lane.spans {
             let rect = Rect { left: self.x(span.from), right: self.x(span.to), top, bottom };
             if matches!(span.state, State::Progress(1..100)) && is_stream(lane) {
-                paint_bar(sheet, rect, State::Stalled)?;
+                paint_bar(sheet, rect, State::Stalled, 0.0)?;
             }
-            paint_bar(sheet, rect, span.state)?;
-            if span.state != State::Up && !span.label.is_empty() && self.has_room(span) {
+
+            let has_label =
+                span.state != State::Up && !span.label.is_empty() && self.has_room(span);
+            let label_room =
+                if has_label { label::width(&span.label, SMALL) + 2.0 * PADDING } else { 0.0 };
+            paint_bar(sheet, rect, span.state, label_room)?;
+            if has_label {
                 sheet.text(
                     (rect.left + PADDING, middle),
                     &span.label,
@@ -239,6 +255,7 @@ impl<'a> Layout<'a> {
                 sheet,
                 Rect { left, right: left + 12.0, top: y - 6.0, bottom: y + 6.0 },
                 state,
+                0.0,
             )?;
             sheet.text((left + 17.0, y), name, SMALL, MUTED, Anchor::Start)?;
             left += label::width(name, SMALL) + 30.0;
@@ -247,14 +264,19 @@ impl<'a> Layout<'a> {
     }
 }
 
-fn paint_bar(sheet: &Sheet<'_>, mut rect: Rect, state: State) -> Drawn {
+/// The first `label_room` pixels are not hatched, so that a label there stays legible.
+fn paint_bar(sheet: &Sheet<'_>, mut rect: Rect, state: State, label_room: f64) -> Drawn {
     let (color, middle) = (look(state).0, rect.middle().1);
+    let hatch = |bar: Rect| {
+        hatching(state).paint(sheet, Rect { left: bar.left + label_room, ..bar }, color)
+    };
     match state {
         State::Up => sheet.line(&[(rect.left, middle), (rect.right, middle)], color, 1.2),
         State::Progress(0) | State::Harm(0) => Ok(()),
         State::Progress(percent) | State::Harm(percent) => {
             rect.top = rect.bottom - (rect.bottom - rect.top) * f64::from(percent) / 100.0;
-            sheet.fill(&rect.outline()[..4], color, 0.35)
+            sheet.fill(&rect.outline()[..4], color, 0.35)?;
+            hatch(rect)
         }
         State::Paused => {
             sheet.hatch(rect)?;
@@ -266,6 +288,7 @@ fn paint_bar(sheet: &Sheet<'_>, mut rect: Rect, state: State) -> Drawn {
                 color,
                 if state == State::Stalled { 0.1 } else { 0.28 },
             )?;
+            hatch(rect)?;
             sheet.line(&rect.outline(), color, 1.0)
         }
     }

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::hatching::Fill;
 use super::legend::Legend;
-use super::palette::{ALARM, GRID, INK, MUTED, SERIES};
+use super::palette::{ALARM, GRID, INK, MUTED};
 use super::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet, TOP, Told};
 use super::{Frame, Picture, label};
 use crate::cell::{Cell, CsvText};
@@ -169,14 +170,14 @@ impl Sensitivity {
 
 /// Draws the two bars of a setting, from the reference to their values.
 fn paint(sheet: &Sheet<'_>, axis: Axis, bars: &[Bar; 2], top: f64) -> Drawn {
-    for (place, (bar, colour)) in bars.iter().zip(SERIES).enumerate() {
+    for (place, bar) in bars.iter().enumerate() {
         let top = top + place as f64 * BAR;
         let end = axis.x(bar.value.unwrap_or(axis.reference));
         if bar.value.is_some() {
             // Even a bar of no length shows by its colour which change it is.
             let (left, right) = (end.min(axis.origin - 1.5), end.max(axis.origin + 1.5));
             let rect = Rect { left, top: top + 1.0, right, bottom: top + BAR - 1.0 };
-            sheet.fill(&rect.outline()[..4], colour, 0.8)?;
+            Fill::of_series(place).paint(sheet, rect)?;
         }
         let (x, anchor) =
             if end < axis.origin { (end - GAP, Anchor::End) } else { (end + GAP, Anchor::Start) };

@@ -4,7 +4,7 @@
 //! box says so: coordinates are rounded to a tenth of a pixel, which is finer than a screen and
 //! coarse enough for the same bytes on every machine.
 
-use super::palette::{HATCH, INK, MUTED, Marker, PAPER, SERIES};
+use super::palette::{Dash, HATCH, INK, MUTED, Marker, PAPER, SERIES};
 use super::{Picture, label};
 use crate::error::Error;
 use crate::size::Frame;
@@ -285,6 +285,23 @@ impl Sheet<'_> {
     /// A line through these points.
     pub(super) fn line(&self, points: &[(f64, f64)], color: RGBColor, width: f64) -> Drawn {
         self.root.draw(&PathElement::new(all_units(points), stroke(color, width)))?;
+        Ok(())
+    }
+
+    /// A level piece of a series' line, for its name.
+    pub(super) fn sample(
+        &self,
+        (x, y): (f64, f64),
+        length: f64,
+        color: RGBColor,
+        dash: Dash,
+    ) -> Drawn {
+        let (on, off) = dash.unwrap_or((length, 0.0));
+        let mut from: f64 = 0.0;
+        while from < length {
+            self.line(&[(x + from, y), (x + (from + on).min(length), y)], color, 2.0)?;
+            from += on + off;
+        }
         Ok(())
     }
 

@@ -3,6 +3,7 @@
 //! The fixtures are small enough to check by hand and hostile where names are free.
 
 mod fixtures;
+mod grey;
 mod stacked;
 
 use super::*;

@@ -1,8 +1,8 @@
 //! Draws a chart of one metric over one setting from its description, with a reference curve beside it.
 
-use super::curves::{Curves, Panel};
+use super::curves::{Curves, Panel, Sample};
 use super::dots::{self, Dot, Height, Style};
-use super::palette::{MUTED, SERIES, SERIES_MAX};
+use super::palette::{MARKERS, MUTED, SERIES, SERIES_MAX};
 use super::scale::{Scale, rough};
 use super::series::{Series, along, counts, marks, runs_told, subject};
 use super::sheet::{Drawn, Told};
@@ -304,6 +304,7 @@ impl Trend {
                 color,
                 (series.name.clone(), self.remark(&series.marks).unwrap_or_default()),
             );
+            panel.add_sample(Sample::Marker(MARKERS[place]));
         }
         if let Some((reference, end)) =
             self.reference.as_ref().zip(references[0].iter().flatten().last())

@@ -1,7 +1,7 @@
 //! t-visibility (Bailis et al. 2012): share of reads that see the latest write, by time since it
 //! was acknowledged, measured and predicted.
 
-use super::curves::{Curves, Panel, Room};
+use super::curves::{Curves, Panel, Room, Sample};
 use super::palette::{DASHES, INK, MARKERS, SERIES, SERIES_MAX};
 use super::scale::{Scale, rough};
 use super::series::{Series, by_place, counts, marks, named, subject, trends, with_curve};
@@ -102,6 +102,7 @@ fn paint(panel: &mut Panel<'_, '_>, all: &[Series<'_, Seen<'_>>]) -> Drawn {
         }
         let Some(end) = line.last() else { continue };
         panel.name(*end, color, &series.name);
+        panel.add_sample(Sample::Marker(MARKERS[index]));
     }
     Ok(())
 }

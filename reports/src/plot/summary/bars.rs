@@ -4,9 +4,10 @@ use plotters::style::RGBColor;
 
 use super::labels::{Labels, TEXT};
 use super::{Band, Form, Measure, Summary, Value, distinct, listed};
+use crate::plot::hatching::Fill;
 use crate::plot::label;
 use crate::plot::legend::Legend;
-use crate::plot::palette::{ALARM, GRID, INK, MUTED, SERIES, SERIES_MAX};
+use crate::plot::palette::{ALARM, GRID, INK, MUTED, SERIES_MAX};
 use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet};
 use crate::stats::is_share;
 
@@ -18,7 +19,7 @@ const PANEL: f64 = 136.0;
 /// Bars that stand beside one label.
 struct Lane<'a> {
     label: String,
-    bars: Vec<(RGBColor, &'a Value)>,
+    bars: Vec<(Fill, &'a Value)>,
 }
 
 /// A heading, and lanes on one scale.
@@ -49,14 +50,16 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
         !it.is_violation && is_share(&it.metric) && it.extent().all(|value| value <= 1.0)
     };
     let shares: Vec<&Measure> = plain.iter().filter(is_part).copied().collect();
-    // The bars of a group stand side by side, so there each row needs a colour of its own.
-    let colour = |at: usize| if grouped.is_empty() { summary.colour(at) } else { SERIES[at] };
+    // The bars of a group stand side by side, so there each row needs a colour and a hatching of its own.
+    let fill = |at: usize| {
+        if grouped.is_empty() { Fill::plain(summary.colour(at)) } else { Fill::of_series(at) }
+    };
     let mut panels = Vec::new();
     for measure in &plain {
         let lane = |at: usize| Lane {
             label: summary.rows[at].label.clone(),
             bars: vec![(
-                if measure.is_violation { ALARM } else { colour(at) },
+                if measure.is_violation { Fill::plain(ALARM) } else { fill(at) },
                 &measure.values[at],
             )],
         };
@@ -75,7 +78,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
             grouped.iter().copied().filter(|it| it.group == *group).take(ROWS).collect();
         let mut lanes = Vec::new();
         for measure in &members {
-            let bars = rows.clone().map(|at| (colour(at), &measure.values[at])).collect();
+            let bars = rows.clone().map(|at| (fill(at), &measure.values[at])).collect();
             lanes.push(Lane { label: measure.name.clone(), bars });
         }
         let names: Vec<&str> = members.iter().map(|it| it.name.as_str()).collect();
@@ -169,7 +172,7 @@ impl<'a> Panel<'a> {
     ) -> Self {
         let mut lanes = Vec::new();
         for (name, value) in names.iter().zip(&measure.values) {
-            lanes.push(Lane { label: name.clone(), bars: vec![(colour, value)] });
+            lanes.push(Lane { label: name.clone(), bars: vec![(Fill::plain(colour), value)] });
         }
         Self { heading, lanes, peers: Vec::new(), limits: &measure.limits }
     }
@@ -196,21 +199,18 @@ impl<'a> Panel<'a> {
         sheet.line(&[(rect.left, rect.top), (rect.right, rect.top)], GRID, 1.0)?;
         for (at, Lane { label, bars }) in self.lanes.iter().enumerate() {
             let top = rect.top + (at as f64 + 0.5) * pitch - bars.len() as f64 * thickness / 2.0;
-            for (place, (colour, value)) in bars.iter().enumerate() {
+            for (place, (fill, value)) in bars.iter().enumerate() {
                 let top = top + place as f64 * thickness;
                 let (y, right) = (top + thickness / 2.0, x(value.value.unwrap_or(0.0)));
                 let bar =
                     Rect { left: rect.left, top: top + 1.0, right, bottom: top + thickness - 1.0 };
                 if right > rect.left {
-                    sheet.fill(
-                        &bar.outline()[..4],
-                        *colour,
-                        if value.is_censored { 0.35 } else { 0.8 },
-                    )?;
+                    let opacity = if value.is_censored { 0.35 } else { fill.opacity };
+                    Fill { opacity, ..*fill }.paint(sheet, bar)?;
                 }
                 if value.is_censored {
                     sheet.hatch(bar)?;
-                    sheet.censor_mark((right + 2.0, y), *colour)?;
+                    sheet.censor_mark((right + 2.0, y), fill.colour)?;
                 }
                 if let Some(ends) = value.interval {
                     sheet.line(&ends.map(|end| (x(end), y)), INK, 1.2)?;
@@ -230,7 +230,7 @@ impl<'a> Panel<'a> {
                 let ink = if value.value.is_some() { INK } else { MUTED };
                 sheet.text((start, y), &text, SMALL, ink, Anchor::Start)?;
                 let told = format!("{label} · {}: {}", self.heading, value.text);
-                sheet.spot(*colour, [(rect.left, y), (right, y)], &[told]);
+                sheet.spot(fill.colour, [(rect.left, y), (right, y)], &[told]);
             }
         }
         sheet.line(&[(rect.left, rect.top), (rect.left, rect.bottom)], MUTED, 1.0)?;

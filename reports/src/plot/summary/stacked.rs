@@ -5,6 +5,7 @@ use plotters::style::RGBColor;
 use super::bars::{Panel, side_by_side};
 use super::labels::{Labels, TEXT};
 use super::{Band, Form, Measure, Row, Summary, Value};
+use crate::plot::hatching::{Fill, Hatching};
 use crate::plot::label;
 use crate::plot::legend::Legend;
 use crate::plot::palette::{ALARM, GRID, INK, MUTED, PAPER, SERIES};
@@ -12,10 +13,14 @@ use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet};
 
 /// The grey among the series colours, since a page shows values only for marks in one of those.
 const NEUTRAL: RGBColor = SERIES[5];
-/// Colour and opacity of the parts: good, bad, neutral, worst. Orange and red have the same hue for many
-/// colour-blind readers, so they differ in lightness too.
-const FILLS: [(RGBColor, f64); 4] =
-    [(SERIES[0], 1.0), (SERIES[1], 0.5), (NEUTRAL, 0.18), (ALARM, 1.0)];
+/// The fills of the parts: good, bad, neutral, worst. Orange and red have the same hue for many
+/// colour-blind readers, so they differ in lightness too. Blue and red are the same grey, so red is hatched.
+const FILLS: [Fill; 4] = [
+    Fill { colour: SERIES[0], opacity: 1.0, hatching: Hatching::Plain },
+    Fill { colour: SERIES[1], opacity: 0.5, hatching: Hatching::Plain },
+    Fill { colour: NEUTRAL, opacity: 0.18, hatching: Hatching::Plain },
+    Fill { colour: ALARM, opacity: 1.0, hatching: Hatching::Crossed },
+];
 /// The width of the stacked panel, in widths of an ordinary panel.
 const SPAN: f64 = 3.0;
 /// The least width of an ordinary panel beside it.
@@ -163,7 +168,7 @@ fn paint_bar(
 
     let mut left = bar.left;
     let parts = descriptions(measure, value).into_iter().zip(FILLS);
-    for (place, (description, (colour, opacity))) in parts.enumerate() {
+    for (place, (description, Fill { colour, opacity, hatching })) in parts.enumerate() {
         let share = value.parts[place];
         if share.is_nan() || share <= 0.0 {
             continue;
@@ -179,6 +184,13 @@ fn paint_bar(
         if let Some(text) = texts.iter().find(|text| label::width(text, SMALL) <= room) {
             let ink = if opacity < 1.0 { INK } else { PAPER };
             sheet.text(segment.middle(), text, SMALL, ink, Anchor::Middle)?;
+
+            // Lines behind the text would make it illegible.
+            let margin = (room - label::width(text, SMALL)) / 2.0;
+            hatching.paint(sheet, Rect { right: left + margin, ..segment }, PAPER)?;
+            hatching.paint(sheet, Rect { left: right - margin, ..segment }, PAPER)?;
+        } else {
+            hatching.paint(sheet, segment, PAPER)?;
         }
         left = right;
     }
