@@ -58,11 +58,14 @@ impl Store {
     pub async fn open(syncs: bool) -> io::Result<Self> {
         let file = fs::File::options().create(true).append(true).open("log").await?;
         let (text, mut state) = (fs::read_to_string("log").await?, State::default());
-        // The last line may be torn.
-        let whole = text.rfind('\n').map_or(0, |end| end + 1);
+        // The log ends at a torn line, or at a lost sector, which reads as zeros.
+        let intact = text.split('\0').next().unwrap_or_default();
+        let whole = intact.rfind('\n').map_or(0, |end| end + 1);
         if whole < text.len() {
             file.set_len(whole as u64).await?;
         }
+        // After a kill, what was read may be only in the page cache.
+        file.sync_data().await?;
         for line in text[..whole].lines() {
             state.replay(serde_json::from_str(line)?);
         }
