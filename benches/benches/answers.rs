@@ -12,22 +12,10 @@ const OF_TABLE: [f64; 2] = [20.0, 300.0];
 const OF_FAILOVER: [f64; 2] = [5.0, 300.0];
 const FAILOVER: [&str; 2] = ["kafka", "crash=leader"];
 
-/// The processor seconds and the peak memory in megabytes of this process.
-fn used() -> Option<[f64; 2]> {
-    let (stat, status) = (
-        fs::read_to_string("/proc/self/stat").ok()?,
-        fs::read_to_string("/proc/self/status").ok()?,
-    );
-    let ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).take(2);
-    let ticks: f64 = ticks.map(|it| it.parse::<f64>().ok()).sum::<Option<f64>>()?;
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-    Some([ticks / 100.0, peak.split_whitespace().next()?.parse::<f64>().ok()? * 1_024.0 / 1e6])
-}
-
 fn main() -> ExitCode {
     if env::var_os(CHILD).is_some() {
         let code = scenarios::main_with(&[protocols::REGISTRY]);
-        let Some([seconds, megabytes]) = used() else { return code };
+        let Some([seconds, megabytes]) = benches::process::used() else { return code };
         let limits =
             if env::args().any(|word| word == FAILOVER[1]) { OF_FAILOVER } else { OF_TABLE };
         eprintln!(

@@ -4,3 +4,4 @@
 pub mod ball;
 pub mod clock;
 pub mod epidemic;
+pub mod process;
