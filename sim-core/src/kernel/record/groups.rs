@@ -271,12 +271,13 @@ impl Record<'_> {
                 u128::from(asked >= outage.from)
             };
 
-            // A request that a retry got through to a working node is late, and no part of the outage.
+            // A request that a retry got through to a working node is late, and no part of the outage. One whose client
+            // had left by then has failed.
             let is_until_end = over.is_none_or(|over| outage.to.since(over) < self.attempt());
             let has_failed = match unanswered_attempts {
                 0 => false,
                 KEEP_ASKING.. => true,
-                _ => fate == Fate::Failed || is_until_end,
+                _ => fate == Fate::Failed || is_until_end || request.left != over,
             };
             let client = self.clients.is_closed_loop().then_some(request.client);
             let (failed, all) = tallies.entry(client).or_default();
