@@ -1,44 +1,52 @@
-//! The messages that wait at their senders, as a program sees from the buffers of its sockets.
-
-use std::collections::VecDeque;
+//! How long messages wait at their senders, as a program sees from the buffers of its sockets.
 
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::values::id::NodeId;
 use crate::values::time::{Duration, Time};
 
-/// The kernel writes it, and handlers read it.
-pub(crate) struct Unsent {
-    /// Without connections, by sender: when each message in its uplink was sent, and when it has left.
-    uplinks: FxHashMap<NodeId, VecDeque<(Time, Time)>>,
-    /// By connection: when its first message was sent.
-    connections: FxHashMap<(NodeId, NodeId), Option<Time>>,
+/// A backlog still counts after it has left, for as long as it has waited but at most this long. Otherwise its sender
+/// would repeat it just before the answer comes.
+const LONGEST_ECHO: Duration = Duration::from_millis(200);
+
+/// The messages in one uplink or connection.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Queue {
+    /// When the first one was written, in a connection.
+    pub(crate) oldest: Option<Time>,
+    /// When the last one should have left a connection.
+    pub(crate) drained: Time,
+    /// Until when those count whose departure is known.
+    echo: Time,
 }
 
+impl Queue {
+    pub(crate) fn departs(&mut self, written: Time, leaves: Time) {
+        let ends = leaves.checked_add(leaves.since(written).min(LONGEST_ECHO));
+        self.echo = self.echo.max(ends.unwrap_or(Time::NEVER));
+    }
+}
+
+/// The kernel writes it, and handlers read it. An uplink without connections has no receiver in its key.
+pub(crate) struct Unsent(FxHashMap<(NodeId, Option<NodeId>), Queue>);
+
 impl Unsent {
-    pub(crate) const NONE: Self = Self {
-        uplinks: FxHashMap::with_hasher(FxBuildHasher),
-        connections: FxHashMap::with_hasher(FxBuildHasher),
-    };
+    pub(crate) const NONE: Self = Self(FxHashMap::with_hasher(FxBuildHasher));
 
-    pub(crate) fn enter_uplink(&mut self, from: NodeId, now: Time, leaves: Time) {
-        let waiting = self.uplinks.entry(from).or_default();
-        while waiting.pop_front_if(|(_, left)| *left <= now).is_some() {}
-        waiting.pop_back_if(|(sent, _)| *sent == now);
-        waiting.push_back((now, leaves));
+    pub(crate) fn queue(&mut self, from: NodeId, to: Option<NodeId>) -> &mut Queue {
+        self.0.entry((from, to)).or_default()
     }
 
-    pub(crate) fn set_first(&mut self, from: NodeId, to: NodeId, sent: Option<Time>) {
-        self.connections.insert((from, to), sent);
-    }
-
-    /// How long the oldest message has waited that is ahead of a new one.
+    /// How long the messages to a node wait, or have just waited.
     pub(crate) fn delay(&self, from: NodeId, to: NodeId, now: Time) -> Duration {
-        let mut in_uplink = self.uplinks.get(&from).into_iter().flatten();
-        let oldest = match self.connections.get(&(from, to)) {
-            Some(first) => *first,
-            None => in_uplink.find(|(_, leaves)| *leaves > now).map(|(sent, _)| *sent),
+        let Some(queue) = self.0.get(&(from, Some(to))).or_else(|| self.0.get(&(from, None)))
+        else {
+            return Duration::ZERO;
         };
-        oldest.map_or(Duration::ZERO, |sent| now.since(sent))
+        queue
+            .echo
+            .max(queue.drained)
+            .since(now)
+            .saturating_add(now.since(queue.oldest.unwrap_or(now)))
     }
 }

@@ -139,7 +139,8 @@ impl<P: Protocol> Context<'_, P> {
         }
     }
 
-    /// Returns whether messages to a node have waited in this node's uplink or connection for half of `timeout`.
+    /// Returns whether messages to a node wait in this node's uplink or connection for more than half of `timeout`, or
+    /// have just done so.
     ///
     /// Ask this before you repeat a large message after that timeout. The first copy may not have left yet, and a second
     /// one would lengthen the queue. It is always false outside of benchmarks.

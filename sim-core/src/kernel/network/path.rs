@@ -11,6 +11,9 @@ use crate::values::time::{Duration, Time};
 /// The branch of the field in which lost segments are drawn, after that of the halves.
 const SEGMENTS: u64 = (1 << 32) + 2;
 
+/// The random bits of the median delay.
+const MEDIAN: u64 = u64::MAX / 2;
+
 /// One direction of a link at one moment.
 pub(crate) struct Path {
     pub(crate) round_trip: Duration,
@@ -44,6 +47,44 @@ impl Network {
         self.update_plain();
     }
 
+    /// The round trip of a link on which nothing else happens, unless a fault strikes.
+    pub(crate) fn steady_round_trip(&self, from: NodeId, to: NodeId) -> Option<Duration> {
+        let mut round_trip = Duration::ZERO;
+        for (from, to) in [(from, to), (to, from)] {
+            let link = self.links.between(from, to);
+            let is_harmless = |rule: &Rule| match rule.link_fault {
+                LinkFault::Loss { probability } => probability.is_never(),
+                LinkFault::Duplicate { .. } => true,
+                _ => false,
+            };
+            if !link.rules.iter().all(is_harmless) {
+                return None;
+            }
+            let detour =
+                self.detour_of(&PacketInfo { from, to, kind: 0, bytes: 0, now: Time::ZERO });
+            round_trip =
+                round_trip.saturating_add(link.latency.sample(MEDIAN)).saturating_add(detour);
+        }
+        Some(round_trip.min(Duration::LONGEST))
+    }
+
+    /// The path of a link with that `steady` round trip. Most bursts need no look at any rule.
+    #[inline]
+    pub(crate) fn path_with(
+        &self,
+        steady: Option<Duration>,
+        from: NodeId,
+        to: NodeId,
+        now: Time,
+    ) -> Path {
+        match steady {
+            Some(round_trip) if self.link_rules.is_empty() && self.cuts.is_empty() => {
+                Path { round_trip, passes: 1.0, lossy: Vec::new(), rate: None }
+            }
+            _ => self.path(from, to, now),
+        }
+    }
+
     pub(crate) fn path(&self, from: NodeId, to: NodeId, now: Time) -> Path {
         let mut path = self.one_way(from, to, now);
         let back = self.one_way(to, from, now);
@@ -59,7 +100,6 @@ impl Network {
 
     /// The same with the median delay of one direction in place of the round trip.
     fn one_way(&self, from: NodeId, to: NodeId, now: Time) -> Path {
-        const MEDIAN: u64 = u64::MAX / 2;
         let packet = &PacketInfo { from, to, kind: 0, bytes: 0, now };
         let link = self.links.between(from, to);
         let (mut delay, mut added) = (link.latency.sample(MEDIAN), self.detour_of(packet));

@@ -64,6 +64,8 @@ impl Uplink {
     pub(crate) fn cancel(&mut self, connection: u32, now: Time) {
         self.advance(now);
         self.sending.retain(|Reverse((_, other))| *other != connection);
+        let left = self.sending.iter().map(|Reverse((end, _))| end.saturating_sub(self.served));
+        self.free = now + Duration::from_nanos(left.sum());
     }
 
     /// When the next burst ends, unless another begins.

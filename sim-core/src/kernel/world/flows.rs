@@ -4,7 +4,7 @@
 //! the link. If a segment of it is lost, the connection pauses until it has noticed that, and goes on from this segment.
 //! A cut is the loss of all segments, so it gives the retransmissions of a [stall](super::stalls).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use rustc_hash::FxHashMap;
 
@@ -12,15 +12,15 @@ use super::link_faults::{Content, Parcel};
 use super::{Occurrence, World};
 use crate::interface::benchmark::Benchmark;
 use crate::interface::process::{Tcp, retransmission_timeout};
-use crate::kernel::network::Path;
+use crate::kernel::network::{Network, Path};
 use crate::kernel::tcp::{SEGMENT, Tuning, Uplink, Window, on_wire};
 use crate::kernel::usage::Resource;
 use crate::results::trace::{Ends, StepKind};
-use crate::values::id::{NodeId, NodeSet};
+use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::time::{Duration, Time};
 
 /// The resolution of the model. A burst is acknowledged as a whole, so it is at most this part of the window, or takes
-/// this part of a round trip.
+/// this part of a round trip. As with Linux's offloading, it may always take a millisecond.
 const PARTS: u64 = 16;
 
 /// A link with a limited bandwidth takes at least so many bursts a second, so that they follow a change of its rate.
@@ -55,8 +55,15 @@ struct Flow {
     from: NodeId,
     to: NodeId,
     state: State,
+    /// See [`Network::steady_round_trip`].
+    steady: Option<Duration>,
+    /// The requests among its messages, if it is that of a client.
+    requests: BTreeSet<OpId>,
     window: Window,
     written: VecDeque<Written>,
+    /// Their bytes, and how many left in a second at the last burst.
+    queued: u64,
+    pace: f64,
     /// The bytes of the first message that have got through.
     offset: u64,
     /// When the next segment was first lost, and whether it was lost again.
@@ -92,15 +99,19 @@ impl Flows {
     }
 
     /// Connections are open when a run begins.
-    fn number(&mut self, from: NodeId, to: NodeId) -> u32 {
+    fn number(&mut self, from: NodeId, to: NodeId, network: &Network) -> u32 {
         *self.numbers.entry((from, to)).or_insert_with(|| {
             let (window, written) = (Window::new(self.tuning), VecDeque::new());
             self.all.push(Flow {
                 from,
                 to,
                 state: State::Idle,
+                steady: network.steady_round_trip(from, to),
+                requests: BTreeSet::new(),
                 window,
                 written,
+                queued: 0,
+                pace: f64::INFINITY,
                 offset: 0,
                 lost: None,
             });
@@ -125,11 +136,13 @@ impl World<'_> {
     }
 
     /// Writes a message to its connection.
-    pub(super) fn write_to_flow(&mut self, written: Written) {
+    pub(super) fn write_to_flow(&mut self, mut written: Written) {
         let (Parcel { from, to, .. }, now) = (written.parcel, self.now);
-        // There is no connection to a node that is down, and so no bandwidth goes to it. Its host may refuse.
+        // There is no connection to a node that is down, and so no bandwidth goes to it. Its host may refuse. Before
+        // the first event, nodes are only booting.
         if self.common.cluster.contains(to)
             && !self.nodes[to.index()].is_up()
+            && self.event > 0
             && self.voter_beside(to).is_none()
         {
             if self.is_refusing(to) && !self.is_broken((from, to)) {
@@ -138,8 +151,20 @@ impl World<'_> {
             return self.drop_written(written.parcel);
         }
 
-        let number = self.flows().number(from, to);
+        let flows = self.flows.as_mut().expect("links are connections");
+        let number = flows.number(from, to, &self.network);
+        // A client sees that its first copy of a request has not left, and writes no second one.
+        if self.request_in(written.parcel).is_some_and(|op| !self.flow(number).requests.insert(op))
+        {
+            self.ledger.counts.messages -= 1;
+            self.ledger.counts.bytes -= u64::from(written.bytes);
+            return self.discard_parcel(written.parcel, "still in its connection");
+        }
+
+        // Even an empty message needs a segment.
+        written.bytes = written.bytes.max(1);
         let flow = self.flow(number);
+        flow.queued += u64::from(written.bytes);
         flow.written.push_back(written);
         match (flow.state, flow.lost) {
             (State::Idle, _) => self.send_bursts(number),
@@ -159,10 +184,27 @@ impl World<'_> {
         self.watch_uplink(from);
     }
 
+    /// The operation that a client asks for.
+    fn request_in(&mut self, parcel: Parcel) -> Option<OpId> {
+        let mut request = None;
+        match parcel.content {
+            _ if self.common.cluster.contains(parcel.from) => {}
+            Content::Letter(letter) => request = Some(self.letters.get(letter).summary().1),
+            Content::Message(message) => {
+                self.protocol.messages().signed_requests(message, &mut |op| request = Some(op));
+            }
+        }
+        request
+    }
+
     fn show_unsent(&mut self, number: u32) {
-        let Flow { from, to, ref written, .. } = *self.flow(number);
-        let first = written.front().map(|it| it.ready);
-        self.protocol.messages().unsent().set_first(from, to, first);
+        let Flow { from, to, ref written, queued, offset, pace, .. } = *self.flow(number);
+        let oldest = written.front().map(|it| it.ready);
+        let left =
+            Duration::from_nanos_f64((queued - offset) as f64 * 1e9 / pace).min(Duration::LONGEST);
+
+        let queue = self.protocol.messages().unsent().queue(from, Some(to));
+        (queue.oldest, queue.drained) = (oldest, self.now + left);
     }
 
     fn wait(&mut self, number: u32, until: Time) {
@@ -197,14 +239,15 @@ impl World<'_> {
     }
 
     fn begin_burst(&mut self, number: u32, message: u64) {
-        let Flow { from, to, offset, .. } = *self.flow(number);
+        let Flow { from, to, offset, steady, .. } = *self.flow(number);
         let (left, now) = (message - offset, self.now);
-        let path = self.network.path(from, to, now);
+        let path = self.network.path_with(steady, from, to, now);
 
         // Sending into every gap of the window would split the bursts further in each round trip.
         let window = &mut self.flow(number).window;
         let room = window.room(path.round_trip, now);
         let part = (window.size() / PARTS).max(SEGMENT);
+        let mut pace = window.size() as f64 * 1e3 / path.round_trip.as_millis_f64();
         if room < left.min(part) {
             let next =
                 window.next_acknowledgement().expect("an empty window has room for a segment");
@@ -216,8 +259,9 @@ impl World<'_> {
         let mut bytes = left.min(room);
         if let Some(rate) = uplink {
             let share = rate as f64 / f64::from(self.setup.nodes);
-            let in_round_trip = (share * path.round_trip.as_millis_f64() / 1e3) as u64;
-            bytes = bytes.min(part.max(in_round_trip / PARTS));
+            pace = pace.min(share);
+            let millis = (path.round_trip.as_millis_f64() / PARTS as f64).max(1.0);
+            bytes = bytes.min(part.max((share * millis / 1e3) as u64));
         }
 
         let mut through = now;
@@ -229,6 +273,7 @@ impl World<'_> {
             }
         }
 
+        self.flow(number).pace = pace;
         self.flow(number).state = State::Sending(bytes, through);
         let Some(rate) = uplink else { return self.end_burst(number) };
         let uplink = &mut self.flows().uplinks[from.index()];
@@ -267,7 +312,7 @@ impl World<'_> {
     /// A burst has left the uplink, and meets the link.
     fn end_burst(&mut self, number: u32) {
         let now = self.now;
-        let Flow { from, to, state, offset, .. } = *self.flow(number);
+        let Flow { from, to, state, offset, steady, .. } = *self.flow(number);
         let (State::Sending(bytes, through) | State::Crossing(bytes, through)) = state else {
             unreachable!("it has begun a burst")
         };
@@ -276,7 +321,7 @@ impl World<'_> {
             return self.later(through, Occurrence::Flow { number });
         }
 
-        let path = self.network.path(from, to, now);
+        let path = self.network.path_with(steady, from, to, now);
         let segments = self.network.segments_until_loss(from, to, path.passes, now);
         let first_lost = offset.div_ceil(SEGMENT).saturating_add(segments).saturating_mul(SEGMENT);
         let passed = if path.passes == 0.0 { 0 } else { bytes.min(first_lost - offset) };
@@ -292,8 +337,12 @@ impl World<'_> {
         }
 
         if let Some(written) = flow.written.pop_front_if(|it| u64::from(it.bytes) == flow.offset) {
-            flow.offset = 0;
+            flow.queued -= std::mem::take(&mut flow.offset);
+            self.protocol.messages().unsent().queue(from, Some(to)).departs(written.ready, now);
             self.show_unsent(number);
+            if let Some(op) = self.request_in(written.parcel) {
+                self.flow(number).requests.remove(&op);
+            }
             self.release_written(written);
         }
     }
@@ -351,17 +400,20 @@ impl World<'_> {
         }
     }
 
-    fn drop_written(&mut self, Parcel { from, to, content, sent }: Parcel) {
-        const WHY: &str = "no connection";
+    fn drop_written(&mut self, parcel: Parcel) {
         self.ledger.counts.down += 1;
+        self.discard_parcel(parcel, "no connection");
+    }
+
+    fn discard_parcel(&mut self, Parcel { from, to, content, sent }: Parcel, why: &'static str) {
         match content {
             Content::Message(message) => {
-                self.tell(StepKind::Lose, None, Ends { from, to, sent }, WHY);
+                self.tell(StepKind::Lose, None, Ends { from, to, sent }, why);
                 self.protocol.messages().discard(message);
             }
             Content::Letter(letter) => {
                 let message = self.letters.take(letter);
-                self.drop_client_message(message, WHY);
+                self.drop_client_message(message, why);
             }
         }
     }
@@ -380,6 +432,8 @@ impl World<'_> {
         let (window, now) = (Window::new(self.flows().tuning), self.now);
         let flow = self.flow(number);
         (flow.state, flow.window, flow.offset, flow.lost) = (State::Closed, window, 0, None);
+        flow.queued = 0;
+        flow.requests.clear();
         let from = flow.from;
         for written in std::mem::take(&mut flow.written) {
             self.drop_written(written.parcel);

@@ -101,10 +101,11 @@ impl World<'_> {
                 costs = costs + cost.of_bytes(size);
             }
         }
-        let start = faults.processor_free.max(ready);
-        let free = start + costs;
-        faults.processor_free = free;
-        self.usage.add(Resource::Cpu, identity, start..free);
+        let start = faults.processor_free.max(now);
+        faults.processor_free = start + costs;
+        self.usage.add(Resource::Cpu, identity, start..faults.processor_free);
+        // While it waits for the other cores, the first is free to send.
+        let free = faults.processor_free.max(ready + costs);
         if free == now && !behind {
             if let Some(input) = faults.backlog.pop_front() {
                 self.handle(instance, &input);
@@ -179,11 +180,11 @@ impl World<'_> {
         faults.interface_free = start + cost.transmission(bytes);
         self.usage.add(Resource::Network, identity, start..faults.interface_free);
         if cost.is_benchmark && faults.interface_free > start {
-            self.protocol.messages().unsent().enter_uplink(
-                identity,
-                self.now,
-                faults.interface_free,
-            );
+            self.protocol
+                .messages()
+                .unsent()
+                .queue(identity, None)
+                .departs(self.now, faults.interface_free);
         }
         faults.interface_free.since(self.now)
     }

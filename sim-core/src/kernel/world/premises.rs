@@ -11,7 +11,7 @@ impl World<'_> {
     pub(super) fn is_beyond_premises(&self) -> bool {
         let Premises { in_order, no_restarts, .. } = self.facts.premises;
         self.has_undetected_loss
-            || in_order && !self.setup.network.fifo
+            || in_order && !self.network.fifo
             || no_restarts && self.nodes.iter().any(|node| node.incarnation > 0)
     }
 

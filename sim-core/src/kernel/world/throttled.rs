@@ -62,7 +62,7 @@ impl World<'_> {
         let mut earlier = Vec::new();
         for (&number, Waiting { parcel, throttle, arrives }) in &mut self.throttled.waiting {
             let mut at = throttle.arrival_without(strike, self.now).min(*arrives);
-            if self.setup.network.fifo {
+            if self.network.fifo {
                 let first = throttle.behind.min(*arrives);
                 let last = last_arrivals.entry((parcel.from, parcel.to)).or_insert(first);
                 at = at.max(*last).min(*arrives);
