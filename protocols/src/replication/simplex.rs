@@ -176,10 +176,19 @@ impl Simplex {
         }
         let Vote { view, block } = *chain.last;
         ctx.certified(view, block);
+        if ctx.mutant("X03") {
+            self.blocks.commit(block, ctx);
+        }
+
+        let was_late = (self.view()..chain.next()).contains(&self.state.skipped);
         self.state.chain = chain.clone();
         ctx.broadcast(Message::Notarized(chain.clone()));
-        if !chain.skips.is_empty() {
+
+        // A block that is notarized after the timeout is not finalized, so the timeout has to grow then too.
+        if was_late || !chain.skips.is_empty() {
             ctx.pacemaker().fail();
+        }
+        if !chain.skips.is_empty() {
             ctx.announce(ProtocolEvent::ViewChanged { term: self.view() });
         }
 
@@ -197,7 +206,9 @@ impl Simplex {
         self.votes.retain(|vote| vote.view >= view);
         self.skips.retain(|skip| skip.first >= view);
 
-        let patience = ctx.pacemaker().timeout();
+        // It finalizes no further view of a leader that it has given up, so it does not wait for one either.
+        let has_given_up = self.state.skipped >= view;
+        let patience = if has_given_up { Duration::ZERO } else { ctx.pacemaker().timeout() };
         ctx.set_timer("view", patience);
         if ctx.leader(view) == ctx.me() {
             ctx.announce(ProtocolEvent::Leader { term: view });
@@ -209,7 +220,7 @@ impl Simplex {
     /// As the leader, extends its chain if there is something to commit, or if it `has_waited` long enough.
     fn propose(&mut self, has_waited: bool, ctx: &mut Context<Self>) {
         let view = self.view();
-        if ctx.leader(view) != ctx.me() || self.state.voted >= view {
+        if ctx.leader(view) != ctx.me() || self.state.voted >= view || view < self.state.skipped {
             return;
         }
 
@@ -237,9 +248,10 @@ impl Simplex {
         self.blocks.commit(self.state.decided.block, ctx);
 
         // Rule 3: one vote for a block in a view, also across a crash. No view can then have two notarized blocks.
+        // A vote after its skip is safe, but must not keep a leader going for further views.
         let view = self.view();
-        let is_first = view > self.state.voted || ctx.mutant("X03");
-        if block.view == view && block.signer() == ctx.leader(view) && is_first {
+        let may_vote = view > self.state.voted && view >= self.state.skipped;
+        if block.view == view && block.signer() == ctx.leader(view) && may_vote {
             self.state.voted = view;
             ctx.persist(Record::State(self.state.clone()));
             ctx.send_to_all(Message::Vote(ctx.sign(Vote { view, block: Id::of(&**block) })));
@@ -312,11 +324,7 @@ impl OrderingProtocol for Simplex {
             summary: "a block may pass over views that no quorum has skipped",
             breaks: FORK,
         },
-        Mutant {
-            id: "X03",
-            summary: "a replica votes for every block of the leader",
-            breaks: FORK,
-        },
+        Mutant { id: "X03", summary: "a notarized block is committed at once", breaks: FORK },
     ];
     const PACING: Option<Pacing> = Some(Pacing::USUAL);
     type Message = Message;

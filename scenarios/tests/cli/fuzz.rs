@@ -357,10 +357,11 @@ fn coverage_leaves_out_the_marks_of_other_values_of_a_setting() {
 #[test]
 #[cfg(feature = "mutants")]
 #[ignore = "long: a search"]
-fn the_planted_bugs_of_jolteon_are_found() {
-    for bug in ["J01", "J02", "J03"] {
+fn the_planted_bugs_of_jolteon_and_simplex_are_found() {
+    for bug in ["J01", "J02", "J03", "X01", "X02", "X03"] {
+        let protocol = if bug.starts_with('J') { "jolteon" } else { "simplex" };
         let desk = Desk::new(&format!("fuzz_{bug}"));
-        desk.says(&format!("fuzz jolteon mutant={bug} --events 2000000"), 10, "Found: c");
+        desk.says(&format!("fuzz {protocol} mutant={bug} --events 2000000"), 10, "Found: c");
     }
 }
 
