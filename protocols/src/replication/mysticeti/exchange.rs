@@ -108,8 +108,7 @@ impl Replica {
 
     /// Looks after a while whether all others have come as far as its last block.
     pub(super) fn watch(&self, ctx: &mut Context<'_>) {
-        // With payloads, the silence may come from a full uplink, which repetitions would keep full.
-        let is_urgent = self.transactions.are_waiting() && ctx.payload() == 0;
+        let is_urgent = self.transactions.are_waiting();
         let doublings = if is_urgent { 0 } else { self.repeats.min(DOUBLINGS) };
         ctx.set_timer(Timer::Repeat, ctx.config().view_change_timeout * (1 << doublings));
     }

@@ -341,7 +341,14 @@ impl Replica {
 
         let block = Arc::new(Block::new(round, parents, batch, ctx.signer()));
         self.add(Arc::clone(&block), ctx);
-        ctx.broadcast(Message::Block(block));
+        // Copies leave one after the other. In one order for all, the last replica would get every block late.
+        let first = if ctx.payload() > 0 { self.me.0 } else { 0 };
+        for step in 0..self.cluster.n {
+            let to = NodeId((first + step) % self.cluster.n);
+            if to != self.me {
+                ctx.send(to, Message::Block(Arc::clone(&block)));
+            }
+        }
         self.repeats = 0;
         self.watch(ctx);
         self.execute(ctx);
