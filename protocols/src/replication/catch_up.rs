@@ -80,3 +80,39 @@ impl Asked {
         self.0 = None;
     }
 }
+
+/// At a replica that takes requests: how much it had executed at the last one, and since when.
+///
+/// One that is cut off from a quorum would collect payloads for as long as the cut lasts. The recovery afterwards could
+/// not move them within its timeouts. So it takes no more, and their clients repeat them.
+#[derive(Clone, Copy, Debug, Hash, Default)]
+pub(super) struct Intake(u64, Time);
+
+impl Intake {
+    /// Whether it has executed nothing for a timeout, although `open` requests wait.
+    pub(super) fn is_stuck<P: Protocol>(
+        &mut self,
+        executed: u64,
+        open: usize,
+        timeout: Duration,
+        ctx: &Context<'_, P>,
+    ) -> bool {
+        if ctx.payload() == 0 {
+            return false;
+        }
+        if executed != self.0 || open == 0 {
+            *self = Self(executed, ctx.elapsed());
+        }
+        open >= part(ctx) && ctx.elapsed().since(self.1) > timeout
+    }
+}
+
+/// Whether messages to more than so many replicas [are waiting](Context::is_congested) at this one.
+pub(super) fn is_backed_up<P: Protocol>(
+    beyond: u32,
+    timeout: Duration,
+    ctx: &Context<'_, P>,
+) -> bool {
+    let mut congested = ctx.cluster().others(ctx.me()).filter(|to| ctx.is_congested(*to, timeout));
+    ctx.payload() > 0 && congested.nth(beyond as usize).is_some()
+}

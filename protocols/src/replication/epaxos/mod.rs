@@ -96,6 +96,7 @@ pub struct Epaxos {
     store: Store,
     /// How many operations were done.
     applied: u64,
+    intake: super::catch_up::Intake,
     /// How many writes were executed, by key.
     writes: DenseMap<u32, u64>,
     milestones: Vec<Milestone>,
@@ -351,6 +352,7 @@ impl Protocol for Epaxos {
             batch: Batching::default(),
             store: Store::default(),
             applied: 0,
+            intake: Default::default(),
             writes: DenseMap::new(),
             milestones: Vec::new(),
         };
@@ -389,6 +391,10 @@ impl Protocol for Epaxos {
             }
             Status::Logged { .. } => self.sessions.await_answer(op),
             Status::Unknown => {
+                let open = self.instances.open().len();
+                if self.intake.is_stuck(self.applied, open, ctx.config().recovery_timeout, ctx) {
+                    return;
+                }
                 self.collect(Operation { op, command: request.command() }, ctx);
                 self.sessions.await_answer(op);
             }
@@ -435,6 +441,14 @@ impl Protocol for Epaxos {
         self.milestones.clear();
         if timer == Timer::Batch {
             return self.propose_collected(ctx);
+        }
+        // What it would repeat or recover may still be waiting here.
+        if super::catch_up::is_backed_up(
+            ctx.cluster().minority(),
+            ctx.config().recovery_timeout,
+            ctx,
+        ) {
+            return;
         }
         let open: Vec<Instance> = self.instances.open().iter().copied().collect();
 

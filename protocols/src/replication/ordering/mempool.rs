@@ -76,6 +76,8 @@ pub(super) struct SharedMempool {
     acknowledgements: Votes<Stored>,
     /// The certificates that wait for a commit, in the order of their arrival.
     available: Vec<Certificate<Stored>>,
+    /// Their batches.
+    waiting: BTreeSet<Id>,
     ordered: BTreeSet<Id>,
     /// What is ordered but not executed. The replica lacks the first of these batches.
     unexecuted: VecDeque<Certificate<Stored>>,
@@ -111,10 +113,11 @@ impl SharedMempool {
         for certificate in payload.certificates() {
             if self.ordered.insert(certificate.batch) {
                 self.own.remove(&certificate.batch);
+                self.waiting.remove(&certificate.batch);
                 self.unexecuted.push_back(certificate.clone());
             }
         }
-        self.available.retain(|it| !self.ordered.contains(&it.batch));
+        self.available.retain(|it| self.waiting.contains(&it.batch));
         self.acknowledgements.retain(|it| self.own.contains_key(&it.batch));
     }
 
@@ -262,7 +265,7 @@ impl SharedMempool {
     /// Keeps a certificate for a proposal. Returns whether it is new.
     fn admit(&mut self, certificate: Certificate<Stored>) -> bool {
         let id = certificate.batch;
-        let is_new = !self.ordered.contains(&id) && self.available.iter().all(|it| it.batch != id);
+        let is_new = !self.ordered.contains(&id) && self.waiting.insert(id);
         if is_new {
             self.available.push(certificate);
         }

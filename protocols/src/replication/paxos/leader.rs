@@ -67,6 +67,7 @@ impl<M: Machine> Paxos<M> {
         (self.seen, self.promised) = (ballot, ballot);
         ctx.persist(Record::Promised(ballot));
         self.role = Role::Candidate { ballot, promises: SortedMap::new() };
+        self.elections += u32::from(ctx.payload() > 0);
         ctx.announce(ProtocolEvent::Candidate { term: ballot });
         self.arm_election_timer(ctx);
         let message = Message::Prepare { ballot, first: self.commit + 1 };
@@ -296,7 +297,9 @@ impl<M: Machine> Paxos<M> {
                 }
                 let entry = Accepted { slot: *slot, ballot: leader.ballot, value: open.value };
                 for server in ctx.cluster().nodes().filter(|node| !open.acceptors.contains(*node)) {
-                    ctx.send(server, Message::Accept { entry, commit });
+                    if !ctx.is_congested(server, ctx.config().heartbeat) {
+                        ctx.send(server, Message::Accept { entry, commit });
+                    }
                 }
             }
         }

@@ -16,6 +16,7 @@ use super::record::Record;
 use super::replica::{Milestone, Own, Replica};
 use super::requests::Status;
 use crate::problem::log::Command;
+use crate::replication::catch_up;
 use crate::replication::machine::Machine;
 
 impl<M: Machine> Replica<M> {
@@ -54,6 +55,7 @@ impl<M: Machine> Replica<M> {
     /// no time without (section 5.1.4 of the thesis bounds what is under way alike).
     pub(super) fn propose(&mut self, ctx: &mut Context<'_, M>) {
         let most = ctx.operations(ctx.config().batch) as usize;
+        let mut room = catch_up::part(ctx).max(most + 1);
         while self.active && self.leads(ctx) && self.assigned < self.log.high() {
             let waiting = self.requests.unseen();
             let under_way = self.assigned.saturating_sub(self.executed);
@@ -62,10 +64,18 @@ impl<M: Machine> Replica<M> {
             {
                 return;
             }
+            // Its votes would wait behind a backlog of payloads. Each request and each execution leads here again.
+            let timeout = ctx.config().view_change_timeout;
+            if under_way > 0
+                && (room == 0 || catch_up::is_backed_up(self.rules.liars, timeout, ctx))
+            {
+                return;
+            }
             let taken = self.requests.take(most, self.view);
             if taken.is_empty() {
                 return;
             }
+            room = room.saturating_sub(taken.len());
             ctx.count_batch(waiting > most);
             self.assigned += 1;
             let batch = Batch::of(&taken);

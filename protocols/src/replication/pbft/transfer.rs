@@ -36,8 +36,11 @@ impl<M: Machine> Replica<M> {
     /// Looks again after a while whether there was progress.
     pub(super) fn watch_progress(&mut self, ctx: &mut Context<'_, M>) {
         self.repeating = Some(self.progress());
-        let pause = ctx.config().view_change_timeout.as_nanos() / LOOKS;
-        ctx.set_timer(Timer::Repeat, Duration::from_nanos(pause.max(1)));
+        ctx.set_timer(Timer::Repeat, Self::pause(ctx));
+    }
+
+    fn pause(ctx: &Context<'_, M>) -> Duration {
+        Duration::from_nanos((ctx.config().view_change_timeout.as_nanos() / LOOKS).max(1))
     }
 
     pub(super) fn on_repeat(&mut self, ctx: &mut Context<'_, M>) {
@@ -77,6 +80,7 @@ impl<M: Machine> Replica<M> {
         if let Some(new_view) = &self.new_view
             && self.active
             && behind
+            && !ctx.is_congested(from, Self::pause(ctx))
         {
             ctx.send(from, Message::NewView(Arc::clone(new_view)));
         }
@@ -85,8 +89,12 @@ impl<M: Machine> Replica<M> {
         }
     }
 
-    /// Says again what this replica said of the current view, above `executed`.
+    /// Says again what this replica said of the current view, above `executed`. Payloads go only to a replica that has not
+    /// voted for them, one part at a time.
     fn repeat(&self, to: NodeId, executed: Sequence, ctx: &mut Context<'_, M>) {
+        if ctx.is_congested(to, Self::pause(ctx)) {
+            return;
+        }
         if !self.active {
             if let Some(own) = &self.view_changes[ctx.me().index()] {
                 ctx.send(to, Message::ViewChange(Arc::clone(own)));
@@ -97,18 +105,23 @@ impl<M: Machine> Replica<M> {
             ctx.send(to, Message::Checkpoint(*checkpoint));
         }
         let slots = self.log.slots().filter(|(sequence, _)| *sequence > executed);
+        let mut room = catch_up::part(ctx);
         for (_, slot) in slots.take(REPEATED) {
             let Some(offer) = &slot.accepted else { continue };
             let proposal = offer.proposal;
             let again = |phase: Phase| {
                 Message::vote(phase, proposal, self.rules.seal(ctx.signer(), phase, &proposal))
             };
-            let said = match self.leads(ctx) {
-                true => Message::PrePrepare(Arc::clone(offer)),
-                false => again(Phase::Prepare),
+            let said = if !self.leads(ctx) {
+                Some(again(Phase::Prepare))
+            } else if ctx.payload() == 0 || room > 0 && !slot.prepares.has(to) {
+                room = room.saturating_sub(offer.batch.as_slice().len());
+                Some(Message::PrePrepare(Arc::clone(offer)))
+            } else {
+                None
             };
             let commit = slot.is_prepared_in(self.view).then(|| again(Phase::Commit));
-            ctx.send(to, said);
+            said.into_iter().for_each(|said| ctx.send(to, said));
             commit.into_iter().for_each(|commit| ctx.send(to, commit));
         }
     }

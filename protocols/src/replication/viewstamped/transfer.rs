@@ -61,6 +61,11 @@ impl<M: Machine> Viewstamped<M> {
         first: Slot,
         ctx: &mut Context<'_, M>,
     ) {
+        // An earlier answer may still be waiting.
+        if ctx.is_congested(from, ctx.config().view_change_timeout * 2) {
+            return;
+        }
+
         // The next primary asks for the log that it chose.
         let may_have = self.is_normal() || from == primary(view, ctx.cluster());
         let (first, commit) = (first.max(1), self.commit);
