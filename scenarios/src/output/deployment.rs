@@ -146,8 +146,10 @@ pub(crate) fn picture(points: &[Point]) -> Deployment {
     if let Some(rate) = workload.rate {
         let span =
             [workload.start, workload.until.unwrap_or(setup.horizon)].map(Duration::as_millis_f64);
-        let label =
-            format!("a request every {} on average", spoken(rate.interval(1).as_millis_f64()));
+        let label = format!(
+            "a request every {} on average",
+            spoken(rate.interval(points[0].client_batch()).as_millis_f64())
+        );
         picture.periods.push(always(label, span, false));
     }
     let mut faults: Vec<Period> = Vec::new();

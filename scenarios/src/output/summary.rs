@@ -101,7 +101,7 @@ fn about_clients(plan: Section<'_>) -> Vec<String> {
         let seen = workload.rate.map_or_else(String::new, |rate| {
             format!(
                 "; requests come every {} on average, and nothing shorter is seen",
-                rate.interval(1)
+                rate.interval(point.client_batch())
             )
         });
         let line = format!("  The deadline is {deadline} after the request{seen}.");

@@ -52,10 +52,13 @@ pub(crate) fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
     let Requests { answered, unanswered, .. } = aggregate.requests;
     let requests = (answered + unanswered) as f64 / aggregate.runs as f64;
 
-    // Where answers fall short, the latencies show whether that is a backlog.
+    // Where answers fall a little short, the latencies show whether that is a backlog. A large one can be answered at
+    // once after the load, so that they do not grow.
+    let is_close =
+        CensoredSample::new(sample.iter().copied()).median().is_some_and(|it| it.value >= 0.5);
     match is_carried(point, sample.iter().copied(), requests) {
         by_count if by_count == Some(true) || !is_long(point) => by_count,
-        _ if backlog::is_steady(point, aggregate) => Some(true),
+        _ if is_close && backlog::is_steady(point, aggregate) => Some(true),
         _ if backlog::keeps_growing(point, aggregate) => Some(false),
         by_count => by_count,
     }

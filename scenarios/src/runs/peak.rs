@@ -235,7 +235,9 @@ impl Trials<'_> {
             let settings = settings.iter().map(|(path, value)| (path.as_str(), value.clone()));
             let trial = self.run_with(round(peak * CLEARLY_MORE, 3), settings.collect());
             if trial.is_ok_and(|it| it.is_carried == Some(true)) {
-                return Some(change);
+                // Near the peak, whether a short run keeps up is partly chance.
+                let unchanged = self.run(round(peak * CLEARLY_MORE, 3)).ok()?;
+                return (unchanged.is_carried != Some(true)).then_some(change);
             }
         }
         None

@@ -26,8 +26,9 @@ pub struct Tables<'a> {
     grown: Vec<Lines>,
     /// `decisions.csv` if there are recorded answers, and how its rows begin for each point, after the run.
     decisions: Option<(Lines, Vec<Vec<u8>>)>,
-    /// The points of `throughput.csv` and `latency-over-time.csv`, each with the end of its load in nanoseconds.
-    loads: Vec<(usize, u64)>,
+    /// The points of `throughput.csv` and `latency-over-time.csv`, each with the end of its load in nanoseconds, and the
+    /// requests that one answer stands for.
+    loads: Vec<(usize, [u64; 2])>,
 }
 
 /// The rows of one run, in the order of [`Tables::grown`]. Any thread can make them.
@@ -106,7 +107,7 @@ impl<'a> Tables<'a> {
             {
                 let until =
                     point.simulation.workload().until.unwrap_or(point.simulation.setup().horizon);
-                loads.push((index, until.as_nanos()));
+                loads.push((index, [until.as_nanos(), point.client_batch().into()]));
             }
         }
         Ok(Self { folder, grown, decisions, loads })
@@ -146,7 +147,7 @@ impl<'a> Tables<'a> {
         if !loads.is_empty() {
             let rows = loads
                 .iter()
-                .filter_map(|(at, until)| Some(throughput_rows(*at, folds.get(*at)?, *until)));
+                .filter_map(|(at, load)| Some(throughput_rows(*at, folds.get(*at)?, *load)));
             folder.write(HistRow::THROUGHPUT_FILE, &bytes(&HistRow::HEADER, rows.flatten()))?;
 
             let rows = loads.iter().filter_map(|(at, _)| Some(latency_rows(*at, folds.get(*at)?)));
@@ -189,7 +190,11 @@ fn hist_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
 
 /// The answers in each slice from the first request that was answered to the end of the load. Stored runs have the
 /// start of a request only by its slice, so an answer may be counted one slice off.
-fn throughput_rows(point: usize, aggregate: &Aggregate, until_ns: u64) -> Vec<Vec<String>> {
+fn throughput_rows(
+    point: usize,
+    aggregate: &Aggregate,
+    [until_ns, batch]: [u64; 2],
+) -> Vec<Vec<String>> {
     let slice_ms = aggregate.slice_ns as f64 / 1e6;
     let mut counts = vec![0; ((until_ns / aggregate.slice_ns) as usize).min(Outcome::BUCKETS)];
     let mut first = None;
@@ -198,7 +203,7 @@ fn throughput_rows(point: usize, aggregate: &Aggregate, until_ns: u64) -> Vec<Ve
             first.get_or_insert(index);
             let later = (f64::midpoint(bucket.from, bucket.to) / slice_ms).round() as usize;
             if let Some(count) = counts.get_mut(index + later) {
-                *count += bucket.count;
+                *count += bucket.count * batch;
             }
         }
     }

@@ -150,7 +150,7 @@ fn pause(point: &Point) -> (f64, &'static str) {
         return (times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max), "operations");
     }
     if let Some(rate) = load.rate {
-        return (rate.interval(1).as_millis_f64(), "rate");
+        return (rate.interval(point.client_batch()).as_millis_f64(), "rate");
     }
 
     // The clients of a closed loop stay nearly in step, so more of them do not shorten the pause.

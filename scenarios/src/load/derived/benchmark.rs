@@ -18,6 +18,9 @@ const KEYS: [&str; 5] = ["payload", "warm_up", "client_batch", "cores", "tcp"];
 
 const PLACEMENT: &str = "workload.client_placement";
 
+/// From this round trip on, nodes count as being in different regions.
+const FAR: Duration = Duration::from_millis(10);
+
 /// The warm-up and the measured time, in slowest round trips with a sync.
 const EXCHANGES: [u64; 2] = [8, 12];
 
@@ -72,6 +75,14 @@ impl Derivation<'_> {
                 "evenly spaced client batches",
                 "from client_batch",
             );
+        }
+
+        let has_distances = self
+            .read::<NetworkSpec>("network")
+            .is_some_and(|it| pace::usual_round_trip(&it) >= FAR);
+        if has_distances && self.has("workload.payload") && !self.has("workload.tcp") {
+            let words = "no TCP windows, which flatters large messages (tcp=true)".to_owned();
+            self.assumed.push(Assumed { path: "workload.tcp".to_owned(), words, reason: DEFAULT });
         }
 
         // These defaults can decide a ranking. A curve names them below its table.
@@ -147,9 +158,14 @@ impl Derivation<'_> {
         for place in 0..faults {
             self.begin_at_once(&format!("fault[{place}]"));
         }
-        // Timeouts, which last several exchanges, set the pace under faults.
-        let step =
-            if faults > 0 { times(exchange, 4).max(Duration::from_millis(600)) } else { exchange };
+        // Timeouts, which last several exchanges, set the pace under faults. A window takes as many to open.
+        let step = if faults > 0 {
+            times(exchange, 4).max(Duration::from_millis(600))
+        } else if self.read("workload.tcp") == Some(true) {
+            times(exchange, 4)
+        } else {
+            exchange
+        };
         let step = step.max(times(each, curve::operations(self.client_batch()) / EXCHANGES[1]));
         let step = times(step, Search::of(self.root.get(CURVE)).stretch.max(1).into());
         let [warm_up, measured] = EXCHANGES.map(|count| rounded_up(times(step, count)));
@@ -174,17 +190,17 @@ impl Derivation<'_> {
         self.assume("limits.events", json!(u32::MAX), "", REASON);
         self.assume("limits.queue", json!(10_000_000), "", REASON);
 
-        let batch = round_number(
+        let operations = round_number(
             (times(exchange, EXCHANGES_OF_BATCH).as_nanos() / each.as_nanos())
                 .clamp(100, 1_000_000),
         );
-        let batch = (batch * client_batch).min(1_000_000_000);
-        for (key, words) in [
-            ("batch", format!("batches of up to {batch}")),
-            ("max_entries_per_append", String::new()),
+        let batch = (operations * client_batch).min(1_000_000_000);
+        for (key, most, words) in [
+            ("batch", batch, format!("batches of up to {batch}")),
+            ("max_entries_per_append", operations, String::new()),
         ] {
             if schemas(self.entry).contains_key(key) {
-                self.assume(&format!("protocol.{key}"), json!(batch), &words, REASON);
+                self.assume(&format!("protocol.{key}"), json!(most), &words, REASON);
             }
         }
         if faults == 0 && !self.has("network.loss") {

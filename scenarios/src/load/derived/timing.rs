@@ -18,7 +18,7 @@ use sim_core::setup::{Gst, Limits, MAX_NODES};
 use sim_core::simulation::Simulation;
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
-use sim_core::workload::Workload;
+use sim_core::workload::{Retry, Workload};
 
 use super::rounds::Rounds;
 use super::{Derivation, slowest_call, spoken, spoken_range, times};
@@ -462,6 +462,9 @@ impl Derivation<'_> {
                 .is_some() =>
             {
                 String::new()
+            }
+            true if workload.retry == Retry::Never => {
+                format!("clients give up after {}", spoken(needed.as_millis_f64()))
             }
             true => format!("clients retry after {}", spoken(needed.as_millis_f64())),
             false => String::new(),

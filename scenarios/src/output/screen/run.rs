@@ -130,14 +130,15 @@ fn measured(metric: &str, measure: Measure) -> Option<String> {
 }
 
 /// What the clients got.
-pub(super) fn served(outcome: &Outcome) -> Option<String> {
+pub(super) fn served(point: &Point, outcome: &Outcome) -> Option<String> {
     let metrics = &outcome.metrics;
     let (Measure::Value(asked @ 1.0..), Measure::Value(answered)) =
         (metrics.ops_count, metrics.ops_ok_count)
     else {
         return None;
     };
-    let mut told = format!("{answered} of {asked} requests were answered");
+    let unit = if point.client_batch() > 1 { "client batches" } else { "requests" };
+    let mut told = format!("{answered} of {asked} {unit} were answered");
     for (words, measure) in
         [("half within", metrics.decide_p50_ms), ("the slowest after", metrics.decide_max_ms)]
     {
@@ -189,7 +190,7 @@ pub(crate) fn screen(
         screen.say("!", &warning);
     }
     let decided = decided.map(|(title, text)| format!("{}: {}", capitalised(title), clean(&text)));
-    decided.into_iter().chain(served(outcome)).for_each(|it| screen.say(" ", &it));
+    decided.into_iter().chain(served(point, outcome)).for_each(|it| screen.say(" ", &it));
     let open = unjudged(outcome);
     if !open.is_empty() && outcome.breaches.is_empty() {
         screen.say("?", &format!("Not checked: {}.", open.join("; ")));

@@ -65,7 +65,7 @@ pub(crate) fn told(point: &Point, outcome: &Outcome, explained: &Explained) -> (
     let mut screen = run::verdict(point, outcome);
     let breach = outcome.first_violation();
     if breach.is_none() {
-        run::served(outcome).into_iter().for_each(|it| screen.say(" ", &it));
+        run::served(point, outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Unsafe) {
         let record = Record::of(point, outcome.seed, steps, breach);
