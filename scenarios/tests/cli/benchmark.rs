@@ -4,9 +4,9 @@ use serde_json::Value as Json;
 
 use crate::driver::Desk;
 
-const STEADY: &str = "steady_throughput_per_s";
+pub(crate) const STEADY: &str = "steady_throughput_per_s";
 
-fn metrics<const N: usize>(desk: &Desk, line: &str, names: [&str; N]) -> [f64; N] {
+pub(crate) fn metrics<const N: usize>(desk: &Desk, line: &str, names: [&str; N]) -> [f64; N] {
     let words = Vec::from_iter(["run", "--format", "json"].into_iter().chain(line.split(' ')));
     let run: Json = serde_json::from_str(&desk.synod(&words).exits(0).out).expect("JSON");
     names.map(|name| {
@@ -28,9 +28,13 @@ fn every_copy_of_a_payload_counts() {
         ("hotstuff", 7.0),
         ("tendermint", 7.0),
         ("jolteon", 7.0),
+        ("simplex", 7.0),
         ("mysticeti submit=one", 4.0),
         // To one replica, which spreads it. Proposals have none.
         ("jolteon mempool=shared", 4.0),
+        ("hotstuff mempool=shared", 4.0),
+        // To all four, and no further.
+        ("hotstuff mempool=digests", 4.0),
         // The commit repeats the command.
         ("epaxos reads=0%", 7.0),
         // Only answers have the value that was read.
@@ -85,16 +89,16 @@ fn unclear_sizes_are_refused() {
     desk.says("voting workload.payload=512B", 3, "payload");
 }
 
-fn near(found: f64, exact: f64) {
+pub(crate) fn near(found: f64, exact: f64) {
     assert!((found / exact - 1.0).abs() < 0.05, "{found} is not {exact}");
 }
 
-fn curves(desk: &Desk, line: &str) -> Vec<Json> {
+pub(crate) fn curves(desk: &Desk, line: &str) -> Vec<Json> {
     let said = desk.says(&format!("curve {line} --format json --no-figures"), 0, "curves");
     serde_json::from_str::<Json>(&said.out).unwrap()["curves"].as_array().unwrap().clone()
 }
 
-fn peak(curve: &Json) -> f64 {
+pub(crate) fn peak(curve: &Json) -> f64 {
     curve["peak_per_s"].as_f64().unwrap()
 }
 

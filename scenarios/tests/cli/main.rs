@@ -7,6 +7,8 @@ mod answers;
 mod as_asked;
 mod cases;
 mod benchmark;
+mod evaluation;
+mod tcp;
 mod catalogue;
 mod charts;
 mod clients;
