@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use rayon::prelude::*;
 use records::guard::counted;
 use serde_json::{Value as Json, json};
+use sim_core::coverage::CoverageMark;
 use sim_core::meaning::steady;
 use sim_core::outcome::{Measure, Outcome};
 use sim_core::progress::{Backlog, Probe};
@@ -99,6 +100,8 @@ pub(crate) fn search(
         batch: point.client_batch().into(),
         latency: None,
         answers: false,
+        changes_views: false,
+        repeats: false,
     };
 
     let begun = Search::of(point.document().get(CURVE));
@@ -173,6 +176,9 @@ struct Trials<'a> {
     latency: Option<f64>,
     /// Whether the service is known to answer.
     answers: bool,
+    /// Whether the timeouts of nodes may have expired in some run, and whether clients have repeated many requests.
+    changes_views: bool,
+    repeats: bool,
 }
 
 impl Trials<'_> {
@@ -216,12 +222,12 @@ impl Trials<'_> {
                     .map(|it| Duration::from_nanos((it.as_nanos() / 2).saturating_mul(halves)));
                 (path.clone(), json!(DurationRange { min, max }))
             };
-            longer.extend((!outlasts_load(&path)).then(|| in_halves(16)));
+            longer.extend((self.changes_views && !outlasts_load(&path)).then(|| in_halves(16)));
             shorter.extend((!point.simulation.setup().faults.is_empty()).then(|| in_halves(1)));
         }
         let of_clients =
             ("workload.timeout".to_owned(), json!(point.simulation.workload().timeout * 8));
-        let patient = Vec::from_iter((!outlasts_load(&of_clients.0)).then_some(of_clients));
+        let patient = Vec::from_iter(self.repeats.then_some(of_clients));
 
         for (change, settings) in [
             (TimeoutChange::Longer, longer),
@@ -266,6 +272,13 @@ impl Trials<'_> {
         let (mut outcomes, mut has_ended_early) = (Vec::new(), false);
         for run in runs {
             let (mut outcome, is_overloaded) = run?;
+            self.changes_views |= !outcome.marks.contains(&(CoverageMark::VIEW_CHANGED.name, 0));
+            self.repeats |= match outcome.metrics.retries_count {
+                Measure::Value(count) | Measure::Censored(count) => {
+                    count > (CLEARLY_MORE - 1.0) * self.operations(rate)
+                }
+                Measure::None => false,
+            };
             if is_overloaded {
                 // It stands for a whole run that fell behind.
                 outcome.metrics.carried_ratio = Measure::Value(0.0);

@@ -458,8 +458,8 @@ fn a_setting_that_limits_a_side_is_named() {
             "raise batch",
         ),
         (
-            "curve pbft nodes=7 payload=4kB crash=n6 workload.until=8s",
-            "view_change_timeout=300ms is too short",
+            "curve pbft nodes=7 payload=4kB crash=n6 workload.until=8s view_change_timeout=130ms",
+            "view_change_timeout=130ms is too short",
         ),
     ] {
         desk.says(&format!("{line} {network}"), 0, part);

@@ -158,11 +158,11 @@ impl Derivation<'_> {
         for place in 0..faults {
             self.begin_at_once(&format!("fault[{place}]"));
         }
-        // Timeouts, which last several exchanges, set the pace under faults. A window takes as many to open.
+        // Timeouts, which last several exchanges, set the pace under faults. A window takes eight to open.
         let step = if faults > 0 {
             times(exchange, 4).max(Duration::from_millis(600))
         } else if self.read("workload.tcp") == Some(true) {
-            times(exchange, 4)
+            times(exchange, 2)
         } else {
             exchange
         };
@@ -242,7 +242,7 @@ impl Derivation<'_> {
     }
 
     /// The least time that a request takes of a stable leader's CPU or uplink.
-    fn time_of_request(&self, payload: u64, nodes: u32) -> Duration {
+    pub(super) fn time_of_request(&self, payload: u64, nodes: u32) -> Duration {
         let cost: CostSpec = self.read("cost").unwrap_or_default();
         let bytes = (payload + REQUEST_BYTES) * u64::from(nodes - 1);
         let sending = cost

@@ -80,6 +80,9 @@ const LONGEST_PERIOD: Duration = Duration::from_secs(60);
 /// Events that a run may take for each request and node.
 const EVENTS: u64 = 20;
 
+/// CUBIC takes about so long from a few segments to the usual largest window.
+const REGROWTH: Duration = Duration::from_secs(20);
+
 /// The events that a message may take on average in a TCP connection.
 const BURSTS: u64 = 16;
 
@@ -131,7 +134,7 @@ impl Derivation<'_> {
         let least: Timing = self.read(Timing::KEY).unwrap_or_default();
         let (own, period) = self.longest_times(trial.as_ref());
         let loss = self.read("network.loss").unwrap_or(Ratio::new(0, 1));
-        let client = self.client_timeout(workload, !loss.is_never());
+        let client = self.client_timeout(trial.as_ref(), !loss.is_never());
         let is_service = self.entry.about.is_service;
         let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
 
@@ -159,6 +162,10 @@ impl Derivation<'_> {
         for settings in self.deployed(trial.setup().nodes).iter().chain([&trial]) {
             wait = wait.max(self.longest_wait(settings.as_ref(), loss));
             wait = wait.max(self.longest_recovery(settings.as_ref()));
+        }
+        if self.read("workload.tcp") == Some(true) && self.has("fault") {
+            // What has piled up in the connections drains only as their windows grow again.
+            wait = wait.max(REGROWTH + self.end_of_faults(nodes, moment.max).min(LONGEST_PERIOD));
         }
         // A request may have to wait for the work of others.
         let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
@@ -438,9 +445,17 @@ impl Derivation<'_> {
         (timeouts.max().unwrap_or_default(), periods.max().unwrap_or_default())
     }
 
-    fn client_timeout(&mut self, workload: &Workload, is_lossy: bool) -> Duration {
+    fn client_timeout(&mut self, trial: &dyn Simulation, is_lossy: bool) -> Duration {
+        let workload = trial.workload();
         let [trip, sync] = self.exchange();
-        let needed = times(trip.saturating_add(sync), CLIENT_TRIPS);
+        let mut step = trip.saturating_add(sync);
+        if self.has("workload.payload") || self.has("workload.warm_up") {
+            // On a slow uplink, to send one request can take longer than a round trip.
+            let payload = json!(trial.load())["payload"].as_u64().unwrap_or(0)
+                * u64::from(self.client_batch());
+            step = step.max(self.time_of_request(payload, trial.setup().nodes));
+        }
+        let needed = times(step, CLIENT_TRIPS);
         let needed = rounded_up(needed, Duration::from_millis(100)).max(workload.timeout);
         let words = match self.entry.about.is_service && (is_lossy || self.has("fault")) {
             true if self.root.at("protocol.wire").and_then(text_of) == Some("maelstrom") => {

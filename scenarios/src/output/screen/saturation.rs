@@ -117,6 +117,9 @@ fn model(point: &Point) -> Vec<String> {
             "Bandwidth is unlimited (uplink).".to_owned()
         });
     }
+    if json!(point.simulation.load())["tcp"] == true {
+        sentences.push("A connection carries one window in a round trip (tcp_window, tcp_slow_start_after_idle).".to_owned());
+    }
     if point.simulation.contract().safety.byzantine > 0 {
         let [sign, verify] = [cost.sign, cost.verify].map(|it| spoken(it.as_millis_f64()));
         sentences.push(format!(
