@@ -30,7 +30,7 @@ const BAR: f64 = 10.0;
 /// The least height of a bar, which keeps a single request visible.
 const LEAST_BAR: f64 = 1.5;
 /// The height of a lane: its label and its bars.
-const LANE: f64 = LINE + BAR + 2.0;
+const LANE: f64 = LINE + BAR + 6.0;
 /// A time without requests is a pause, and not chance, if this many were to be expected in it.
 const PAUSE_REQUESTS: f64 = 10.0;
 
