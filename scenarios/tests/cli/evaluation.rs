@@ -88,7 +88,7 @@ fn the_latency_under_crashed_leaders_has_its_closed_form() {
             let mean = delays * delay + stall * (stall / 2.0 + successors * view) / rotation;
 
             let line = format!(
-                "{protocol} nodes=7 latency=10ms sync=0ms message_cost=0us batch=10000 leader_views=4 timeout_growth={growth} \
+                "{protocol} nodes=7 latency=10ms sync=0ms message_cost=0us batch=10000 leader_views=4 timeout_factor={growth} \
                  view_change_timeout=500ms crash={crashed} at=0s rate=100/s arrivals=even warm_up=4s workload.until=65s"
             );
             near(metrics(&desk, &line, ["decide_mean_ms"])[0], mean);
@@ -111,7 +111,7 @@ fn compared_sides_have_one_pacing_and_a_protocol_alone_keeps_its_own() {
     }
     let alone = desk.says(&format!("jolteon {words}"), 0, "a new leader in each view");
     assert!(alone.out.contains("doubles after 2 failed views"), "{alone:?}");
-    desk.says("jolteon timeout_growth=0.5", 3, "a factor from 1 to 10");
+    desk.says("jolteon timeout_factor=0.5", 3, "a factor from 1 to 10");
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn a_slow_recovery_is_no_violation_but_pacing_that_never_commits_is() {
 
     let hasty = "simplex latency=50ms view_change_timeout=60ms rate=5/s seeds=0..1 --no-figures";
     desk.says(hasty, 0, "safety and liveness held");
-    desk.says(&format!("{hasty} timeout_growth=none"), 11, "liveness violated");
+    desk.says(&format!("{hasty} timeout_factor=none"), 11, "liveness violated");
 }
 
 #[test]

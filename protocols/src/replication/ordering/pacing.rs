@@ -24,12 +24,12 @@ pub(crate) struct Rules {
     /// Factor by which failed views lengthen the timeout until the next commit, from 1 to 10, or "none"; default: 2.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
-    timeout_growth: Option<Growth>,
-    /// Number of failed views for each such step; default: 1, or the protocol's own without `timeout_growth`.
+    timeout_factor: Option<Growth>,
+    /// Number of failed views for each such step; default: 1, or the protocol's own without `timeout_factor`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1), extend("x-drawn" = false))]
     growth_after: Option<u32>,
-    /// Maximum number of such steps; default: 8, or the protocol's own without `timeout_growth`.
+    /// Maximum number of such steps; default: 8, or the protocol's own without `timeout_factor`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 64), extend("x-drawn" = false))]
     growth_steps: Option<u32>,
@@ -61,14 +61,14 @@ impl Turns {
 
 impl Rules {
     pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
-        "timeout_growth",
+        "timeout_factor",
         "growth_after",
         "growth_steps",
         "leader_reputation",
     ]);
 
     fn factor(self) -> Option<f64> {
-        Some(match self.timeout_growth? {
+        Some(match self.timeout_factor? {
             Growth::Word(Word::None) => 1.0,
             Growth::Factor(factor) => factor,
         })
@@ -96,9 +96,9 @@ pub(crate) fn errors(extras: &Extras) -> Vec<ConfigError> {
     let mut errors = [bounds::violated(&turns), bounds::violated(&rules)].concat();
     if let Some(factor) = rules.factor().filter(|factor| !(1.0..=10.0).contains(factor)) {
         errors.push(ConfigError {
-            path: "timeout_growth".to_owned(),
+            path: "timeout_factor".to_owned(),
             reason: format!(
-                "timeout_growth is {factor}, but must be a factor from 1 to 10, or \"none\""
+                "timeout_factor is {factor}, but must be a factor from 1 to 10, or \"none\""
             ),
             runnable: false,
         });

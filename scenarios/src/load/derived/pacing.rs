@@ -12,7 +12,7 @@ use crate::load::defaults::schemas;
 use crate::systems::runs::resolve;
 
 const VIEWS: &str = "protocol.leader_views";
-const GROWTH: &str = "protocol.timeout_growth";
+const GROWTH: &str = "protocol.timeout_factor";
 const SHARED: &str = "the same for all compared protocols";
 
 fn of_views(views: u32) -> String {
@@ -39,7 +39,7 @@ impl Derivation<'_> {
     pub(super) fn pacing(&mut self) -> Option<u32> {
         let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes))?;
         // A stored run has all its settings.
-        if !schemas(self.entry).contains_key("timeout_growth") || self.has("corrections") {
+        if !schemas(self.entry).contains_key("timeout_factor") || self.has("corrections") {
             return None;
         }
         let own = self.trial(nodes)?.pacing()?;
