@@ -374,7 +374,12 @@ impl Trials<'_> {
         let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
         let exchange =
             usual_round_trip(&setup.network).saturating_add(setup.disk.sync.sample(u64::MAX / 2));
-        let seconds = (LATENCIES * self.latency?).max(EXCHANGES * exchange.as_millis_f64() / 1e3);
+
+        // Even the lowest rate may be many times the peak, so that no run ever shows the latency. Its backlog would time
+        // out again and again until the limit on events, so the patience of the clients stands in.
+        let patience = (rate <= LOWEST_RATE).then(|| workload.timeout.as_millis_f64() / 1e3);
+        let latency = self.latency.or(patience)?;
+        let seconds = (LATENCIES * latency).max(EXCHANGES * exchange.as_millis_f64() / 1e3);
 
         // An outage in the warm-up leaves a backlog that may be cleared.
         let is_calm = setup.faults.is_empty() && setup.network.loss.is_never();
