@@ -22,8 +22,7 @@ fn every_log_carries_most_of_its_peak_and_drains_its_backlog() {
 
     let mut errors = Vec::new();
     for words in logs.chain(variants) {
-        // The recoveries of EPaxos outgrow the small windows after a partition, as the manual says.
-        for tcp in [false, true].into_iter().filter(|tcp| !tcp || !words.starts_with("epaxos")) {
+        for tcp in [false, true] {
             let line = format!(
                 "{words} nodes=4 latency=20ms uplink=100Mbit payload=4kB batch=100 tcp={tcp}"
             );

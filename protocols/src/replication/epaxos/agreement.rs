@@ -10,7 +10,7 @@ use super::marks::{COMMAND_RECOVERED, SLOW_PATH};
 use super::message::{Attributes, Instance, Message, Proposal, Record};
 use super::monitor::Milestone;
 use super::quorums::Quorums;
-use super::{Context, Epaxos};
+use super::{Context, Epaxos, send_again};
 use crate::replication::paxos::message::Ballot;
 use crate::replication::raft::sessions::Status;
 
@@ -127,7 +127,7 @@ impl Epaxos {
             }
             _ => return,
         };
-        ctx.send(from, message);
+        send_again(from, message, ctx);
     }
 
     pub(super) fn on_pre_accepted(

@@ -33,6 +33,7 @@ use sim_core::protocol::{
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rising::{Readings, RisingNumber, Scope};
+use sim_core::time::Time;
 
 use super::batching::{Batching, Due};
 use super::machine::{Machine as _, Store};
@@ -97,6 +98,8 @@ pub struct Epaxos {
     /// How many operations were done.
     applied: u64,
     intake: super::catch_up::Intake,
+    /// When payloads last came from each coordinator, for its own instances.
+    heard: SortedMap<NodeId, Time>,
     /// How many writes were executed, by key.
     writes: DenseMap<u32, u64>,
     milestones: Vec<Milestone>,
@@ -118,6 +121,9 @@ const DIVERGED: &[&str] = &[INSTANCE_AGREEMENT, INTERFERENCE, EXECUTION_ORDER, L
 
 /// How many ticks lie at most between two repetitions of a message.
 const MOST_TICKS: u32 = 8;
+
+/// How often the wait before a recovery doubles at most.
+const MOST_DOUBLINGS: u32 = 5;
 
 impl Epaxos {
     /// What the replica knows of each instance.
@@ -229,7 +235,14 @@ impl Epaxos {
     fn patience(&self, instance: Instance, attempts: u32, ctx: &Context<'_>) -> u32 {
         let n = ctx.cluster().n;
         let turn = (ctx.me().0 + n - instance.replica.0 - 1) % n + 1;
-        ctx.config().recovery_ticks().saturating_mul(turn << attempts.min(5))
+
+        // A coordinator whose payloads still arrive is only slow. A recovery would void its commands, and they would join
+        // the end of the same queue again.
+        let heard = self.heard.get(&instance.replica);
+        let is_slow =
+            heard.is_some_and(|at| ctx.elapsed().since(*at) < ctx.config().recovery_timeout);
+        let doublings = if is_slow { MOST_DOUBLINGS } else { attempts.min(MOST_DOUBLINGS) };
+        ctx.config().recovery_ticks().saturating_mul(turn << doublings)
     }
 
     /// Another tick passed without an outcome. A coordinator that is heard is left alone for some time,
@@ -257,7 +270,7 @@ impl Epaxos {
             (Some(Task::PreAccept { replies, .. }), _) => {
                 for to in others.filter(|replica| !replies.contains(*replica)) {
                     if let Some(proposal) = entry.initial.clone() {
-                        ctx.send(to, Message::PreAccept { instance, proposal });
+                        send_again(to, Message::PreAccept { instance, proposal }, ctx);
                     }
                 }
                 self.distances.repeated(instance);
@@ -266,7 +279,7 @@ impl Epaxos {
             (Some(Task::Accept { acceptors }), Some(proposal)) => {
                 for to in others.filter(|replica| !acceptors.contains(*replica)) {
                     let proposal = proposal.clone();
-                    ctx.send(to, Message::Accept { instance, ballot, proposal });
+                    send_again(to, Message::Accept { instance, ballot, proposal }, ctx);
                 }
             }
             (Some(Task::Recover(recovery)), _) => {
@@ -277,6 +290,13 @@ impl Epaxos {
             }
             _ => {}
         }
+    }
+}
+
+/// Repeats a message with payloads, unless its first copy may still be waiting here.
+fn send_again(to: NodeId, message: Message, ctx: &mut Context<'_>) {
+    if !ctx.is_congested(to, ctx.config().retransmission) {
+        ctx.send(to, message);
     }
 }
 
@@ -353,6 +373,7 @@ impl Protocol for Epaxos {
             store: Store::default(),
             applied: 0,
             intake: Default::default(),
+            heard: SortedMap::new(),
             writes: DenseMap::new(),
             milestones: Vec::new(),
         };
@@ -403,6 +424,16 @@ impl Protocol for Epaxos {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
         self.milestones.clear();
+        if ctx.payload() > 0
+            && let Message::PreAccept { instance, .. }
+            | Message::Accept { instance, .. }
+            | Message::Commit { instance, .. } = &message
+            && instance.replica == from
+            && from != ctx.me()
+        {
+            self.heard.insert(from, ctx.elapsed());
+        }
+
         match message {
             Message::PreAccept { instance, proposal } => {
                 self.on_pre_accept(from, instance, proposal, ctx);
