@@ -2,29 +2,60 @@
 //!
 //! # Safety
 //! All unsafe functions here have one contract: the argument is null, or points to what the function reads or writes,
-//! for as long as the call lasts.
+//! for as long as the call lasts. Any address of a traced process will do, and any bits must be a valid `T`.
 
+use std::borrow::Cow;
 use std::ffi::{CStr, OsStr};
+use std::mem::MaybeUninit;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
+use std::slice;
 use std::time::Duration;
-use std::{ptr, slice};
 
 use libc::{AF_INET, AF_INET6, EFAULT, EINVAL, iovec, sockaddr_in, sockaddr_in6, socklen_t};
 
+use crate::memory::Memory;
 use crate::os::Error::Errno;
-use crate::os::{At, Result};
+use crate::os::{At, Fd, Result};
 
-/// A register.
+/// Linux transfers no more in one call.
+const MOST_BYTES: usize = i32::MAX as usize;
+
+/// A text is copied in aligned parts of this size, so that none reaches into the next page.
+const TEXT_PART: usize = 256;
+
+/// A register, and the memory of the thread that has it.
 #[derive(Clone, Copy)]
-pub(crate) struct Argument(pub(crate) usize);
+pub(crate) struct Argument(pub(crate) usize, pub(crate) Memory);
+
+/// The owner of an [`At`].
+pub(crate) struct PathArgument<'a>(Fd, Cow<'a, OsStr>);
+
+impl PathArgument<'_> {
+    pub(crate) fn at(&self) -> At<'_> {
+        At(self.0, Path::new(&self.1))
+    }
+}
 
 pub(crate) fn timespec(time: Duration) -> libc::timespec {
     libc::timespec { tv_sec: time.as_secs() as i64, tv_nsec: time.subsec_nanos().into() }
 }
 
 impl Argument {
+    pub(crate) const fn own(value: usize) -> Self {
+        Self(value, Memory::OWN)
+    }
+
+    /// Another value in the same memory.
+    pub(crate) const fn with(self, value: usize) -> Self {
+        Self(value, self.1)
+    }
+
+    pub(crate) const fn plus(self, bytes: usize) -> Self {
+        self.with(self.0.wrapping_add(bytes))
+    }
+
     /// The upper half of a register that holds an `int` may be anything.
     pub(crate) const fn int(self) -> i32 {
         self.0 as i32
@@ -44,26 +75,45 @@ impl Argument {
     }
 
     pub(crate) const fn pointer<T>(self) -> Result<*mut T> {
+        assert!(self.1.traced.is_none(), "only this process has pointers");
         if self.is_null() { Err(Errno(EFAULT)) } else { Ok(self.0 as *mut T) }
     }
 
     pub(crate) unsafe fn get<T: Copy>(self) -> Result<T> {
+        let mut value = MaybeUninit::<T>::uninit();
         // SAFETY: by the contract, it points to a `T`.
-        Ok(unsafe { self.pointer::<T>()?.read_unaligned() })
+        unsafe {
+            self.1.read(self.0, value.as_mut_ptr().cast(), size_of::<T>())?;
+            Ok(value.assume_init())
+        }
     }
 
     pub(crate) unsafe fn put<T: Copy>(self, value: T) -> Result {
         // SAFETY: by the contract, it has room for a `T`.
-        unsafe { self.pointer::<T>()?.write_unaligned(value) };
-        Ok(())
+        unsafe { self.1.write(self.0, (&raw const value).cast(), size_of::<T>()) }
     }
 
-    pub(crate) unsafe fn slice<'a, T>(self, count: usize) -> Result<&'a [T]> {
+    pub(crate) unsafe fn slice<'a, T: Copy>(self, count: usize) -> Result<Cow<'a, [T]>> {
         if count == 0 {
-            return Ok(&[]);
+            return Ok(Cow::Borrowed(&[]));
         }
-        // SAFETY: by the contract, it points to so many values.
-        Ok(unsafe { slice::from_raw_parts(self.pointer::<T>()?, count) })
+        if self.1 == Memory::OWN {
+            // SAFETY: by the contract, it points to so many values.
+            return Ok(Cow::Borrowed(unsafe {
+                slice::from_raw_parts(self.pointer::<T>()?, count)
+            }));
+        }
+        if count > MOST_BYTES / size_of::<T>() {
+            return Err(Errno(EINVAL));
+        }
+
+        let mut values = Vec::<T>::with_capacity(count);
+        // SAFETY: the vector has that room, and the copy fills it.
+        unsafe {
+            self.1.read(self.0, values.as_mut_ptr().cast(), count * size_of::<T>())?;
+            values.set_len(count);
+        }
+        Ok(Cow::Owned(values))
     }
 
     /// Writes as many values as there is room for, and returns their number.
@@ -71,19 +121,34 @@ impl Argument {
         let count = values.len().min(room);
         if count > 0 {
             // SAFETY: by the contract, it has that room. The values are the simulation's own, so they do not overlap it.
-            unsafe { ptr::copy_nonoverlapping(values.as_ptr(), self.pointer::<T>()?, count) };
+            unsafe { self.1.write(self.0, values.as_ptr().cast(), count * size_of::<T>()) }?;
         }
         Ok(count)
     }
 
-    pub(crate) unsafe fn text<'a>(self) -> Result<&'a OsStr> {
-        // SAFETY: by the contract, it points to a C string.
-        Ok(OsStr::from_bytes(unsafe { CStr::from_ptr(self.pointer()?) }.to_bytes()))
+    pub(crate) unsafe fn text<'a>(self) -> Result<Cow<'a, OsStr>> {
+        if self.1 == Memory::OWN {
+            // SAFETY: by the contract, it points to a C string.
+            return Ok(
+                OsStr::from_bytes(unsafe { CStr::from_ptr(self.pointer()?) }.to_bytes()).into()
+            );
+        }
+
+        let mut bytes = Vec::new();
+        while bytes.len() < libc::PATH_MAX as usize {
+            let next = self.plus(bytes.len());
+            // SAFETY: the memory is that of another process.
+            bytes.extend_from_slice(&unsafe { next.slice::<u8>(TEXT_PART - next.0 % TEXT_PART) }?);
+            if let Ok(text) = CStr::from_bytes_until_nul(&bytes) {
+                return Ok(OsStr::from_bytes(text.to_bytes()).to_owned().into());
+            }
+        }
+        Err(Errno(libc::ENAMETOOLONG))
     }
 
-    pub(crate) unsafe fn path_in<'a>(self, directory: Self) -> Result<At<'a>> {
+    pub(crate) unsafe fn path_in<'a>(self, directory: Fd) -> Result<PathArgument<'a>> {
         // SAFETY: by the contract, it points to a C string.
-        Ok(At(directory.int(), Path::new(unsafe { self.text() }?)))
+        Ok(PathArgument(directory, unsafe { self.text() }?))
     }
 
     pub(crate) unsafe fn time(self) -> Result<Option<Duration>> {
@@ -148,12 +213,12 @@ impl Argument {
 }
 
 /// The buffers of a vectored call.
-pub(crate) struct Buffers<'a>(&'a [iovec]);
+pub(crate) struct Buffers<'a>(Cow<'a, [iovec]>, Memory);
 
 impl Buffers<'_> {
     pub(crate) unsafe fn new(first: Argument, count: usize) -> Result<Self> {
         // SAFETY: by the contract, there are so many.
-        Ok(Self(unsafe { first.slice(count) }?))
+        Ok(Self(unsafe { first.slice(count) }?, first.1))
     }
 
     pub(crate) fn room(&self) -> usize {
@@ -162,10 +227,10 @@ impl Buffers<'_> {
 
     pub(crate) unsafe fn gather(&self) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        for buffer in self.0 {
+        for buffer in self.0.iter() {
             // SAFETY: by the contract, each buffer can be read.
-            bytes.extend_from_slice(unsafe {
-                Argument(buffer.iov_base as usize).slice(buffer.iov_len)
+            bytes.extend_from_slice(&unsafe {
+                Argument(buffer.iov_base as usize, self.1).slice(buffer.iov_len)
             }?);
         }
         Ok(bytes)
@@ -173,10 +238,10 @@ impl Buffers<'_> {
 
     pub(crate) unsafe fn scatter(&self, bytes: &[u8]) -> Result<usize> {
         let mut count = 0;
-        for buffer in self.0 {
+        for buffer in self.0.iter() {
             // SAFETY: by the contract, each buffer can be written.
             count += unsafe {
-                Argument(buffer.iov_base as usize).fill(buffer.iov_len, &bytes[count..])
+                Argument(buffer.iov_base as usize, self.1).fill(buffer.iov_len, &bytes[count..])
             }?;
         }
         Ok(count)

@@ -28,7 +28,7 @@ pub(crate) unsafe fn intercept(
     number: c_long,
     registers: [usize; 6],
 ) -> Option<c_long> {
-    let arguments = registers.map(Argument);
+    let arguments = registers.map(Argument::own);
     // SAFETY: it has the same contract.
     if let Some(result) = simulate(function, |os| unsafe { process::call(os, number, arguments) }) {
         return Some(result.map_or(-1, |value| value as c_long));
@@ -40,7 +40,7 @@ pub(crate) unsafe fn intercept(
         (_, [fd, ..]) if fd.int() < FIRST_FD => None,
         (libc::SYS_close, _) => Some(0),
         (libc::SYS_fcntl, [_, command, ..]) if command.int() == libc::F_GETFD => Some(0),
-        (libc::SYS_write, [_, _, Argument(8), ..]) => Some(8),
+        (libc::SYS_write, [_, _, Argument(8, _), ..]) => Some(8),
         _ => None,
     }
 }
@@ -48,7 +48,7 @@ pub(crate) unsafe fn intercept(
 /// Makes a call on behalf of a function of the library.
 pub(crate) unsafe fn call(os: &dyn Os, number: c_long, registers: [usize; 6]) -> Result<usize> {
     // SAFETY: it has the same contract.
-    unsafe { process::call(os, number, registers.map(Argument)) }
+    unsafe { process::call(os, number, registers.map(Argument::own)) }
 }
 
 /// How a message names a call that has passed no wrapper. These are the usual ones that can be refused.

@@ -20,6 +20,7 @@ mod real;
 #[cfg(target_arch = "x86_64")]
 mod context;
 mod turns;
+mod memory;
 mod argument;
 mod calls;
 mod wrappers;

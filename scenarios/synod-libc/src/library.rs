@@ -10,7 +10,7 @@ use libc::*;
 use crate::argument::{self, Argument};
 use crate::calls::call;
 use crate::current::{errno, simulate};
-use crate::os::{At, Clock, Error, Os, Result};
+use crate::os::{Clock, Error, Os, Result};
 use crate::real::real;
 use crate::wrappers::{Pointer, registers};
 
@@ -44,14 +44,7 @@ macro_rules! functions {
 const NULL: Pointer = ptr::null_mut();
 
 fn argument(pointer: Pointer) -> Argument {
-    Argument(pointer as usize)
-}
-
-/// # Safety
-/// `path` is a C string.
-unsafe fn at<'a>(path: Pointer) -> Result<At<'a>> {
-    // SAFETY: the caller says so.
-    unsafe { argument(path).path_in(Argument(AT_FDCWD as usize)) }
+    Argument::own(pointer as usize)
 }
 
 functions! {
@@ -85,7 +78,7 @@ functions! {
     };
 
     poll(all: Pointer, count: usize, millis: c_int) -> c_int, else -1, |os| {
-        let timeout = Argument(millis as usize).millis().map(argument::timespec);
+        let timeout = Argument::own(millis as usize).millis().map(argument::timespec);
         let timeout = timeout.as_ref().map_or(ptr::null(), ptr::from_ref);
         Ok(call(os, SYS_ppoll, registers(&[all as usize, count, timeout as usize]))? as c_int)
     };
@@ -99,7 +92,7 @@ functions! {
     };
 
     realpath(path: Pointer, out: Pointer) -> Pointer, else NULL, |os| {
-        let path = CString::new(os.canonical(at(path)?)?.into_os_string().into_vec()).unwrap_or_default();
+        let path = CString::new(os.canonical(argument(path).path_in(AT_FDCWD)?.at())?.into_os_string().into_vec()).unwrap_or_default();
         if path.count_bytes() >= PATH_MAX as usize {
             return Err(Error::Errno(ENAMETOOLONG));
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use libc::*;
 
 use crate::argument::{self, Argument, Buffers};
+use crate::memory::Memory;
 use crate::os::{Error, Fd, Os, Result, Schedule};
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
@@ -13,13 +14,13 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
     unsafe {
         match (number, arguments) {
             (SYS_read, [_, buffer, count, ..]) => buffer.fill(count.0, &os.read(fd, count.0)?),
-            (SYS_write, [_, buffer, count, ..]) => os.write(fd, buffer.slice(count.0)?),
+            (SYS_write, [_, buffer, count, ..]) => os.write(fd, &buffer.slice(count.0)?),
             (SYS_readv, [_, first, count, ..]) => {
                 let buffers = Buffers::new(first, count.int() as usize)?;
                 buffers.scatter(&os.read(fd, buffers.room())?)
             }
             // `malloc` reports a damaged heap in this way, so it must not allocate.
-            (SYS_writev, _) if fd <= STDERR_FILENO => Err(Error::Real),
+            (SYS_writev, [Argument(_, Memory::OWN), ..]) if fd <= STDERR_FILENO => Err(Error::Real),
             (SYS_writev, [_, first, count, ..]) => {
                 os.write(fd, &Buffers::new(first, count.int() as usize)?.gather()?)
             }
@@ -44,7 +45,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_timerfd_create, [clock, flags, ..]) => {
                 Ok(os.timer(super::process::clock(clock), flags.int())? as usize)
             }
-            (SYS_timerfd_gettime, [_, old, ..]) => schedule(os, fd, 0, Argument(0), old),
+            (SYS_timerfd_gettime, [_, old, ..]) => schedule(os, fd, 0, Argument::own(0), old),
             (SYS_timerfd_settime, [_, flags, new, old, ..]) => {
                 schedule(os, fd, flags.int(), new, old)
             }
@@ -83,7 +84,7 @@ unsafe fn schedule(
     unsafe {
         let mut wanted = None;
         if let Some(interval) = new.time()? {
-            let first = Argument(new.0 + size_of::<timespec>()).time()?;
+            let first = new.plus(size_of::<timespec>()).time()?;
             wanted = first.map(|first| Schedule { first, interval });
         }
         let before = os.schedule(fd, wanted, flags != 0)?;
@@ -111,7 +112,8 @@ unsafe fn poll(
 
 unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Result<usize> {
     match command {
-        F_GETFD => return Err(Error::Real),
+        F_GETFD if value.1 == Memory::OWN => return Err(Error::Real),
+        F_GETFD => return os.flags(fd).map(|_| FD_CLOEXEC as usize),
         F_DUPFD | F_DUPFD_CLOEXEC => return Ok(os.duplicate(fd)? as usize),
         F_GETFL => return Ok(os.flags(fd)? as usize),
         F_SETFL => os.set_flags(fd, value.int())?,

@@ -23,7 +23,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 return buffer.fill(count.0, &os.read_at(fd, count.0, offset.offset()?)?);
             }
             (SYS_pwrite64, [_, buffer, count, offset, ..]) => {
-                return os.write_at(fd, buffer.slice(count.0)?, offset.offset()?);
+                return os.write_at(fd, &buffer.slice(count.0)?, offset.offset()?);
             }
             (SYS_preadv, [_, first, count, offset, ..]) => {
                 let buffers = Buffers::new(first, count.int() as usize)?;

@@ -35,11 +35,14 @@ pub(super) unsafe fn call(
         SYS_accept => (SYS_accept4, &[a, b, c]),
         SYS_epoll_create => (SYS_epoll_create1, &[]),
         SYS_epoll_wait => (SYS_epoll_pwait, &[a, b, c, d]),
-        SYS_poll => {
-            (SYS_ppoll, &[a, b, timeout.as_ref().map_or(ptr::null(), ptr::from_ref) as usize])
-        }
+        SYS_poll => (SYS_ppoll, &[a, b]),
         _ => return None,
     };
+
+    let mut arguments = registers(values).map(|value| arguments[0].with(value));
+    if number == SYS_poll {
+        arguments[2] = Argument::own(timeout.as_ref().map_or(ptr::null(), ptr::from_ref) as usize);
+    }
     // SAFETY: the newer call uses each pointer as the older one does.
-    Some(unsafe { super::call(os, newer, registers(values)) })
+    Some(unsafe { super::process::call(os, newer, arguments) })
 }

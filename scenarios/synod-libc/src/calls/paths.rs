@@ -12,30 +12,31 @@ const HIDDEN: [&str; 2] = ["/proc/sys/vm/overcommit_memory", "/sys/kernel/mm/tra
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
     unsafe {
-        let at = || arguments[1].path_in(arguments[0]);
-        let first = || arguments[0].path_in(Argument(AT_FDCWD as usize));
+        let path = || arguments[1].path_in(arguments[0].int());
+        let first = || arguments[0].path_in(AT_FDCWD);
         match (number, arguments) {
             (SYS_openat, [_, _, flags, mode, ..]) => {
-                let at = at()?;
+                let path = path()?;
+                let at = path.at();
                 if at.1.has_root() && HIDDEN.iter().any(|hidden| at.1.starts_with(hidden)) {
                     return Err(Error::Errno(ENOENT));
                 }
                 return Ok(os.open(at, flags.int(), mode.0 as u32)? as usize);
             }
             (SYS_newfstatat, [_, _, out, flags, ..]) => {
-                out.put(as_stat(status(os, at()?, flags)?))?;
+                out.put(as_stat(status(os, path()?.at(), flags)?))?;
             }
             (SYS_statx, [_, _, flags, _, out, _]) => {
-                out.put(as_statx(status(os, at()?, flags)?))?;
+                out.put(as_statx(status(os, path()?.at(), flags)?))?;
             }
             (SYS_statfs, [_, out, ..]) => {
-                os.status_at(first()?)?;
+                os.status_at(first()?.at())?;
                 out.put(as_statfs(os.space()))?;
             }
             // A node is root, and its files have no owners.
-            (SYS_faccessat | SYS_faccessat2 | SYS_fchownat, _) => _ = os.status_at(at()?)?,
+            (SYS_faccessat | SYS_faccessat2 | SYS_fchownat, _) => _ = os.status_at(path()?.at())?,
             (SYS_readlinkat, _) => {
-                let is_link = os.canonical(at()?)?.is_symlink();
+                let is_link = os.canonical(path()?.at())?.is_symlink();
                 return Err(if is_link { Error::Real } else { Error::Errno(EINVAL) });
             }
 
@@ -43,24 +44,26 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 set_times(os, fd.int(), times)?;
             }
             (SYS_utimensat, [_, _, times, ..]) => {
-                opened(os, at()?, O_RDONLY, |fd| set_times(os, fd, times))?;
+                opened(os, path()?.at(), O_RDONLY, |fd| set_times(os, fd, times))?;
             }
             (SYS_fchmodat, [_, _, mode, ..]) => {
-                opened(os, at()?, O_RDONLY, |fd| os.set_mode(fd, mode.0 as u32))?;
+                opened(os, path()?.at(), O_RDONLY, |fd| os.set_mode(fd, mode.0 as u32))?;
             }
             (SYS_truncate, [_, length, ..]) => {
-                opened(os, first()?, O_WRONLY, |fd| os.resize(fd, length.offset()?))?;
+                opened(os, first()?.at(), O_WRONLY, |fd| os.resize(fd, length.offset()?))?;
             }
 
-            (SYS_mkdirat, [_, _, mode, ..]) => os.create_directory(at()?, mode.0 as u32)?,
+            (SYS_mkdirat, [_, _, mode, ..]) => os.create_directory(path()?.at(), mode.0 as u32)?,
             (SYS_unlinkat, [_, _, flags, ..]) => {
-                os.remove(at()?, flags.int() & AT_REMOVEDIR != 0)?;
+                os.remove(path()?.at(), flags.int() & AT_REMOVEDIR != 0)?;
             }
-            (SYS_linkat, [_, _, directory, to, ..]) => os.link(at()?, to.path_in(directory)?)?,
+            (SYS_linkat, [_, _, directory, to, ..]) => {
+                os.link(path()?.at(), to.path_in(directory.int())?.at())?
+            }
             (SYS_renameat2, [_, _, directory, to, flags, _])
                 if flags.0 as u32 & !RENAME_NOREPLACE == 0 =>
             {
-                os.rename(at()?, to.path_in(directory)?, flags.int() == 0)?;
+                os.rename(path()?.at(), to.path_in(directory.int())?.at(), flags.int() == 0)?;
             }
             _ => {
                 #[cfg(target_arch = "x86_64")]
@@ -92,7 +95,7 @@ unsafe fn set_times(os: &dyn Os, fd: Fd, times: Argument) -> Result {
         match times.get::<[timespec; 2]>().map_or(UTIME_NOW, |[_, modified]| modified.tv_nsec) {
             UTIME_OMIT => None,
             UTIME_NOW => Some(os.now(Clock::Wall)),
-            _ => Argument(times.0 + size_of::<timespec>()).time()?,
+            _ => times.plus(size_of::<timespec>()).time()?,
         }
     };
     modified.map_or(Ok(()), |time| os.set_modified(fd, time))

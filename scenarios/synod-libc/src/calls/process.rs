@@ -6,6 +6,7 @@ use std::time::Duration;
 use libc::*;
 
 use crate::argument::{self, Argument};
+use crate::memory::Memory;
 use crate::os::{Clock, Ending, Error, Os, Result};
 use crate::real::{self, Futex};
 use crate::signals::{self, MASK};
@@ -36,7 +37,10 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_getpid, _) => return Ok(os.process_id() as usize),
             (SYS_sched_yield, _) => os.yield_now(),
             (SYS_sched_getaffinity, [_, size, set, ..]) => {
-                set.pointer::<u8>()?.write_bytes(0, size.0);
+                if let Argument(_, Memory::OWN) = set {
+                    // Linux leaves this to the function of glibc, which is replaced here.
+                    set.pointer::<u8>()?.write_bytes(0, size.0);
+                }
                 return set.fill(size.0, &((1_u64 << os.processors()) - 1).to_le_bytes());
             }
             (SYS_futex, _) => return futex(os, arguments),
@@ -45,7 +49,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 let mut names: utsname = std::mem::zeroed();
                 uname(&raw mut names);
                 names.nodename.fill(0);
-                Argument(names.nodename.as_mut_ptr() as usize)
+                Argument::own(names.nodename.as_mut_ptr() as usize)
                     .fill(names.nodename.len() - 1, os.host_name().as_bytes())?;
                 out.put(names)?;
             }

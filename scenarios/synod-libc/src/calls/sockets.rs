@@ -33,7 +33,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 address.put_address(length, os.peer_address(fd)?)?;
             }
             (SYS_setsockopt, [_, level, name, value, length, _]) => {
-                os.set_option(fd, [level.int(), name.int()], value.slice(length.int() as usize)?)?;
+                os.set_option(fd, [level.int(), name.int()], &value.slice(length.int() as usize)?)?;
             }
             (SYS_getsockopt, [_, level, name, value, length, _]) => {
                 let mut bytes = os.option(fd, [level.int(), name.int()])?;
@@ -42,7 +42,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
 
             (SYS_sendto, [_, buffer, count, flags, to, _]) => {
-                return os.send(fd, buffer.slice(count.0)?, flags.int(), to.address().ok());
+                return os.send(fd, &buffer.slice(count.0)?, flags.int(), to.address().ok());
             }
             (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
                 let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
@@ -51,18 +51,18 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 return Ok(if flags.int() & MSG_TRUNC == 0 { taken } else { bytes.len() });
             }
             (SYS_sendmsg, [_, message, flags, ..]) => {
-                return send(os, fd, &*message.pointer()?, flags.int());
+                return send(os, fd, message, flags.int());
             }
             (SYS_recvmsg, [_, message, flags, ..]) => {
-                return receive(os, fd, &mut *message.pointer()?, flags.int());
+                return receive(os, fd, message, flags.int());
             }
             // These may handle fewer messages than they are given.
             (SYS_sendmmsg | SYS_recvmmsg, [_, first, count, flags, ..]) if count.int() > 0 => {
-                let mmsghdr { msg_hdr, msg_len } = &mut *first.pointer()?;
-                *msg_len = match number {
-                    SYS_sendmmsg => send(os, fd, msg_hdr, flags.int())?,
-                    _ => receive(os, fd, msg_hdr, flags.int())?,
-                } as c_uint;
+                let length = match number {
+                    SYS_sendmmsg => send(os, fd, first, flags.int())?,
+                    _ => receive(os, fd, first, flags.int())?,
+                };
+                first.plus(std::mem::offset_of!(mmsghdr, msg_len)).put(length as c_uint)?;
                 return Ok(1);
             }
             _ => return super::files::call(os, number, arguments),
@@ -71,29 +71,35 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
     Ok(0)
 }
 
-unsafe fn send(os: &dyn Os, fd: Fd, message: &msghdr, flags: c_int) -> Result<usize> {
+unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
     // SAFETY: a message has so many readable buffers, and an address or null.
     unsafe {
-        if CMSG_FIRSTHDR(message).as_ref().is_some_and(|first| first.cmsg_level == SOL_SOCKET) {
+        let message: msghdr = header.get()?;
+        if message.msg_controllen >= size_of::<cmsghdr>()
+            && header.with(message.msg_control as usize).get::<cmsghdr>()?.cmsg_level == SOL_SOCKET
+        {
             return Err(Error::Refused(
                 "but descriptors and credentials cannot be sent".to_owned(),
             ));
         }
         let bytes =
-            Buffers::new(Argument(message.msg_iov as usize), message.msg_iovlen)?.gather()?;
-        os.send(fd, &bytes, flags, Argument(message.msg_name as usize).address().ok())
+            Buffers::new(header.with(message.msg_iov as usize), message.msg_iovlen)?.gather()?;
+        os.send(fd, &bytes, flags, header.with(message.msg_name as usize).address().ok())
     }
 }
 
-unsafe fn receive(os: &dyn Os, fd: Fd, message: &mut msghdr, flags: c_int) -> Result<usize> {
+unsafe fn receive(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
     // SAFETY: a message has so many writable buffers, and room for an address or null.
     unsafe {
-        let buffers = Buffers::new(Argument(message.msg_iov as usize), message.msg_iovlen)?;
+        let mut message: msghdr = header.get()?;
+        let buffers = Buffers::new(header.with(message.msg_iov as usize), message.msg_iovlen)?;
         let (bytes, sender) = os.receive(fd, buffers.room(), flags)?;
-        Argument(message.msg_name as usize)
-            .put_address(Argument(&raw mut message.msg_namelen as usize), sender)?;
+        header
+            .with(message.msg_name as usize)
+            .put_address(Argument::own(&raw mut message.msg_namelen as usize), sender)?;
         message.msg_controllen = 0;
         message.msg_flags = if bytes.len() > buffers.room() { MSG_TRUNC } else { 0 };
+        header.put(message)?;
         buffers.scatter(&bytes)
     }
 }
