@@ -11,7 +11,7 @@ use crate::wrappers::Pointer;
 
 #[unsafe(no_mangle)]
 extern "C" fn abort() -> ! {
-    simulate("abort", |os| os.exit(Ending::Abort));
+    simulate("abort", |os| os.exit(Ending::Signal(libc::SIGABRT)));
     signals::report_pending();
     // SAFETY: that is its type.
     outside(|| unsafe { real!(abort: unsafe extern "C" fn() -> !).expect("glibc has it")() })
@@ -25,7 +25,7 @@ unsafe extern "C" fn __assert_fail(
     line: c_int,
     function: Pointer,
 ) -> ! {
-    simulate("assert", |os| os.exit(Ending::Abort));
+    simulate("assert", |os| os.exit(Ending::Signal(libc::SIGABRT)));
     // SAFETY: that is its type, and the arguments are the caller's.
     outside(|| unsafe {
         real!(__assert_fail: unsafe extern "C" fn(Pointer, Pointer, c_int, Pointer) -> !)

@@ -3,7 +3,8 @@
 //! A program that links this crate defines functions such as `read` and `clock_gettime` itself, so the linker binds the
 //! standard library and all other crates to them. On an ordinary thread they call glibc. On a thread that has
 //! [entered](enter) an [`Os`], they turn their pointers into Rust values and call that. All other system calls of
-//! such a thread are trapped, and go the same way. Nothing is simulated here.
+//! such a thread are trapped, and go the same way. So do those of another program, which is run under ptrace.
+//! Nothing is simulated here.
 //!
 //! On other platforms than 64-bit Linux with glibc, the crate is empty.
 
@@ -30,14 +31,18 @@ mod locks;
 mod signals;
 mod exit;
 mod threads;
+#[cfg(target_arch = "x86_64")]
+mod tracer;
 
 pub use libc;
 
 pub use self::current::enter;
 pub use self::os::{
-    At, Clock, Descriptors, Ending, Error, FIRST_FD, Fd, Files, Os, RangeLock, Result, Schedule,
-    Sockets, Status, Threads,
+    At, Clock, Descriptors, Ending, Error, FIRST_FD, Fd, Files, MOST_DESCRIPTORS, Os, Programs,
+    RangeLock, Result, Schedule, Sockets, Status, Threads,
 };
-pub use self::real::Futex;
+pub use self::real::{Futex, memory_file};
+#[cfg(target_arch = "x86_64")]
+pub use self::tracer::Traced;
 pub use self::trap::can_trap;
 pub use self::turns::{Turn, abandon_thread};

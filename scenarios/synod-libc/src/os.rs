@@ -15,7 +15,10 @@ use crate::turns::Turn;
 /// A file descriptor.
 pub type Fd = i32;
 
-/// The lowest simulated descriptor. No real one is so high, so a call that escapes with one fails with `EBADF`.
+/// The most descriptors of a process.
+pub const MOST_DESCRIPTORS: usize = 1 << 14;
+
+/// The lowest descriptor of a closure. No real one is so high, so a call that escapes with one fails with `EBADF`.
 pub const FIRST_FD: Fd = 1 << 30;
 
 /// Why a call has no simulated result.
@@ -67,8 +70,9 @@ pub enum Clock {
 pub enum Ending {
     /// With this status.
     Exit(u8),
-    /// By `abort`.
-    Abort,
+
+    /// By this signal.
+    Signal(i32),
 }
 
 /// When a `timerfd` expires.
@@ -117,7 +121,7 @@ pub struct Status {
 }
 
 /// The operating system, as one thread sees it. Its methods get the real functions of libc.
-pub trait Os: Threads + Descriptors + Sockets + Files + Send + Sync {
+pub trait Os: Threads + Descriptors + Sockets + Files + Programs + Send + Sync {
     /// Hears of a call that was refused. Its caller gets `EPERM`, but may ignore that.
     fn refuse(&self, function: &str, reason: &str);
 }
@@ -167,8 +171,8 @@ pub trait Descriptors {
     fn write(&self, fd: Fd, bytes: &[u8]) -> Result<usize>;
     /// Closes a descriptor.
     fn close(&self, fd: Fd) -> Result;
-    /// Makes another descriptor of the same thing.
-    fn duplicate(&self, fd: Fd) -> Result<Fd>;
+    /// Makes another descriptor of the same thing, which is at least `lowest`.
+    fn duplicate(&self, fd: Fd, lowest: Fd) -> Result<Fd>;
     /// Its flags, such as `O_NONBLOCK`.
     fn flags(&self, fd: Fd) -> Result<i32>;
     /// Replaces those of its flags that can change.
@@ -236,6 +240,8 @@ pub trait Files {
     fn status(&self, fd: Fd) -> Result<Status>;
     /// The absolute form of a path that exists.
     fn canonical(&self, at: At<'_>) -> Result<PathBuf>;
+    /// Where a symbolic link leads.
+    fn read_link(&self, at: At<'_>) -> Result<PathBuf>;
     /// Reads without moving the position.
     fn read_at(&self, fd: Fd, most: usize, offset: u64) -> Result<Vec<u8>>;
     /// Writes without moving the position.
@@ -266,8 +272,8 @@ pub trait Files {
     fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>>;
     /// Takes or releases a lock, as `flock` does.
     fn lock(&self, fd: Fd, operation: i32) -> Result;
-    /// The real descriptor that can be mapped into memory in place of this one.
-    fn mappable(&self, fd: Fd) -> Result<Fd>;
+    /// The real descriptor that can be mapped into memory in place of this one, perhaps to write to the file.
+    fn mappable(&self, fd: Fd, writes: bool) -> Result<Fd>;
     /// The next name in a directory.
     fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>>;
     /// Makes a directory.
@@ -278,4 +284,22 @@ pub trait Files {
     fn rename(&self, from: At<'_>, to: At<'_>, may_replace: bool) -> Result;
     /// Gives a file another name.
     fn link(&self, from: At<'_>, to: At<'_>) -> Result;
+}
+
+/// What only the threads of a traced program ask for.
+pub trait Programs {
+    /// Called before the real thread runs. Returns the wall clock and the monotonic one, unless the process has ended.
+    fn resume(&self) -> Option<[Duration; 2]>;
+    /// Called by any thread. Until this one resumes, its waits fail with `EINTR`.
+    fn interrupt(&self);
+    /// Waits until the futex at an address is woken.
+    fn wait_for_wake(&self, address: usize, timeout: Option<Duration>) -> Result;
+    /// Ends the process. None of its threads resumes afterwards.
+    fn terminate(&self, ending: Ending);
+    /// Makes `new` another descriptor of the same thing, and closes what it was before.
+    fn duplicate_as(&self, fd: Fd, new: Fd) -> Result;
+    /// Sets the working directory.
+    fn change_directory(&self, at: At<'_>) -> Result;
+    /// Hears that the program was told that its kernel lacks a feature.
+    fn note_missing(&self, feature: &'static str);
 }

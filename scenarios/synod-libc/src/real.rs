@@ -43,6 +43,20 @@ pub(crate) unsafe fn syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> 
     }
 }
 
+/// Makes a real file that has no name, and is on no disk.
+///
+/// # Errors
+/// If the process has no descriptor left.
+pub fn memory_file() -> std::io::Result<std::fs::File> {
+    // SAFETY: the name is a C string, and nothing else owns a new descriptor.
+    unsafe {
+        match libc::memfd_create(c"synod".as_ptr(), libc::MFD_CLOEXEC) {
+            -1 => Err(std::io::Error::last_os_error()),
+            fd => Ok(std::os::fd::FromRawFd::from_raw_fd(fd)),
+        }
+    }
+}
+
 /// The addresses of the code and the statics of the program itself.
 pub(crate) fn program() -> std::ops::Range<usize> {
     // The linker defines these.

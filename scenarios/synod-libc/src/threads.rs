@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use libc::{pthread_key_t, pthread_t};
 
 use crate::current::{self, outside, simulate};
-use crate::os::{Error, Os};
+use crate::os::{Error, Os, Result};
 use crate::real::real;
 use crate::turns::Turn;
 use crate::wrappers::Pointer;
@@ -44,44 +44,94 @@ unsafe extern "C" fn pthread_create(
     routine: Routine,
     argument: Pointer,
 ) -> c_int {
-    // SAFETY: that is its type.
-    let create = unsafe {
-        real!(pthread_create: unsafe extern "C" fn(*mut pthread_t, Pointer, Routine, Pointer) -> c_int)
-    };
-    let create = create.expect("glibc has it");
+    // SAFETY: the arguments are the caller's.
+    unsafe {
+        match simulate("pthread_create", |os| {
+            os.spawn(&mut |os| create_simulated(os, id, attributes, routine, argument))
+        }) {
+            Some(result) => result.err().unwrap_or(0),
+            None => create_real(id, attributes, routine, argument),
+        }
+    }
+}
 
-    let mut create_simulated = |os: Arc<dyn Os>| {
-        let turn = Turn::of_new_thread();
-        let life = Box::into_raw(Box::new(Life {
-            selector: trap::selector(),
-            signal_mask: signals::MASK.get(),
-            owner: [0; 2],
-            whereabouts: os.whereabouts(),
-            os,
-            turn: Arc::clone(&turn),
-            routine,
-            argument,
-            is_last_round: false,
-        }));
-        // SAFETY: the caller answers for `id` and the attributes. The box goes to the thread, if there is one.
-        unsafe {
-            match create(id, attributes, start, life.cast()) {
-                0 => {
-                    turn.started.pass();
-                    Ok((*id, turn))
-                }
-                number => {
-                    drop(Box::from_raw(life));
-                    Err(Error::Errno(number))
-                }
+/// # Safety
+/// As for `pthread_create`.
+unsafe fn create_real(
+    id: *mut pthread_t,
+    attributes: Pointer,
+    routine: Routine,
+    argument: Pointer,
+) -> c_int {
+    // SAFETY: that is its type, and the arguments are the caller's.
+    unsafe {
+        let create = real!(pthread_create: unsafe extern "C" fn(*mut pthread_t, Pointer, Routine, Pointer) -> c_int);
+        create.expect("glibc has it")(id, attributes, routine, argument)
+    }
+}
+
+/// # Safety
+/// As for `pthread_create`.
+unsafe fn create_simulated(
+    os: Arc<dyn Os>,
+    id: *mut pthread_t,
+    attributes: Pointer,
+    routine: Routine,
+    argument: Pointer,
+) -> Result<(pthread_t, Arc<Turn>)> {
+    let turn = Turn::of_new_thread();
+    let life = Box::into_raw(Box::new(Life {
+        selector: trap::selector(),
+        signal_mask: signals::MASK.get(),
+        owner: [0; 2],
+        whereabouts: os.whereabouts(),
+        os,
+        turn: Arc::clone(&turn),
+        routine,
+        argument,
+        is_last_round: false,
+    }));
+    // SAFETY: the caller answers for `id` and the attributes. The box goes to the thread, if there is one.
+    unsafe {
+        match create_real(id, attributes, start, life.cast()) {
+            0 => {
+                turn.started.pass();
+                Ok((*id, turn))
+            }
+            number => {
+                drop(Box::from_raw(life));
+                Err(Error::Errno(number))
             }
         }
-    };
-    match simulate("pthread_create", |os| os.spawn(&mut create_simulated)) {
-        Some(result) => result.err().unwrap_or(0),
-        // SAFETY: the arguments are the caller's.
-        None => unsafe { create(id, attributes, routine, argument) },
     }
+}
+
+/// Starts a thread that takes turns like any other, but whose own calls are real. `prepare` gets its system.
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn spawn(
+    creator: &dyn Os,
+    mut prepare: impl FnMut(Arc<dyn Os>) -> Box<dyn FnOnce() + Send>,
+) -> Result {
+    unsafe extern "C" fn run(code: Pointer) -> Pointer {
+        // SAFETY: no system needs to live for that, and the box is this thread's.
+        let code = unsafe {
+            current::set(None);
+            Box::from_raw(code.cast::<Box<dyn FnOnce() + Send>>())
+        };
+        // The hook of a panic has failed the run already.
+        _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(code));
+        ptr::null_mut()
+    }
+
+    creator.spawn(&mut |os| {
+        let (code, mut id) = (Box::into_raw(Box::new(prepare(Arc::clone(&os)))), 0);
+        // SAFETY: the routine takes such a box, and nobody joins the thread.
+        unsafe {
+            let thread = create_simulated(os, &raw mut id, ptr::null_mut(), run, code.cast())?;
+            libc::pthread_detach(id);
+            Ok(thread)
+        }
+    })
 }
 
 unsafe extern "C" fn start(life: Pointer) -> Pointer {

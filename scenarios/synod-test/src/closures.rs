@@ -10,7 +10,8 @@ use std::time::Duration;
 use scenarios::testing::{self, Task};
 
 use crate::host::invariant::{Invariant, Mode};
-use crate::host::{self, Hosted, Op, System, TaskResult, linearizable, logs};
+use crate::host::{self, Hosted, Node, Op, System, TaskResult, linearizable, logs};
+use crate::program::Program;
 use crate::story::Style;
 use crate::test::{Passed, Test, conclude};
 use crate::watchdog::Watchdog;
@@ -22,6 +23,9 @@ Add these lines to .cargo/config.toml (RUSTFLAGS, if set, replaces them):\n\n[bu
 const CAUSES: &str = "The usual cause is a static or a captured variable that one run changes for the next: create such state \
 within the node, or initialise a constant one before the test. Addresses and the IDs of threads and tasks differ too, and so does what \
 is seeded by them: a HashMap of hashbrown or ahash, fastrand, and a tokio runtime that a node builds itself.";
+
+const OF_PROGRAMS: &str = "A program differs between runs if a real file or folder that it reads has changed, if it uses the \
+processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits for another thread.";
 
 const SECOND_BOOT: &str = "That depends on what an earlier boot or run has left in a static or a captured variable. All \
 nodes and runs share one process, so set a global logger or a `OnceLock` before the test, and create other state within the node.";
@@ -60,24 +64,46 @@ impl Test {
     ) -> Self {
         let main = Arc::new(main);
         for main in std::iter::repeat_n(main, count) {
-            self.system().nodes.push(Box::new(move |id| {
+            self.system().nodes.push(Node::Closure(Arc::new(move |id| {
                 let main = Arc::clone(&main);
                 Box::pin(async move { main(id).await })
-            }));
+            })));
         }
         self
     }
 
     /// Adds one node that is also the host `name`.
     pub fn node(
-        mut self,
+        self,
         name: &str,
         main: impl AsyncFn(usize) -> TaskResult + Send + Sync + 'static,
     ) -> Self {
+        self.name_next(name).nodes(1, main)
+    }
+
+    /// Adds nodes that execute a program, as a new process at each start. They are numbered with all other
+    /// [nodes](Self::nodes), and `program` gets that number.
+    ///
+    /// The binary needs no change, and may be written in any language. Invariants see its output as records of type
+    /// [`Line`](crate::Line). This needs ptrace, on Linux for x86-64; elsewhere the test fails.
+    pub fn programs(mut self, count: usize, mut program: impl FnMut(usize) -> Program) -> Self {
+        let nodes = &mut self.system().nodes;
+        for _ in 0..count {
+            nodes.push(Node::Program(program(nodes.len())));
+        }
+        self
+    }
+
+    /// Adds one such node that is also the host `name`.
+    pub fn program(self, name: &str, program: Program) -> Self {
+        self.name_next(name).programs(1, |_| program.clone())
+    }
+
+    fn name_next(mut self, name: &str) -> Self {
         let system = self.system();
         assert!(system.names.iter().all(|it| it.0 != name), "two nodes are called `{name}`");
         system.names.push((name.to_owned(), system.nodes.len()));
-        self.nodes(1, main)
+        self
     }
 
     /// Adds clients, which never crash. The search decides when each calls `operation`; a call waits for the one before.
@@ -226,9 +252,21 @@ fn warn_of_limits(system: &System) {
     if !system.intercepts() && !system.is_portable {
         OF_PLATFORM.call_once(|| warn(NOT_INTERCEPTED));
     }
-    if !cfg!(tokio_unstable) {
+    if !cfg!(tokio_unstable) && system.programs().count() < system.nodes.len() {
         OF_FLAG.call_once(|| warn("without `--cfg tokio_unstable`, the choices of tokio's `select!` and `watch` do not repeat, and `workers` misses orders of tasks"));
     }
+}
+
+/// A program that cannot start is no finding of a search.
+fn check_programs(system: &System) -> Result<(), String> {
+    for (node, program) in system.programs() {
+        if system.is_portable {
+            return Err("programs run only on the simulated Linux: remove `without_interception`"
+                .to_owned());
+        }
+        host::runtime::check(program).map_err(|reason| format!("n{node} {reason}"))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn search(
@@ -243,6 +281,7 @@ pub(crate) fn search(
     if system.workers.is_some() && !system.intercepts() {
         return Err("`workers` needs the interception of libc, and so Linux with glibc".to_owned());
     }
+    check_programs(&system)?;
     warn_of_limits(&system);
     system.has_stalls =
         task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
@@ -279,12 +318,18 @@ pub(crate) fn search(
     if system.intercepts() {
         CAUSES.clone_into(&mut style.causes);
     }
+    if system.programs().next().is_some() {
+        style.causes = format!("{OF_PROGRAMS}\nOr it is a closure. {}", style.causes);
+    }
     if !cfg!(tokio_unstable) {
         style.causes += &format!("\nAlso, {UNSEEDED}");
     }
     logs::enable();
     let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes())?;
     system.seen().evidence.complete(&mut passed, &found, &system);
+    if let Some(line) = system.seen().first_printed_panic.as_ref() {
+        passed.warnings.push(format!("a program printed a panic ({line}). An invariant over `&[Line]` makes that a failure with a story"));
+    }
     match system.unchecked() {
         Some(reason) if passed.runs > 0 => {
             Err(format!("in {} runs, {reason}{}", passed.runs, system.notes()))

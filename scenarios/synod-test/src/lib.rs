@@ -3,6 +3,7 @@
 //! A bug that needs a crash at the wrong moment rarely shows in an ordinary test. This crate runs your code many times on a
 //! simulated clock, network and disk, each time under other faults. On Linux with glibc, library code needs no change: it keeps
 //! using `std`, tokio and its other dependencies.
+//! A node can also execute a real binary in any language, with [`Test::programs`].
 //!
 //! # Example
 //!
@@ -45,6 +46,8 @@
 mod panics;
 mod watchdog;
 #[cfg(feature = "tokio")]
+mod program;
+#[cfg(feature = "tokio")]
 #[cfg_attr(
     not(all(target_os = "linux", target_env = "gnu")),
     expect(dead_code, reason = "parts serve only libc")
@@ -67,6 +70,8 @@ pub use host::{Op, TaskResult};
 pub use node::{call, me, random, record, recv, send, wall_clock};
 /// The problems that a [`Protocol`](sim_core::protocol::Protocol) can solve.
 pub use problems::problem;
+#[cfg(feature = "tokio")]
+pub use program::{Line, Program};
 pub use sim_core;
 pub use test::{Failure, Passed, Test};
 

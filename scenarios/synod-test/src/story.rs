@@ -10,11 +10,12 @@ use crate::panics;
 use crate::test::RUNS_VARIABLE;
 
 const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
-/// A longer story keeps only its last messages, then only the calls on files that lead to a fault or to the end, and
-/// then only its two ends.
+/// A longer story keeps only its last messages, then only the calls on files and the printed lines that lead to a fault or
+/// to the end, and then only its two ends.
 const MOST_LINES: usize = 70;
 const LAST_MESSAGES: usize = 12;
 const LAST_FILE_CALLS: usize = 12;
+const LAST_PRINTED_LINES: usize = 6;
 const FILE_CALLS: [&str; 6] =
     [WRITES, "has synced", "creates", "removes", "sets the length", "cannot open"];
 const WIDEST: usize = 160;
@@ -22,6 +23,7 @@ const WIDEST: usize = 160;
 /// How the lines of hosted code begin that a story counts, joins or leaves out first.
 pub(crate) const READS: &str = "reads from";
 pub(crate) const WRITES: &str = "writes to";
+pub(crate) const PRINTS: &str = "prints:";
 pub(crate) const BEGINS: &str = "begins operation";
 
 /// So many like reads or writes in a row become one line.
@@ -203,15 +205,22 @@ fn places(steps: &[Step]) -> Vec<Place> {
         return places;
     }
 
-    let mut later_calls = 0;
+    let (mut later_calls, mut later_lines) = (0, 0);
     for (at, step) in steps.iter().enumerate().rev() {
-        if step.kind == StepKind::Fault {
-            later_calls = 0;
+        let is_too_early = if step.kind == StepKind::Fault {
+            (later_calls, later_lines) = (0, 0);
+            false
         } else if FILE_CALLS.iter().any(|start| logged(step, start).is_some()) {
             later_calls += 1;
-            if later_calls > LAST_FILE_CALLS {
-                places[at] = Place::Dropped;
-            }
+            later_calls > LAST_FILE_CALLS
+        } else if step.what.starts_with(PRINTS) {
+            later_lines += 1;
+            later_lines > LAST_PRINTED_LINES
+        } else {
+            false
+        };
+        if is_too_early {
+            places[at] = Place::Dropped;
         }
     }
 

@@ -173,7 +173,12 @@ impl Test {
             let _ = sender.send(result.unwrap_or_else(|text| Err(panics::take().unwrap_or(text))));
         })
         .map_err(Failure)?;
-        watchdog.wait(&results, limit).map_err(Failure)
+        let result = watchdog.wait(&results, limit).map_err(Failure);
+        #[cfg(feature = "tokio")]
+        if _turn.is_some() && watchdog.has_given_up() {
+            crate::host::runtime::kill_programs();
+        }
+        result
     }
 
     fn search(self, name: &str, _watchdog: Arc<Watchdog>) -> Result<Passed, String> {

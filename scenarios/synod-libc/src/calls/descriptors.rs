@@ -25,17 +25,19 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 os.write(fd, &Buffers::new(first, count.int() as usize)?.gather()?)
             }
             (SYS_close, _) => os.close(fd).map(|()| 0),
-            (SYS_dup, _) => Ok(os.duplicate(fd)? as usize),
+            (SYS_dup, _) => Ok(os.duplicate(fd, 0)? as usize),
             (SYS_fcntl, [_, command, value, ..]) => control(os, fd, command.int(), value),
-            (SYS_ioctl, [_, request, value, ..]) => match (request.0 as Ioctl, os.flags(fd)?) {
-                (FIONBIO, flags) => {
-                    let wanted = if value.get::<c_int>()? == 0 { 0 } else { O_NONBLOCK };
-                    os.set_flags(fd, flags & !O_NONBLOCK | wanted).map(|()| 0)
+            (SYS_ioctl, [_, request, value, ..]) => {
+                match (Ioctl::from(request.0 as u32), os.flags(fd)?) {
+                    (FIONBIO, flags) => {
+                        let wanted = if value.get::<c_int>()? == 0 { 0 } else { O_NONBLOCK };
+                        os.set_flags(fd, flags & !O_NONBLOCK | wanted).map(|()| 0)
+                    }
+                    (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
+                    (FIOCLEX | FIONCLEX, _) => Ok(0),
+                    _ => Err(Error::Errno(ENOTTY)),
                 }
-                (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
-                (FIOCLEX, _) => Ok(0),
-                _ => Err(Error::Errno(ENOTTY)),
-            },
+            }
 
             (SYS_eventfd2, [count, flags, ..]) => {
                 Ok(os.event((count.0 as u32).into(), flags.int())? as usize)
@@ -114,7 +116,7 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
     match command {
         F_GETFD if value.1 == Memory::OWN => return Err(Error::Real),
         F_GETFD => return os.flags(fd).map(|_| FD_CLOEXEC as usize),
-        F_DUPFD | F_DUPFD_CLOEXEC => return Ok(os.duplicate(fd)? as usize),
+        F_DUPFD | F_DUPFD_CLOEXEC => return Ok(os.duplicate(fd, value.int())? as usize),
         F_GETFL => return Ok(os.flags(fd)? as usize),
         F_SETFL => os.set_flags(fd, value.int())?,
         // A node is one process, so nobody inherits a descriptor.

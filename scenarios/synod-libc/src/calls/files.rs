@@ -67,9 +67,10 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_mmap, [_, _, _, flags, ..]) if flags.int() & MAP_ANONYMOUS != 0 => {
                 return Err(Error::Real);
             }
-            (SYS_mmap, [.., mapped, _]) => {
+            (SYS_mmap, [_, _, access, flags, mapped, _]) => {
+                let writes = access.int() & PROT_WRITE != 0 && flags.int() & MAP_SHARED != 0;
                 let mut registers = arguments.map(|it| it.0);
-                registers[4] = os.mappable(mapped.int())? as usize;
+                registers[4] = os.mappable(mapped.int(), writes)? as usize;
                 let address = real::syscall(number, registers);
                 return usize::try_from(address).map_err(|_| io::Error::last_os_error().into());
             }

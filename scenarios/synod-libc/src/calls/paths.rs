@@ -35,9 +35,9 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
             // A node is root, and its files have no owners.
             (SYS_faccessat | SYS_faccessat2 | SYS_fchownat, _) => _ = os.status_at(path()?.at())?,
-            (SYS_readlinkat, _) => {
-                let is_link = os.canonical(path()?.at())?.is_symlink();
-                return Err(if is_link { Error::Real } else { Error::Errno(EINVAL) });
+            (SYS_readlinkat, [_, _, out, room, ..]) => {
+                return out
+                    .fill(room.0, os.read_link(path()?.at())?.as_os_str().as_encoded_bytes());
             }
 
             (SYS_utimensat, [fd, path, times, ..]) if path.is_null() => {

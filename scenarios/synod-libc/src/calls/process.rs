@@ -11,25 +11,26 @@ use crate::os::{Clock, Ending, Error, Os, Result};
 use crate::real::{self, Futex};
 use crate::signals::{self, MASK};
 
-pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
+pub(crate) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
     unsafe {
         match (number, arguments) {
             (SYS_clock_gettime, [id, time, ..]) => {
                 time.put(argument::timespec(os.now(clock(id))))?;
             }
-            (SYS_gettimeofday, [time, ..]) => {
+            (SYS_gettimeofday, [time, zone, ..]) => {
+                _ = zone.put([0 as c_int; 2]);
                 let now = os.now(Clock::Wall);
                 time.put(timeval {
                     tv_sec: now.as_secs() as i64,
                     tv_usec: now.subsec_micros().into(),
                 })?;
             }
-            (SYS_nanosleep, [time, ..]) => os.sleep(time.time()?.unwrap_or_default())?,
-            (SYS_clock_nanosleep, [id, flags, time, ..]) => {
-                let since =
-                    if flags.int() == TIMER_ABSTIME { os.now(clock(id)) } else { Duration::ZERO };
-                os.sleep(time.time()?.unwrap_or_default().saturating_sub(since))?;
+            (SYS_clock_nanosleep, [id, flags, time, ..]) if flags.int() == TIMER_ABSTIME => {
+                os.sleep(time.time()?.unwrap_or_default().saturating_sub(os.now(clock(id))))?;
+            }
+            (SYS_nanosleep, [time, left, ..]) | (SYS_clock_nanosleep, [_, _, time, left, ..]) => {
+                sleep(os, time, left)?
             }
             (SYS_getrandom, [buffer, count, ..]) => {
                 return buffer.fill(count.0, &os.random(count.0));
@@ -127,7 +128,8 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
 pub(super) const fn clock(id: Argument) -> Clock {
     match id.int() {
         CLOCK_REALTIME | CLOCK_REALTIME_COARSE | CLOCK_TAI => Clock::Wall,
-        CLOCK_PROCESS_CPUTIME_ID | CLOCK_THREAD_CPUTIME_ID => Clock::Processor,
+        // A negative number names the clock of some thread.
+        ..0 | CLOCK_PROCESS_CPUTIME_ID | CLOCK_THREAD_CPUTIME_ID => Clock::Processor,
         _ => Clock::Monotonic,
     }
 }
@@ -147,26 +149,54 @@ unsafe fn change_mask(how: c_int, new: Argument, old: Argument) -> Result {
     }
 }
 
+unsafe fn sleep(os: &dyn Os, time: Argument, left: Argument) -> Result {
+    // SAFETY: each is a `timespec` or null.
+    unsafe {
+        let time = time.time()?.unwrap_or_default();
+        // Only a traced program has signals, which end a sleep early.
+        if left.is_null() || left.1 == Memory::OWN {
+            return os.sleep(time);
+        }
+
+        let start = os.now(Clock::Monotonic);
+        let result = os.sleep(time);
+        if result.is_err() {
+            left.put(argument::timespec(time.saturating_sub(os.now(Clock::Monotonic) - start)))?;
+        }
+        result
+    }
+}
+
 unsafe fn futex(os: &dyn Os, arguments: [Argument; 6]) -> Result<usize> {
-    let [word, operation, value, timeout, ..] = arguments;
-    let since = match operation.int() & FUTEX_CMD_MASK {
-        FUTEX_WAIT => Duration::ZERO,
-        FUTEX_WAIT_BITSET if operation.int() & FUTEX_CLOCK_REALTIME != 0 => os.now(Clock::Wall),
-        FUTEX_WAIT_BITSET => os.now(Clock::Monotonic),
+    let [word, operation, value, ..] = arguments;
+    match operation.int() & FUTEX_CMD_MASK {
+        FUTEX_WAIT | FUTEX_WAIT_BITSET => {
+            // SAFETY: a wait takes an aligned word that others access atomically.
+            let (word, timeout) =
+                unsafe { (AtomicU32::from_ptr(word.pointer()?), futex_timeout(os, arguments)?) };
+            os.wait(&Futex { word, expected: value.0 as u32 }, timeout).map(|()| 0)
+        }
         FUTEX_WAKE | FUTEX_WAKE_BITSET => {
             // A thread outside the simulation may wait for the same lock.
             // SAFETY: waking accesses no memory.
             let outside = unsafe { real::syscall(SYS_futex, arguments.map(|it| it.0)) };
-            return Ok(os.wake(word.0, value.int() as usize)? + outside.max(0) as usize);
+            Ok(os.wake(word.0, value.int() as usize)? + outside.max(0) as usize)
         }
-        _ => return Err(Error::unsupported()),
-    };
+        _ => Err(Error::unsupported()),
+    }
+}
 
-    // SAFETY: a wait takes an aligned word that others access atomically, and a `timespec` or null.
-    let (word, timeout) = unsafe { (AtomicU32::from_ptr(word.pointer()?), timeout.time()?) };
-    os.wait(
-        &Futex { word, expected: value.0 as u32 },
-        timeout.map(|time| time.saturating_sub(since)),
-    )?;
-    Ok(0)
+/// How long a wait at a futex may take from now.
+pub(crate) unsafe fn futex_timeout(
+    os: &dyn Os,
+    arguments: [Argument; 6],
+) -> Result<Option<Duration>> {
+    let [_, operation, _, timeout, ..] = arguments;
+    let since = match operation.int() & FUTEX_CMD_MASK {
+        FUTEX_WAIT => Duration::ZERO,
+        _ if operation.int() & FUTEX_CLOCK_REALTIME != 0 => os.now(Clock::Wall),
+        _ => os.now(Clock::Monotonic),
+    };
+    // SAFETY: it is a `timespec` or null.
+    Ok(unsafe { timeout.time() }?.map(|time| time.saturating_sub(since)))
 }

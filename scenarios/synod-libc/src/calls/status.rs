@@ -15,6 +15,10 @@ pub(super) fn as_stat(status: Status) -> stat {
         (status.kind | status.mode, status.inode, status.links as nlink_t);
     (out.st_size, out.st_blocks) = (status.length as i64, status.length.div_ceil(512) as i64);
     out.st_blksize = BLOCK_BYTES as blksize_t;
+    if status.kind == S_IFCHR {
+        // For the numbers of terminals, glibc writes each line at once, so that a story has it at the right time.
+        out.st_rdev = makedev(136, 0);
+    }
 
     [out.st_mtime, out.st_ctime, out.st_atime] = [status.modified.as_secs() as i64; 3];
     [out.st_mtime_nsec, out.st_ctime_nsec, out.st_atime_nsec] =

@@ -8,6 +8,7 @@ mod image;
 mod sectors;
 mod power;
 mod errors;
+mod mirrors;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -88,6 +89,7 @@ pub(crate) struct Disk {
     /// What processes see.
     pub(crate) image: Image,
     pub(super) attributes: BTreeMap<u64, Attributes>,
+    mirrors: BTreeMap<Inode, std::fs::File>,
     boots: u64,
     at_boot: Image,
     log: Vec<Change>,
@@ -119,6 +121,7 @@ impl Disk {
             errors: Errors::default(),
             image: Image::default(),
             attributes: BTreeMap::new(),
+            mirrors: BTreeMap::new(),
             boots: 0,
             at_boot: Image::default(),
             log: Vec::new(),
@@ -185,6 +188,7 @@ impl Disk {
     pub(super) fn detach(&mut self) -> Self {
         let copy = Self { image: self.image.clone(), ..Self::new(self.config, 0) };
         self.waiting.clear();
+        self.mirrors.clear();
         if !self.config.stale_pages {
             self.evict_all();
         }
@@ -215,6 +219,7 @@ impl Disk {
             self.revive_pages(*inode, *start..start + bytes.len() as u64);
         }
         self.image.apply(&change);
+        self.update_mirror(&change);
         self.append(change);
     }
 

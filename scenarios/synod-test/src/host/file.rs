@@ -58,8 +58,8 @@ impl OpenFile {
 
     pub(crate) fn read(&self, start: u64, most: usize) -> Vec<u8> {
         let bytes = self.machine.lock().disk.image.contents(self.inode).read(start, most);
-        // Each read of a whole file ends with an empty one, which says nothing.
-        if !bytes.is_empty() || start == 0 {
+        // Each read of a whole file ends with an empty one, which says nothing. Nor do the lookups of hosts.
+        if (!bytes.is_empty() || start == 0) && !self.path.starts_with("/etc") {
             tell(|| format!("{READS} {} {} at {start}", shown(&self.path), quoted(&bytes)));
         }
         bytes

@@ -35,6 +35,21 @@ impl System {
         Some(address(node.or_else(|| self.hosts().find(|id| self.label(*id) == host))?, 0).ip())
     }
 
+    /// The contents of `/etc/hosts`.
+    pub(super) fn hosts_file(&self) -> String {
+        let mut text = "127.0.0.1 localhost\n".to_owned();
+        for id in self.hosts() {
+            let name = self.names.iter().find(|(_, node)| *node == id.index());
+            text += &format!(
+                "{} {} {}\n",
+                address(id, 0).ip(),
+                self.label(id),
+                name.map_or("", |it| &it.0)
+            );
+        }
+        text
+    }
+
     /// The host that an address means at the node `me`.
     pub(crate) fn node_at(&self, ip: IpAddr, me: NodeId) -> Option<NodeId> {
         let ip = ip.to_canonical();

@@ -15,7 +15,7 @@ pub(crate) mod problem;
 pub(crate) mod hosts;
 mod paused;
 mod protocol;
-mod runtime;
+pub(crate) mod runtime;
 mod system;
 pub(crate) mod tcp;
 mod udp;
@@ -33,8 +33,8 @@ use sim_core::time::Duration;
 
 pub use self::problem::Op;
 pub(crate) use self::protocol::{Hosted, is_shown};
-pub(crate) use self::system::System;
 pub use self::system::TaskResult;
+pub(crate) use self::system::{Node, System};
 
 pub(crate) fn span(real: std::time::Duration) -> Duration {
     Duration::from_nanos(real.as_nanos().min(Duration::LONGEST.as_nanos().into()) as u64)

@@ -16,6 +16,8 @@ use sim_core::workload::{GivenOperation, Retry, Workload};
 use super::machine::draw;
 use super::system::Run;
 use super::{System, Uncompared, invariant};
+use crate::Line;
+use crate::story::PRINTS;
 
 /// One operation of a client. What it draws here stays the same when other operations are shrunk away.
 #[derive(Debug)]
@@ -117,6 +119,9 @@ pub(crate) enum Note {
 impl Debug for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Record(value) if let Some(line) = value.get::<Line>() => {
+                write!(f, "{PRINTS} {}", line.text)
+            }
             Self::Record(value) => write!(f, "records {value:?}"),
             Self::Call(operation) => write!(f, "calls {operation:?}"),
             Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),

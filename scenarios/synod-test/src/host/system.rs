@@ -18,6 +18,7 @@ use super::invariant::Invariant;
 use super::problem::Op;
 use super::supervisor::Injected;
 use super::tcp::Link;
+use crate::Program;
 use crate::watchdog::Watchdog;
 
 /// What the closure of a node or a client returns.
@@ -32,9 +33,15 @@ pub(super) const START: Time = Time::from_nanos(10_u64.pow(18));
 
 thread_local!(static CURRENT: OnceCell<Arc<System>> = const { OnceCell::new() });
 
+/// What a node runs at each start.
+pub(crate) enum Node {
+    Closure(Arc<dyn Fn(usize) -> Task + Send + Sync>),
+    Program(Program),
+}
+
 #[derive(Default)]
 pub(crate) struct System {
-    pub(crate) nodes: Vec<Box<dyn Fn(usize) -> Task + Send + Sync>>,
+    pub(crate) nodes: Vec<Node>,
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) clients: Vec<Box<dyn Fn() -> Client + Send + Sync>>,
     pub(crate) invariants: Vec<Invariant>,
@@ -98,6 +105,10 @@ pub(crate) struct Seen {
     /// Whether a later boot has tried to wake one of those.
     pub(super) has_global_thread: bool,
     pub(super) has_deadlocked: bool,
+    /// What programs have asked for in vain.
+    pub(super) missing_features: BTreeSet<&'static str>,
+    /// A program may go on after a panic of one task.
+    pub(crate) first_printed_panic: Option<String>,
 }
 
 impl System {
@@ -112,6 +123,14 @@ impl System {
 
     pub(super) fn run(&self) -> MutexGuard<'_, Run> {
         super::lock(&self.run)
+    }
+
+    /// Each with the number of its node.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = (usize, &Program)> {
+        self.nodes.iter().enumerate().filter_map(|(index, node)| match node {
+            Node::Program(program) => Some((index, program)),
+            Node::Closure(_) => None,
+        })
     }
 
     pub(crate) const fn intercepts(&self) -> bool {
@@ -196,6 +215,12 @@ impl System {
                 files.push(format!("and {} more", seen.real_files.len() - MOST_FILES));
             }
             notes.push(format!("the nodes read these real files: {}", files.join(", ")));
+        }
+        if !seen.missing_features.is_empty() {
+            let features = Vec::from_iter(seen.missing_features.iter().copied()).join(", ");
+            notes.push(format!(
+                "programs tried these, and were told that Linux lacks them: {features}"
+            ));
         }
         if let Some((node, address)) = seen.on_loopback {
             notes.push(format!(

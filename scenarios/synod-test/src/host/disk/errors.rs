@@ -127,6 +127,7 @@ impl Disk {
     pub(crate) fn evict(&mut self, inode: Inode) {
         if self.errors.stale.remove(&inode).is_some() {
             self.image.files.insert(inode, self.logged(inode, self.log.len()));
+            self.refill_mirror(inode);
         }
     }
 

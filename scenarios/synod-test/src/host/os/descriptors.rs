@@ -10,8 +10,8 @@ use std::time::Duration;
 use synod_libc::Error::{Errno, Real, Refused};
 use synod_libc::libc::*;
 use synod_libc::{
-    Clock, Descriptors, Error, FIRST_FD, Fd, Files as _, Result, Schedule, Sockets as _,
-    Threads as _,
+    Clock, Descriptors, Error, FIRST_FD, Fd, Files as _, MOST_DESCRIPTORS, Result, Schedule,
+    Sockets as _, Threads as _,
 };
 
 use super::counter::Counter;
@@ -22,9 +22,6 @@ use super::process::Process;
 use super::socket::Socket;
 use super::threads::Thread;
 use crate::host::lock;
-
-/// The most descriptors of a process.
-const MOST: usize = 1 << 14;
 
 /// What one or more descriptors stand for.
 pub(super) struct Description {
@@ -42,6 +39,8 @@ pub(super) enum Kind {
     Random,
     /// `/dev/null`.
     Null,
+    /// The standard output of a program, or with 1 its standard error.
+    Output(usize),
     /// A duplicate of a real descriptor, such as tokio's pipe for signals. It is never ready.
     Real(Fd),
 }
@@ -62,6 +61,7 @@ impl Description {
             Kind::Counter(counter) => lock(counter).watch(cx),
             Kind::Pipe(end) => end.watch(cx),
             Kind::File(_) | Kind::Random | Kind::Null => EPOLLIN | EPOLLOUT,
+            Kind::Output(_) => EPOLLOUT,
             Kind::Epoll(_) | Kind::Real(_) => 0,
         }
     }
@@ -70,8 +70,10 @@ impl Description {
 /// The ranges of descriptors that running processes have, or in which an ended one has left some open.
 static TAKEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
+/// That of a program begins at 0.
+#[derive(Default)]
 pub(super) struct Table {
-    range: u16,
+    range: Option<u16>,
     first: Fd,
     open: Vec<Option<Arc<Description>>>,
 }
@@ -84,7 +86,11 @@ impl Table {
             .map(|step| step.wrapping_add(seed as u16))
             .find(|range| taken.insert(*range));
         let range = free.unwrap_or(seed as u16);
-        Self { range, first: FIRST_FD + Fd::from(range) * MOST as Fd, open: Vec::new() }
+        Self {
+            range: Some(range),
+            first: FIRST_FD + Fd::from(range) * MOST_DESCRIPTORS as Fd,
+            open: Vec::new(),
+        }
     }
 
     fn place(&mut self, fd: Fd) -> Option<&mut Option<Arc<Description>>> {
@@ -95,9 +101,16 @@ impl Table {
         self.place(fd)?.clone()
     }
 
-    fn insert(&mut self, description: Arc<Description>) -> Result<Fd> {
-        let place = self.open.iter().position(Option::is_none).unwrap_or(self.open.len());
-        if place == MOST {
+    pub(super) fn remove(&mut self, fd: Fd) -> Option<Arc<Description>> {
+        self.place(fd)?.take()
+    }
+
+    fn insert(&mut self, description: Arc<Description>, lowest: Fd) -> Result<Fd> {
+        let mut place = (lowest.max(self.first) - self.first) as usize;
+        while self.open.get(place).is_some_and(Option::is_some) {
+            place += 1;
+        }
+        if place >= MOST_DESCRIPTORS || lowest < 0 {
             return Err(Errno(EMFILE));
         }
         self.open.resize(self.open.len().max(place + 1), None);
@@ -111,16 +124,13 @@ impl Table {
 
     /// After an exit, what is open belongs to a thread that never runs again, and a repetition needs the same numbers.
     pub(super) fn close_all(&mut self, has_exited: bool) {
-        if has_exited || self.descriptions().next().is_none() {
-            lock(&TAKEN).remove(&self.range);
+        if let Some(range) = self.range
+            && (has_exited || self.descriptions().next().is_none())
+        {
+            lock(&TAKEN).remove(&range);
         }
         self.open = Vec::new();
     }
-}
-
-/// Leaves a call that changes nothing to glibc, if its descriptor is real.
-pub(super) const fn pass_real(fd: Fd) -> Result {
-    if fd < FIRST_FD { Err(Real) } else { Ok(()) }
 }
 
 fn opened_outside() -> Error {
@@ -131,9 +141,14 @@ fn opened_outside() -> Error {
 }
 
 impl Thread {
+    /// Leaves a call that changes nothing to glibc, if its descriptor is real.
+    pub(super) fn pass_real(&self, fd: Fd) -> Result {
+        if fd < FIRST_FD && !self.is_of_program() { Err(Real) } else { Ok(()) }
+    }
+
     pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
         lock(&self.process.descriptors)
-            .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }))
+            .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }), 0)
     }
 
     pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
@@ -141,9 +156,10 @@ impl Thread {
         match table.get(fd) {
             Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
             Some(description) => Ok(description),
+            None if self.is_of_program() => Err(Errno(EBADF)),
             None if fd <= STDERR_FILENO => Err(Real),
             None if fd < FIRST_FD => Err(opened_outside()),
-None if table.place(fd).is_some() => Err(Errno(EBADF)),
+            None if table.place(fd).is_some() => Err(Errno(EBADF)),
             None => Err(Refused(
                 "with a file or socket of another node, boot or run. A static or a captured variable has kept it".to_owned(),
             )),
@@ -170,7 +186,10 @@ None if table.place(fd).is_some() => Err(Errno(EBADF)),
             if self.has_crashed() { Poll::Ready(self.fail_after_crash(EIO)) } else { poll(cx) }
         };
         // A connection has an `ETIMEDOUT` of its own, which must reach the caller.
-        self.block(timeout, |cx| poll(cx).map(Ok)).unwrap_or(Err(Errno(EAGAIN)))
+        match self.block_until_signal(timeout, |cx| poll(cx).map(Ok)) {
+            Err(Errno(ETIMEDOUT)) => Err(Errno(EAGAIN)),
+            result => result?,
+        }
     }
 }
 
@@ -196,6 +215,7 @@ impl Descriptors for Thread {
             }),
             Kind::Random => Ok(self.random(most)),
             Kind::Null | Kind::Real(_) => Ok(Vec::new()),
+            Kind::Output(_) => Err(Errno(EBADF)),
             Kind::Epoll(_) => Err(Errno(EINVAL)),
         }
     }
@@ -215,6 +235,7 @@ impl Descriptors for Thread {
                 lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
             }
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
+            Kind::Output(stream) => self.print(*stream, bytes),
             Kind::Random | Kind::Null => {}
             Kind::Epoll(_) => return Err(Errno(EINVAL)),
         }
@@ -222,10 +243,10 @@ impl Descriptors for Thread {
     }
 
     fn close(&self, fd: Fd) -> Result {
-        pass_real(fd)?;
+        self.pass_real(fd)?;
         // A waker of another node or run may close what that had.
         let Some(closed) = lock(&self.process.descriptors).place(fd).map(Option::take) else {
-            return Ok(());
+            return if self.is_of_program() { Err(Errno(EBADF)) } else { Ok(()) };
         };
         match Arc::into_inner(closed.ok_or(Errno(EBADF))?).map(|last| last.kind) {
             Some(Kind::Socket(socket)) => self.close_socket(socket),
@@ -234,12 +255,12 @@ impl Descriptors for Thread {
         Ok(())
     }
 
-    fn duplicate(&self, fd: Fd) -> Result<Fd> {
-        if fd < FIRST_FD {
+    fn duplicate(&self, fd: Fd, lowest: Fd) -> Result<Fd> {
+        if self.pass_real(fd).is_err() {
             return self.add(Kind::Real(fd), O_RDWR);
         }
         let description = self.description(fd)?;
-        lock(&self.process.descriptors).insert(description)
+        lock(&self.process.descriptors).insert(description, lowest)
     }
 
     fn flags(&self, fd: Fd) -> Result<i32> {
@@ -306,7 +327,7 @@ impl Descriptors for Thread {
         let own = lock(&self.process.descriptors).get(fd);
         let watched = own.map_or_else(|| self.description(fd), Ok)?;
         match watched.kind {
-            Kind::File(_) => Err(Errno(EPERM)),
+            Kind::File(_) | Kind::Null => Err(Errno(EPERM)),
             Kind::Epoll(_) => {
                 Err(Refused("but one `epoll` within another is not simulated".to_owned()))
             }
@@ -322,7 +343,7 @@ impl Descriptors for Thread {
     ) -> Result<Vec<epoll_event>> {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
         self.count_call();
-        let result = self.block(timeout, |cx| {
+        let result = self.block_until_signal(timeout, |cx| {
             // A worker of tokio answers a panic with an abort.
             let is_worker =
                 || std::thread::current().name().is_some_and(|name| name.starts_with("tokio-"));
@@ -338,9 +359,11 @@ impl Descriptors for Thread {
     fn poll(&self, all: &mut [pollfd], timeout: Option<Duration>) -> Result<usize> {
         let result = self.transfer(true, timeout, |cx| {
             for entry in all.iter_mut() {
-                let events =
-                    if entry.fd < 0 { 0 } else { self.description(entry.fd)?.watch(cx) as i16 };
-                entry.revents = events & (entry.events | POLLERR | POLLHUP);
+                entry.revents = match self.description(entry.fd) {
+                    _ if entry.fd < 0 => 0,
+                    Err(Errno(EBADF)) => POLLNVAL,
+                    found => found?.watch(cx) as i16 & (entry.events | POLLERR | POLLHUP),
+                };
             }
             match all.iter().filter(|entry| entry.revents != 0).count() {
                 0 => Poll::Pending,

@@ -16,11 +16,11 @@ use sim_core::message::DiskMark;
 use sim_core::time::Time;
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
-use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
+use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status, memory_file};
 
-use super::descriptors::{Kind, pass_real};
+use super::descriptors::Kind;
 use super::locks::{Family, Held};
-use super::paths::Entry;
+use super::paths::{Entry, is_of_system};
 use super::threads::Thread;
 use crate::host::disk::{Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, shown};
 use crate::host::file::OpenFile;
@@ -31,11 +31,6 @@ use crate::host::logs::tell;
 const DIRECT_ALIGNMENT: u64 = 512;
 
 const UMASK: u32 = 0o022;
-
-/// Where libraries look for their configuration, mostly once in a program.
-fn is_of_system(path: &Path) -> bool {
-    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| path.starts_with(root))
-}
 
 pub(super) struct File {
     open: OpenFile,
@@ -214,12 +209,16 @@ impl Files for Thread {
         match self.absolute(&path).to_str() {
             Some("/dev/urandom" | "/dev/random") => return self.add(Kind::Random, flags),
             Some("/dev/null") => return self.add(Kind::Null, flags),
+            Some("/dev/stdout") if self.is_of_program() => return self.duplicate(STDOUT_FILENO, 0),
+            Some("/dev/stderr") if self.is_of_program() => return self.duplicate(STDERR_FILENO, 0),
+            Some("/dev/tty") if self.is_of_program() => return Err(Errno(ENXIO)),
             _ => {}
         }
 
         let entry = self.entry_to_open(&path, flags, mode);
         if let Err(Errno(number @ (ENOENT | EEXIST))) = entry
             && !is_of_system(&path)
+            && !self.is_lookup(&path)
         {
             tell(|| {
                 format!(
@@ -257,7 +256,7 @@ impl Files for Thread {
     }
 
     fn status(&self, fd: Fd) -> Result<Status> {
-        pass_real(fd)?;
+        self.pass_real(fd)?;
         self.count_call();
         let kind = match &self.description(fd)?.kind {
             Kind::File(_) => {
@@ -276,6 +275,10 @@ impl Files for Thread {
         self.entry(&key).map(|_| self.absolute(&key))
     }
 
+    fn read_link(&self, at: At<'_>) -> Result<PathBuf> {
+        self.target_of(&self.key(at)?)
+    }
+
     fn read_at(&self, fd: Fd, most: usize, offset: u64) -> Result<Vec<u8>> {
         self.read_file(fd, most, Some(offset))
     }
@@ -285,6 +288,9 @@ impl Files for Thread {
     }
 
     fn seek(&self, fd: Fd, to: SeekFrom) -> Result<u64> {
+        if !matches!(self.description(fd)?.kind, Kind::File(_)) {
+            return Err(Errno(ESPIPE));
+        }
         if matches!(to, SeekFrom::End(_)) {
             self.count_call();
         }
@@ -406,13 +412,24 @@ impl Files for Thread {
         self.conflict(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
     }
 
-    fn mappable(&self, fd: Fd) -> Result<Fd> {
-        self.with_file(fd, |file, _| match &file.real {
-            Some(real) => Ok(real.as_raw_fd()),
-            None => Err(Refused(format!(
-                "but the simulated file {} cannot be mapped into memory",
-                shown(&file.open.path)
-            ))),
+    fn mappable(&self, fd: Fd, writes: bool) -> Result<Fd> {
+        self.with_file(fd, |file, _| {
+            let refused = |how: &str| {
+                Refused(format!(
+                    "but the simulated file {} cannot be mapped {how}",
+                    shown(&file.open.path)
+                ))
+            };
+            match &file.real {
+                Some(real) => Ok(real.as_raw_fd()),
+                None if !self.is_of_program() => Err(refused("into memory")),
+                None if writes => {
+                    Err(refused("for writing, since a crash could not lose those writes"))
+                }
+                None => {
+                    Ok(self.machine().lock().disk.mirror(file.open.inode, memory_file)?.as_raw_fd())
+                }
+            }
         })
     }
 

@@ -1,9 +1,10 @@
 //! Futexes, of which the locks, channels and condition variables of Rust are made.
 //!
-//! All nodes have one address space, so they have one table. They also share statics with threads outside the simulation.
+//! All closures have one address space, so they have one table. They also share statics with threads outside the
+//! simulation. A program has its own.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ static FUTEXES: Mutex<Futexes> = Mutex::new(Futexes {
     of_nodes: BTreeSet::new(),
 });
 
-struct Futexes {
+#[derive(Default)]
+pub(super) struct Futexes {
     /// The threads at each address, in the order of their arrival. No list is empty.
     waiting: BTreeMap<usize, Vec<Waker>>,
     /// Where a thread was abandoned. Its memory is never freed, so such an address gets no other meaning.
@@ -45,6 +47,10 @@ impl Futexes {
 }
 
 impl Thread {
+    fn futexes(&self) -> MutexGuard<'_, Futexes> {
+        lock(self.process.program.as_ref().map_or(&FUTEXES, |program| &program.futexes))
+    }
+
     pub(super) fn wait_at(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {
         let address = futex.address();
         if futex.has_changed() {
@@ -53,24 +59,33 @@ impl Thread {
 
         // A static lock, such as that of stdout, is most likely held by another test. Waiting for it in real time leaves no
         // mark on the run.
-        if timeout.is_none() && futex.is_static() && !lock(&FUTEXES).of_nodes.contains(&address) {
+        if timeout.is_none() && futex.is_static() && !self.futexes().of_nodes.contains(&address) {
             if futex.wait_really(Some(OUTSIDE_LOCK_TIME)) {
                 return Ok(());
             }
-            lock(&FUTEXES).of_nodes.insert(address);
+            self.futexes().of_nodes.insert(address);
         }
 
-        lock(&FUTEXES).waiting.entry(address).or_default().push(self.waker.clone());
+        self.queue_at(address, timeout, || futex.has_changed())
+    }
+
+    pub(super) fn queue_at(
+        &self,
+        address: usize,
+        timeout: Option<Duration>,
+        has_changed: impl Fn() -> bool,
+    ) -> Result {
+        self.futexes().waiting.entry(address).or_default().push(self.waker.clone());
         let result = self.block_on_thread(timeout, |_| {
-            let is_woken = !lock(&FUTEXES).has(address, &self.waker) || futex.has_changed();
+            let is_woken = !self.futexes().has(address, &self.waker) || has_changed();
             if is_woken { Poll::Ready(Ok(())) } else { Poll::Pending }
         });
-        lock(&FUTEXES).remove(address, &self.waker);
+        self.futexes().remove(address, &self.waker);
         result.inspect(|()| self.delay())
     }
 
     pub(super) fn wake_at(&self, address: usize, most: usize) -> usize {
-        let mut futexes = lock(&FUTEXES);
+        let mut futexes = self.futexes();
         let woken =
             Vec::from_iter(futexes.waiting.get(&address).into_iter().flatten().take(most).cloned());
         for thread in &woken {
@@ -90,7 +105,7 @@ impl Thread {
     }
 
     pub(super) fn abandon_futex(&self) {
-        let mut futexes = lock(&FUTEXES);
+        let mut futexes = self.futexes();
         if let Some(address) =
             futexes.waiting.keys().copied().find(|address| futexes.has(*address, &self.waker))
         {

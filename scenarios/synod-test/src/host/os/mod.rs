@@ -2,7 +2,8 @@
 //!
 //! Each start of a node is a [`Process`] of real threads, of which the first runs an ordinary tokio runtime. Only one thread runs at a
 //! time, and only during a step of the kernel. A call that would block hands the turn on, and once all threads wait,
-//! the kernel learns their next deadline. Sockets and files are those of the [`Machine`].
+//! the kernel learns their next deadline. Sockets and files are those of the [`Machine`]. If the node executes a program, each
+//! thread stands for one of a real process instead.
 
 mod scheduler;
 mod process;
@@ -20,6 +21,10 @@ mod paths;
 mod files;
 mod locks;
 mod refusal;
+mod console;
+mod program;
+#[cfg(target_arch = "x86_64")]
+pub(super) mod traced;
 
 use std::io::Write as _;
 use std::sync::Arc;
@@ -63,7 +68,7 @@ pub(super) fn boot(machine: &Machine, seed: u64) -> Box<dyn Runtime> {
         }
     });
 
-    let process = Process::new(machine.clone(), seed);
+    let process = Process::new(machine.clone(), seed, None);
     Box::new(Threaded { kernel: Thread::of_kernel(&process), process, jobs: None })
 }
 

@@ -18,7 +18,8 @@ type Key = [i32; 2];
 const fn default_of(key: Key) -> Option<i32> {
     Some(match key {
         [SOL_SOCKET, SO_RCVTIMEO | SO_SNDTIMEO | SO_KEEPALIVE | SO_LINGER | SO_REUSEADDR]
-        | [SOL_TCP, TCP_USER_TIMEOUT] => 0,
+        | [SOL_TCP, TCP_USER_TIMEOUT]
+        | [SOL_IPV6, IPV6_V6ONLY] => 0,
         [SOL_SOCKET, SO_RCVBUF | SO_SNDBUF] => BUFFER_BYTES as i32,
         [SOL_TCP, TCP_KEEPIDLE] => 7200,
         [SOL_TCP, TCP_KEEPINTVL] => 75,
@@ -43,11 +44,11 @@ fn unsupported(key: Key) -> Error {
     let name = match key {
         // Callers probe for offloading, time stamps and queued errors, and do without.
         [SOL_UDP, _]
-        | [SOL_SOCKET, SO_TIMESTAMPNS]
+        | [SOL_SOCKET, SO_TIMESTAMPNS | SO_INCOMING_NAPI_ID]
         | [SOL_IP, IP_RECVERR]
         | [SOL_IPV6, IPV6_RECVERR] => return Errno(ENOPROTOOPT),
         [SOL_IP, IP_ADD_MEMBERSHIP] | [SOL_IPV6, IPV6_ADD_MEMBERSHIP] => "multicast",
-        [SOL_IPV6, IPV6_V6ONLY] => "IPV6_V6ONLY",
+
         [SOL_SOCKET, SO_RCVLOWAT] => "SO_RCVLOWAT",
         [SOL_TCP, TCP_CORK] => "TCP_CORK",
         [SOL_TCP, TCP_INFO] => "TCP_INFO",
@@ -84,8 +85,8 @@ impl Options {
     }
 
     pub(super) fn get(&self, key: Key) -> Result<Vec<u8>> {
-        let default = default_of(key).or((key == [SOL_IPV6, IPV6_V6ONLY]).then_some(0));
-        let value = self.0.get(&key).cloned().or_else(|| Some(default?.to_ne_bytes().to_vec()));
+        let value =
+            self.0.get(&key).cloned().or_else(|| Some(default_of(key)?.to_ne_bytes().to_vec()));
         value.ok_or_else(|| unsupported(key))
     }
 

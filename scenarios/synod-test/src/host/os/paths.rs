@@ -5,15 +5,18 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
+use sim_core::time::Time;
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
 use synod_libc::{At, Result, Status};
 
 use super::threads::Thread;
 use crate::host::disk::{Change, DIRECTORY, Inode, identity, shown};
+use crate::host::lock;
 use crate::host::logs::tell;
 
 /// The most bytes of one name (`NAME_MAX`).
@@ -22,12 +25,19 @@ const LONGEST_NAME: usize = 255;
 /// std reads the processors of a container from this, which would differ between machines.
 const CGROUPS: &str = "/proc/self/cgroup";
 
+const EXECUTABLE: &str = "/proc/self/exe";
+
+/// Where libraries look for their configuration, mostly once in a program.
+pub(super) fn is_of_system(path: &Path) -> bool {
+    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| path.starts_with(root))
+}
+
 /// What is at a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Entry {
     Directory,
     File(Inode),
-    RealFile { length: u64 },
+    RealFile { length: u64, mode: u32, modified: Option<Time> },
 }
 
 impl Entry {
@@ -47,6 +57,8 @@ impl Thread {
         let mut whole = working.clone();
         if directory != AT_FDCWD && path.is_relative() {
             whole.push(self.path_of(directory)?);
+        } else if let Some(program) = &self.process.program {
+            whole.push(&*lock(&program.directory));
         }
 
         let key_of = |whole: &Path| whole.strip_prefix(working).unwrap_or(whole).to_owned();
@@ -78,7 +90,40 @@ impl Thread {
 
     /// The real path, unless the node has replaced it.
     fn real(&self, key: &Path) -> Option<PathBuf> {
-        (key != CGROUPS && !self.machine().lock().disk.image.hides(key)).then(|| self.absolute(key))
+        match &self.process.program {
+            _ if key == CGROUPS || self.machine().lock().disk.image.hides(key) => None,
+            Some(program) if key == EXECUTABLE => Some(program.executable.clone()),
+            // These tell of the test's process and of the real machine, and change all the time.
+            Some(_) if key.starts_with("/proc") || key.starts_with("/sys") => None,
+            _ => Some(self.absolute(key)),
+        }
+    }
+
+    /// Whether a path belongs to the system or to the runtime of a program. Stories and notes leave those out.
+    fn is_installed(&self, key: &Path) -> bool {
+        let Some(program) = &self.process.program else { return false };
+        let bin = program.executable.parent().filter(|folder| folder.ends_with("bin"));
+        let prefix = bin.and_then(Path::parent).filter(|prefix| prefix.parent().is_some());
+        is_of_system(key) || prefix.is_some_and(|prefix| key.starts_with(prefix))
+    }
+
+    /// Whether a missing file is one of the many for which a runtime looks, in its own folders or above the project.
+    pub(super) fn is_lookup(&self, key: &Path) -> bool {
+        let is_above = key.has_root()
+            && key
+                .parent()
+                .is_some_and(|folder| self.machine().system().directory.starts_with(folder));
+        self.is_installed(key) || self.is_of_program() && is_above
+    }
+
+    /// Where a symbolic link leads. Only the real disk has any.
+    pub(super) fn target_of(&self, key: &Path) -> Result<PathBuf> {
+        self.entry(key)?;
+        let real = self.real(key).ok_or(Errno(EINVAL))?;
+        if key == EXECUTABLE && self.is_of_program() {
+            return Ok(real);
+        }
+        fs::read_link(real).map_err(|_| Errno(EINVAL))
     }
 
     pub(super) fn entry(&self, key: &Path) -> Result<Entry> {
@@ -95,22 +140,33 @@ impl Thread {
         }
 
         let real = fs::metadata(self.real(key).ok_or(Errno(ENOENT))?)?;
-        Ok(if real.is_dir() { Entry::Directory } else { Entry::RealFile { length: real.len() } })
+        if real.is_dir() {
+            return Ok(Entry::Directory);
+        }
+
+        // True times differ between checkouts. But without those of its library, Python would compile that at each boot.
+        let has_time = self.is_of_program() && key.has_root();
+        let modified =
+            has_time.then(|| Time::from_nanos(u64::from(real.mtime() as u32) * 1_000_000_000));
+        let mode = if self.is_of_program() && real.mode() & S_IXUSR != 0 { 0o755 } else { 0o644 };
+        Ok(Entry::RealFile { length: real.len(), mode, modified })
     }
 
     pub(super) fn status_of(&self, key: &Path, entry: Entry) -> Status {
         let disk = &self.machine().lock().disk;
         let (kind, mode, links, length) = match entry {
             Entry::Directory => (S_IFDIR, 0o755, 1, 0),
-            Entry::RealFile { length } => (S_IFREG, 0o644, 1, length),
+            Entry::RealFile { length, mode, .. } => (S_IFREG, mode, 1, length),
             Entry::File(inode) => {
                 (S_IFREG, 0o644, disk.image.links(inode), disk.image.contents(inode).length())
             }
         };
 
-        // The true times of a real file differ between checkouts.
         let inode = identity(key, entry.inode());
-        let own = disk.attributes.get(&inode).copied().unwrap_or_default();
+        let mut own = disk.attributes.get(&inode).copied().unwrap_or_default();
+        if let Entry::RealFile { modified, .. } = entry {
+            own.modified = own.modified.or(modified);
+        }
         let start = self.machine().system().dated(crate::host::system::START);
         let [created, modified] = [own.created, own.modified]
             .map(|time| Duration::from_nanos(time.unwrap_or(start).as_nanos()));
@@ -118,14 +174,16 @@ impl Thread {
     }
 
     pub(super) fn open_real(&self, key: &Path) -> Result<fs::File> {
-        let path = self.absolute(key);
+        let path = self.real(key).ok_or(Errno(ENOENT))?;
         if !path.is_file() {
             return Err(Refused(format!(
                 "but {} is a real device, pipe or socket",
                 path.display()
             )));
         }
-        self.machine().system().seen().real_files.insert(key.to_owned());
+        if !self.is_installed(key) {
+            self.machine().system().seen().real_files.insert(key.to_owned());
+        }
         Ok(fs::File::open(path)?)
     }
 
@@ -133,7 +191,7 @@ impl Thread {
     pub(super) fn own(&self, key: &Path) -> Result<Inode> {
         match self.entry(key)? {
             Entry::File(inode) => Ok(inode),
-            Entry::RealFile { length } => {
+            Entry::RealFile { length, .. } => {
                 self.machine().lock().disk.check_size(DIRECTORY, length)?;
                 let mut bytes = Vec::new();
                 std::io::Read::read_to_end(&mut self.open_real(key)?, &mut bytes)?;

@@ -11,6 +11,7 @@ use sim_core::digest::Digest;
 use super::call_time::LONGEST_PAUSE;
 use super::counter::Timers;
 use super::descriptors::Table;
+use super::program::Own;
 use super::scheduler::Scheduler;
 use crate::host::lock;
 use crate::host::machine::Machine;
@@ -42,6 +43,8 @@ const PHASES: [Phase; 4] = [Phase::Running, Phase::Crashed, Phase::Unwinding, Ph
 pub(super) struct Process {
     pub(super) machine: Machine,
     pub(super) seed: u64,
+    /// `None` for a closure.
+    pub(super) program: Option<Own>,
     pub(super) uptime_at_start: Duration,
     pub(super) scheduler: Scheduler,
     pub(super) descriptors: Mutex<Table>,
@@ -61,12 +64,14 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn new(machine: Machine, seed: u64) -> Arc<Self> {
-        let descriptors = Mutex::new(Table::new(seed));
+    pub(super) fn new(machine: Machine, seed: u64, program: Option<Own>) -> Arc<Self> {
+        let descriptors =
+            Mutex::new(if program.is_some() { Table::default() } else { Table::new(seed) });
         let uptime_at_start = machine.lock().uptime_at_start;
         let process = Arc::new(Self {
             machine,
             seed,
+            program,
             uptime_at_start,
             scheduler: Scheduler::new(Digest::of(&(seed, "threads"))),
             descriptors,
@@ -104,8 +109,16 @@ impl Process {
             return None;
         }
 
-        // Another node may hold a static lock during a call that takes time.
         let is_deadlocked = self.scheduler.is_deadlocked();
+        if is_deadlocked && self.program.is_some() {
+            self.machine.fail(
+                "is deadlocked: each of its threads waits for another, without a timeout"
+                    .to_owned(),
+            );
+            return None;
+        }
+
+        // Another node may hold a static lock during a call that takes time.
         if is_deadlocked && Self::all().iter().any(|other| other.spending.load(Relaxed) > 0) {
             return Some(LONGEST_PAUSE);
         }

@@ -5,6 +5,7 @@ use std::backtrace::Backtrace;
 use synod_libc::Os;
 
 use super::threads::Thread;
+use crate::host::supervisor::Cause;
 
 /// Crates that only pass a call on.
 const LIBRARIES: [&str; 10] = [
@@ -30,6 +31,9 @@ impl Thread {
     pub(super) fn fail_with_caller(&self, what: &str) {
         if self.has_crashed() || self.machine().has_ended() {
             return;
+        }
+        if self.is_of_program() {
+            return self.halt(Cause::Unsupported, &format!("{what}."));
         }
         // Stable Rust has the frames of a backtrace only as text.
         let caller = caller(&Backtrace::force_capture().to_string());

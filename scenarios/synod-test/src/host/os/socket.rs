@@ -24,6 +24,8 @@ pub(super) enum Role {
     /// TCP, before `listen` or `connect`.
     Undecided,
     Listener,
+    /// A listener for IPv6 alone. Hosts have no such address, so nothing connects to it.
+    Unreachable,
     Stream(Link),
     Datagrams,
 }
@@ -118,6 +120,12 @@ impl Socket {
             return Err(Errno(EADDRNOTAVAIL));
         }
 
+        // So it is in a container without IPv6, for which servers are prepared.
+        let may_listen = self.role == Role::Undecided && address.ip().is_unspecified();
+        if self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some() && !may_listen {
+            return Err(Errno(EADDRNOTAVAIL));
+        }
+
         let reuses = [SO_REUSEADDR, SO_REUSEPORT]
             .iter()
             .any(|name| self.options.number([SOL_SOCKET, *name]).is_some());
@@ -139,6 +147,12 @@ impl Socket {
 
     pub(super) fn listen(&mut self, backlog: usize) -> Result {
         match self.role {
+            Role::Undecided | Role::Unreachable
+                if self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some() =>
+            {
+                self.role = Role::Unreachable;
+                return self.take_port(0);
+            }
             Role::Undecided => {
                 self.take_port(0)?;
                 let only = self.only();
@@ -153,7 +167,7 @@ impl Socket {
                 }
             }
             Role::Listener => {}
-            Role::Stream(_) | Role::Datagrams => return Err(Errno(EINVAL)),
+            Role::Stream(_) | Role::Datagrams | Role::Unreachable => return Err(Errno(EINVAL)),
         }
         self.machine.lock().tcp.listeners.entry(self.local.port()).or_default().limit = backlog;
         self.apply_options();
@@ -180,7 +194,7 @@ impl Socket {
                 let peer = Some(self.destination(address).unwrap_or(nobody));
                 self.machine.lock().udp.port(self.local.port()).peer = peer;
             }
-            Role::Listener | Role::Stream(_) => return Err(Errno(EISCONN)),
+            Role::Listener | Role::Unreachable | Role::Stream(_) => return Err(Errno(EISCONN)),
         }
         self.peer = Some(address);
         self.apply_options();
@@ -188,6 +202,9 @@ impl Socket {
     }
 
     pub(super) fn poll_accept(&self, cx: &Context<'_>) -> Poll<Result<Self>> {
+        if self.role == Role::Unreachable {
+            return Poll::Pending;
+        }
         if self.role != Role::Listener {
             return Poll::Ready(Err(Errno(EINVAL)));
         }
@@ -234,7 +251,7 @@ impl Socket {
                 self.machine.lock().outputs.push(Output::Send(node, Packet::Datagram(datagram)));
                 Ok(bytes.len())
             }
-            Role::Undecided | Role::Listener => Err(Errno(ENOTCONN)),
+            Role::Undecided | Role::Listener | Role::Unreachable => Err(Errno(ENOTCONN)),
         })
     }
 
@@ -277,7 +294,7 @@ impl Socket {
                     | when(state.udp.port(port).watch(cx), EPOLLIN)
                     | when(state.udp.port(port).is_refused, EPOLLERR)
             }
-            Role::Datagrams | Role::Undecided => {
+            Role::Datagrams | Role::Undecided | Role::Unreachable => {
                 let _ = wait::<()>(&mut self.waiting, cx);
                 when(self.role == Role::Datagrams, EPOLLOUT)
             }
@@ -305,7 +322,7 @@ impl Socket {
                 self.role = Role::Undecided;
                 wake(&mut self.machine.lock().tcp.stop_listening(self.local.port()));
             }
-            Role::Undecided | Role::Datagrams => return Err(Errno(ENOTCONN)),
+            Role::Undecided | Role::Unreachable | Role::Datagrams => return Err(Errno(ENOTCONN)),
         }
         Ok(())
     }
@@ -370,7 +387,7 @@ impl Socket {
 impl Drop for Socket {
     fn drop(&mut self) {
         match self.role {
-            Role::Undecided => {}
+            Role::Undecided | Role::Unreachable => {}
             Role::Listener => _ = self.machine.lock().tcp.stop_listening(self.local.port()),
             Role::Stream(link) => Stream(&self.machine, link).close(),
             Role::Datagrams => self.machine.lock().udp.close(self.local.port()),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use sim_core::digest::Digest;
 use sim_core::rng::{Draw, Random as _};
 use synod_libc::Error::{Errno, Real};
-use synod_libc::libc::{EINVAL, EIO, ETIMEDOUT, pthread_t};
+use synod_libc::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
 use synod_libc::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
 use super::call_time::{SHORTEST_WAIT, Unpaid};
@@ -51,6 +51,8 @@ pub(super) struct Thread {
     delays: Mutex<Draw>,
     /// Whether only the destructors of its thread-locals are left.
     has_returned: AtomicBool,
+    /// Whether a signal waits for it. Only a program has signals.
+    pub(super) is_interrupted: AtomicBool,
     pub(super) unpaid: Unpaid,
     clock_reads_after_crash: AtomicU32,
     calls_after_crash: AtomicU32,
@@ -72,6 +74,7 @@ impl Thread {
             entropy: Mutex::default(),
             delays: Mutex::new(draw(Digest::of(&(process.seed, number, "delays")))),
             has_returned: AtomicBool::new(false),
+            is_interrupted: AtomicBool::new(false),
             unpaid: Unpaid::default(),
             clock_reads_after_crash: AtomicU32::new(0),
             calls_after_crash: AtomicU32::new(0),
@@ -89,6 +92,16 @@ impl Thread {
 
     pub(super) fn has_crashed(&self) -> bool {
         self.process.phase() > Phase::Running
+    }
+
+    pub(super) fn reading(&self, clock: Clock) -> Duration {
+        match clock {
+            Clock::Wall => Duration::from_nanos(self.process.wall_clock.load(Relaxed)),
+            Clock::Monotonic => {
+                UPTIME + self.process.uptime_at_start + self.process.scheduler.now()
+            }
+            Clock::Processor => Duration::from_nanos(self.process.spent.load(Relaxed)),
+        }
     }
 
     /// Waits in virtual time until `poll` is ready. It fails with `ETIMEDOUT`.
@@ -114,6 +127,20 @@ impl Thread {
         }
     }
 
+    /// The same for a wait that a signal ends with `EINTR`. So does the end of a program.
+    pub(super) fn block_until_signal<T>(
+        &self,
+        timeout: Option<Duration>,
+        mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
+    ) -> Result<T> {
+        let must_end =
+            || self.is_of_program() && (self.is_interrupted.load(Relaxed) || self.has_crashed());
+        self.block(timeout, |cx| match poll(cx) {
+            Poll::Pending if must_end() => Poll::Ready(Err(Errno(EINTR))),
+            result => result,
+        })
+    }
+
     /// The same for something that only another thread can do.
     pub(super) fn block_on_thread(
         &self,
@@ -121,7 +148,7 @@ impl Thread {
         poll: impl FnMut(&Context<'_>) -> Poll<Result>,
     ) -> Result {
         self.slot.needs_thread.store(timeout.is_none(), Relaxed);
-        let result = self.block(timeout, poll);
+        let result = self.block_until_signal(timeout, poll);
         self.slot.needs_thread.store(false, Relaxed);
         result
     }
@@ -199,7 +226,7 @@ impl Thread {
     }
 
     /// A thread that spins would take a processor from the later tests. It keeps the turn, so its search stops with it.
-    fn stop_if_given_up(&self) {
+    pub(super) fn stop_if_given_up(&self) {
         if self.machine().system().watchdog.has_given_up() && !self.is_kernel() {
             abandon_thread(None);
         }
@@ -215,13 +242,7 @@ impl Threads for Thread {
             self.abandon();
         }
         self.count_clock_read();
-        match clock {
-            Clock::Wall => Duration::from_nanos(self.process.wall_clock.load(Relaxed)),
-            Clock::Monotonic => {
-                UPTIME + self.process.uptime_at_start + self.process.scheduler.now()
-            }
-            Clock::Processor => Duration::from_nanos(self.process.spent.load(Relaxed)),
-        }
+        self.reading(clock)
     }
 
     fn random(&self, count: usize) -> Vec<u8> {
@@ -262,7 +283,7 @@ impl Threads for Thread {
                 Poll::Pending
             }
         };
-        match self.block(Some(with_slack(time)), poll) {
+        match self.block_until_signal(Some(with_slack(time)), poll) {
             Err(Errno(ETIMEDOUT)) => Ok(()),
             result => result,
         }
@@ -328,13 +349,13 @@ impl Threads for Thread {
             Ending::Exit(status) => {
                 self.machine().end(Cause::Error, format!("called `exit({status})`"));
             }
-            Ending::Abort => self.machine().end(Cause::Panic, "called `abort`".to_owned()),
+            Ending::Signal(_) => self.machine().end(Cause::Panic, "called `abort`".to_owned()),
         }
         self.process.scheduler.is_halted.store(true, Relaxed);
         self.stop()
     }
 }
 
-const fn with_slack(time: Duration) -> Duration {
+pub(super) const fn with_slack(time: Duration) -> Duration {
     if time.is_zero() { SHORTEST_WAIT } else { time }
 }

@@ -1,5 +1,7 @@
 //! How the process of a machine starts and ends, and the faults that the machine outlives.
 
+use std::sync::Arc;
+
 use sim_core::machine::MachineFault;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
@@ -11,7 +13,7 @@ use crate::host::machine::Machine;
 use crate::host::problem::Note;
 use crate::host::runtime::{self, Input};
 use crate::host::supervisor::Cause;
-use crate::host::system::System;
+use crate::host::system::{Node, System};
 
 impl Hosted {
     pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
@@ -20,26 +22,38 @@ impl Hosted {
         machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
         self.now = ctx.elapsed();
 
-        let runtime = runtime::boot(
-            &machine,
-            machine.life(),
-            real(ctx.config().tick.max(Duration::from_millis(1))),
-        );
+        let runtime = match system.nodes.get(id.index()) {
+            Some(Node::Program(program)) => match runtime::execute(&machine, program) {
+                Ok(runtime) => runtime,
+                Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
+            },
+            _ => runtime::boot(
+                &machine,
+                machine.life(),
+                real(ctx.config().tick.max(Duration::from_millis(1))),
+            ),
+        };
         let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
         assert!(earlier.is_none(), "a machine has one process at a time");
 
-        if id.index() < system.nodes.len() {
-            let start = move |_: &mut _| {
-                spawn_local(async move {
-                    if let Err(error) = system.nodes[id.index()](id.index()).await {
-                        machine.end(
-                            Cause::Error,
-                            format!("returned an error: {}", with_causes(&*error)),
-                        );
-                    }
-                });
-            };
-            self.step(ctx, Input::Job(Box::new(start)));
+        match system.nodes.get(id.index()) {
+            Some(Node::Closure(main)) => {
+                let main = Arc::clone(main);
+                let start = move |_: &mut _| {
+                    spawn_local(async move {
+                        if let Err(error) = main(id.index()).await {
+                            machine.end(
+                                Cause::Error,
+                                format!("returned an error: {}", with_causes(&*error)),
+                            );
+                        }
+                    });
+                };
+                self.step(ctx, Input::Job(Box::new(start)));
+            }
+            Some(Node::Program(_)) => self.step(ctx, Input::Event(&mut || {})),
+            // A client begins with its first operation.
+            None => {}
         }
     }
 

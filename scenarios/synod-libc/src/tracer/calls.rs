@@ -1,0 +1,219 @@
+//! The system calls that mean something else for a whole process than for a closure. All others go the common way.
+
+use std::os::unix::ffi::OsStringExt as _;
+use std::path::Path;
+use std::time::Duration;
+
+use libc::*;
+
+use super::thread::{Thread, child_process};
+use super::tracee::SYSCALL;
+use super::vdso::SCRATCH;
+use crate::argument::Argument;
+use crate::calls::{self, name};
+use crate::os::Error::{Errno, Real, Refused};
+use crate::os::{At, Ending, Error, Result};
+
+impl Thread {
+    /// Handles the call at which the thread has stopped.
+    pub(super) fn answer(&mut self) {
+        let (number, arguments) =
+            (self.tracee.registers.orig_rax as c_long, self.tracee.arguments());
+        if number == SYS_exit {
+            return self.exit(arguments[0].0 as u8);
+        }
+
+        self.tracee.registers.rax = match self.perform(number, arguments) {
+            Ok(value) => value as u64,
+            Err(Errno(EINTR)) if can_restart(number, arguments) && self.handler_restarts() => {
+                self.tracee.registers.rip -= SYSCALL.len() as u64;
+                number as u64
+            }
+            Err(Errno(error)) => {
+                if error == EPIPE && raises_sigpipe(number, arguments) {
+                    _ = self.send(Some(self.os.thread_id()), SIGPIPE);
+                }
+                -i64::from(error) as u64
+            }
+            Err(Refused(reason)) => {
+                self.os.refuse(name(number), &reason);
+                -i64::from(EPERM) as u64
+            }
+            Err(Real) => return,
+        };
+        self.tracee.store();
+    }
+
+    fn perform(&mut self, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
+        let os = &*self.os;
+        let is_own = |process: Argument| process.int().unsigned_abs() == os.process_id();
+
+        // SAFETY: the arguments point into another process, and the types have only integers.
+        unsafe {
+            match (number, arguments) {
+                (SYS_futex, _) => return self.futex(arguments),
+                (SYS_clone, _) => return self.start_thread(arguments),
+                (SYS_set_tid_address, [word, ..]) => {
+                    self.join_word = word.0;
+                    return Ok(os.thread_id() as usize);
+                }
+                (SYS_exit_group, [status, ..]) => os.terminate(Ending::Exit(status.0 as u8)),
+                (SYS_fork | SYS_vfork, _) => return Err(child_process()),
+                (SYS_execve, [path, ..]) | (SYS_execveat, [_, path, ..]) => {
+                    let path = path.text()?;
+                    let name = Path::new(&path).file_name().unwrap_or_default().display();
+                    return Err(Refused(format!(
+                        "but a node runs one program. Name `{name}` itself in `Program::new`"
+                    )));
+                }
+
+                (SYS_rt_sigaction, [signal, new, ..]) => return self.set_action(signal.int(), new),
+                (SYS_rt_sigtimedwait, [set, info, timeout, ..]) => {
+                    return self.wait_for_signal(set, info, timeout.time()?);
+                }
+                (SYS_pause, _) => os.sleep(Duration::MAX)?,
+                (SYS_kill, [process, signal, ..]) if is_own(process) || process.int() == 0 => {
+                    self.send(None, signal.int())?
+                }
+                (SYS_tgkill, [process, thread, signal, ..]) if is_own(process) => {
+                    self.send(Some(thread.0 as u32), signal.int())?
+                }
+                (SYS_tkill, [thread, signal, ..]) => {
+                    self.send(Some(thread.0 as u32), signal.int())?
+                }
+                // A machine has no other process.
+                (SYS_kill | SYS_tgkill, _) => return Err(Errno(ESRCH)),
+                // Timers with signals can only be turned off.
+                (SYS_alarm, [seconds, ..]) if seconds.int() == 0 => {}
+                (SYS_setitimer, [_, new, Argument(0, _), ..])
+                    if new.get::<[u64; 4]>()? == [0; 4] => {}
+
+                (SYS_mmap, _) => return self.map_file(arguments),
+                (SYS_dup2 | SYS_dup3, [fd, new, ..]) => {
+                    os.duplicate_as(fd.int(), new.int())?;
+                    return Ok(new.int() as usize);
+                }
+                (SYS_select | SYS_pselect6, _) => {
+                    return super::select::select(os, number, arguments);
+                }
+                (SYS_chdir, [path, ..]) => os.change_directory(path.path_in(AT_FDCWD)?.at())?,
+                (SYS_fchdir, [fd, ..]) => os.change_directory(At(fd.int(), Path::new(".")))?,
+                (SYS_getcwd, [out, room, ..]) => {
+                    let mut path =
+                        os.canonical(At(AT_FDCWD, Path::new(".")))?.into_os_string().into_vec();
+                    path.push(0);
+                    return if path.len() > room.0 {
+                        Err(Errno(ERANGE))
+                    } else {
+                        out.fill(room.0, &path)
+                    };
+                }
+
+                // These concern only the caller.
+                (
+                    SYS_mincore
+                    | SYS_rt_sigpending
+                    | SYS_sched_get_priority_min
+                    | SYS_sched_get_priority_max,
+                    _,
+                ) => return Err(Real),
+                (SYS_prctl, [option, ..]) => match option.int() {
+                    PR_SET_NAME | PR_GET_NAME => return Err(Real),
+                    PR_SET_DUMPABLE | PR_SET_PDEATHSIG | PR_SET_KEEPCAPS | PR_SET_NO_NEW_PRIVS => {}
+                    _ => return Err(Errno(EINVAL)),
+                },
+
+                _ if let Some(result) = self.fact(number, arguments) => return result,
+                _ if let Some(error) = self.decline(number, arguments) => return Err(Errno(error)),
+                _ => {
+                    return match calls::decode(os, number, arguments) {
+                        // What is harmless within the test's own process need not be so here.
+                        Err(Real) => Err(Error::unsupported()),
+                        result => result,
+                    };
+                }
+            }
+        }
+        Ok(0)
+    }
+
+    /// The error for a feature that a real kernel may lack too. Runtimes try these, and do without.
+    fn decline(&self, number: c_long, [family, _, protocol, ..]: [Argument; 6]) -> Option<c_int> {
+        let (error, noted) = match number {
+            SYS_clone3 | SYS_rseq | SYS_pkey_alloc | SYS_close_range | SYS_openat2
+            | SYS_fchmodat2 | SYS_pidfd_open | SYS_get_mempolicy | SYS_set_mempolicy
+            | SYS_mbind | SYS_sched_getattr => (ENOSYS, None),
+            SYS_getxattr | SYS_lgetxattr | SYS_fgetxattr | SYS_listxattr | SYS_llistxattr
+            | SYS_flistxattr => (EOPNOTSUPP, None),
+            SYS_socket if protocol.int() == IPPROTO_MPTCP => (EPROTONOSUPPORT, None),
+
+            // A program may not work without these, so the test tells of them.
+            SYS_io_uring_setup | SYS_io_setup | SYS_inotify_init | SYS_inotify_init1
+            | SYS_memfd_create | SYS_sendfile => (ENOSYS, Some(name(number))),
+            SYS_socket if family.int() == AF_NETLINK => (EAFNOSUPPORT, Some("netlink sockets")),
+            SYS_socket if family.int() == AF_UNIX => (EAFNOSUPPORT, Some("named Unix sockets")),
+            _ => return None,
+        };
+        if let Some(feature) = noted {
+            self.os.note_missing(feature);
+        }
+        Some(error)
+    }
+
+    fn futex(&self, arguments: [Argument; 6]) -> Result<usize> {
+        let [word, operation, value, ..] = arguments;
+        match operation.int() & FUTEX_CMD_MASK {
+            // SAFETY: the arguments point into another process.
+            FUTEX_WAIT | FUTEX_WAIT_BITSET => unsafe {
+                // Reading the clock may pass the turn on, so the word is compared afterwards.
+                let timeout = calls::futex_timeout(&*self.os, arguments)?;
+                if word.get::<c_int>()? != value.int() {
+                    return Err(Errno(EAGAIN));
+                }
+                self.os.wait_for_wake(word.0, timeout).map(|()| 0)
+            },
+            FUTEX_WAKE | FUTEX_WAKE_BITSET => self.os.wake(word.0, value.int().max(1) as usize),
+            // A waiter must expect to be woken too early, and then waits at the other word itself.
+            FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => self.os.wake(word.0, usize::MAX),
+            other => Err(Refused(format!("whose operation {other} is not simulated"))),
+        }
+    }
+
+    /// The program has no real descriptors. So it is made to open one of the tracer's, to map that, and to close it.
+    fn map_file(&self, arguments: [Argument; 6]) -> Result<usize> {
+        let [_, _, access, flags, fd, _] = arguments;
+        let writes = access.int() & PROT_WRITE != 0 && flags.int() & MAP_SHARED != 0;
+        let path =
+            format!("/proc/{}/fd/{}\0", std::process::id(), self.os.mappable(fd.int(), writes)?);
+        self.tracee.write(SCRATCH, path.as_bytes())?;
+        let lent = self.tracee.call(SYS_open, &[SCRATCH, O_RDONLY as usize]);
+        let lent = lent.map_err(|_| {
+            Refused("but it cannot open the test's descriptors in /proc".to_owned())
+        })?;
+
+        let mut registers = arguments.map(|it| it.0);
+        registers[4] = lent;
+        let address = self.tracee.call(SYS_mmap, &registers);
+        self.tracee.call(SYS_close, &[lent])?;
+        address
+    }
+}
+
+/// As signal(7) lists them.
+const fn can_restart(number: c_long, [_, _, _, timeout, ..]: [Argument; 6]) -> bool {
+    match number {
+        SYS_futex => timeout.is_null(),
+        SYS_read | SYS_readv | SYS_write | SYS_writev | SYS_accept | SYS_accept4 | SYS_recvfrom
+        | SYS_recvmsg | SYS_recvmmsg | SYS_sendto | SYS_sendmsg | SYS_flock | SYS_fcntl => true,
+        _ => false,
+    }
+}
+
+const fn raises_sigpipe(number: c_long, arguments: [Argument; 6]) -> bool {
+    match (number, arguments) {
+        (SYS_sendto | SYS_sendmmsg, [_, _, _, flags, ..]) | (SYS_sendmsg, [_, _, flags, ..]) => {
+            flags.int() & MSG_NOSIGNAL == 0
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,65 @@
+//! The real processes that exist, and their end.
+//!
+//! Each leads a process group of its own, so one wait covers all its threads. Linux reports the death of the first thread
+//! only after all others have been reaped.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
+use libc::{__WALL, EINTR, SIGKILL, WIFSTOPPED, c_int, pid_t};
+
+use super::lock;
+use crate::current::errno;
+
+/// Those that have not been reaped, and whose numbers therefore belong to no other process.
+static UNREAPED: Mutex<BTreeSet<pid_t>> = Mutex::new(BTreeSet::new());
+
+pub(super) struct Child(pid_t);
+
+impl Child {
+    pub(super) fn new(id: pid_t) -> Self {
+        lock(&UNREAPED).insert(id);
+        Self(id)
+    }
+
+    pub(super) const fn id(&self) -> pid_t {
+        self.0
+    }
+}
+
+impl Drop for Child {
+    fn drop(&mut self) {
+        kill(self.0);
+    }
+}
+
+/// The next status of a thread, or of any in a group. `None` if there is no such thread.
+pub(super) fn wait(which: pid_t) -> Option<c_int> {
+    let mut status = 0;
+    loop {
+        // SAFETY: it writes only the status.
+        match unsafe { libc::waitpid(which, &raw mut status, __WALL) } {
+            -1 if errno() == EINTR => {}
+            -1 => return None,
+            thread => {
+                if !WIFSTOPPED(status) {
+                    lock(&UNREAPED).remove(&thread);
+                }
+                return Some(status);
+            }
+        }
+    }
+}
+
+fn kill(process: pid_t) {
+    if lock(&UNREAPED).remove(&process) {
+        // SAFETY: it takes no pointer.
+        unsafe { libc::kill(process, SIGKILL) };
+        while wait(-process).is_some() {}
+    }
+}
+
+pub(super) fn kill_all() {
+    let all = lock(&UNREAPED).clone();
+    all.into_iter().for_each(kill);
+}

@@ -1,0 +1,190 @@
+//! Starts a process so that nothing in it depends on the moment or on the test's own state.
+
+use std::io::{self, ErrorKind};
+use std::mem;
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use libc::*;
+
+use super::affinity::Pinned;
+use super::child::Child;
+use super::facts::STACK_BYTES;
+use super::thread::Process;
+use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
+use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES, Vdso};
+use super::{Traced, filter};
+use crate::os::Error::Errno;
+use crate::os::Result;
+use crate::wrappers::registers;
+use crate::{argument, real};
+
+/// The processor time after which a running thread is looked at.
+const TICK_TIME: Duration = Duration::from_millis(4);
+
+const ARCH_SET_CPUID: usize = 0x1012;
+
+/// The code segment of a 64-bit program.
+const USER_CS: u64 = 0x33;
+
+const NO_CONTEXTS: &str = "all simulated threads must share the real one that traces it. That needs Linux 5.9 and a \
+processor with FSGSBASE, and SYNOD_REAL_THREADS must not be set";
+
+const FORBIDDEN: &str = "Linux does not let this test use ptrace, or turn off the randomisation of addresses. Do not run \
+it under `strace -f`, keep kernel.yama.ptrace_scope below 2, and start a container with `--security-opt seccomp=unconfined`";
+
+pub(super) fn launch(mut command: Command) -> io::Result<Traced> {
+    if !crate::turns::shares_real_thread() {
+        return Err(io::Error::new(ErrorKind::Unsupported, NO_CONTEXTS));
+    }
+
+    let (vdso, pages) = Vdso::new()?;
+    command.stdin(pages).stdout(Stdio::null()).stderr(Stdio::null());
+    let parent = std::process::id() as pid_t;
+    // SAFETY: the closure makes only system calls.
+    unsafe { command.pre_exec(move || before_exec(parent)) };
+    let child = match command.spawn() {
+        Ok(child) => Child::new(child.id() as pid_t),
+        Err(error) if matches!(error.raw_os_error(), Some(EPERM | ENOSYS)) => {
+            return Err(io::Error::new(ErrorKind::Unsupported, FORBIDDEN));
+        }
+        Err(error) => return Err(error),
+    };
+
+    let failed = |error| match error {
+        Errno(number) => io::Error::other(format!(
+            "it cannot be traced: {}",
+            io::Error::from_raw_os_error(number)
+        )),
+        _ => unreachable!("real calls fail with a number"),
+    };
+    let mut first = Tracee::new(child.id(), child.id()).map_err(failed)?;
+    if first.registers.cs != USER_CS {
+        return Err(io::Error::new(ErrorKind::Unsupported, "it is no program for x86-64"));
+    }
+    let pinned = Pinned::with(child.id());
+    confine(&first).and_then(|()| start_ticks(&first)).map_err(failed)?;
+    let random_bytes = replace_vdso(&first).map_err(failed)?;
+
+    // Not all processors can trap `cpuid`. A program then sees the real features, and the number of its core.
+    _ = first.call(SYS_arch_prctl, &[ARCH_SET_CPUID, 0]);
+    first.store();
+    first.set_mask(0);
+    Ok(Traced {
+        process: Arc::new(Process::new(vdso)),
+        first,
+        random_bytes,
+        child,
+        _pinned: pinned,
+    })
+}
+
+/// Runs in the new process, which is still a copy of the test.
+fn before_exec(parent: pid_t) -> io::Result<()> {
+    let check = |result: c_int| if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) };
+    // SAFETY: the pointers are to values of the types that these calls read.
+    unsafe {
+        // This covers the time until the tracer has asked for the same. It may have died already.
+        check(prctl(PR_SET_PDEATHSIG, SIGKILL as c_ulong))?;
+        if getppid() != parent {
+            _exit(1);
+        }
+        check(setsid())?;
+
+        // A shell may have started the test with ignored signals and further descriptors.
+        let default = [SIG_DFL; 4];
+        for signal in 1..=64 {
+            real::syscall(SYS_rt_sigaction, registers(&[signal, default.as_ptr() as usize, 0, 8]));
+        }
+        real::syscall(
+            SYS_close_range,
+            registers(&[3, u32::MAX as usize, CLOSE_RANGE_CLOEXEC as usize]),
+        );
+
+        // The size of the stack decides where libraries lie. A core of one byte is not even sent to a pipe.
+        for (resource, limit) in [(RLIMIT_STACK, STACK_BYTES), (RLIMIT_CORE, 1)] {
+            setrlimit(resource, &rlimit { rlim_cur: limit, rlim_max: limit });
+        }
+        check(personality(ADDR_NO_RANDOMIZE as c_ulong))?;
+        check(prctl(PR_SET_NO_NEW_PRIVS, 1_u64, 0_u64, 0_u64, 0_u64))?;
+        check(ptrace(PTRACE_TRACEME, 0, 0_u64, 0_u64) as c_int)
+    }
+}
+
+/// Maps the shared pages, and installs the filter.
+fn confine(tracee: &Tracee) -> Result {
+    let options = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE;
+    // SAFETY: the request takes a number.
+    if unsafe { tracee.request(PTRACE_SETOPTIONS, 0, options as usize) } == -1 {
+        return Err(io::Error::last_os_error().into());
+    }
+
+    let flags = (MAP_SHARED | MAP_FIXED_NOREPLACE) as usize;
+    for (address, access) in [(CODE, PROT_READ | PROT_EXEC), (VARIABLES, PROT_READ | PROT_WRITE)] {
+        early_call(
+            tracee,
+            SYS_mmap,
+            &[address, PAGE, access as usize, flags, STDIN_FILENO as usize, address - CODE],
+        )?;
+    }
+
+    let (instructions, first) = (filter::instructions(), SCRATCH + size_of::<sock_fprog>());
+    tracee.write(SCRATCH, &[instructions.len(), first])?;
+    tracee.write(first, &instructions)?;
+    early_call(tracee, SYS_seccomp, &[SECCOMP_SET_MODE_FILTER as usize, 0, SCRATCH])?;
+    tracee.call(SYS_prctl, &[PR_SET_TSC as usize, PR_TSC_SIGSEGV as usize]).map(drop)
+}
+
+/// Makes a call in a process that has no code for that yet, in place of its first instruction.
+fn early_call(tracee: &Tracee, number: c_long, arguments: &[usize]) -> Result<usize> {
+    // SAFETY: the request takes a number.
+    let replace = |code: usize| unsafe {
+        tracee.request(PTRACE_POKETEXT, tracee.registers.rip as usize, code)
+    };
+    let (original, mut helper) = (tracee.instruction(), *tracee);
+
+    replace(u16::from_le_bytes(SYSCALL).into());
+    helper.prepare_call(number, arguments);
+    let stop = helper.step();
+    replace(usize::from_le_bytes(original));
+    if stop == Stop::Signal(SIGTRAP) { result_of(helper.registers.rax) } else { Err(Errno(ESRCH)) }
+}
+
+fn start_ticks(tracee: &Tracee) -> Result {
+    // SAFETY: it has only integers and pointers.
+    let mut event: sigevent = unsafe { mem::zeroed() };
+    (event.sigev_notify, event.sigev_signo) = (SIGEV_SIGNAL, TICK);
+    tracee.write(SCRATCH, &[event])?;
+    tracee.call(SYS_timer_create, &[CLOCK_PROCESS_CPUTIME_ID as usize, SCRATCH, SCRATCH])?;
+
+    let [timer] = tracee.words(SCRATCH)?;
+    tracee.write(SCRATCH, &[argument::timespec(TICK_TIME); 2])?;
+    tracee.call(SYS_timer_settime, &[timer, 0, SCRATCH]).map(drop)
+}
+
+/// Changes the auxiliary vector, which follows the arguments and the environment on the stack. Returns the address of its
+/// random bytes.
+fn replace_vdso(tracee: &Tracee) -> Result<usize> {
+    const WORD: usize = size_of::<usize>();
+    let stack = tracee.registers.rsp as usize;
+    let [arguments] = tracee.words(stack)?;
+    let mut place = stack + (arguments + 2) * WORD;
+    while tracee.words(place)? != [0] {
+        place += WORD;
+    }
+    place += WORD;
+
+    let mut random_bytes = Err(Errno(ENOEXEC));
+    loop {
+        let [key, value] = tracee.words(place)?;
+        match key as c_ulong {
+            AT_NULL => return random_bytes,
+            AT_RANDOM => random_bytes = Ok(value),
+            AT_SYSINFO_EHDR => tracee.write(place, &[key, CODE])?,
+            _ => {}
+        }
+        place += 2 * WORD;
+    }
+}

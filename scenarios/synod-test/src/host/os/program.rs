@@ -1,0 +1,144 @@
+//! What the process of a program has beyond that of a closure, and the calls that only a program makes.
+
+use std::path::PathBuf;
+use std::sync::Mutex;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use synod_libc::Error::Errno;
+use synod_libc::libc::*;
+use synod_libc::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
+
+use super::console::{Console, is_panic};
+use super::futex::Futexes;
+use super::paths::Entry;
+use super::threads::{Thread, with_slack};
+use crate::host::lock;
+use crate::host::supervisor::Cause;
+use crate::{Line, record};
+
+/// The exit statuses after a panic of Go and of Rust.
+const PANIC_STATUSES: [u8; 2] = [2, 101];
+
+#[derive(Default)]
+pub(super) struct Own {
+    pub(super) executable: PathBuf,
+    /// Its working directory, as a name on its disk.
+    pub(super) directory: Mutex<PathBuf>,
+    pub(super) futexes: Mutex<Futexes>,
+    pub(super) console: Mutex<Console>,
+}
+
+impl Thread {
+    pub(super) fn is_of_program(&self) -> bool {
+        self.process.program.is_some()
+    }
+
+    fn program(&self) -> &Own {
+        self.process.program.as_ref().expect("only a program makes this call")
+    }
+
+    pub(super) fn print(&self, stream: usize, bytes: &[u8]) {
+        let node = self.machine().lock().id.index();
+        for text in lock(&self.program().console).write(stream, bytes) {
+            if is_panic(&text) {
+                self.machine()
+                    .system()
+                    .seen()
+                    .first_printed_panic
+                    .get_or_insert_with(|| format!("n{node}: {text}"));
+            }
+            record(Line { node, text });
+        }
+    }
+
+    /// Ends the process at once, so that no further thread runs.
+    pub(super) fn halt(&self, cause: Cause, sentence: &str) {
+        for stream in 0..2 {
+            self.print(stream, b"\n");
+        }
+        let console = lock(&self.program().console);
+        let quote = match cause {
+            Cause::Success => String::new(),
+            _ => console.quote(cause == Cause::Panic && console.has_panic()),
+        };
+        self.machine().end(cause, format!("{sentence}{quote}"));
+        self.process.scheduler.is_halted.store(true, Relaxed);
+    }
+}
+
+impl Programs for Thread {
+    fn resume(&self) -> Option<[Duration; 2]> {
+        // Any loop of calls must let time pass.
+        self.count_call();
+        self.is_interrupted.store(false, Relaxed);
+        if self.has_crashed() || self.machine().has_ended() {
+            return None;
+        }
+        Some([self.reading(Clock::Wall), self.reading(Clock::Monotonic)])
+    }
+
+    fn interrupt(&self) {
+        self.is_interrupted.store(true, Relaxed);
+        self.waker.wake_by_ref();
+    }
+
+    fn wait_for_wake(&self, address: usize, timeout: Option<Duration>) -> Result {
+        self.queue_at(address, timeout.map(with_slack), || false)
+    }
+
+    fn terminate(&self, ending: Ending) {
+        self.stop_if_given_up();
+        let has_panic = lock(&self.program().console).has_panic();
+        match ending {
+            Ending::Exit(0) => self.halt(Cause::Success, "exited with status 0"),
+            Ending::Exit(status) if has_panic && PANIC_STATUSES.contains(&status) => {
+                self.halt(Cause::Panic, &format!("panicked and exited with status {status}"));
+            }
+            Ending::Exit(status) => {
+                self.halt(Cause::Error, &format!("exited with status {status}"))
+            }
+            Ending::Signal(signal) => {
+                self.halt(Cause::Panic, &format!("died of {}", signal_name(signal)))
+            }
+        }
+    }
+
+    fn duplicate_as(&self, fd: Fd, new: Fd) -> Result {
+        self.description(fd)?;
+        if fd != new {
+            lock(&self.process.descriptors).remove(new);
+            self.duplicate(fd, new).map_err(|_| Errno(EBADF))?;
+        }
+        Ok(())
+    }
+
+    fn change_directory(&self, at: At<'_>) -> Result {
+        let key = self.key(at)?;
+        if self.entry(&key)? != Entry::Directory {
+            return Err(Errno(ENOTDIR));
+        }
+        *lock(&self.program().directory) = key;
+        Ok(())
+    }
+
+    fn note_missing(&self, feature: &'static str) {
+        self.machine().system().seen().missing_features.insert(feature);
+    }
+}
+
+fn signal_name(signal: i32) -> String {
+    let name = match signal {
+        SIGABRT => "SIGABRT",
+        SIGBUS => "SIGBUS",
+        SIGFPE => "SIGFPE",
+        SIGILL => "SIGILL",
+        SIGKILL => "SIGKILL",
+        SIGPIPE => "SIGPIPE, since it wrote to a closed connection or pipe",
+        SIGSEGV => "SIGSEGV (a stack overflow or an invalid address)",
+        SIGSYS => "SIGSYS, since it made a system call of 32-bit code",
+        SIGTERM => "SIGTERM",
+        _ => return format!("signal {signal}"),
+    };
+    name.to_owned()
+}

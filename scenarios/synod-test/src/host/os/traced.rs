@@ -1,0 +1,124 @@
+//! The runtime of a node that executes a program: a new real process for each start.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{env, io};
+
+use synod_libc::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
+use synod_libc::{At, Result, Traced};
+
+use super::descriptors::Kind;
+use super::process::Process;
+use super::program::Own;
+use super::threads::Thread;
+use crate::Program;
+use crate::host::lock;
+use crate::host::machine::Machine;
+use crate::host::runtime::{Input, Runtime, Tracer};
+
+pub(in crate::host) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
+
+struct Executed {
+    process: Arc<Process>,
+    _traced: Traced,
+}
+
+/// The absolute path, so that a program finds its own files as it would under a shell.
+fn find(name: &Path) -> io::Result<PathBuf> {
+    if name.components().count() > 1 {
+        return std::path::absolute(name);
+    }
+
+    let is_executable = |path: &PathBuf| {
+        path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
+    };
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&folders).map(|folder| folder.join(name)).find(is_executable);
+    found.ok_or_else(|| {
+        io::Error::other("no folder of the PATH has it. Install it, or give a path such as ./server; arguments belong in `args`")
+    })
+}
+
+fn launch(program: &Program) -> io::Result<(Traced, PathBuf)> {
+    let path = find(&program.path)?;
+    if !path.exists() {
+        return Err(io::Error::other(format!(
+            "{} does not exist. Build it before the test",
+            path.display()
+        )));
+    }
+
+    let mut command = Command::new(path);
+    command.args(&program.arguments).env_clear().envs(&program.environment);
+    let traced = Traced::launch(command)?;
+    let executable = traced.executable()?;
+    Ok((traced, executable))
+}
+
+fn check(program: &Program) -> io::Result<()> {
+    launch(program).map(drop)
+}
+
+fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
+    let (traced, executable) = launch(program)?;
+    let process =
+        Process::new(machine.clone(), machine.life(), Some(Own { executable, ..Own::default() }));
+
+    let kernel = Thread::of_kernel(&process);
+    let started = prepare(&kernel, program).and_then(|()| traced.start(&kernel));
+    let executed = Executed { process, _traced: traced };
+    match started {
+        Ok(()) => Ok(Box::new(executed)),
+        Err(synod_libc::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
+        Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
+    }
+}
+
+/// Opens the standard streams, and installs the files that the disk has never had.
+fn prepare(kernel: &Thread, program: &Program) -> Result {
+    kernel.add(Kind::Null, O_RDONLY)?;
+    kernel.add(Kind::Output(0), O_WRONLY)?;
+    kernel.add(Kind::Output(1), O_WRONLY)?;
+
+    let machine = kernel.machine();
+    let of_system = [
+        ("/etc/hosts", machine.system().hosts_file()),
+        ("/etc/hostname", format!("{}\n", machine.label())),
+        ("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n".to_owned()),
+        ("/etc/resolv.conf", String::new()),
+        ("/home/node/.profile", String::new()),
+    ];
+    let of_system = of_system.iter().map(|(path, text)| (Path::new(path), text.as_bytes()));
+    let of_test = program.files.iter().map(|(path, bytes)| (&**path, &**bytes));
+
+    for (path, bytes) in of_test.chain(of_system) {
+        let key = kernel.key(At(AT_FDCWD, path))?;
+        let disk = &mut machine.lock().disk;
+        if !disk.image.hides(&key) {
+            disk.adopt(&key, Some(bytes.to_vec()));
+            disk.has_event = false;
+        }
+    }
+    Ok(())
+}
+
+impl Runtime for Executed {
+    fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
+        let Input::Event(event) = input else { unreachable!("only closures have tasks") };
+        self.process.advance(passed);
+        event();
+        self.process.run()
+    }
+}
+
+/// The simulated threads return first, and never resume the real ones. Dropping the fields then kills those.
+impl Drop for Executed {
+    fn drop(&mut self) {
+        self.process.crash();
+        lock(&self.process.descriptors).close_all(true);
+        self.process.machine.clear();
+    }
+}

@@ -1,0 +1,85 @@
+//! A program that a node executes, and the lines that it prints.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fmt;
+use std::path::PathBuf;
+
+/// The whole environment, unless a test adds to it. Python would otherwise hold its output back.
+const ENVIRONMENT: [[&str; 2]; 5] = [
+    ["HOME", "/home/node"],
+    ["LANG", "C.UTF-8"],
+    ["PATH", "/usr/local/bin:/usr/bin:/bin"],
+    ["PYTHONUNBUFFERED", "1"],
+    ["TZ", "UTC"],
+];
+
+/// An executable file with its arguments, environment and files, for [`Test::programs`](crate::Test::programs).
+///
+/// ```
+/// let server = synod_test::Program::new("target/debug/store")
+///     .args(["--config", "store.toml"])
+///     .env("RUST_LOG", "info")
+///     .file("store.toml", "listen = '0.0.0.0:7000'");
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Program {
+    pub(crate) path: PathBuf,
+    pub(crate) arguments: Vec<OsString>,
+    pub(crate) environment: BTreeMap<OsString, OsString>,
+    pub(crate) files: BTreeMap<PathBuf, Vec<u8>>,
+}
+
+impl Program {
+    /// As in a shell, a name without a slash is looked up in the `PATH` of the test.
+    pub fn new(path: impl Into<PathBuf>) -> Self {
+        Self {
+            path: path.into(),
+            arguments: Vec::new(),
+            environment: ENVIRONMENT.map(|[name, value]| (name.into(), value.into())).into(),
+            files: BTreeMap::new(),
+        }
+    }
+
+    /// Adds one argument. No shell splits or expands it.
+    pub fn arg(self, argument: impl AsRef<OsStr>) -> Self {
+        self.args([argument])
+    }
+
+    /// Adds arguments.
+    pub fn args(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
+        self.arguments.extend(arguments.into_iter().map(|it| it.as_ref().to_owned()));
+        self
+    }
+
+    /// Sets a variable. A program inherits none from the test, because they would change its runs.
+    pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Self {
+        self.environment.insert(name.as_ref().to_owned(), value.as_ref().to_owned());
+        self
+    }
+
+    /// Puts a file on the node's disk before its first boot, with the directories above it. Later boots see what the
+    /// program has made of it.
+    pub fn file(mut self, path: impl Into<PathBuf>, contents: impl Into<Vec<u8>>) -> Self {
+        self.files.insert(path.into(), contents.into());
+        self
+    }
+}
+
+/// A line that a [`Program`] has written to its standard output or error. Each is a [record](crate::record), so an
+/// invariant over `&[Line]` sees those of all nodes in their order.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Line {
+    /// The number of the node.
+    pub node: usize,
+    /// The text, without its line break and without the codes for colours.
+    pub text: String,
+}
+
+impl fmt::Debug for Line {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "n{}: {:?}", self.node, self.text)
+    }
+}
