@@ -262,6 +262,8 @@ impl Trials<'_> {
                 ("horizon", json!(until)),
                 ("gst", json!("never")),
                 ("linger", json!("0s")),
+                // The reads that end a run would wait behind it for so long.
+                ("patience", json!("1ms")),
             ]);
         }
         let point = at_rate(self.point, rate, &changes)?;
