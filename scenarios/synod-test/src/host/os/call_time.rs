@@ -22,8 +22,8 @@ const BATCH_OF_CLOCK_READS: u64 = 1024;
 /// The pauses of a thread that never waits double up to this, so that it gets through the seconds of a run.
 pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(2);
 
-/// A wait for no time takes Linux's default timer slack.
-pub(super) const SHORTEST_WAIT: Duration = Duration::from_micros(50);
+/// By default, Linux ends a wait so much later than it was asked to.
+const TIMER_SLACK: Duration = Duration::from_micros(50);
 
 /// In half of the processes, one in so many writes is followed by a stall, of up to this part of the timescale.
 const STALL_ODDS: u64 = 16;
@@ -39,6 +39,11 @@ pub(super) struct Unpaid {
 }
 
 impl Thread {
+    /// How long a wait takes. Tests of closures count on exact times, so only their waits for no time get the slack.
+    pub(super) fn with_slack(&self, time: Duration) -> Duration {
+        if time.is_zero() || self.is_of_program() { time.saturating_add(TIMER_SLACK) } else { time }
+    }
+
     pub(super) fn count_call(&self) {
         self.count(&self.unpaid.calls, BATCH);
     }

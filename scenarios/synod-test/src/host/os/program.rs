@@ -12,7 +12,7 @@ use synod_libc::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 use super::console::{Console, is_panic};
 use super::futex::Futexes;
 use super::paths::Entry;
-use super::threads::{Thread, with_slack};
+use super::threads::Thread;
 use crate::host::lock;
 use crate::host::supervisor::Cause;
 use crate::{Line, record};
@@ -84,7 +84,7 @@ impl Programs for Thread {
     }
 
     fn wait_for_wake(&self, address: usize, timeout: Option<Duration>) -> Result {
-        self.queue_at(address, timeout.map(with_slack), || false)
+        self.queue_at(address, timeout.map(|time| self.with_slack(time)), || false)
     }
 
     fn terminate(&self, ending: Ending) {

@@ -13,7 +13,7 @@ use synod_libc::Error::{Errno, Real};
 use synod_libc::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
 use synod_libc::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
-use super::call_time::{SHORTEST_WAIT, Unpaid};
+use super::call_time::Unpaid;
 use super::process::{Phase, Process};
 use super::scheduler::Slot;
 use crate::host::machine::{Machine, draw, wait};
@@ -283,7 +283,7 @@ impl Threads for Thread {
                 Poll::Pending
             }
         };
-        match self.block_until_signal(Some(with_slack(time)), poll) {
+        match self.block_until_signal(Some(self.with_slack(time)), poll) {
             Err(Errno(ETIMEDOUT)) => Ok(()),
             result => result,
         }
@@ -295,7 +295,11 @@ impl Threads for Thread {
     }
 
     fn wait(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {
-        if self.is_kernel() { Err(Real) } else { self.wait_at(futex, timeout.map(with_slack)) }
+        if self.is_kernel() {
+            Err(Real)
+        } else {
+            self.wait_at(futex, timeout.map(|time| self.with_slack(time)))
+        }
     }
 
     fn wake(&self, address: usize, most: usize) -> Result<usize> {
@@ -354,8 +358,4 @@ impl Threads for Thread {
         self.process.scheduler.is_halted.store(true, Relaxed);
         self.stop()
     }
-}
-
-pub(super) const fn with_slack(time: Duration) -> Duration {
-    if time.is_zero() { SHORTEST_WAIT } else { time }
 }
