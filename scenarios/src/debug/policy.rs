@@ -1,8 +1,9 @@
 //! What a search may do to the code under test, and what it can see of it.
 
-use sim_core::fault::{Exit, Fault, FaultKind as Kind};
+use sim_core::fault::{Exit, Fault, FaultKind as Kind, When};
 use sim_core::simulation::Entry;
 use sim_core::target::Target;
+use sim_core::time::Duration;
 
 use crate::base::registry;
 use crate::load::point::Point;
@@ -95,7 +96,25 @@ impl Policy {
         } else {
             return Ok(());
         };
-        Err(format!("`{fault}` does not apply to closures: {reason}"))
+        Err(format!("`{fault}` does not apply to closures or programs: {reason}"))
+    }
+
+    /// The time before which no fault is drawn, because the nodes of a test are still setting themselves up.
+    pub(crate) fn start_up(&self, point: &Point) -> Duration {
+        if self.sees_inside {
+            return Duration::ZERO;
+        }
+        let config = serde_json::json!(point.simulation.config());
+        config["start_up"].as_str().and_then(|text| text.parse().ok()).unwrap_or_default()
+    }
+
+    /// The number of faults that may begin within that time.
+    pub(crate) fn early_faults(&self, point: &Point) -> usize {
+        let (start_up, faults) = (self.start_up(point), &point.simulation.setup().faults);
+        faults
+            .iter()
+            .filter(|spec| matches!(spec.when, When::At(range) if range.min < start_up))
+            .count()
     }
 
     /// The number of faults that never end and that no contract accounts for. Correct code may stall under them.

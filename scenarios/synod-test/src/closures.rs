@@ -198,6 +198,19 @@ impl Test {
         self
     }
 
+    /// Lets the nodes set themselves up for so long, before the first operation and the first drawn fault.
+    ///
+    /// A cluster that takes seconds to form would otherwise meet most faults before it has any data. Failures of the very
+    /// first boot are then not tested, but those of all later ones are.
+    pub fn start_up(mut self, time: Duration) -> Self {
+        assert!(
+            time <= Duration::from_secs(3_600),
+            "the start-up is {time:?}, but must be at most an hour"
+        );
+        self.system().start_up = Some(host::span(time));
+        self
+    }
+
     /// Gives each node a runtime with so many worker threads, as `#[tokio::main]` does. The seed then decides the order
     /// of the tasks that it spawns. By default, a node runs its tasks on one thread, in the order in which they were woken.
     pub fn workers(mut self, count: usize) -> Self {
@@ -295,6 +308,7 @@ pub(crate) fn search(
     }
     task.after_run = host::evidence::add_run;
     task.settings.splice(0..0, system.settings());
+    task.settings.extend(system.start_up.map(|time| format!("protocol.start_up={time}")));
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
     let found = testing::search(&task)?;

@@ -16,13 +16,14 @@ const MOST_LINES: usize = 70;
 const LAST_MESSAGES: usize = 12;
 const LAST_FILE_CALLS: usize = 12;
 const LAST_PRINTED_LINES: usize = 6;
-const FILE_CALLS: [&str; 6] =
-    [WRITES, "has synced", "creates", "removes", "sets the length", "cannot open"];
+const FILE_CALLS: [&str; 7] =
+    [WRITES, "renames", "has synced", "creates", "removes", "sets the length", "cannot open"];
 const WIDEST: usize = 160;
 
 /// How the lines of hosted code begin that a story counts, joins or leaves out first.
 pub(crate) const READS: &str = "reads from";
 pub(crate) const WRITES: &str = "writes to";
+pub(crate) const RESETS: &str = "resets a connection with";
 pub(crate) const PRINTS: &str = "prints:";
 pub(crate) const BEGINS: &str = "begins operation";
 
@@ -196,7 +197,9 @@ fn places(steps: &[Step]) -> Vec<Place> {
     }
 
     let is_message = |step: &Step| {
-        step.ends.is_some() || step.kind == StepKind::Timer || logged(step, READS).is_some()
+        step.ends.is_some()
+            || step.kind == StepKind::Timer
+            || [READS, RESETS].iter().any(|start| logged(step, start).is_some())
     };
     for at in (0..steps.len()).rev().filter(|at| is_message(&steps[*at])).skip(LAST_MESSAGES) {
         places[at] = Place::Dropped;

@@ -80,6 +80,8 @@ struct Base<'a> {
     is_whole: bool,
     /// The most writes and syncs of a run so far, if faults are aimed at those.
     disk_events: AtomicU64,
+    /// Times are drawn from 0, and then postponed by this.
+    start_up: Duration,
     timeout: Duration,
     patience: Duration,
 }
@@ -304,6 +306,7 @@ impl<'a> Base<'a> {
             only: None,
             is_whole: false,
             disk_events: AtomicU64::new(0),
+            start_up: Policy::of(point.entry).start_up(point),
             changes_members: point::build("", point::settings(&with_member), Vec::new()).is_ok(),
             // The liveness timeout is at least twenty of the longest timers.
             timeout: part(patience, 20).max(Duration::from_millis(1)),
@@ -343,7 +346,7 @@ impl<'a> Base<'a> {
             self.shorten(&mut document, &mut drawn, dice)
         } else {
             [
-                workload.start,
+                workload.start.saturating_sub(self.start_up),
                 part(workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start), 2),
             ]
         };
@@ -368,12 +371,24 @@ impl<'a> Base<'a> {
             ..self.stage(simulation)
         };
         let own = document["fault"].as_array().cloned().unwrap_or_default();
-        document["fault"] = json!([own, stage.schedule(turn, dice)].concat());
+        let mut schedule = stage.schedule(turn, dice);
+        for fault in &mut schedule {
+            self.postpone(fault, ["at", "until"]);
+        }
+        document["fault"] = json!([own, schedule].concat());
         (
             document,
             if is_short { SHORT } else { "drawn settings and faults, at full length" },
             drawn,
         )
+    }
+
+    fn postpone(&self, table: &mut Json, keys: [&str; 2]) {
+        for key in keys.into_iter().filter(|_| self.start_up > Duration::ZERO) {
+            if let Some(time) = table[key].as_str().and_then(|text| text.parse::<Duration>().ok()) {
+                table[key] = json!(self.start_up + time);
+            }
+        }
     }
 
     /// What can be drawn for the protocol with some settings, so far without a time for it.
@@ -539,6 +554,7 @@ impl<'a> Base<'a> {
             for (key, value) in keys {
                 document["workload"][key] = value;
             }
+            self.postpone(&mut document["workload"], ["start", "until"]);
         } else if dice.one_in(3) && self.point.simulation.premises().asked_within.is_none() {
             load.push(("ready_after", json!(format!("0ms..{span}"))));
         }
@@ -562,7 +578,7 @@ impl<'a> Base<'a> {
         let longest = span + (span + timeout * 3) * 2;
         let patience = self.patience + longest * 2;
         document["patience"] = time(patience);
-        document["horizon"] = json!(start + longest + patience * 2);
+        document["horizon"] = json!(self.start_up + start + longest + patience * 2);
         document["linger"] = time(self.point.simulation.setup().linger.min(timeout));
         document["gst"] = json!("auto");
         [start, span]

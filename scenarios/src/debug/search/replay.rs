@@ -206,15 +206,21 @@ impl Search<'_> {
     /// A test that has narrowed its faults no longer claims to survive the others.
     fn is_within_model(&self, saved: &Saved) -> bool {
         let Some(test) = &self.request.test else { return true };
+        let policy = Policy::of(saved.point.entry);
+        if policy.early_faults(&saved.point) > policy.early_faults(&self.request.scenario.points[0])
+        {
+            return false;
+        }
+
         let could_be_drawn = self.written_faults() == 0
-            && Policy::of(saved.point.entry).endless_faults(&saved.point) == 0
+            && policy.endless_faults(&saved.point) == 0
             && saved
                 .point
                 .simulation
                 .setup()
                 .faults
                 .iter()
-                .all(|spec| self.draws(Policy::of(saved.point.entry).name(&spec.fault)));
+                .all(|spec| self.draws(policy.name(&spec.fault)));
         could_be_drawn || saved.origin.faults.as_ref() == Some(&test.words)
     }
 

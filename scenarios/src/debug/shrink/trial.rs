@@ -119,6 +119,10 @@ impl Shrinker<'_> {
             return None;
         }
 
+        if self.policy.early_faults(&point) > self.policy.early_faults(self.task.point) {
+            return None;
+        }
+
         let most = match allow {
             Allow::Any => u64::MAX,
             Allow::About => self.best.events + self.best.events / 16,

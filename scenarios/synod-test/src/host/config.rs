@@ -23,6 +23,10 @@ pub(crate) struct Config {
     /// Whether clients make further operations after the last fault.
     #[schemars(extend("x-drawn" = false))]
     pub(super) calm_phase: bool,
+    /// The time before the first operation and the first drawn fault.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) start_up: Option<Duration>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -44,6 +48,7 @@ impl Default for Config {
             stale_pages: false,
             split_writes: true,
             calm_phase: true,
+            start_up: None,
         }
     }
 }

@@ -111,6 +111,9 @@ impl Evidence {
         if has_clients && recovered + self.unrecovered_runs == 0 {
             passed.evidence += "; no calm phase";
         }
+        if let Some(time) = system.start_up {
+            passed.evidence += &format!("; none drawn in the first {time}");
+        }
     }
 }
 

@@ -93,11 +93,12 @@ impl Operations {
     }
 
     pub(super) fn begin_calm(&mut self, ctx: &mut Context<'_, Hosted>) {
-        self.calm_since = Some(ctx.elapsed());
+        let since = ctx.elapsed().max(Time::ZERO + ctx.config().start_up.unwrap_or_default());
+        self.calm_since = Some(since);
         ctx.indicate(Note::Calm(Some(Uncompared(
             "a client has had no time for an operation".to_owned(),
         ))));
-        ctx.set_timer(Timer::Calm, calm_interval());
+        ctx.set_timer(Timer::Calm, since.since(ctx.elapsed()) + calm_interval());
     }
 
     /// Returns the next operation of the calm phase, if one is due.

@@ -152,9 +152,11 @@ impl Problem for Tested {
 
     fn workload(_: Cluster) -> Workload {
         let rate = format!("{:.3}/s", 5e3 / System::current().timescale().as_millis_f64());
+        let usual = Workload::open(1, rate.parse().expect("the timescale is bounded"));
         Workload {
             retry: Retry::Never,
-            ..Workload::open(1, rate.parse().expect("the timescale is bounded"))
+            start: System::current().start_up.unwrap_or(usual.start),
+            ..usual
         }
     }
 

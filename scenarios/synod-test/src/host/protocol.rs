@@ -28,6 +28,7 @@ use super::problem::{CALM, ENDED, Note, Op, Tested};
 use super::runtime::{Input, Runtime};
 use super::system::System;
 use super::{logs, span, tcp};
+use crate::story::RESETS;
 
 /// Where the search aims its crashes.
 const DISK: CoverageMark = CoverageMark {
@@ -125,10 +126,10 @@ impl Hosted {
         ctx.wait_for(DiskMark::PAST_DISK);
         let mut state = self.machine.lock();
         if std::mem::take(&mut state.disk.has_event) {
-            ctx.announce(DISK.reached());
+            self.announce(DISK.reached(), ctx);
         }
         if std::mem::take(&mut state.disk.is_before_sync) {
-            ctx.announce(BEFORE_SYNC);
+            self.announce(BEFORE_SYNC, ctx);
         }
         for receipt in state.disk.receipts.drain(..) {
             ctx.persist(receipt);
@@ -144,12 +145,19 @@ impl Hosted {
 
         let next = state.tcp.flush(|to, segment| ctx.send(to, Packet::Segment(segment)));
         for (peer, reason) in state.tcp.reset_peers.drain(..) {
-            ctx.log(format!(
-                "resets a connection with {}: {reason}",
-                self.machine.system().label(peer)
-            ));
+            ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
         }
         next
+    }
+
+    /// Tells the kernel of a moment at which a fault can be aimed. The start-up has none.
+    fn announce(&self, event: ProtocolEvent, ctx: &mut Context<'_, Self>) {
+        let mut run = self.machine.system().run();
+        run.has_started_up |=
+            ctx.config().start_up.is_none_or(|time| ctx.elapsed() >= Time::ZERO + time);
+        if run.has_started_up {
+            ctx.announce(event);
+        }
     }
 
     fn operate(&mut self, op: Op, ctx: &mut Context<'_, Self>) {
@@ -304,7 +312,7 @@ impl Protocol for Hosted {
     fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_, Self>) {
         let mut waiting = self.machine.lock().disk.set_durable(mark);
         if std::mem::take(&mut self.machine.lock().disk.has_event) {
-            ctx.announce(DISK.reached());
+            self.announce(DISK.reached(), ctx);
         }
         if !waiting.is_empty() {
             self.step(ctx, Input::Event(&mut || super::machine::wake(&mut waiting)));

@@ -46,6 +46,7 @@ pub(crate) struct System {
     pub(crate) clients: Vec<Box<dyn Fn() -> Client + Send + Sync>>,
     pub(crate) invariants: Vec<Invariant>,
     pub(crate) timescale: Option<Duration>,
+    pub(crate) start_up: Option<Duration>,
     /// What a correct wall clock shows at the start of a run, if not the kernel's time.
     pub(crate) date: Option<std::time::Duration>,
     /// Whether the test has turned the interception of libc off.
@@ -72,6 +73,7 @@ pub(crate) struct System {
 pub(super) struct Run {
     pub(super) seed: u64,
     pub(super) has_faults: bool,
+    pub(super) has_started_up: bool,
     /// The disks of the machines that have no power.
     pub(super) disks: BTreeMap<NodeId, Disk>,
     /// The connections that each machine had last, in a run with a story.

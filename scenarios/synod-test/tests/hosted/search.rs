@@ -166,3 +166,39 @@ fn a_failure_is_saved_before_it_is_shrunk() {
     std::fs::rename(folder().join("one-boot.toml"), folder().join("renamed.toml")).unwrap();
     fails(again.runs(0), &["A kept case", "renamed.toml"]);
 }
+
+#[test]
+fn nothing_happens_during_the_start_up() {
+    // Its first boot must not be interrupted, and a later one sees how far that has come.
+    let node = async |_| {
+        let is_first = !fs::try_exists("begun").await?;
+        if is_first {
+            fs::File::create("begun").await?.sync_all().await?;
+            tokio::time::sleep(Duration::from_secs(19)).await;
+            fs::File::create("done").await?.sync_all().await?;
+        }
+        record((is_first, fs::try_exists("done").await?));
+        Ok(())
+    };
+    let test = || {
+        fresh().nodes(1, node).always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
+    };
+    fails(test(), &["`whole` is violated"]);
+
+    let late = || test().start_up(Duration::from_secs(20));
+    late()
+        .clients(1, async |_| {
+            assert!(wall_clock() >= std::time::UNIX_EPOCH + Duration::from_secs(1_000_000_020));
+            Ok(())
+        })
+        .sometimes("a restart", |seen: &[(bool, bool)]| seen.len() > 1)
+        .run();
+
+    // Shrinking keeps a fault out of that time too.
+    fails(
+        late()
+            .faults("kill")
+            .always("one boot", |seen: &[(bool, bool)]| seen.iter().all(|it| it.0)),
+        &["[(true, true), (false, true)]", "kill n0 at 20"],
+    );
+}
