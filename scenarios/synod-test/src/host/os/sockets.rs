@@ -182,6 +182,9 @@ impl Sockets for Thread {
             return lock(&end.options).set(key, value);
         }
         let mut socket = description.socket()?;
+        if key[0] == SOL_IPV6 && socket.local.is_ipv4() {
+            return Err(Errno(ENOPROTOOPT));
+        }
         socket.options.set(key, value)?;
         socket.apply_options();
         Ok(())
