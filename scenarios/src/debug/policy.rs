@@ -99,6 +99,12 @@ impl Policy {
         Err(format!("`{fault}` does not apply to closures or programs: {reason}"))
     }
 
+    /// Whether its runs start real processes, so that only a few seeds can be tried.
+    pub(crate) fn is_slow(&self, point: &Point) -> bool {
+        point.simulation.slowness() > 1
+            || !self.sees_inside && serde_json::json!(point.simulation.config())["programs"] == true
+    }
+
     /// The time before which no fault is drawn, because the nodes of a test are still setting themselves up.
     pub(crate) fn start_up(&self, point: &Point) -> Duration {
         if self.sees_inside {

@@ -309,6 +309,7 @@ pub(crate) fn search(
     task.after_run = host::evidence::add_run;
     task.settings.splice(0..0, system.settings());
     task.settings.extend(system.start_up.map(|time| format!("protocol.start_up={time}")));
+    task.settings.extend(system.programs().next().map(|_| "protocol.programs=true".to_owned()));
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
     let found = testing::search(&task)?;

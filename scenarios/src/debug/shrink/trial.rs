@@ -232,7 +232,7 @@ impl Shrinker<'_> {
 
     /// The seed that fails, that of the task, and so many of those that might fail too.
     pub(super) fn seeds(&self, count: u64) -> impl Iterator<Item = u64> + '_ {
-        let is_slow = self.task.point.simulation.slowness() > 1;
+        let is_slow = self.policy.is_slow(self.task.point);
         let count = if is_slow { count.min(SEEDS_OF_A_PROGRAM) } else { count };
         let others = (0..self.task.others.len().min(count)).map(|at| self.task.others.get(at));
         let own = [self.best.seed, self.task.seed];

@@ -27,6 +27,10 @@ pub(crate) struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) start_up: Option<Duration>,
+    /// Whether some node executes a program.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    programs: Option<bool>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -49,6 +53,7 @@ impl Default for Config {
             split_writes: true,
             calm_phase: true,
             start_up: None,
+            programs: None,
         }
     }
 }

@@ -74,6 +74,8 @@ pub(super) struct Run {
     pub(super) seed: u64,
     pub(super) has_faults: bool,
     pub(super) has_started_up: bool,
+    /// Whether the end of some process has failed it.
+    pub(super) has_failed: bool,
     /// The disks of the machines that have no power.
     pub(super) disks: BTreeMap<NodeId, Disk>,
     /// The connections that each machine had last, in a run with a story.

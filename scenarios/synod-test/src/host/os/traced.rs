@@ -110,6 +110,11 @@ impl Runtime for Executed {
         let Input::Event(event) = input else { unreachable!("only closures have tasks") };
         self.process.advance(passed);
         event();
+
+        // The verdict stands, and the clients would keep the other programs busy until the liveness timeout.
+        if self.process.machine.system().run().has_failed {
+            return None;
+        }
         self.process.run()
     }
 }

@@ -75,6 +75,7 @@ impl Hosted {
         let sentence = format!("{} {text}", self.machine.label());
         if !has_supervisor || !self.machine.fate().excuses(cause) {
             system.seen().first_failure.get_or_insert_with(|| sentence.clone());
+            system.run().has_failed = true;
             return ctx.indicate(Note::Failure(sentence));
         }
 
