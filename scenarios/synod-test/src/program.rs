@@ -5,9 +5,12 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::path::PathBuf;
 
+/// An empty directory of the node. No real user has it, so it hides nothing.
+pub(crate) const HOME: &str = "/home/synod-node";
+
 /// The whole environment, unless a test adds to it. Python would otherwise hold its output back.
 const ENVIRONMENT: [[&str; 2]; 5] = [
-    ["HOME", "/home/node"],
+    ["HOME", HOME],
     ["LANG", "C.UTF-8"],
     ["PATH", "/usr/local/bin:/usr/bin:/bin"],
     ["PYTHONUNBUFFERED", "1"],
@@ -28,7 +31,8 @@ pub struct Program {
     pub(crate) path: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) environment: BTreeMap<OsString, OsString>,
-    pub(crate) files: BTreeMap<PathBuf, Vec<u8>>,
+    /// A directory has no contents.
+    pub(crate) files: BTreeMap<PathBuf, Option<Vec<u8>>>,
 }
 
 impl Program {
@@ -62,7 +66,13 @@ impl Program {
     /// Puts a file on the node's disk before its first boot, with the directories above it. Later boots see what the
     /// program has made of it.
     pub fn file(mut self, path: impl Into<PathBuf>, contents: impl Into<Vec<u8>>) -> Self {
-        self.files.insert(path.into(), contents.into());
+        self.files.insert(path.into(), Some(contents.into()));
+        self
+    }
+
+    /// The same for an empty directory. It hides a real one of that name, such as the data of an installed server.
+    pub fn directory(mut self, path: impl Into<PathBuf>) -> Self {
+        self.files.insert(path.into(), None);
         self
     }
 }

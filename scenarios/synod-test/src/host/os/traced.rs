@@ -14,12 +14,14 @@ use super::descriptors::Kind;
 use super::process::Process;
 use super::program::Own;
 use super::threads::Thread;
-use crate::Program;
 use crate::host::lock;
 use crate::host::machine::Machine;
 use crate::host::runtime::{Input, Runtime, Tracer};
+use crate::program::{HOME, Program};
 
 pub(in crate::host) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
+
+const HOSTS: &str = "/etc/hosts";
 
 struct Executed {
     process: Arc<Process>,
@@ -77,31 +79,28 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
     }
 }
 
-/// Opens the standard streams, and installs the files that the disk has never had.
+/// Opens the standard streams, and installs the files on a new disk.
 fn prepare(kernel: &Thread, program: &Program) -> Result {
     kernel.add(Kind::Null, O_RDONLY)?;
     kernel.add(Kind::Output(0), O_WRONLY)?;
     kernel.add(Kind::Output(1), O_WRONLY)?;
 
     let machine = kernel.machine();
-    let of_system = [
-        ("/etc/hosts", machine.system().hosts_file()),
-        ("/etc/hostname", format!("{}\n", machine.label())),
-        ("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n".to_owned()),
-        ("/etc/resolv.conf", String::new()),
-        ("/home/node/.profile", String::new()),
-    ];
-    let of_system = of_system.iter().map(|(path, text)| (Path::new(path), text.as_bytes()));
-    let of_test = program.files.iter().map(|(path, bytes)| (&**path, &**bytes));
-
-    for (path, bytes) in of_test.chain(of_system) {
-        let key = kernel.key(At(AT_FDCWD, path))?;
-        let disk = &mut machine.lock().disk;
-        if !disk.image.hides(&key) {
-            disk.adopt(&key, Some(bytes.to_vec()));
-            disk.has_event = false;
-        }
+    if machine.lock().disk.image.hides(Path::new(HOSTS)) {
+        return Ok(());
     }
+
+    let of_system = Program::new("")
+        .file(HOSTS, machine.system().hosts_file())
+        .file("/etc/hostname", format!("{}\n", machine.label()))
+        .file("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n")
+        .file("/etc/resolv.conf", "")
+        .directory(HOME);
+    for (path, contents) in of_system.files.iter().chain(&program.files) {
+        let key = kernel.key(At(AT_FDCWD, path))?;
+        machine.lock().disk.adopt(&key, contents.clone());
+    }
+    machine.lock().disk.has_event = false;
     Ok(())
 }
 
