@@ -237,7 +237,9 @@ fn places(steps: &[Step]) -> Vec<Place> {
 
 /// The line that a step has logged, if it begins with these words.
 fn logged<'a>(step: &'a Step, start: &str) -> Option<&'a str> {
-    step.what.strip_prefix("log: ").filter(|line| line.starts_with(start))
+    let line = step.what.strip_prefix("log: ")?;
+    let without_count = line.trim_start_matches(char::is_numeric).strip_prefix(" times: ");
+    without_count.unwrap_or(line).starts_with(start).then_some(line)
 }
 
 /// A read or a write, apart from its offset.
