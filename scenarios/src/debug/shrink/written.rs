@@ -127,7 +127,7 @@ fn seeds_of_test(point: &Point, first: u64) -> Seeds {
         outcome.verdict != Verdict::Inconclusive && outcome.metrics.ops_count != Measure::Value(0.0)
     };
     // Runs of a program are too slow to be tried.
-    let is_slow = Policy::of(point.entry).is_slow(&point);
+    let is_slow = Policy::of(point.entry).is_slow(point);
     let others = (first + 1..end).filter(|seed| is_slow || is_judged(seed));
     let seeds: Vec<u64> = [first].into_iter().chain(others).collect();
     if seeds.len() as u64 == SEEDS { Seeds::Range(first, end) } else { Seeds::List(seeds) }

@@ -58,7 +58,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 os.remove(path()?.at(), flags.int() & AT_REMOVEDIR != 0)?;
             }
             (SYS_linkat, [_, _, directory, to, ..]) => {
-                os.link(path()?.at(), to.path_in(directory.int())?.at())?
+                os.link(path()?.at(), to.path_in(directory.int())?.at())?;
             }
             (SYS_renameat2, [_, _, directory, to, flags, _])
                 if flags.0 as u32 & !RENAME_NOREPLACE == 0 =>

@@ -30,7 +30,7 @@ pub(crate) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 os.sleep(time.time()?.unwrap_or_default().saturating_sub(os.now(clock(id))))?;
             }
             (SYS_nanosleep, [time, left, ..]) | (SYS_clock_nanosleep, [_, _, time, left, ..]) => {
-                sleep(os, time, left)?
+                sleep(os, time, left)?;
             }
             (SYS_getrandom, [buffer, count, ..]) => {
                 return buffer.fill(count.0, &os.random(count.0));

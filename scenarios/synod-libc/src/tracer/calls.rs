@@ -73,13 +73,13 @@ impl Thread {
                 }
                 (SYS_pause, _) => os.sleep(Duration::MAX)?,
                 (SYS_kill, [process, signal, ..]) if is_own(process) || process.int() == 0 => {
-                    self.send(None, signal.int())?
+                    self.send(None, signal.int())?;
                 }
                 (SYS_tgkill, [process, thread, signal, ..]) if is_own(process) => {
-                    self.send(Some(thread.0 as u32), signal.int())?
+                    self.send(Some(thread.0 as u32), signal.int())?;
                 }
                 (SYS_tkill, [thread, signal, ..]) => {
-                    self.send(Some(thread.0 as u32), signal.int())?
+                    self.send(Some(thread.0 as u32), signal.int())?;
                 }
                 // A machine has no other process.
                 (SYS_kill | SYS_tgkill, _) => return Err(Errno(ESRCH)),

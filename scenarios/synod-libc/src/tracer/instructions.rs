@@ -67,7 +67,7 @@ fn features(leaf: u32, subleaf: u32) -> CpuidResult {
     match (leaf, subleaf) {
         (1, _) => (answer.ebx, answer.ecx) = (answer.ebx & 0x00ff_ffff, answer.ecx & !RDRAND),
         (7, 0) => {
-            (answer.ebx, answer.ecx) = (answer.ebx & !RDSEED_RTM_AND_HLE, answer.ecx & !RDPID)
+            (answer.ebx, answer.ecx) = (answer.ebx & !RDSEED_RTM_AND_HLE, answer.ecx & !RDPID);
         }
         (0x0b | 0x1f, _) => answer.edx = 0,
         (0x8000_001e, _) => (answer.eax, answer.ebx) = (0, answer.ebx & !0xff),

@@ -96,10 +96,10 @@ impl Programs for Thread {
                 self.halt(Cause::Panic, &format!("panicked and exited with status {status}"));
             }
             Ending::Exit(status) => {
-                self.halt(Cause::Error, &format!("exited with status {status}"))
+                self.halt(Cause::Error, &format!("exited with status {status}"));
             }
             Ending::Signal(signal) => {
-                self.halt(Cause::Panic, &format!("died of {}", signal_name(signal)))
+                self.halt(Cause::Panic, &format!("died of {}", signal_name(signal)));
             }
         }
     }
