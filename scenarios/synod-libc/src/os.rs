@@ -216,10 +216,10 @@ pub trait Sockets {
     fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)>;
     /// Ends one direction, or both.
     fn shut_down(&self, fd: Fd, how: i32) -> Result;
-    /// The address of this end.
-    fn local_address(&self, fd: Fd) -> Result<SocketAddr>;
+    /// The address of this end. The ends of a pair have none.
+    fn local_address(&self, fd: Fd) -> Result<Option<SocketAddr>>;
     /// The address of the other end.
-    fn peer_address(&self, fd: Fd) -> Result<SocketAddr>;
+    fn peer_address(&self, fd: Fd) -> Result<Option<SocketAddr>>;
     /// The value of an option, by its level and its name.
     fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>>;
     /// Sets an option.

@@ -26,11 +26,19 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
             (SYS_connect, [_, address, ..]) => os.connect(fd, address.address()?)?,
             (SYS_shutdown, [_, how, ..]) => os.shut_down(fd, how.int())?,
-            (SYS_getsockname, [_, address, length, ..]) => {
-                address.put_address(length, os.local_address(fd)?)?;
-            }
-            (SYS_getpeername, [_, address, length, ..]) => {
-                address.put_address(length, os.peer_address(fd)?)?;
+            (SYS_getsockname | SYS_getpeername, [_, address, length, ..]) => {
+                let name = if number == SYS_getsockname {
+                    os.local_address(fd)?
+                } else {
+                    os.peer_address(fd)?
+                };
+                if name.is_some() {
+                    address.put_address(length, name)?;
+                } else {
+                    let family = (AF_UNIX as sa_family_t).to_ne_bytes();
+                    address.fill(length.get::<socklen_t>()? as usize, &family)?;
+                    length.put(family.len() as socklen_t)?;
+                }
             }
             (SYS_setsockopt, [_, level, name, value, length, _]) => {
                 os.set_option(fd, [level.int(), name.int()], &value.slice(length.int() as usize)?)?;

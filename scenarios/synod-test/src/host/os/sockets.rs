@@ -15,10 +15,14 @@ use crate::host::stream::Stream;
 use crate::host::{hosts, lock};
 
 impl Description {
+    const fn is_of_pair(&self) -> bool {
+        matches!(&self.kind, Kind::Pipe(end) if end.socket_type.is_some())
+    }
+
     fn socket(&self) -> Result<std::sync::MutexGuard<'_, Socket>> {
         match &self.kind {
             Kind::Socket(socket) => Ok(lock(socket)),
-            Kind::Pipe(end) if end.socket_type.is_some() => {
+            _ if self.is_of_pair() => {
                 Err(Refused("which is not simulated for a pair of Unix sockets".to_owned()))
             }
             _ => Err(Errno(ENOTSOCK)),
@@ -154,13 +158,19 @@ impl Sockets for Thread {
         Ok(())
     }
 
-    fn local_address(&self, fd: Fd) -> Result<SocketAddr> {
-        Ok(self.description(fd)?.socket()?.local)
+    fn local_address(&self, fd: Fd) -> Result<Option<SocketAddr>> {
+        let description = self.description(fd)?;
+        if description.is_of_pair() { Ok(None) } else { Ok(Some(description.socket()?.local)) }
     }
 
-    fn peer_address(&self, fd: Fd) -> Result<SocketAddr> {
+    fn peer_address(&self, fd: Fd) -> Result<Option<SocketAddr>> {
         self.count_call();
-        self.description(fd)?.socket()?.peer_address()
+        let description = self.description(fd)?;
+        if description.is_of_pair() {
+            Ok(None)
+        } else {
+            description.socket()?.peer_address().map(Some)
+        }
     }
 
     fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>> {
