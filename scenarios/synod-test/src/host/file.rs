@@ -58,8 +58,10 @@ impl OpenFile {
 
     pub(crate) fn read(&self, start: u64, most: usize) -> Vec<u8> {
         let bytes = self.machine.lock().disk.image.contents(self.inode).read(start, most);
-        // Each read of a whole file ends with an empty one, which says nothing. Nor do the lookups of hosts.
-        if (!bytes.is_empty() || start == 0) && !self.path.starts_with("/etc") {
+        // Each read of a whole file ends with an empty one, which says nothing. Nor do the files of the system.
+        if (!bytes.is_empty() || start == 0)
+            && !["/etc", "/proc"].iter().any(|it| self.path.starts_with(it))
+        {
             tell(|| format!("{READS} {} {} at {start}", shown(&self.path), quoted(&bytes)));
         }
         bytes

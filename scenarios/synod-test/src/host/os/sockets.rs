@@ -49,6 +49,23 @@ impl Thread {
         self.transfer(description.is_blocking() && flags & MSG_DONTWAIT == 0, timeout, poll)
     }
 
+    /// Receives so many bytes of a stream, unless its end, a timeout or an error comes first.
+    fn receive_all(
+        &self,
+        fd: Fd,
+        count: usize,
+        flags: i32,
+    ) -> Result<(Vec<u8>, Option<SocketAddr>)> {
+        let (mut bytes, sender) = self.receive(fd, count, flags)?;
+        while bytes.len() < count
+            && let Ok((more, _)) = self.receive(fd, count - bytes.len(), flags)
+            && !more.is_empty()
+        {
+            bytes.extend(more);
+        }
+        Ok((bytes, sender))
+    }
+
     /// Under `SO_LINGER` this waits, even if the socket does not block.
     pub(super) fn close_socket(&self, socket: Mutex<Socket>) {
         let link = lock(&socket).link();
@@ -140,6 +157,12 @@ impl Sockets for Thread {
 
     fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)> {
         let (description, peeks) = (self.description(fd)?, flags & MSG_PEEK != 0);
+        if flags & MSG_WAITALL != 0
+            && !peeks
+            && self.option(fd, [SOL_SOCKET, SO_TYPE])? == SOCK_STREAM.to_ne_bytes()
+        {
+            return self.receive_all(fd, most, flags & !MSG_WAITALL);
+        }
         self.poll_socket(&description, flags, SO_RCVTIMEO, |cx| match &description.kind {
             Kind::Pipe(end) => end.poll_read(most, peeks, cx).map_ok(|bytes| (bytes, None)),
             _ => description

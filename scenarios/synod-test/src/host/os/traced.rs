@@ -95,6 +95,8 @@ fn prepare(kernel: &Thread, program: &Program) -> Result {
         .file("/etc/hostname", format!("{}\n", machine.label()))
         .file("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n")
         .file("/etc/resolv.conf", "")
+        // Node.js throws if it cannot read its use of memory here.
+        .file("/proc/self/stat", format!("1 (program) R{}\n", " 0".repeat(49)))
         .directory(HOME);
     for (path, contents) in of_system.files.iter().chain(&program.files) {
         let key = kernel.key(At(AT_FDCWD, path))?;

@@ -228,3 +228,18 @@ fn a_story_says_why_a_connection_is_reset() {
         &["n0  resets a connection with n1: it is closed with unread bytes"],
     );
 }
+
+#[test]
+fn a_listener_for_ipv6_alone_leaves_its_port_to_ipv4() {
+    completes(fresh(), async || {
+        let only = socket2::Socket::new(socket2::Domain::IPV6, socket2::Type::STREAM, None)?;
+        only.set_only_v6(true)?;
+        only.bind(&"[::]:80".parse::<std::net::SocketAddr>()?.into())?;
+        only.listen(1)?;
+        assert!(std::net::TcpStream::connect("n0:80").is_err());
+
+        let _other = std::net::TcpListener::bind("0.0.0.0:80")?;
+        std::net::TcpStream::connect("n0:80")?;
+        Ok(())
+    });
+}
