@@ -1,0 +1,117 @@
+//! Ordinary Rust programs, which do not fit into a closure.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use synod_test::{Line, Program, Test};
+
+use crate::client::test_of;
+use crate::{alone, case, fails, folder, fresh, output, repeats, store};
+
+#[test]
+fn a_tokio_binary_passes_and_repeats() {
+    let lines = repeats(|| test_of(store()).runs(10));
+    for side in ["heads", "tails"] {
+        assert!(lines.iter().any(|line| line.ends_with(side)));
+    }
+}
+
+#[test]
+#[ignore = "long: 2,000 runs of a process"]
+fn a_tokio_binary_repeats_a_thousand_seeds() {
+    assert!(repeats(|| test_of(store()).runs(1_000)).len() > 10_000);
+}
+
+#[test]
+fn a_missing_sync_is_found_shrunk_and_replayed() {
+    let test = || test_of(store().env("BUG", "no-sync")).shrink_for(Duration::MAX);
+    fails(
+        test(),
+        &[
+            "`linearizability` is violated",
+            "and shrunk to: 1 node; crash n0",
+            "has lost unsynced",
+            "n0  prints: starts with",
+        ],
+    );
+
+    let replay = |test: Test| test.keep_in(folder().join("kept")).runs(0).try_run();
+    assert!(replay(test()).unwrap_err().to_string().contains("A kept case"));
+    assert_eq!(replay(test_of(store())).unwrap().replayed, 1);
+}
+
+#[test]
+fn a_kill_loses_statics_but_not_unsynced_files() {
+    let test = |bug| test_of(store().env("BUG", bug)).faults("kill").runs(20);
+    fails(test("static").shrink_for(Duration::ZERO), &["`linearizability` is violated", "kill n0"]);
+    fresh(test("no-sync")).run();
+}
+
+#[test]
+fn each_boot_has_its_own_statics_and_environment() {
+    let is_own = |line: &Line| line.text == format!("id {}, request 0, sum 4950", line.node);
+    fresh(Test::new())
+        .programs(3, |id| case("globals").env("NODE_ID", id.to_string()))
+        .always("own state", move |lines: &[Line]| lines.iter().all(is_own))
+        .sometimes("a second boot", |lines: &[Line]| lines.len() > 3)
+        .runs(10)
+        .run();
+}
+
+#[test]
+fn a_program_that_loses_a_closure_is_restarted() {
+    let database = async |_| {
+        let listener = tokio::net::TcpListener::bind("0.0.0.0:7000").await?;
+        loop {
+            listener.accept().await?;
+        }
+    };
+    let test = fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(20);
+    let test = test.sometimes("it works", |lines: &[Line]| lines[0].text == "works");
+    assert!(test.try_run().unwrap().restarts > 0);
+}
+
+#[test]
+fn files_are_installed_once() {
+    let test = alone(case("files").file("conf/boots", "first").directory("src"))
+        .faults("crash=n0 at=1s for=1s");
+    assert_eq!(output(test)[..2], ["first", "first+"]);
+}
+
+#[test]
+fn entropy_follows_the_seed() {
+    assert_eq!(BTreeSet::from_iter(repeats(|| alone(case("entropy")).runs(5))).len(), 5);
+}
+
+#[test]
+fn a_spinning_thread_lets_time_pass_but_a_computation_does_not() {
+    assert!(repeats(|| alone(case("spin")))[1].starts_with("done after"));
+    assert_eq!(output(alone(case("compute")).runs(1))[0], "took 0ns");
+}
+
+#[test]
+fn an_end_without_a_fault_fails_with_the_output() {
+    fails(alone(case("unknown")), &["n0 exited with status 1", "no such case"]);
+    fails(alone(case("panic")), &["n0 panicked and exited with status 101", "    out of luck"]);
+    fails(alone(case("abort")), &["n0 died of SIGABRT"]);
+    fails(alone(case("overflow")), &["n0 died of SIGSEGV"]);
+    fails(alone(case("deadlock")), &["n0 is deadlocked"]);
+}
+
+#[test]
+fn what_cannot_run_fails_by_name() {
+    fails(alone(case("child")), &["n0 called `clone`, but child processes are not simulated"]);
+    fails(alone(Program::new("env").arg("true")), &["called `execve`", "Name `true` itself"]);
+    fails(alone(Program::new("no-such-server")), &["n0 cannot run `no-such-server`", "PATH"]);
+    fails(alone(Program::new("./server")), &["server does not exist"]);
+    fails(alone(store()).without_interception(), &["remove `without_interception`"]);
+}
+
+#[test]
+fn output_that_differs_between_runs_fails() {
+    let path = folder().join("changing");
+    std::fs::write(&path, "+").unwrap();
+    let test = alone(case("cat").arg(&path));
+    let change = move |lines: &[Line]| std::fs::write(&path, format!("{}+", lines[0].text)).is_ok();
+    fails(test.always("it changes", change), &["nondeterminism", "changing"]);
+}
