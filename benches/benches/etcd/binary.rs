@@ -17,8 +17,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 pub(super) const RATE: u32 = 50;
 const RUNS: u64 = 32;
 
-/// That of the preset's clients.
-const TIMEOUT: Duration = Duration::from_millis(500);
+/// A late answer ends an outage too. With slow disks, an ordinary one can take half a second.
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Members that started at the same instant would tick together, and split more votes than real ones.
 const STAGGERED: &str =
@@ -106,7 +106,7 @@ pub(super) fn outages(settings: &str, fault: &str, folder: &Path) -> TaskResult<
 
 /// A fault cannot aim at the leader of a program. So if `n0` does not lead, this asks the others to hand over to it.
 async fn is_first_leading() -> TaskResult<bool> {
-    let client = |member| Client { member, timeout: TIMEOUT };
+    let client = |member| Client { member, timeout: Duration::from_millis(500) };
     let status = client(0).post("maintenance/status", json!({})).await?;
     let id = &status["header"]["member_id"];
     if status["leader"] != *id {

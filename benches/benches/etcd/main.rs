@@ -39,7 +39,7 @@ fn main() -> TaskResult<ExitCode> {
     let only = env::args().skip(1).find(|word| !word.starts_with("--"));
 
     if only.as_deref() != Some("outages") {
-        for rate in [0, 5, binary::RATE] {
+        for rate in [0, 5] {
             println!(
                 "{rate} writes a second: {:.1} times as fast as real time",
                 binary::speed(rate, &folder)?
