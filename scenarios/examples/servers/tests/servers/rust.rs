@@ -43,7 +43,10 @@ fn a_missing_sync_is_found_shrunk_and_replayed() {
 #[test]
 fn a_kill_loses_statics_but_not_unsynced_files() {
     let test = |bug| test_of(store().env("BUG", bug)).faults("kill").runs(20);
-    fails(test("static").shrink_for(Duration::ZERO), &["`linearizability` is violated", "kill n0"]);
+    fails(
+        test("static").shrink_for(Duration::ZERO),
+        &["`linearizability` is violated", "kill {n0}"],
+    );
     fresh(test("no-sync")).run();
 }
 
