@@ -25,6 +25,7 @@ const FRAME_BYTES: usize = 512;
 const ARITHMETIC_FLAGS: u64 = 0xcd5;
 
 const PUSHF: u8 = 0x9c;
+const POPF: u8 = 0x9d;
 
 type Registers = [u64; size_of::<user_regs_struct>() / size_of::<u64>()];
 
@@ -76,9 +77,10 @@ fn find_cycle(tracee: &mut Tracee, vdso: &Vdso, most_steps: usize) -> Result<usi
 }
 
 fn step(tracee: &mut Tracee) -> Result<(), Probe> {
-    // These two would copy the flag for single steps, and so leave a mark of the probe.
+    // The first two would copy the flag for single steps, and so leave a mark of the probe. After the third, Linux would
+    // take that flag for the program's own, and never clear it.
     let instruction = tracee.instruction();
-    if instruction.starts_with(&SYSCALL) || instruction[0] == PUSHF {
+    if instruction.starts_with(&SYSCALL) || matches!(instruction[0], PUSHF | POPF) {
         return Err(Probe::Works);
     }
     match tracee.step() {

@@ -101,3 +101,13 @@ fn a_server_in_java_is_judged_rightly() {
         &Program::new("java").args(["-XX:-UsePerfData", "-cp"]).arg(folder()).arg("Store"),
     );
 }
+
+#[test]
+#[ignore = "long: needs a C compiler"]
+fn looking_for_a_loop_leaves_no_trap_behind() {
+    let program = folder().join("flags");
+    run(Command::new("cc")
+        .args(["-Wall", "-Wextra", "-Werror", "languages/flags.c", "-o"])
+        .arg(&program));
+    assert_eq!(output(alone(Program::new(program)))[0], "done");
+}
