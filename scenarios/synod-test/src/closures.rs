@@ -2,36 +2,14 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::io::Write as _;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, Once};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
-
-use scenarios::testing::{self, Task};
 
 use crate::host::invariant::{Invariant, Mode};
 use crate::host::{self, Hosted, Node, Op, System, TaskResult, linearizable, logs};
 use crate::program::Program;
-use crate::story::Style;
-use crate::test::{Passed, Test, conclude};
-use crate::watchdog::Watchdog;
-
-const UNSEEDED: &str = "tokio draws random numbers for `select!` and `watch`, and Synod can seed them only under a flag. \
-Add these lines to .cargo/config.toml (RUSTFLAGS, if set, replaces them):\n\n[build]\nrustflags = [\"--cfg\", \"tokio_unstable\"]";
-
-/// Why runs can differ although libc is intercepted.
-const CAUSES: &str = "The usual cause is a static or a captured variable that one run changes for the next: create such state \
-within the node, or initialise a constant one before the test. Addresses and the IDs of threads and tasks differ too, and so does what \
-is seeded by them: a HashMap of hashbrown or ahash, fastrand, and a tokio runtime that a node builds itself.";
-
-const OF_PROGRAMS: &str = "A program differs between runs if a real file or folder that it reads has changed, if it uses the \
-processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits for another thread.";
-
-const SECOND_BOOT: &str = "That depends on what an earlier boot or run has left in a static or a captured variable. All \
-nodes and runs share one process, so set a global logger or a `OnceLock` before the test, and create other state within the node.";
-
-const NOT_INTERCEPTED: &str = "synod-test intercepts libc only on 64-bit Linux with glibc. Here std::time, std::fs, std::net, threads \
-and entropy are real: bugs in their use are not found, and tokio::net does not start. synod_test::{fs, net} are simulated.";
+use crate::test::Test;
 
 impl Default for Test {
     fn default() -> Self {
@@ -246,115 +224,5 @@ impl Test {
     pub const fn blocked_after(mut self, limit: Duration) -> Self {
         self.blocked_after = limit;
         self
-    }
-}
-
-/// Waits for the other simulations of this process. A node that is suspended while it holds a static lock would block the
-/// nodes of another test at a moment that no seed decides.
-pub(crate) fn take_turn(system: &System) -> Option<MutexGuard<'static, ()>> {
-    static TURN: Mutex<()> = Mutex::new(());
-    system.intercepts().then(|| host::lock(&TURN))
-}
-
-/// Says once in a process what this build cannot check. The test harness would hold back an `eprintln!`.
-fn warn_of_limits(system: &System) {
-    static OF_PLATFORM: Once = Once::new();
-    static OF_FLAG: Once = Once::new();
-    let warn = |text: &str| _ = writeln!(std::io::stderr(), "note: {text}");
-
-    if !system.intercepts() && !system.is_portable {
-        OF_PLATFORM.call_once(|| warn(NOT_INTERCEPTED));
-    }
-    if !cfg!(tokio_unstable) && system.programs().count() < system.nodes.len() {
-        OF_FLAG.call_once(|| warn("without `--cfg tokio_unstable`, the choices of tokio's `select!` and `watch` do not repeat, and `workers` misses orders of tasks"));
-    }
-}
-
-/// A program that cannot start is no finding of a search.
-fn check_programs(system: &System) -> Result<(), String> {
-    for (node, program) in system.programs() {
-        if system.is_portable {
-            return Err("programs run only on the simulated Linux: remove `without_interception`"
-                .to_owned());
-        }
-        host::runtime::check(program).map_err(|reason| format!("n{node} {reason}"))?;
-    }
-    Ok(())
-}
-
-pub(crate) fn search(
-    mut system: System,
-    mut task: Task,
-    name: &str,
-    watchdog: Arc<Watchdog>,
-) -> Result<Passed, String> {
-    if system.nodes.is_empty() {
-        return Err("the test has no node: add .nodes(3, async |id| …)".to_owned());
-    }
-    if system.workers.is_some() && !system.intercepts() {
-        return Err("`workers` needs the interception of libc, and so Linux with glibc".to_owned());
-    }
-    check_programs(&system)?;
-    warn_of_limits(&system);
-    system.has_stalls =
-        task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
-    system.watchdog = watchdog;
-    system.directory =
-        std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
-    // A test that sets the number of its operations may count on it.
-    let is_count = |word: &String| word.trim_start_matches("workload.").starts_with("requests=");
-    if task.settings.iter().any(is_count) && !system.must_recover {
-        task.settings.insert(0, "calm_phase=false".to_owned());
-    }
-    task.after_run = host::evidence::add_run;
-    task.settings.splice(0..0, system.settings());
-    task.settings.extend(system.start_up.map(|time| format!("protocol.start_up={time}")));
-    task.settings.extend(system.programs().next().map(|_| "protocol.programs=true".to_owned()));
-    let (system, _subscribed) = (Arc::new(system), logs::subscribe());
-    system.install();
-    let found = testing::search(&task)?;
-    let first_failure = system.seen().first_failure.clone();
-    if let Some(failure) = first_failure.filter(|_| found.is_first_run_special) {
-        return Err(format!("{failure}\n\n{SECOND_BOOT}{}", system.notes()));
-    }
-
-    let mut style = Style {
-        is_shown: host::is_shown,
-        after_stall: System::idle_connections,
-        triggers: &[
-            ["on marked number", "at disk event"],
-            ["on prepared number", "at the start of sync"],
-            ["after at ", "after "],
-        ],
-        names: system.names.clone(),
-        has_clients: !system.clients.is_empty(),
-        ..Style::of_protocol(name)
-    };
-    if system.intercepts() {
-        CAUSES.clone_into(&mut style.causes);
-    }
-    if system.programs().next().is_some() {
-        style.causes = format!("{OF_PROGRAMS}\nOr it is a closure. {}", style.causes);
-    }
-    if !cfg!(tokio_unstable) {
-        style.causes += &format!("\nAlso, {UNSEEDED}");
-    }
-    logs::enable();
-    let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes())?;
-    system.seen().evidence.complete(&mut passed, &found, &system);
-    if let Some(line) = system.seen().first_printed_panic.as_ref() {
-        passed.warnings.push(format!("a program printed a panic ({line}). An invariant over `&[Line]` makes that a failure with a story"));
-    }
-    match system.unchecked() {
-        Some(reason) if passed.runs > 0 => {
-            Err(format!("in {} runs, {reason}{}", passed.runs, system.notes()))
-        }
-        _ => {
-            system.notes().lines().skip(1).for_each(|note| println!("{note}"));
-            if let Some(first) = &system.seen().first_restart {
-                println!("note: the first restart after an injected error: {first}");
-            }
-            Ok(passed)
-        }
     }
 }

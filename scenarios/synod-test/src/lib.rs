@@ -63,6 +63,8 @@ mod story;
 mod test;
 #[cfg(feature = "tokio")]
 mod closures;
+#[cfg(feature = "tokio")]
+mod search;
 
 #[cfg(feature = "tokio")]
 pub use host::{Op, TaskResult};

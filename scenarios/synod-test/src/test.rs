@@ -164,7 +164,7 @@ impl Test {
         self.task.first_seed = number(SEED_VARIABLE)?.unwrap_or(0);
 
         #[cfg(feature = "tokio")]
-        let _turn = self.system.as_ref().and_then(crate::closures::take_turn);
+        let _turn = self.system.as_ref().and_then(crate::search::take_turn);
         let (watchdog, limit) = (Arc::new(Watchdog::default()), self.blocked_after);
         let ((sender, results), watched) = (mpsc::channel(), Arc::clone(&watchdog));
         testing::spawn(self.task.entry, move || {
@@ -184,7 +184,7 @@ impl Test {
     fn search(self, name: &str, _watchdog: Arc<Watchdog>) -> Result<Passed, String> {
         #[cfg(feature = "tokio")]
         if let Some(system) = self.system {
-            return crate::closures::search(system, self.task, name, _watchdog);
+            return crate::search::search(system, self.task, name, _watchdog);
         }
         let found = testing::search(&self.task)?;
         conclude(&found, &story::Style::of_protocol(name))
