@@ -10,7 +10,10 @@ jobs:
   checks:
     runs-on: ubuntu-24.04
     # .ci/full installs the programs of its tests with apt-get, as root.
-    container: rust:1-bookworm
+    container:
+      image: rust:1-bookworm
+      # The tests of real binaries turn off the randomisation of addresses, which Docker's default profile forbids.
+      options: --security-opt seccomp=unconfined
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
