@@ -21,7 +21,7 @@ is seeded by them: a HashMap of hashbrown or ahash, fastrand, and a tokio runtim
 const OF_PROGRAMS: &str = "A program differs between runs if a real file or folder that it reads has changed, if it uses the \
 processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits for another thread.";
 
-const SECOND_BOOT: &str = "That depends on what an earlier boot or run has left in a static or a captured variable. All \
+const SECOND_BOOT: &str = "An earlier boot or run may have left something in a static or a captured variable. All \
 nodes and runs share one process, so set a global logger or a `OnceLock` before the test, and create other state within the node.";
 
 const NOT_INTERCEPTED: &str = "synod-test intercepts libc only on 64-bit Linux with glibc. Here std::time, std::fs, std::net, threads \
@@ -60,6 +60,14 @@ fn check_programs(system: &System) -> Result<(), String> {
     Ok(())
 }
 
+/// Why the runs of one seed may differ. A program has statics of its own, so the advice for closures comes second.
+fn causes(system: &System, of_closures: &str) -> String {
+    if system.programs().next().is_none() {
+        return of_closures.to_owned();
+    }
+    format!("{OF_PROGRAMS}\nOr it is a closure. {of_closures}")
+}
+
 pub(crate) fn search(
     mut system: System,
     mut task: Task,
@@ -93,7 +101,10 @@ pub(crate) fn search(
     let found = testing::search(&task)?;
     let first_failure = system.seen().first_failure.clone();
     if let Some(failure) = first_failure.filter(|_| found.is_first_run_special) {
-        return Err(format!("{failure}\n\n{SECOND_BOOT}{}", system.notes()));
+        let (causes, notes) = (causes(&system, SECOND_BOOT), system.notes());
+        return Err(format!(
+            "{failure}\n\nThis did not happen in each run of the same seed. {causes}{notes}"
+        ));
     }
 
     let mut style = Style {
@@ -109,10 +120,7 @@ pub(crate) fn search(
         ..Style::of_protocol(name)
     };
     if system.intercepts() {
-        CAUSES.clone_into(&mut style.causes);
-    }
-    if system.programs().next().is_some() {
-        style.causes = format!("{OF_PROGRAMS}\nOr it is a closure. {}", style.causes);
+        style.causes = causes(&system, CAUSES);
     }
     if !cfg!(tokio_unstable) {
         style.causes += &format!("\nAlso, {UNSEEDED}");

@@ -6,18 +6,26 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+const OF_CLOSURE: &str = "Virtual time passes only when all its tasks and threads wait, those of spawn_blocking too. Look for a \
+loop that never sleeps, or for a wait that is not simulated, such as for a spin lock or a lock of C code";
+
+const OF_PROGRAM: &str = "Its threads change only at system calls. Look for a long computation, or for a loop that counts its \
+rounds while it waits for another thread, and make that loop sleep or yield";
+
 #[derive(Default)]
 pub(crate) struct Watchdog {
     /// Rises when a node begins a step, and when it ends one. So it is odd while the node runs.
     steps: AtomicU64,
     node: Mutex<String>,
+    is_program: AtomicBool,
     has_given_up: AtomicBool,
 }
 
 impl Watchdog {
     #[cfg(feature = "tokio")]
-    pub(crate) fn watch<T>(&self, node: &str, step: impl FnOnce() -> T) -> T {
+    pub(crate) fn watch<T>(&self, node: &str, is_program: bool, step: impl FnOnce() -> T) -> T {
         node.clone_into(&mut self.node.lock().unwrap_or_else(PoisonError::into_inner));
+        self.is_program.store(is_program, Relaxed);
         self.steps.fetch_add(1, Relaxed);
         let result = step();
         self.steps.fetch_add(1, Relaxed);
@@ -44,10 +52,9 @@ impl Watchdog {
             }
         }
 
+        let advice = if self.is_program.load(Relaxed) { OF_PROGRAM } else { OF_CLOSURE };
         Err(format!(
-            "{} is blocked or spins: it has run for {limit:?} of real time. Virtual time passes only when all its tasks and \
-             threads wait, those of spawn_blocking too. Look for a loop that never sleeps, or for a wait that is not \
-             simulated, such as for a spin lock or a lock of C code; `blocked_after` raises the limit.",
+            "{} is blocked or spins: it has run for {limit:?} of real time. {advice}; `blocked_after` raises the limit.",
             self.node.lock().unwrap_or_else(PoisonError::into_inner)
         ))
     }

@@ -26,7 +26,7 @@ use super::machine::{Machine, Output, Packet};
 use super::operations::Operations;
 use super::problem::{CALM, ENDED, Note, Op, Tested};
 use super::runtime::{Input, Runtime};
-use super::system::System;
+use super::system::{Node, System};
 use super::{logs, span, tcp};
 use crate::story::RESETS;
 
@@ -109,7 +109,9 @@ impl Hosted {
                 return None;
             };
             let step = || self.machine.enter(|| runtime.step(passed, input));
-            let sleep = self.machine.system().watchdog.watch(self.machine.label(), step);
+            let system = self.machine.system();
+            let is_program = matches!(system.nodes.get(me.index()), Some(Node::Program(_)));
+            let sleep = system.watchdog.watch(self.machine.label(), is_program, step);
 
             // A node runs only in its own steps, and only a message can give it one.
             for (other, _) in all.iter().filter(|(_, runtime)| runtime.is_woken()) {

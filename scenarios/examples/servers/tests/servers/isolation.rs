@@ -80,7 +80,7 @@ fn no_process_outlives_a_panic_or_a_blocked_test() {
     let endless = case("count").args(["--mark", &mark]);
     fails(
         test().program("endless", endless).blocked_after(Duration::from_secs(1)),
-        &["is blocked or spins"],
+        &["n1 is blocked or spins", "a loop that counts its rounds"],
     );
     wait_until(|| marked(&mark) == 0);
 }

@@ -118,3 +118,18 @@ fn output_that_differs_between_runs_fails() {
     let change = move |lines: &[Line]| std::fs::write(&path, format!("{}+", lines[0].text)).is_ok();
     fails(test.always("it changes", change), &["nondeterminism", "changing"]);
 }
+
+#[test]
+fn a_failure_after_the_first_run_points_to_the_real_files() {
+    let path = folder().join("vanishing");
+    std::fs::write(&path, "text").unwrap();
+    let test = alone(case("cat").arg(&path));
+    let remove = move |_: &[Line]| {
+        _ = std::fs::remove_file(&path);
+        true
+    };
+    fails(
+        test.always("it vanishes", remove),
+        &["n0 exited with status 1", "same seed. A program differs between runs if a real file"],
+    );
+}

@@ -133,7 +133,8 @@ fn drop_runtime(machine: &Machine) {
         "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
         machine.label()
     );
-    machine.system().watchdog.watch(&label, || machine.enter(|| drop(runtime)));
+    // A program is killed without running again, so only a closure can block here.
+    machine.system().watchdog.watch(&label, false, || machine.enter(|| drop(runtime)));
 }
 
 /// The power fails, or the run ends.
