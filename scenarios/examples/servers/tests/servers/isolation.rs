@@ -2,12 +2,13 @@
 
 use std::io::ErrorKind;
 use std::net::TcpListener;
+use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use std::{env, fs, thread};
 
-use rustix::process::{Pid, Signal, kill_process};
-use synod_test::Line;
+use rustix::process::{Pid, Signal, geteuid, kill_process};
+use synod_test::{Line, Program};
 
 use crate::client::test_of;
 use crate::{alone, case, fails, folder, fresh, output, store};
@@ -17,8 +18,11 @@ const INNER: &str = "SERVERS_INNER";
 
 /// A command that runs this test alone. `None` within that.
 fn own_process() -> Option<Command> {
-    let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--exact", thread::current().name().unwrap()]).env(INNER, "1");
+    // This path also works for a user who cannot enter the folder of the build.
+    let mut command = Command::new("/proc/self/exe");
+    command
+        .args(["--include-ignored", "--exact", thread::current().name().unwrap()])
+        .env(INNER, "1");
     env::var_os(INNER).is_none().then_some(command)
 }
 
@@ -138,6 +142,25 @@ fn a_test_that_cannot_trace_fails_with_the_reason() {
     let result = command.env("SYNOD_REAL_THREADS", "1").output().unwrap();
     assert!(!result.status.success());
     assert!(String::from_utf8_lossy(&result.stdout).contains("SYNOD_REAL_THREADS must not be set"));
+}
+
+#[test]
+#[ignore = "long: needs a second user"]
+fn a_program_runs_without_root() {
+    const NOBODY: u32 = 65_534;
+    if let Some(mut command) = own_process() {
+        if geteuid().is_root() {
+            command.uid(NOBODY).gid(NOBODY);
+        }
+        let result = command.current_dir(env::temp_dir()).output().unwrap();
+        let text = String::from_utf8_lossy(&result.stdout);
+        return assert!(text.contains("ok. 1 passed"), "{text}");
+    }
+
+    assert!(!geteuid().is_root());
+    alone(Program::new("/bin/cat").arg("note").file("note", "text"))
+        .sometimes("it reads its file", |lines: &[Line]| lines[0].text == "text")
+        .run();
 }
 
 /// A process can have only one tracer.
