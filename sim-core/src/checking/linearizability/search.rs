@@ -112,6 +112,21 @@ impl<'a, 'h, S: SequentialSpec> Search<'a, 'h, S> {
         })
     }
 
+    /// Whether the call that was placed last has no answer, and this one would lead to the same state without it.
+    ///
+    /// The search also tries the order without it, which leaves it free to take place later. Otherwise the writes that
+    /// time out during an outage would be tried in all their subsets.
+    fn hides_last(&self, call: usize, state: &S::State) -> bool {
+        let Object { spec, calls, .. } = self.object;
+        let Some(last) = self.steps.last() else { return false };
+        if calls[last.call].answer.is_some() {
+            return false;
+        }
+
+        let result = calls[call].answer.map(|(_, result)| result);
+        spec.apply(&last.state, calls[call].op, result).as_ref() == Some(state)
+    }
+
     /// Places a call next, if its answer allows and the configuration is a new one.
     fn place(&mut self, call: usize) -> bool {
         let heard = self.object.calls[call].answer.map(|(_, result)| result);
@@ -121,6 +136,9 @@ impl<'a, 'h, S: SequentialSpec> Search<'a, 'h, S> {
         };
         // What nobody heard of and changes nothing might as well not have happened.
         if heard.is_none() && state == self.state || S::HAS_SHORT_CUTS && self.yields(call) {
+            return false;
+        }
+        if self.hides_last(call, &state) {
             return false;
         }
         self.placed.flip(call);

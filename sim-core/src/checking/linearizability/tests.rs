@@ -187,6 +187,20 @@ fn past_its_budget_a_search_is_inconclusive_and_within_it_is_not() {
 }
 
 #[test]
+fn the_unanswered_writes_of_an_outage_leave_no_verdict_open() {
+    // The initial value is written again, so that zones cannot decide it.
+    let mut history = vec![write(0, 1, 0), write(2, 3, 200)];
+    history.extend((1..=100).map(|value| lost(4, RegisterOp::Write(value))));
+    history.extend([read(5, 6, 200), write(7, 8, 201), read(9, 10, 70), read(11, 12, 30)]);
+    assert_eq!(check(&REGISTER, &history, 1_000), Verdict::Linearizable);
+
+    for stale in [0, 200, 70] {
+        let history = [history.clone(), vec![read(13, 14, stale)]].concat();
+        assert_eq!(violation(&REGISTER, &history).2, history.len() - 1);
+    }
+}
+
+#[test]
 fn a_violation_of_one_key_outweighs_a_search_that_gave_up_on_another() {
     let spec = ByKey::new(Queue::default());
     let mut history: Vec<_> = (0..8)
@@ -232,7 +246,8 @@ fn random<O, R>(case: u64, call: impl Fn([u64; 4]) -> (O, R)) -> Vec<Operation<O
         let draw = |index, bound| draw(case, 1 + 10 * which + index, bound);
         let invoked = draw(0, 10);
         let (call, result) = call([draw(1, 4), draw(2, 3), draw(3, 3), which as u64]);
-        match draw(4, 8) {
+        // In every third history, half of the calls get no answer.
+        match draw(4, if case.is_multiple_of(3) { 2 } else { 8 }) {
             0 => lost(invoked, call),
             _ => ok(invoked, invoked + draw(5, 4), call, result),
         }
@@ -342,6 +357,12 @@ fn search_zones_and_brute_force_agree_on_random_histories() {
             _ => (CasOp::CompareAndSwap { expected: a, new: b }, CasResult::Swapped(kind == 2)),
         });
         judge_three_ways(&CasRegister { initial: 0 }, &swaps, &mut tally);
+        let effects = random(case, |[kind, a, b, _]| {
+            let (a, b) = (a as u32, b as u32);
+            let all = [Effect::Finds(a), Effect::Misses(a), Effect::Writes(a), Effect::Swaps(a, b)];
+            (all[kind as usize], ())
+        });
+        judge_three_ways(&Numbered, &effects, &mut tally);
         let queue = random(case, |[kind, a, b, which]| match kind {
             0 | 1 => (QueueOp::Enqueue(which), QueueResult::Enqueued),
             _ => (QueueOp::Dequeue, QueueResult::Dequeued((b > 0).then_some(a))),

@@ -276,18 +276,30 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_history_that_is_too_hard_is_left_undecided() {
-        // Forty writes that overlap and that nobody answered: which of them took effect?
+    /// Forty writes overlap. A compare-and-set finds one of them, and a later read finds nothing.
+    fn forty_lost_writes(are_answered: bool) -> Vec<Event<Request, Indication>> {
         let set = Request::CompareAndSet { key: 7, expected: None };
         let mut history: Vec<_> = (0..40).map(|client| asks(op(client, 0), PUT)).collect();
         history.push(asks(op(40, 0), set));
         history.push(asks(op(41, 0), GET));
         history.push(reads(op(41, 0), None));
         history.push(hears(op(40, 0), Response::Swapped(false)));
+        if are_answered {
+            history.extend((0..40).map(|client| hears(op(client, 0), Response::Written)));
+        }
         history.push(asks(op(42, 0), GET));
         history.push(reads(op(42, 0), None));
-        let (found, undecided) = check(&history);
+        history
+    }
+
+    #[test]
+    fn unanswered_writes_hide_no_violation() {
+        assert_eq!(check(&forty_lost_writes(false)).0[0].0, LINEARIZABILITY);
+    }
+
+    #[test]
+    fn a_history_that_is_too_hard_is_left_undecided() {
+        let (found, undecided) = check(&forty_lost_writes(true));
         assert!(found.is_empty() && undecided, "{found:?}");
     }
 }

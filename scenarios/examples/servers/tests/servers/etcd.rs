@@ -40,7 +40,10 @@ fn cluster(flags: &[&str], has_serializable_reads: bool) -> Test {
 #[test]
 #[ignore = "long: needs etcd"]
 fn stock_etcd_is_linearizable_under_faults() {
-    fresh(cluster(&[], false)).faults("partition kill crash").runs(30).run();
+    let test = fresh(cluster(&[], false)).faults("partition kill crash").runs(30);
+    let passed = test.try_run().unwrap();
+    println!("{passed}");
+    assert_eq!(passed.undecided, 0);
 }
 
 #[test]
