@@ -49,8 +49,8 @@ mod watchdog;
 mod program;
 #[cfg(feature = "tokio")]
 #[cfg_attr(
-    not(all(target_os = "linux", target_env = "gnu")),
-    expect(dead_code, reason = "parts serve only libc")
+    not(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")),
+    expect(dead_code, reason = "parts serve only libc, or only programs")
 )]
 mod host;
 #[cfg(feature = "tokio")]
