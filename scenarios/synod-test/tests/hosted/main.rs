@@ -17,10 +17,10 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("synod-test").join(name)
 }
 
-/// A short test without kept cases.
+/// A short test without kept cases. No clock ends its shrinking, so that a busy machine gets the same story.
 fn fresh() -> Test {
     let _ = std::fs::remove_dir_all(folder());
-    Test::new().keep_in(folder()).runs(40)
+    Test::new().keep_in(folder()).runs(40).shrink_for(std::time::Duration::MAX)
 }
 
 /// The same without shrinking, which takes most of the time of a test that only looks for the cause of its failure.
