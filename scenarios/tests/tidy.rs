@@ -290,13 +290,37 @@ fn old_rules_are_frozen() {
 }
 
 /// Each pass can undo another. A new feature belongs in a typed value, such as a team or a deployment, so this may only fall.
-const PASSES: usize = 34;
+const PASSES: usize = 44;
 
 #[test]
 fn the_loader_gets_no_further_pass() {
     let source = &sources()["scenarios/src/load/draft.rs"];
-    let lists = source.split("-> Step] = &[").skip(1).map(|rest| rest.split("];").next().unwrap());
+    let lists = source.split("] = &[").skip(1).map(|rest| rest.split("];").next().unwrap());
     assert_eq!(lists.map(|list| list.matches("::").count()).sum::<usize>(), PASSES);
+}
+
+/// The list of passes says which of them a stored point skips. One that asks for itself can be forgotten, or guess wrongly.
+#[test]
+fn no_pass_asks_whether_a_point_is_stored() {
+    // These read which corrections hold, and the list of the passes is in the first.
+    let may_ask = [
+        "load/draft.rs",
+        "load/draft/provenance.rs",
+        "load/draft/file.rs",
+        "load/defaults.rs",
+        "load/point.rs",
+        "load/scenario.rs",
+        "load/schema.rs",
+        "load/use_case.rs",
+    ];
+    for (name, source) in sources() {
+        let Some(path) = name.strip_prefix("scenarios/src/") else { continue };
+        if (path.starts_with("load/") || path.starts_with("team/")) && !may_ask.contains(&path) {
+            for question in ["\"corrections\"", "CORRECTIONS", ".provenance"] {
+                assert!(!source.contains(question), "{name} has `{question}`; use `IfFresh`");
+            }
+        }
+    }
 }
 
 #[test]

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json};
+use sim_core::corrections::Correction;
 use sim_core::edition::Edition;
 use sim_core::settings::Settings;
 use sim_core::simulation::Entry;
@@ -126,4 +127,14 @@ impl Defaults {
 pub(crate) fn edition(root: &Settings) -> Option<Edition> {
     let written = root.get("edition").and_then(|written| written.read().ok());
     written.or_else(|| root.get("corrections").map(|_| Edition::V3))
+}
+
+/// Whether an edition is that of an earlier release.
+pub(crate) fn is_earlier(edition: Edition) -> bool {
+    edition < Edition::LATEST
+}
+
+/// Whether these are the corrections of an earlier release, which had fewer.
+pub(crate) fn are_earlier(corrections: &[Correction]) -> bool {
+    Correction::ALL.iter().any(|it| !corrections.contains(it))
 }

@@ -25,6 +25,7 @@ use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{items, splice, text_of};
 use crate::base::numbers::{spoken, spoken_range, times};
 use crate::load::data::settings_at;
+use crate::load::draft::provenance::Provenance;
 use crate::load::places::{self, PLACES};
 use crate::load::variant;
 use crate::load::{form, pace, regions};
@@ -39,6 +40,7 @@ pub(crate) use timing::Timing;
 /// All that was derived for one point.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Derived {
+    pub(crate) provenance: Provenance,
     pub(crate) assumed: Vec<Assumed>,
     /// What still acts of the example of a use case.
     pub(crate) inherited: Vec<Assumed>,
@@ -94,22 +96,40 @@ struct Derivation<'a> {
     assumed: Vec<Assumed>,
 }
 
-/// Fills in what a document leaves open. Mistakes in what it says are left to the readers of its sections.
-pub(crate) fn fill_in(root: &mut Settings, entry: &Entry, wrong: &mut Vec<Diagnostic>) -> Derived {
+/// Fills in the nodes, the network and the costs that a document leaves open. Mistakes in what it says are left to the
+/// readers of its sections.
+pub(crate) fn fill_in_cluster(
+    root: &mut Settings,
+    entry: &Entry,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<Assumed> {
     let mut derivation = Derivation { root, entry, assumed: Vec::new() };
     derivation.nodes();
     derivation.sizes();
     derivation.thinking();
-    wrong.extend(derivation.distances().err());
+    errors.extend(derivation.distances().err());
     derivation.machines();
     derivation.churn_first();
+    derivation.assumed
+}
+
+/// Fills in the pacing and the batches of a cluster. Also returns the views in a row that its leaders need.
+pub(crate) fn fill_in_pace(root: &mut Settings, entry: &Entry) -> (Vec<Assumed>, Option<u32>) {
+    let mut derivation = Derivation { root, entry, assumed: Vec::new() };
     let leader_views = derivation.pacing();
+    derivation.scale_batch();
+    (derivation.assumed, leader_views)
+}
+
+/// Fills in the load, the timeouts and the times of a cluster. Also returns what these times follow from.
+pub(crate) fn fill_in_load(root: &mut Settings, entry: &Entry) -> (Vec<Assumed>, Option<Timing>) {
+    let mut derivation = Derivation { root, entry, assumed: Vec::new() };
     derivation.curve();
     derivation.benchmark();
     derivation.load();
     derivation.timeouts();
     let timing = derivation.times();
-    Derived { assumed: derivation.assumed, timing, leader_views, ..Derived::default() }
+    (derivation.assumed, timing)
 }
 
 /// Fills in nothing but the nodes and their regions.

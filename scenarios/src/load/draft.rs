@@ -3,6 +3,7 @@
 //! Before them, `short_form` turns the words of a command line into `--set` and `--over`. After them,
 //! `point::build` reads the tree into a `Setup` and an experiment.
 
+pub(crate) mod provenance;
 pub(crate) mod file;
 pub(crate) mod scenario;
 pub(crate) mod point;
@@ -16,6 +17,8 @@ mod repair;
 
 use sim_core::settings::{Origin, Settings};
 
+use self::Pass::{Always, IfFresh};
+use self::provenance::Provenance;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::splice;
 use crate::base::error::Error;
@@ -47,24 +50,54 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
 ];
 
 /// The passes over each point, which has the values of its axes.
-const POINT: &[fn(&mut Draft<point::Context>) -> Step] = &[
-    point::choose_rules,
-    point::apply_first_defaults,
-    point::choose_protocol,
-    mechanism::complete_team,
-    point::expand_faults,
-    compared::match_sides,
-    team::give_team,
-    voters::read_voters,
-    point::apply_preset,
-    sites::deploy,
-    point::derive_settings,
-    team::arm_liars,
-    sites::assume_lag,
-    point::spread_keys,
-    point::let_clients_give_up,
-    point::schedule_faults,
+///
+/// A new assumption about a missing key must be `IfFresh`, or it changes what stored runs mean. The other passes read
+/// what is written, or fill in keys that every stored run has.
+const POINT: &[Pass] = &[
+    Always(point::choose_rules),
+    IfFresh(point::name_defaults),
+    Always(point::apply_first_defaults),
+    Always(point::choose_protocol),
+    Always(mechanism::complete_team),
+    Always(point::expand_faults),
+    Always(compared::match_sides),
+    Always(team::give_team),
+    IfFresh(team::assume_conduct),
+    Always(team::cast_roles),
+    Always(voters::read_voters),
+    Always(point::apply_preset),
+    Always(sites::deploy),
+    IfFresh(sites::assume_voters),
+    Always(sites::finish_deployment),
+    IfFresh(sites::place_clients),
+    Always(point::derive_cluster),
+    IfFresh(point::assume_pace),
+    Always(point::derive_load),
+    IfFresh(team::assume_victims),
+    Always(team::arm_liars),
+    IfFresh(sites::assume_lag),
+    IfFresh(point::spread_keys),
+    IfFresh(point::let_clients_give_up),
+    Always(point::schedule_faults),
 ];
+
+/// A pass over a point, and the points that it applies to.
+enum Pass {
+    Always(fn(&mut Draft<point::Context>) -> Step),
+    IfFresh(fn(&mut Draft<point::Context>) -> Step),
+}
+
+/// The passes over a point of this provenance, in their order.
+fn passes_of(provenance: Provenance) -> Vec<fn(&mut Draft<point::Context>) -> Step> {
+    let mut passes = Vec::new();
+    for pass in POINT {
+        match (pass, provenance) {
+            (Always(pass), _) | (IfFresh(pass), Provenance::Fresh) => passes.push(*pass),
+            (IfFresh(_), Provenance::Stored) => {}
+        }
+    }
+    passes
+}
 
 /// The result of a pass. An error ends the list; what lets it go on is added to [`Draft::errors`].
 type Step = Result<(), LayerError>;

@@ -34,13 +34,11 @@ pub(crate) fn default(
     entry: &Entry,
     sides: &[&Entry],
 ) -> Option<(&'static str, &'static str)> {
-    // A stored run has all its settings, so one without the key was made with clients on the larger side.
-    let is_stored = root.get("corrections").is_some();
     let are_on_network = match root.at("workload.clients_at").and_then(text_of) {
         Some(place) => place == "network",
         None => entry.about.is_service,
     };
-    if is_stored || !are_on_network || root.at(CLIENTS_REACH).is_some() {
+    if !are_on_network || root.at(CLIENTS_REACH).is_some() {
         return None;
     }
 

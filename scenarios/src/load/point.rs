@@ -29,7 +29,7 @@ use crate::base::values::section;
 pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
 use crate::load::data::DRAWN;
 pub use crate::load::defaults::DEFAULTS;
-use crate::load::defaults::{Change, Defaults};
+use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier};
 use crate::load::derived::Derived;
 use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
@@ -238,9 +238,7 @@ impl Point {
 
     /// Whether its runs follow the rules of an earlier release.
     pub(crate) fn has_earlier_rules(&self) -> bool {
-        let setup = self.simulation.setup();
-        let has_all = sim_core::corrections::Correction::ALL.iter().all(|it| setup.has(*it));
-        self.simulation.edition() < Edition::LATEST || !has_all
+        is_earlier(self.simulation.edition()) || are_earlier(&self.simulation.setup().corrections)
     }
 
     /// The resolved value of a swept setting; `None` if this point does not sweep it.

@@ -6,8 +6,7 @@ use sim_core::settings::{Origin, Settings};
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
-use super::give::give_all_a_turn;
-use super::{Case, NODES};
+use super::Case;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, items_mut, text_of};
 use crate::base::numbers::{spoken, times};
@@ -78,12 +77,8 @@ pub(crate) fn slowest_attempt(root: &Settings) -> Duration {
     all.into_iter().flatten().map(|range| range.max).max().unwrap_or_default()
 }
 
-/// Gives every agent of a use case a turn, and its fault the time of some steps.
-pub(super) fn fit_use_case(case: &mut Case<'_>) {
-    if let Some(nodes) = case.root.at(NODES).and_then(|it| it.read::<u16>().ok()) {
-        give_all_a_turn(case.root, case.entry, nodes.into());
-    }
-
+/// Gives the fault of a use case the time of some steps.
+pub(super) fn fit_faults(case: &mut Case<'_>) {
     let (word, calls, shortest) = FEW_STEPS;
     let lasts = (slowest_call(case.root) * calls).clamp(shortest, Duration::LONGEST);
     for fault in entry_mut(case.root, "fault").map(items_mut).unwrap_or_default() {
@@ -101,9 +96,6 @@ pub(super) fn describe_calls(case: &mut Case<'_>) {
     if entry.problem != "decision" && case.root.at(CALL_RETRIES).is_some() {
         let label = "remove this: other calls are repeated until they succeed";
         refuse(case, CALL_RETRIES, "only a voter can give up on a call".to_owned(), label);
-    }
-    if WITH_STEPS.contains(&entry.problem) {
-        choose_step(case, entry);
     }
 }
 
@@ -165,9 +157,10 @@ fn keeps_siblings(root: &Settings, entry: &Entry) -> bool {
     versions.map_or(is_plain, |versions| versions == "vector")
 }
 
-fn choose_step(case: &mut Case<'_>, entry: &Entry) {
-    // A stored run has all its settings, also those that its step does not use.
-    if case.root.get("corrections").is_some() {
+/// Chooses the step of agents that think, and refuses the keys that it would ignore. A stored run has those keys too.
+pub(super) fn choose_step(case: &mut Case<'_>) {
+    let entry = case.entry;
+    if !WITH_STEPS.contains(&entry.problem) {
         return;
     }
     let mut paths = OF_REQUESTS.iter().map(|key| format!("workload.{key}"));

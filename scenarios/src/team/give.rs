@@ -41,7 +41,6 @@ pub(super) fn seat(team: &Team, case: &mut Case<'_>) -> Result<(), Vec<Diagnosti
     fold_case(case.root);
 
     let Some(origin) = named_at else { return Ok(()) };
-    give_all_a_turn(case.root, entry, own.len());
     admit_opinions(case, entry);
     refuse_strangers(case, &case.names.clone());
     // What the team said is in the other settings now, and the document may be read again.
@@ -102,11 +101,18 @@ pub(super) fn as_lists(root: &mut Settings, entry: &Entry) {
 }
 
 /// Where a service has fewer clients than agents, those that `thinking` lists take turns. One time for all must not
-/// leave out the others. A stored run keeps the turns that it had.
-pub(crate) fn give_all_a_turn(root: &mut Settings, entry: &Entry, agents: usize) {
-    if !entry.about.is_service || root.get("corrections").is_some() {
+/// leave out the others.
+pub(super) fn give_all_a_turn(team: &Team, case: &mut Case<'_>) {
+    if !case.entry.about.is_service {
         return;
     }
+    let root = &mut *case.root;
+    let nodes = root.at(NODES).and_then(|it| it.read::<u16>().ok());
+    let agents = match nodes {
+        Some(nodes) if case.is_use_case => usize::from(nodes),
+        _ if root.get(TEAM).is_some() => team.agents.len(),
+        _ => return,
+    };
     if let Some(Value::List(times)) = at_mut(root, "workload.thinking").map(|it| &mut it.value)
         && times.len() < agents
     {

@@ -99,23 +99,30 @@ fn asks_for_half(case: &Case<'_>) -> bool {
     case.derives && case.root.at(AGAINST).and_then(text_of) == Some(HALF)
 }
 
-/// Whether open victims are chosen. Stored runs and saved cases have the kernel's default, the odd nodes.
-fn is_new(case: &Case<'_>) -> bool {
-    case.derives && case.root.get("corrections").is_none()
+/// Saved cases and earlier files have no team in this sense: their liars are drawn, and deceive the odd nodes.
+fn is_of_team(case: &Case<'_>) -> bool {
+    case.derives && (case.is_use_case || case.root.get(TEAM).is_some())
 }
 
-fn is_of_team(case: &Case<'_>) -> bool {
-    is_new(case) && (case.is_use_case || case.root.get(TEAM).is_some())
+/// Chooses the liars of a team that decides, where they would otherwise be drawn.
+pub(super) fn choose_in_team(team: &Team, case: &mut Case<'_>) {
+    if is_of_team(case) && case.entry.problem == "decision" {
+        choose(Lie::all(case.root), team, case);
+    }
+}
+
+/// Chooses the liars whose attack works only if they are known.
+pub(super) fn choose_required(team: &Team, case: &mut Case<'_>) {
+    let mut lies = Lie::all(case.root);
+    lies.retain(|lie| lie.strategy == WRONG || asks_for_half(case));
+    choose(lies, team, case);
 }
 
 /// Replaces a number of liars by the agents with the most weight and competence, and among equals by the last ones.
-/// Their victims can be chosen only if they are known.
-pub(super) fn choose(team: &Team, case: &mut Case<'_>) {
+fn choose(lies: Vec<Lie>, team: &Team, case: &mut Case<'_>) {
     let is_vote = case.entry.problem == "decision";
-    for lie in Lie::all(case.root) {
-        let must_be_known =
-            lie.strategy == WRONG || asks_for_half(case) || is_of_team(case) && is_vote;
-        let (&[Target::Random(count)], true) = (&lie.targets[..], must_be_known) else { continue };
+    for lie in lies {
+        let [Target::Random(count)] = lie.targets[..] else { continue };
         let Some(mut candidates) = honest(case.root).filter(|all| all.len() >= count as usize)
         else {
             continue;
@@ -137,12 +144,28 @@ pub(super) fn choose(team: &Team, case: &mut Case<'_>) {
     }
 }
 
-/// Completes the attacks, once the number of nodes and the collector are known.
+/// Chooses open victims, once the number of nodes and the collector are known. The kernel's default is the odd nodes.
+pub(crate) fn assume_victims(case: &mut Case<'_>) {
+    if !case.derives || Lie::all(case.root).is_empty() {
+        return;
+    }
+
+    // Victims can be chosen only if the liars are known, and the number of nodes may have been open until now.
+    let team = Team::read(case.root, case.entry, &mut Vec::new());
+    choose_in_team(&team, case);
+    choose_required(&team, case);
+
+    let mut dividing = Lie::all(case.root);
+    dividing.retain(|lie| lie.divides() && !lie.targets.is_empty());
+    choose_victims(&dividing, case);
+}
+
+/// Writes the attacks that a document asks for as the kernel takes them.
 pub(crate) fn arm(case: &mut Case<'_>) {
     if !Lie::all(case.root).is_empty() {
-        choose(&Team::read(case.root, case.entry, &mut Vec::new()), case);
+        choose_required(&Team::read(case.root, case.entry, &mut Vec::new()), case);
     }
-    choose_victims(case);
+    choose_victims(&[], case);
     mislead(case);
 }
 
@@ -159,11 +182,10 @@ fn counter(case: &Case<'_>) -> Option<NodeId> {
 }
 
 /// Liars that tell half of the honest nodes one thing and the rest another can split them at any size.
-fn choose_victims(case: &mut Case<'_>) {
+///
+/// This resolves the request for such a half, and gives victims to the `dividing` lies that have none.
+fn choose_victims(dividing: &[Lie], case: &mut Case<'_>) {
     let lies = Lie::all(case.root);
-    let dividing = Vec::from_iter(
-        lies.iter().filter(|lie| is_new(case) && lie.divides() && !lie.targets.is_empty()),
-    );
     if dividing.is_empty() && !asks_for_half(case) {
         return;
     }

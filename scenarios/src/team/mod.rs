@@ -60,13 +60,13 @@ pub(crate) fn is_open(root: &Settings, path: &str) -> bool {
     root.at(path).is_none_or(|it| it.origin == Origin(0))
 }
 
-/// Gives the team of a case to its protocol.
+/// Gives the team of a case to its protocol, and returns it.
 ///
 /// `fit_example` adapts a built-in example. It needs the agents' lists, and what it leaves decides their calls and roles.
 pub(crate) fn give(
     case: &mut Case<'_>,
     fit_example: impl FnOnce(&mut Settings),
-) -> Result<(), Vec<Diagnostic>> {
+) -> Result<Team, Vec<Diagnostic>> {
     give::as_lists(case.root, case.entry);
     panel::seat_panel(case)?;
     let team = Team::read(case.root, case.entry, case.errors);
@@ -76,9 +76,20 @@ pub(crate) fn give(
     providers::describe(&team, case);
     calls::describe_calls(case);
     if case.is_use_case {
-        calls::fit_use_case(case);
+        calls::fit_faults(case);
     }
-    liars::choose(&team, case);
+    Ok(team)
+}
+
+/// Chooses what a case leaves open about its agents: who takes a turn, what a step is, and which of them lie.
+pub(crate) fn assume_conduct(team: &Team, case: &mut Case<'_>) {
+    give::give_all_a_turn(team, case);
+    calls::choose_step(case);
+    liars::choose_in_team(team, case);
+}
+
+/// Names the agents that the words for a role stand for.
+pub(crate) fn cast_roles(team: &Team, case: &mut Case<'_>) {
+    liars::choose_required(team, case);
     roles::assign_roles(case);
-    Ok(())
 }

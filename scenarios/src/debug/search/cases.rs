@@ -14,6 +14,7 @@ use super::dice::{Dice, part, time};
 use super::faults::Stage;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{expected_at, judged};
+use crate::load::draft::provenance::Provenance;
 use crate::load::draw::Draw;
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
@@ -275,7 +276,8 @@ impl<'a> Base<'a> {
         let written = point.document();
         let mut document = point.resolved();
         // Partitions are drawn, so the clients stand where they would if the scenario had one.
-        if written.at(PLACEMENT).is_none()
+        if point.derived.provenance == Provenance::Fresh
+            && written.at(PLACEMENT).is_none()
             && let Some((rule, _)) = placement::default(&written, point.entry, &[])
         {
             set(&mut document, PLACEMENT, json!(rule));

@@ -49,6 +49,22 @@ impl Derivation<'_> {
         self.read("workload.client_batch").unwrap_or(1).max(1)
     }
 
+    /// By default a proposal has room for as many operations as without client batches. A curve derives its own size.
+    pub(super) fn scale_batch(&mut self) {
+        let is_default = self.root.at("protocol.batch").is_none_or(|it| it.origin == Origin(0));
+        let is_measured = self.entry.metrics.contains(&steady::THROUGHPUT.metric);
+        if self.client_batch() == 1 || !is_default || !is_measured || curve::is_asked(self.root) {
+            return;
+        }
+
+        let nodes = self.read("protocol.nodes").filter(|it| (1..=MAX_NODES).contains(it));
+        let Some(trial) = nodes.and_then(|nodes| self.trial(nodes)) else { return };
+        let Some(operations) = json!(trial.config())["batch"].as_u64() else { return };
+        let batch = operations * u64::from(self.client_batch());
+        take_at(self.root, "protocol.batch");
+        self.assume("protocol.batch", json!(batch), "", "from client_batch");
+    }
+
     /// What holds for every benchmark, whether it is a curve, a comparison or a sweep.
     pub(super) fn benchmark(&mut self) {
         let is_set = |path: &str, value: &str| self.root.at(path).and_then(text_of) == Some(value);
@@ -88,15 +104,6 @@ impl Derivation<'_> {
         // These defaults can decide a ranking. A curve names them below its table.
         let mut named = Vec::new();
         if let Some(batch) = json!(trial.config())["batch"].as_u64() {
-            let is_default = self.root.at("protocol.batch").is_none_or(|it| it.origin == Origin(0))
-                && !curve::is_asked(self.root)
-                && !self.has("corrections");
-            // By default a proposal has room for as many operations as without client batches.
-            let batch = batch * u64::from(if is_default { self.client_batch() } else { 1 });
-            if is_default && self.client_batch() > 1 {
-                take_at(self.root, "protocol.batch");
-                self.assume("protocol.batch", json!(batch), "", "from client_batch");
-            }
             named.push(("protocol.batch", format!("batches of up to {batch}")));
         }
         if schemas(self.entry).contains_key("submit") && !is_spread {

@@ -38,8 +38,7 @@ impl Derivation<'_> {
     /// Applies and names the pacing. Returns the views in a row that the protocol asks for; `None` if it has no pacemaker.
     pub(super) fn pacing(&mut self) -> Option<u32> {
         let nodes = self.read("protocol.nodes").filter(|nodes| (1..=MAX_NODES).contains(nodes))?;
-        // A stored run has all its settings.
-        if !schemas(self.entry).contains_key("timeout_factor") || self.has("corrections") {
+        if !schemas(self.entry).contains_key("timeout_factor") {
             return None;
         }
         let own = self.trial(nodes)?.pacing()?;

@@ -9,9 +9,10 @@ use std::path::Path;
 use serde_json::json;
 use sim_core::settings::{Field, Origin, Settings, Value};
 
+use super::provenance::CORRECTIONS;
 use super::{Draft, FILE, LayerError, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{merge, take};
+use crate::base::document::{entry_mut, merge, take};
 use crate::base::setting_names::{short_setting, stored, unify};
 use crate::base::sources::Sources;
 use crate::load::catalog::{self, Find, Found};
@@ -64,10 +65,17 @@ pub fn extended(
     Ok(Draft::run(root, context, FILE)?.root)
 }
 
-/// What the first two releases shrank keeps its meaning, although it has no key that names their rules.
+/// A saved case of the first four releases is a stored run, although it leaves out its defaults. Those of the first two
+/// even lack the key that names their rules.
 pub(super) fn pin_rules_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
+    let is_saved_case = draft.context.found.text.lines().any(|it| it.starts_with("# Shrunk from "));
+    if is_saved_case && let Some(corrections) = entry_mut(&mut draft.root, CORRECTIONS) {
+        // As if Synod had set it, which is what makes the points of this file stored.
+        corrections.origin = Origin(0);
+    }
+
     let Some(release) = release_of_header(&draft.context.found.text) else { return Ok(()) };
-    draft.set_default("corrections", &json!([]));
+    draft.set_default(CORRECTIONS, &json!([]));
     if release == 1 {
         draft.set_default("defaults", &json!(1));
     }
@@ -120,7 +128,7 @@ pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
 
 pub(super) fn read_data_files(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { found, sources, find, .. } = &mut draft.context;
-    if let Some(corrections) = draft.root.get("corrections") {
+    if let Some(corrections) = draft.root.get(CORRECTIONS) {
         let is_whole = |it| crate::base::document::text_of(it) == Some("whole-files");
         sources.reads_as_stored |= !crate::base::document::items(corrections).iter().any(is_whole);
     }

@@ -7,7 +7,8 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::{Draft, LayerError, POINT, Step, sites};
+use super::provenance::Provenance;
+use super::{Draft, LayerError, Step, passes_of, sites};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, text_of};
 use crate::base::numbers::spoken;
@@ -19,6 +20,7 @@ use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
 use crate::load::{form, identity, presets, program, variant};
 use crate::systems::server_file::ServerFile;
+use crate::team::Team;
 
 /// What the passes over a point find out.
 pub(crate) struct Context {
@@ -37,6 +39,8 @@ pub(crate) struct Context {
     pub(crate) answers: Option<Answers>,
     /// The paths that flags of a system have set, each with the name of its flag.
     pub(crate) flags: Vec<[String; 2]>,
+    /// Its agents as they were written. Once they are seated, the document has only their names.
+    pub(super) team: Team,
 }
 
 impl Draft<Context> {
@@ -63,51 +67,60 @@ pub(super) const RATE_OF_LONG_RUNS: &str = "10/s";
 
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
-    let (defaults, edition) = (Defaults(DEFAULTS), Edition::LATEST);
+    let provenance = Provenance::of(&root);
     let context = Context {
-        defaults,
-        edition,
+        defaults: implied_defaults(&root, provenance),
+        edition: Edition::LATEST,
         entry: None,
-        derived: Derived::default(),
+        derived: Derived { provenance, ..Derived::default() },
         answers: None,
         has_preset: false,
         written: serde_json::Value::Null,
         flags: Vec::new(),
+        team: Team::default(),
     };
-    Draft::run(root, context, POINT).map_err(|error| match error {
+    Draft::run(root, context, &passes_of(provenance)).map_err(|error| match error {
         LayerError::Wrong(errors) => errors,
         LayerError::Error(error) => vec![Diagnostic::new("E0900", error.to_string(), Origin(0))],
     })
 }
 
-/// Chooses the version of the defaults and the edition.
+/// The version of the defaults of a document that names none.
+fn implied_defaults(root: &Settings, provenance: Provenance) -> Defaults {
+    // The earlier defaults need both keys, so a file that lacks one was not written for them.
+    // Nor was a mechanism, which gets them from its user.
+    let is_long_form = root.get("horizon").is_some()
+        && root.at("protocol.nodes").is_some()
+        && root.get(crate::load::mechanism::KEY).is_none();
+    Defaults(if is_long_form || provenance == Provenance::Stored { DEFAULTS } else { NEWEST })
+}
+
+/// Reads the version of the defaults and the edition.
 pub(super) fn choose_rules(draft: &mut Draft<Context>) -> Step {
     let Draft { root, errors, context } = draft;
-    let is_stored = root.get("corrections").is_some();
     section::<Edition>(root, "edition", errors);
     context.edition = edition(root).unwrap_or(Edition::LATEST);
 
-    // The earlier defaults need both keys, so a file that lacks one was not written for them.
-    // Nor was a mechanism, which gets them from its user.
-    let is_complete = root.get("horizon").is_some()
-        && root.at("protocol.nodes").is_some()
-        && root.get(crate::load::mechanism::KEY).is_none();
-    let written = section(root, "defaults", errors);
-    let version = written.unwrap_or(if is_complete || is_stored { DEFAULTS } else { NEWEST });
+    let Some(version) = section(root, "defaults", errors) else { return Ok(()) };
     context.defaults = Defaults(version);
     if !(1..=NEWEST).contains(&version) {
         let origin = root.get("defaults").map_or(Origin(0), |written| written.origin);
         let error = Diagnostic::new("E0302", "invalid value for `defaults`", origin);
         errors.push(error.label(format!("a version of the defaults, from 1 to {NEWEST}")));
     }
-    if written.is_none() && is_complete && !is_stored {
+    Ok(())
+}
+
+/// Says that the form of a file has chosen its defaults, since its author may not know.
+pub(super) fn name_defaults(draft: &mut Draft<Context>) -> Step {
+    if draft.root.get("defaults").is_none() && draft.context.defaults == Defaults(DEFAULTS) {
         let words = format!(
             "defaults = {DEFAULTS}, since `nodes` stands under [protocol]; defaults = {NEWEST} adds varying \
              delays, CPU time and fsync"
         );
         let assumed =
             Assumed { path: "defaults".to_owned(), words, reason: "from the form of the file" };
-        context.derived.assumed.push(assumed);
+        draft.context.derived.assumed.push(assumed);
     }
     Ok(())
 }
@@ -218,8 +231,8 @@ fn apply_protocol_defaults(draft: &mut Draft<Context>, entry: &Entry) {
     }
 }
 
-/// Derives nodes, distances, costs, timeouts and times from what the scenario says.
-pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
+/// Derives nodes, distances and costs from what the scenario says.
+pub(super) fn derive_cluster(draft: &mut Draft<Context>) -> Step {
     section::<Timing>(&draft.root, Timing::KEY, &mut draft.errors);
     if let Some(written) = draft.root.get(curve::CURVE) {
         let invalid =
@@ -238,11 +251,31 @@ pub(super) fn derive_settings(draft: &mut Draft<Context>) -> Step {
         section::<Duration>(&draft.root, "horizon", &mut draft.errors);
         return draft.stop_at_errors();
     };
-    let Derived { assumed, timing, leader_views, .. } =
-        derived::fill_in(&mut draft.root, entry, &mut draft.errors);
+    let assumed = derived::fill_in_cluster(&mut draft.root, entry, &mut draft.errors);
+    draft.context.derived.assumed.extend(assumed);
+    Ok(())
+}
+
+/// The protocol of a point whose open settings are derived.
+fn deriving(draft: &Draft<Context>) -> Option<&'static Entry> {
+    draft.context.entry.filter(|_| draft.context.defaults.has(Change::Derives))
+}
+
+/// Chooses how long a leader keeps its turn, and how many requests a proposal takes.
+pub(super) fn assume_pace(draft: &mut Draft<Context>) -> Step {
+    let Some(entry) = deriving(draft) else { return Ok(()) };
+    let (assumed, leader_views) = derived::fill_in_pace(&mut draft.root, entry);
+    draft.context.derived.assumed.extend(assumed);
+    draft.context.derived.leader_views = leader_views;
+    Ok(())
+}
+
+/// Derives the load, the timeouts and the times of a run.
+pub(super) fn derive_load(draft: &mut Draft<Context>) -> Step {
+    let Some(entry) = deriving(draft) else { return Ok(()) };
+    let (assumed, timing) = derived::fill_in_load(&mut draft.root, entry);
     draft.context.derived.assumed.extend(assumed);
     draft.context.derived.timing = timing;
-    draft.context.derived.leader_views = leader_views;
     Ok(())
 }
 
@@ -258,14 +291,14 @@ pub(super) fn spread_keys(draft: &mut Draft<Context>) -> Step {
     let (Some(nodes), Some(copies)) = (number("protocol.nodes"), number("protocol.copies")) else {
         return Ok(());
     };
-    let is_other = ["corrections", "workload.operations"].iter().any(|it| root.at(it).is_some());
+    let lists_requests = root.at("workload.operations").is_some();
     let is_uneven =
         if draft.context.has_preset { !KEYS.is_multiple_of(nodes) } else { nodes > KEYS };
     let asks_first_replica = root.at("protocol.driver").is_some_and(|it| plain(it) == "python");
     let is_sampled =
         number("protocol.num_tokens").is_some() && (copies < nodes || asks_first_replica);
     if (is_sampled || copies < nodes && is_uneven)
-        && !is_other
+        && !lists_requests
         && has_faults(root)
         && is_of_registers(draft)
     {
@@ -294,10 +327,9 @@ pub(super) fn let_clients_give_up(draft: &mut Draft<Context>) -> Step {
     /// A client fails a request once it could have tried every node, within these bounds.
     const ATTEMPTS: [u64; 2] = [4, 10];
     let root = &draft.root;
-    // A stored run has all its settings. An agent, or a request that a scenario lists, has nothing else to go on to.
-    let is_other = ["corrections", "team", "workload.thinking", "workload.operations"]
-        .iter()
-        .any(|it| root.at(it).is_some());
+    // An agent, or a request that a scenario lists, has nothing else to go on to.
+    let is_other =
+        ["team", "workload.thinking", "workload.operations"].iter().any(|it| root.at(it).is_some());
     if !is_of_registers(draft) || !draft.context.has_preset || is_other || !has_faults(root) {
         return Ok(());
     }

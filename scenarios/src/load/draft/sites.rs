@@ -5,7 +5,6 @@ use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::region_of;
 use sim_core::setup::{MAX_NODES, NetworkSpec};
-use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
 use super::point::{Context, has_faults};
@@ -48,11 +47,6 @@ fn has_key(draft: &Draft<Context>, key: &str) -> bool {
         .is_some_and(|entry| has_controller(entry) && schemas(entry).contains_key(key))
 }
 
-/// A stored run has all its settings, so a missing one had no effect on it.
-fn is_stored(root: &Settings) -> bool {
-    root.get("corrections").is_some()
-}
-
 fn set(root: &mut Settings, path: &str, value: impl serde::Serialize, origin: Origin) {
     // A section that is no table is reported where it is read.
     let _ = splice(root, path, origin, settings_at(&json!(value), origin));
@@ -61,7 +55,7 @@ fn set(root: &mut Settings, path: &str, value: impl serde::Serialize, origin: Or
 /// Sets the number of nodes that a layout or a server's file implies. Teams and presets need it before [`deploy`].
 pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
     let file = draft.context.derived.server_file.clone();
-    let has_open_voters = has_key(draft, "voters") && draft.root.at(VOTERS).is_none();
+    let lacks_voters = has_key(draft, "voters") && draft.root.at(VOTERS).is_none();
     let mut deployment = Deployment::default();
 
     if let Some(layout) = draft.root.at(LAYOUT) {
@@ -85,7 +79,7 @@ pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
             ))
             .into());
         }
-        if has_open_voters {
+        if lacks_voters {
             deployment.seat_voters(&file);
         }
         set(&mut draft.root, NODES, deployment.size(), Origin(0));
@@ -95,7 +89,7 @@ pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
         let is_table = draft.root.at(REGIONS).is_some_and(|it| matches!(it.value, Value::Table(_)));
         let matter = file.seats == Seats::WithData || !form::regions(&draft.root).is_empty();
         deployment.add("", "", (0..copies.min(MOST_MACHINES)).map(NodeId).map(Machine::member));
-        if has_open_voters && matter && !is_table {
+        if lacks_voters && matter && !is_table {
             deployment.seat_voters(&file);
         }
         draft.set_default(NODES, &json!(deployment.size().max(copies)));
@@ -125,9 +119,25 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
 
     seat_witnesses(draft, &mut deployment, witness.as_ref())?;
     if has_key(draft, "voters") {
-        seat_voters(draft, &mut deployment)?;
+        read_voters(draft, &deployment)?;
     }
     draft.context.derived.deployment = deployment;
+    Ok(())
+}
+
+/// Gives the voters their machines, and lets the system adjust its settings to them.
+pub(super) fn finish_deployment(draft: &mut Draft<Context>) -> Step {
+    if has_open_voters(draft) && has_faults(&draft.root) {
+        draft.remark(VOTERS, "the controller stands apart, with most replicas".to_owned());
+    }
+    if has_key(draft, "voters") {
+        let voters = draft.root.at(VOTERS);
+        let listed: Vec<NodeId> = voters.and_then(|it| it.read().ok()).unwrap_or_default();
+        for machine in draft.context.derived.deployment.machines_mut() {
+            machine.votes =
+                voters.and_then(text_of) == Some(BESIDE_NODES) || listed.contains(&machine.node);
+        }
+    }
 
     let flagged = Vec::from_iter(draft.context.flags.iter().map(|[path, _]| path.as_str()));
     let sources = Sources { flagged, written: &draft.context.written };
@@ -136,7 +146,6 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
     {
         draft.remark(path, words);
     }
-    place_clients(draft, entry);
     Ok(())
 }
 
@@ -312,43 +321,29 @@ fn is_controller_placed(root: &Settings) -> bool {
         || sides.any(|side| has_it(side) && items(side).len() > 1)
 }
 
-/// Decides where the voters of a controller stand: as the user wrote, as a server's file says, or by default.
-fn seat_voters(draft: &mut Draft<Context>, deployment: &mut Deployment) -> Step {
-    match draft.root.at(VOTERS).cloned() {
-        Some(written) => {
-            let value = match one_or_more(&written) {
-                [rule] if matches!(text_of(rule), Some(APART | BESIDE_NODES)) => plain(rule),
-                _ => json!(nodes_at(deployment, "voters", &written)?),
-            };
-            set(&mut draft.root, VOTERS, value, written.origin);
-        }
-        None if is_controller_placed(&draft.root) => {}
-        None => assume_voters(draft, deployment),
+/// Places the voters of a controller as the user wrote, or else as a server's file says.
+fn read_voters(draft: &mut Draft<Context>, deployment: &Deployment) -> Step {
+    if let Some(written) = draft.root.at(VOTERS).cloned() {
+        let value = match one_or_more(&written) {
+            [rule] if matches!(text_of(rule), Some(APART | BESIDE_NODES)) => plain(rule),
+            _ => json!(nodes_at(deployment, "voters", &written)?),
+        };
+        set(&mut draft.root, VOTERS, value, written.origin);
+        return Ok(());
     }
-
-    let voters = draft.root.at(VOTERS);
-    let listed: Vec<NodeId> = voters.and_then(|it| it.read().ok()).unwrap_or_default();
-    for machine in deployment.machines_mut() {
-        machine.votes =
-            voters.and_then(text_of) == Some(BESIDE_NODES) || listed.contains(&machine.node);
+    if is_controller_placed(&draft.root) {
+        return Ok(());
     }
-    Ok(())
-}
-
-fn assume_voters(draft: &mut Draft<Context>, deployment: &Deployment) {
-    let (root, file) = (&draft.root, &draft.context.derived.server_file);
-    let has_monitors = root.at("protocol.managed_by").and_then(text_of) == Some("monitors");
-    let has_witness = root.at(WITHOUT_DATA).is_some();
-    let has_sites = !form::regions(root).is_empty() || has_witness;
 
     // The user has fixed the machines, so voters that would have their own must share those of a site.
-    let seats = if has_sites || has_monitors { Seats::WithData } else { file.seats };
+    let file = &draft.context.derived.server_file;
+    let seats = if do_voters_share_machines(&draft.root) { Seats::WithData } else { file.seats };
     let mut stated = deployment.clone();
     stated.seat_voters(&ServerFile { seats, ..file.clone() });
 
     if file.voters.is_some() && stated.size() == deployment.size() {
         let voters = nodes(stated.machines().filter(|it| it.votes));
-        let place = if file.seats == Seats::WithData || !has_witness {
+        let place = if file.seats == Seats::WithData || draft.root.at(WITHOUT_DATA).is_none() {
             ""
         } else {
             " on machines of their own,"
@@ -356,28 +351,54 @@ fn assume_voters(draft: &mut Draft<Context>, deployment: &Deployment) {
         let words =
             format!("the file's voters ({}),{place} spread as widely as possible", voters.len());
         draft.assume(VOTERS, &json!(voters), &words);
-    } else if file.seats == Seats::Outside && !has_witness {
+    } else if is_lock_elsewhere(draft) {
         draft
             .remark(VOTERS, "the lock is kept elsewhere, and outlives a node or a zone".to_owned());
-    } else if (has_monitors || has_sites) && !is_stored(root) {
-        draft.assume(VOTERS, &json!(BESIDE_NODES), "a voter of the controller beside each node");
-    } else if has_faults(root) {
-        draft.remark(VOTERS, "the controller stands apart, with most replicas".to_owned());
     }
+    Ok(())
+}
+
+/// Monitors run beside their nodes, and where sites can fail, every voter must stand in one.
+fn do_voters_share_machines(root: &Settings) -> bool {
+    root.at("protocol.managed_by").and_then(text_of) == Some("monitors")
+        || root.at(WITHOUT_DATA).is_some()
+        || !form::regions(root).is_empty()
+}
+
+fn is_lock_elsewhere(draft: &Draft<Context>) -> bool {
+    draft.context.derived.server_file.seats == Seats::Outside
+        && draft.root.at(WITHOUT_DATA).is_none()
+}
+
+/// Whether a point has a controller, and neither the user nor a server's file has said where its voters stand.
+fn has_open_voters(draft: &Draft<Context>) -> bool {
+    has_key(draft, "voters")
+        && draft.root.at(VOTERS).is_none()
+        && !is_controller_placed(&draft.root)
+        && !is_lock_elsewhere(draft)
+}
+
+/// Lets the voters fail with the nodes. A controller that stands apart would survive everything.
+pub(super) fn assume_voters(draft: &mut Draft<Context>) -> Step {
+    if has_open_voters(draft) && do_voters_share_machines(&draft.root) {
+        draft.assume(VOTERS, &json!(BESIDE_NODES), "a voter of the controller beside each node");
+    }
+    Ok(())
 }
 
 /// Puts the clients beside nodes, where any other place would hide what a partition does.
-fn place_clients(draft: &mut Draft<Context>, entry: &Entry) {
+pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
     // Unknown sides have been reported once.
-    if !draft.errors.is_empty() {
-        return;
-    }
+    let Some(entry) = draft.context.entry.filter(|_| draft.errors.is_empty()) else {
+        return Ok(());
+    };
     let sides = compared::sides(draft);
     if placement::can_cut(&draft.root)
         && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
     {
         draft.assume(PLACEMENT, &json!(rule), words);
     }
+    Ok(())
 }
 
 /// The least that an asynchronous copy is behind: what is on its way when a site is lost.
@@ -393,8 +414,8 @@ pub(super) fn assume_lag(draft: &mut Draft<Context>) -> Step {
         .at("protocol.acks")
         .and_then(|it| it.read::<u32>().ok())
         .is_some_and(|copies| copies <= 1);
-    let is_open = draft.context.defaults.has(Change::Derives) && !is_stored(root);
-    if has_key(draft, "lag") && is_asynchronous && is_open && has_faults(root) {
+    let derives = draft.context.defaults.has(Change::Derives);
+    if has_key(draft, "lag") && is_asynchronous && derives && has_faults(root) {
         let lag = least_lag(&root.get("network").and_then(|it| it.read().ok()).unwrap_or_default());
         draft.assume(
             "protocol.lag",

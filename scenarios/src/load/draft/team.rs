@@ -4,16 +4,41 @@ use super::example::{TEMPLATE, fit_example};
 use super::{Draft, Step, point};
 use crate::load::defaults::Change;
 use crate::load::{form, mechanism};
-use crate::team::{self, Case};
+use crate::team::{self, Case, Team};
 
 pub(super) fn give_team(draft: &mut Draft<point::Context>) -> Step {
     draft.context.derived.is_example = draft.root.get(TEMPLATE).is_some();
     let Some(mut case) = case(draft) else { return Ok(()) };
 
     let (entry, mut inherited, mut dropped) = (case.entry, Vec::new(), Vec::new());
-    team::give(&mut case, |root| inherited = fit_example(root, entry, &mut dropped))?;
+    draft.context.team =
+        team::give(&mut case, |root| inherited = fit_example(root, entry, &mut dropped))?;
     draft.context.derived.inherited.extend(inherited);
     draft.context.derived.dropped.extend(dropped);
+    Ok(())
+}
+
+pub(super) fn assume_conduct(draft: &mut Draft<point::Context>) -> Step {
+    with_team(draft, team::assume_conduct)
+}
+
+pub(super) fn cast_roles(draft: &mut Draft<point::Context>) -> Step {
+    with_team(draft, team::cast_roles)
+}
+
+fn with_team(draft: &mut Draft<point::Context>, apply: fn(&Team, &mut Case<'_>)) -> Step {
+    let team = std::mem::take(&mut draft.context.team);
+    if let Some(mut case) = case(draft) {
+        apply(&team, &mut case);
+    }
+    draft.context.team = team;
+    Ok(())
+}
+
+pub(super) fn assume_victims(draft: &mut Draft<point::Context>) -> Step {
+    if let Some(mut case) = case(draft) {
+        team::liars::assume_victims(&mut case);
+    }
     Ok(())
 }
 
