@@ -163,6 +163,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
         terminal
             .warn(&format!("{path}: ignored the key `{key}` of {engine}, unknown in this build"));
     }
+    point.derived.notes.iter().for_each(|note| terminal.note(note));
     let run = TracedRun::of(&point, file.head.seed)?;
     let again =
         Shown { scenario: &scenario, point: &point, run: &run }.file(file.head.text.clone())?;

@@ -42,6 +42,8 @@ pub(crate) use timing::Timing;
 pub(crate) struct Derived {
     pub(crate) provenance: Provenance,
     pub(crate) assumed: Vec<Assumed>,
+    /// What was changed because an earlier release wrote it, a line for each.
+    pub(crate) notes: Vec<String>,
     /// What still acts of the example of a use case.
     pub(crate) inherited: Vec<Assumed>,
     /// Whether it is, or extends, that example.

@@ -58,6 +58,7 @@ const POINT: &[Pass] = &[
     IfFresh(point::name_defaults),
     Always(point::apply_first_defaults),
     Always(point::choose_protocol),
+    Always(repair::drop_time_of_election),
     Always(mechanism::complete_team),
     Always(point::expand_faults),
     Always(compared::match_sides),

@@ -493,6 +493,11 @@ fn read(
         let out = (excluded.len(), grid::count(&axes));
         notes.push(exclude::summary(&exclusions, &counts, out, sources));
     }
+    for note in points.iter().flat_map(|point| &point.derived.notes) {
+        if !notes.contains(note) {
+            notes.push(note.clone());
+        }
+    }
     notes.extend(crate::load::haste::notes(&points));
     notes.extend(crate::load::haste::beyond_systems(&points));
     notes.extend(crate::load::unmet::notes(&root, &axes, &points));

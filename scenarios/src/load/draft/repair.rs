@@ -1,14 +1,17 @@
-//! The passes that open two kinds of file that 0.1.5 wrote and could not read.
+//! The passes that open files of earlier releases: two kinds that 0.1.5 wrote and could not read, and runs of Sentinel.
 
 use serde_json::json;
 use sim_core::settings::{Settings, Value};
+use sim_core::time::Duration;
 
 use super::example::{EXAMPLE, OPTIONS, TEMPLATE};
 use super::file::{Context, extended};
-use super::{Draft, Step};
+use super::{Draft, Step, point};
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{merge, take, text_of};
+use crate::base::document::{merge, take, take_at, text_of};
 use crate::base::values::plain;
+use crate::load::defaults::Change;
+use crate::load::identity::RESOLVED_FROM_PATH;
 
 /// What `fuzz` and `shrink` kept of a named team has neither the team nor its size, which only the header gives.
 pub(super) fn restore_size_of_kept_case(draft: &mut Draft<Context<'_>>) -> Step {
@@ -66,6 +69,32 @@ fn remove_equal(table: &mut Settings, other: &Settings) {
         remove_equal(&mut field.settings, theirs);
         !is_equal
     });
+}
+
+/// The preset of Sentinel in 0.1.7 had a fixed time in place of the election. The Sentinels now hold that election, so
+/// a run or a saved case that lists the time would pay for it twice.
+pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
+    const PROMOTION: &str = "protocol.promotion";
+    const ELECTION: Duration = Duration::from_millis(1_230);
+
+    let root = &draft.root;
+    let has_election = root.at("protocol.managed_by").and_then(text_of) == Some("monitors")
+        && root.at(PROMOTION).and_then(|it| it.read().ok()) == Some(ELECTION);
+    // A saved case need not name its preset, but it has fixed defaults.
+    let lists_preset =
+        root.at(RESOLVED_FROM_PATH).is_some() || !draft.context.defaults.has(Change::Derives);
+    // Every later preset has this key, so beside it the time is the user's own.
+    let is_of_later_preset =
+        ["protocol.like", "protocol.full_copy_delay"].iter().any(|path| root.at(path).is_some());
+
+    if has_election && lists_preset && !is_of_later_preset {
+        take_at(&mut draft.root, PROMOTION);
+        draft.context.derived.notes.push(format!(
+            "note: `promotion = \"{ELECTION}\"` is left out: in 0.1.7 it stood for the election of the Sentinels, which is now \
+             simulated"
+        ));
+    }
+    Ok(())
 }
 
 #[cfg(test)]
