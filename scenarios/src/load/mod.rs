@@ -29,6 +29,7 @@ pub mod layers;
 pub(crate) mod template;
 pub(crate) mod need;
 pub mod point;
+pub(crate) mod leading_voter;
 pub(crate) mod identity;
 pub(crate) mod label;
 pub(crate) mod copies;

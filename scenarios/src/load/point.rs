@@ -218,7 +218,6 @@ impl Point {
     }
 
     /// The nodes that have a voter of its controller beside them.
-    #[cfg(feature = "command-line")]
     pub(crate) fn voters(&self) -> Vec<sim_core::id::NodeId> {
         match json!(self.simulation.config())["voters"].take() {
             rule if rule == "beside-nodes" => self.simulation.setup().cluster().nodes().collect(),

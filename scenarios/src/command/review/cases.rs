@@ -6,6 +6,7 @@ use sim_core::time::{Duration, DurationRange};
 
 use super::request::{Failure, Level, Request};
 use crate::load::copies::{self, Copies};
+use crate::load::leading_voter::{Choices, IN_LABEL, LEADING_VOTER};
 use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
 use crate::load::written::Written;
@@ -255,16 +256,12 @@ fn with_standbys(case: Case, choices: &[Vec<NodeId>], healthy: &Point) -> Vec<Ca
 
 /// A case in which the failure takes the leader of the controller, and one in which it does not.
 fn with_leading_voters(case: Case, healthy: &Point) -> Vec<Case> {
-    let protocol = healthy.resolved()["protocol"].take();
-    let (hit, spared): (Vec<NodeId>, Vec<NodeId>) =
-        healthy.voters().into_iter().partition(|node| case.hit.contains(node));
-    let is_open = protocol["leading_voter"].is_null() && protocol["managed_by"] != "monitors";
-    match (hit.first(), spared.first()) {
-        (Some(one), Some(other)) if is_open => [one, other]
-            .map(|node| {
-                case.with(&format!("leading voter {node}"), "protocol.leading_voter", json!(node.0))
-            })
-            .into(),
-        _ => vec![case],
+    let Some(leaders) = Choices::of(healthy, &case.hit).both(healthy) else { return vec![case] };
+    let mut cases = Vec::new();
+    for leader in leaders {
+        let mut own = Case { label: format!("{}{IN_LABEL}{leader}", case.label), ..case.clone() };
+        own.settings[LEADING_VOTER] = json!(leader.0);
+        cases.push(own);
     }
+    cases
 }

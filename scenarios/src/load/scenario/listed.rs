@@ -2,6 +2,8 @@
 //!
 //! `scenario.resolved.toml` has this form, since axes cannot say what was derived or drawn for each point.
 
+mod saved_review;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -42,10 +44,13 @@ pub(super) fn labels(root: &Settings) -> BTreeSet<&str> {
 }
 
 /// One listed point.
+#[derive(Clone)]
 struct Entry {
     /// Its values on the axes, and those that were drawn.
     params: Vec<(String, Settings)>,
     changes: Vec<Edit>,
+    /// Why it is not as it was listed.
+    note: Option<String>,
 }
 
 /// What the listed points of a scenario are made of.
@@ -67,6 +72,7 @@ impl Listing<'_> {
                 Err(error) => push_new(errors, error),
             }
         }
+        let mut entries = self.with_voters_of_today(&entries);
         let is_listed = |axis: &Axis| entries.iter().any(|it| it.param(&axis.path).is_some());
         let (listed, further): (Vec<Axis>, Vec<Axis>) =
             self.axes.iter().cloned().partition(is_listed);
@@ -82,11 +88,7 @@ impl Listing<'_> {
         if !errors.is_empty() {
             return Vec::new();
         }
-        let mut base = self.root.clone();
-        take_at(&mut base, LIST);
-        for label in labels(self.root) {
-            take_at(&mut base, label);
-        }
+        let mut base = self.base();
         // The loads of a curve are listed, so nothing is searched or derived for it.
         let is_curve = curve::is_asked(&base) && entries.iter().all(|it| it.param(RATE).is_some());
         if is_curve {
@@ -111,6 +113,23 @@ impl Listing<'_> {
         points
     }
 
+    /// The settings that all points share.
+    fn base(&self) -> Settings {
+        let mut base = self.root.clone();
+        take_at(&mut base, LIST);
+        for label in labels(self.root) {
+            take_at(&mut base, label);
+        }
+        base
+    }
+
+    /// Call it before points are chosen by their labels, since a command that repeats a case has its new label.
+    fn with_voters_of_today(&self, entries: &[Entry]) -> Vec<Entry> {
+        let base = Arc::new(self.base());
+        let build = |entry: &Entry| self.build(&base, entry, std::iter::empty()).ok();
+        all(0..entries.len(), |index| saved_review::cases(&entries[index], build)).concat()
+    }
+
     /// The name of the curve of a point: all that tells it from other points but its rate.
     fn curve_of(&self, point: &Point) -> String {
         let others = point.params.iter().filter(|(path, _)| path != RATE);
@@ -124,7 +143,7 @@ impl Listing<'_> {
         let Value::Table(fields) = &written.value else {
             return Err(invalid(written.origin, FORM));
         };
-        let mut entry = Entry { params: Vec::new(), changes: Vec::new() };
+        let mut entry = Entry { params: Vec::new(), changes: Vec::new(), note: None };
         for (key, field) in fields {
             match (key.as_str(), &field.settings.value) {
                 ("where", Value::Table(values)) => {
@@ -211,6 +230,7 @@ impl Listing<'_> {
         point::apply(&changes, &mut document)
             .map_err(|reason| vec![invalid(self.list.origin, &reason)])?;
         let mut point = point::build(self.name, document, params)?;
+        point.derived.notes.extend(entry.note.clone());
         // A fault of no node is not among the resolved ones, whose places are then not those of the axes.
         let is_gap =
             |(path, value): &(String, Settings)| path.ends_with("].target") && is_nobody(value);
