@@ -183,6 +183,9 @@ pub fn gather(
 /// Writes what says of the folder whose it is, before any run goes there. From then on it is the
 /// latest: a sweep that is killed is gone on with by that name. Returns the aggregates, which have no run yet.
 pub(super) fn begin(job: &SweepJob<'_>, terminal: &Terminal) -> Result<Vec<Aggregate>, Error> {
+    for error in crate::runs::outdated::remove(job.folder, job.recipe, job.shard.is_some()) {
+        terminal.warn(&format!("{error}; it belongs to an earlier sweep"));
+    }
     let folds = describe(job)?;
     // Not every file system has links, and no run needs this one.
     if let Err(error) = job.folder.point_latest() {

@@ -23,6 +23,8 @@ pub(crate) mod resolved;
 #[cfg(feature = "command-line")]
 pub mod plan_file;
 #[cfg(feature = "command-line")]
+pub(crate) mod outdated;
+#[cfg(feature = "command-line")]
 pub(crate) mod memory;
 #[cfg(feature = "command-line")]
 pub(crate) mod length;

@@ -269,7 +269,7 @@ fn engines(manifest: &Json) -> Vec<String> {
 }
 
 /// The manifest of a folder, if there is one.
-fn manifest(dir: &Path) -> Result<Option<Json>, Error> {
+pub(super) fn manifest(dir: &Path) -> Result<Option<Json>, Error> {
     let path = dir.join(MANIFEST);
     let text = match fs::read_to_string(&path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
