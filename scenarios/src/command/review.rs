@@ -38,6 +38,9 @@ pub(crate) fn review(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    if let Some(file) = &args.keep.save {
+        super::save::require_free(file)?;
+    }
     let system = System::read(args)?;
     let layouts = request.layouts.clone().unwrap_or_else(|| system.usual_layouts());
     let request = &system.with_default_cut(request, &layouts[0])?;

@@ -160,16 +160,28 @@ pub(super) fn save(
     write_new(file, &text, terminal)
 }
 
+fn exists(file: &Path) -> Error {
+    Error::Usage {
+        message: format!(
+            "{} exists, and is not overwritten",
+            super::quoted(&file.to_string_lossy())
+        ),
+        next: "--save with another name".to_owned(),
+    }
+}
+
+/// For a command that saves after its runs, which would be in vain if the name were taken.
+pub(super) fn require_free(file: &Path) -> Result<(), Error> {
+    if fs::symlink_metadata(file).is_ok() { Err(exists(file)) } else { Ok(()) }
+}
+
 /// Writes a scenario, unless there is a file of that name.
 pub(super) fn write_new(file: &Path, text: &str, terminal: &Terminal) -> Result<(), Error> {
     let shown = super::quoted(&file.to_string_lossy());
     match fs::File::create_new(file)
         .and_then(|mut it| it.write_all(text.as_bytes()).inspect_err(|_| _ = fs::remove_file(file)))
     {
-        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(Error::Usage {
-            message: format!("{shown} exists, and is not overwritten"),
-            next: "--save with another name".to_owned(),
-        }),
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(exists(file)),
         written => written
             .map(|()| terminal.note(&format!("saved    {shown}")))
             .map_err(Error::io("write", file)),

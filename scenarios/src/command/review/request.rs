@@ -11,6 +11,7 @@ use crate::base::error::Error;
 use crate::base::numbers::spoken;
 use crate::load::expect::{as_written, limits};
 use crate::load::limit;
+use crate::output::progress::repeatable;
 use crate::systems::deployment::Deployment;
 
 pub(super) const EXAMPLE: &str =
@@ -95,7 +96,7 @@ pub(super) fn phrase(statistic: &str, millis: f64) -> String {
 
 #[derive(Clone)]
 pub(crate) struct Request {
-    /// The whole line, for a shell.
+    /// The line that repeats it, for a shell.
     pub(super) command: String,
     /// The plain words that change the system.
     pub(super) settings: Vec<String>,
@@ -115,7 +116,7 @@ pub(crate) struct Request {
 impl Request {
     /// Takes its words out of a command line, whose plain words are at these places.
     pub(crate) fn take_from(words: &mut Vec<OsString>, plain: &[usize]) -> Result<Self, Error> {
-        let typed = Vec::from_iter(words[1..].iter().map(|word| quoted(&word.to_string_lossy())));
+        let typed = Vec::from_iter(repeatable(words[1..].to_vec()).iter().map(|word| quoted(word)));
         let mut request = Self {
             command: format!("{} {}", crate::base::registry::program(), typed.join(" ")),
             layouts: None,
