@@ -65,7 +65,10 @@ pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
                 return ExitCode::from(error.code());
             }
         };
-    let (words, lists_agents) = without_topic_of_agents(words, &command);
+    let (mut words, lists_agents) = without_topic_of_agents(words, &command);
+    for note in short_form::name_presets(&mut words, &command) {
+        wrapped(&note, "  ", 80).iter().for_each(|line| terminal.note(line));
+    }
     let typed = short_form::repaired(words, &command);
     // A repair of the words of a review would suggest a sweep.
     let repairable = if review.is_some() { &[] } else { &typed[..] };

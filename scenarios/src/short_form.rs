@@ -244,6 +244,22 @@ fn chosen_command<'a>(words: &[OsString], command: &'a Command) -> Option<(&'a C
     chosen.get_arguments().any(|it| it.get_long() == Some("set")).then_some((chosen, from))
 }
 
+/// Replaces the name of a system by that of its preset, as `redis` by `sentinel`. Returns a note for each.
+pub(crate) fn name_presets(words: &mut [OsString], command: &Command) -> Vec<String> {
+    let Some((chosen, from)) = chosen_command(words, command) else { return Vec::new() };
+    let mut notes = Vec::new();
+    for place in positionals(words, from, chosen) {
+        let name = words[place].to_string_lossy().into_owned();
+        let Some((preset, model)) = systems::managed_by(&name) else { continue };
+        // A file or a protocol of the user's keeps its name.
+        if !Path::new(&name).exists() && !catalog::exists(&name) && catalog::exists(preset) {
+            notes.push(format!("`{name}` stands for the preset `{preset}`: {model}"));
+            words[place] = preset.into();
+        }
+    }
+    notes
+}
+
 /// A command line with the command that it implies, and with its plain words as they are.
 pub(crate) fn with_command(words: &[OsString]) -> Vec<OsString> {
     let (mut words, command) = (words.to_vec(), crate::cli::command());
@@ -300,6 +316,7 @@ fn is_misspelt(word: &str, command: &Command) -> bool {
         && !Path::new(word).exists()
         && !catalog::exists(word)
         && systems::without_preset(word).is_none()
+        && systems::managed_by(word).is_none()
 }
 
 #[cfg(test)]

@@ -36,6 +36,8 @@ use sim_core::time::Duration;
 pub(crate) use self::cassandra::driver;
 use self::difference::{Difference, Direction, Doubt, Figure};
 use self::flag::Flag;
+#[cfg(feature = "command-line")]
+pub(crate) use self::others::managed_by;
 pub(crate) use self::others::without_preset;
 use self::reading::Reading;
 use self::rules::{Breaches, Follower, Followers, Remark, Sources};

@@ -167,12 +167,36 @@ fn systems_stand_for_their_presets() {
         assert!(said.out.contains("election_timeout=2s..4s"), "{}{}", said.err, said.out);
     }
     for (system, nearest) in
-        [("PostgreSQL", "patroni"), ("redis", "sentinel"), ("mysql", "primary-backup")]
+        [("MariaDB", "primary-backup"), ("nomad", "raft"), ("mysql", "primary-backup")]
     {
         let said = desk.says(&format!("{system} crash=leader"), 2, "has no preset");
         assert!(suggested(&said.err).is_some_and(|it| it.starts_with(nearest)), "{}", said.err);
     }
-    assert!(!desk.path("results/redis").exists());
+    assert!(!desk.path("results/mysql").exists());
+}
+
+#[test]
+fn a_system_runs_the_preset_of_its_failover_manager() {
+    let desk = Desk::new("managed-systems");
+    let said = desk.says(
+        "review redis layouts=east:3 failures=node seeds=1",
+        0,
+        "`redis` stands for the preset `sentinel`",
+    );
+    assert!(said.out.contains("sentinel"), "{}", said.out);
+
+    let [named, preset] =
+        ["PostgreSQL", "patroni"].map(|name| desk.says(&format!("{name} seeds=1"), 0, ""));
+    assert!(
+        named.err.contains("`patroni`") && named.out == preset.out,
+        "{}{}",
+        named.err,
+        named.out
+    );
+
+    // A file keeps its name.
+    desk.put("redis", crate::driver::VOTE);
+    assert!(!desk.says("redis seeds=1", 0, "vote").err.contains("preset"));
 }
 
 #[test]
