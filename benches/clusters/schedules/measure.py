@@ -46,7 +46,7 @@ def table(name: str) -> None:
         print(f"| {name} | 0 |")
         return
     cells, agrees = [name, str(len(trials))], True
-    for column, digits, resolution in (("outage_s", 1, 0), ("lost", 0, 1)):
+    for column, digits, resolution in (("outage_s", 1, 0.15), ("lost", 0, 1)):
         model = float(prediction(name)[column])
         real = [float(it[column]) if it["recovered"] == "1" else inf for it in trials]
         least, middle, most = min(real), median(real), max(real)

@@ -23,6 +23,21 @@ const NEW: &[&str] = &[
     "slow-flush",
     "weighted-down",
     "five-split-18s",
+    "e-kill-two-return",
+    "e-crash-two-return",
+    "e-leader-mute",
+    "e-bridge",
+    "e-five-leader-keeps-one",
+    "s-primary-paused-long",
+    "s-two-failovers",
+    "s-cut-min-replicas",
+    "s-quick-restart-empty",
+    "s-primary-mute",
+    "p-sync-standby-crash",
+    "p-replication-cut",
+    "p-sync-replication-cut",
+    "p-short-pause",
+    "p-clean-stop",
 ];
 
 /// The set-ups with a figure that does not agree today. The manual has the reasons.
