@@ -88,6 +88,7 @@ def main() -> None:
 
     workspace = read(".")["workspace"]
     workspace["members"] = list(CRATES)
+    del workspace["dependencies"]["sampling"]
     rename(workspace["dependencies"])
     (root / "Cargo.toml").write_text(tomlkit.dumps({"workspace": workspace}), encoding="utf-8")
     shutil.copy("Cargo.lock", root)

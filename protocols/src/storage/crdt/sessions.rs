@@ -6,7 +6,7 @@
 
 use std::fs::File;
 use std::io::BufReader;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
 use serde::Deserialize;
@@ -40,8 +40,11 @@ struct Transaction {
 }
 
 fn session(name: &str) -> Session {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/crdt");
-    let file = File::open(folder.join(format!("{name}.json.gz")));
+    // Two packages compile this test, at different depths of the workspace.
+    let package = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    let open =
+        |root: &Path| File::open(root.join(format!("../shared/data/crdt/{name}.json.gz"))).ok();
+    let file = package.ancestors().find_map(open);
     let unpacked = GzDecoder::new(file.expect("this test needs ../shared/data/crdt"));
     serde_json::from_reader(BufReader::new(unpacked)).expect("a recorded session")
 }
