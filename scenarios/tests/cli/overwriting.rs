@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use sampling::{is_whole_range, sample};
+
 use crate::driver::Desk;
 
 const PATRONI: &str = "scope: db\nbootstrap:\n  dcs:\n    ttl: 40\n";
@@ -87,7 +89,7 @@ fn no_option_replaces_an_input() {
     desk.says("trace panel.toml --save run.trace", 0, "events");
     desk.says("sweep panel.toml -o stored --no-figures", 0, "");
 
-    for [command, option, rest, input] in WRITERS {
+    for [command, option, rest, input] in sample(4, WRITERS) {
         for file in BTreeSet::from([input, "patroni.yml"]) {
             // A chart needs the ending of a picture, so only a link can lead it to such a file.
             let _ = fs::remove_file(desk.path("link.svg"));
@@ -132,7 +134,8 @@ fn no_output_replaces_the_data_of_a_sweep() {
         });
         assert!(files.len() >= 8, "{files:?}");
 
-        for file in files {
+        files.sort();
+        for file in sample(2, files) {
             let before = desk.text(&file);
             desk.says(&format!("trace {out}/latest --export text -o {file}"), 2, "stored sweep");
             assert_eq!(desk.text(&file), before);
@@ -149,7 +152,9 @@ fn an_earlier_output_is_replaced() {
     for _ in 0..2 {
         desk.says("test panel.toml --junit report.xml", 0, "report.xml");
         desk.says("trace panel.toml --export ndjson -o steps.json", 0, "steps.json");
-        desk.says("shrink voting/two-liars-split -o small.yml", 0, "small.yml");
+        if is_whole_range() {
+            desk.says("shrink voting/two-liars-split -o small.yml", 0, "small.yml");
+        }
     }
 }
 

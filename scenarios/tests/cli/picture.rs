@@ -1,5 +1,6 @@
 //! The picture of a run, in the terminal and as a chart, and the outcome in the story of a trace.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -26,7 +27,8 @@ fn metric(desk: &Desk, words: &str, name: &str) -> f64 {
 #[test]
 fn every_protocol_has_a_strip_with_its_fault() {
     let desk = Desk::new("picture-protocols").verbatim();
-    for entry in scenarios::registry::entries().iter().filter(|it| it.name != "program") {
+    let entries = scenarios::registry::entries().iter().filter(|it| it.name != "program");
+    for entry in sample(3, entries) {
         let load = if entry.about.is_service { " rate=5/s" } else { "" };
         let line = format!("protocol:{} crash=n1 at=0s{load} seeds=0..1 --no-figures", entry.name);
         let screen = out(&desk, &line);
@@ -42,25 +44,28 @@ fn every_protocol_has_a_strip_with_its_fault() {
 #[test]
 fn each_family_has_its_lane_of_progress() {
     let desk = Desk::new("picture-families").verbatim();
-    for (words, parts) in [
-        (
-            "raft pause=leader for=2s",
-            &["typical seed", "━ leads ━", "░ paused ░", "answers", " none "][..],
-        ),
-        ("raft nodes=50 crash=leader rate=10/s", &["· down ·", "n40"]),
-        ("raft churn=all rate=5/s", &["down"]),
-        ("raft crash=3", &["failing seed", "✗", "3 nodes"]),
-        (
-            "gossip nodes=50 partition=half for=1s",
-            &["/ cut off, side A /", "side B", "informed", "50 of 50"],
-        ),
-        ("heartbeat pause=1 for=5s", &["evicted", " by 4 of 4"]),
-        ("crdt partition=1 for=2s", &["replicated", " none "]),
-        ("voting crash=1 at=0s", &["decided", "4 of 5"]),
-        ("bracha lie=1", &["! Byzantine !", "deliveries"]),
-        ("protocol:lease pause=leader for=5s", &["holds", "jobs done"]),
-        ("secure-messaging lie=1", &["attacks", "none succeeded"]),
-    ] {
+    for (words, parts) in sample(
+        3,
+        [
+            (
+                "raft pause=leader for=2s",
+                &["typical seed", "━ leads ━", "░ paused ░", "answers", " none "][..],
+            ),
+            ("raft nodes=50 crash=leader rate=10/s", &["· down ·", "n40"]),
+            ("raft churn=all rate=5/s", &["down"]),
+            ("raft crash=3", &["failing seed", "✗", "3 nodes"]),
+            (
+                "gossip nodes=50 partition=half for=1s",
+                &["/ cut off, side A /", "side B", "informed", "50 of 50"],
+            ),
+            ("heartbeat pause=1 for=5s", &["evicted", " by 4 of 4"]),
+            ("crdt partition=1 for=2s", &["replicated", " none "]),
+            ("voting crash=1 at=0s", &["decided", "4 of 5"]),
+            ("bracha lie=1", &["! Byzantine !", "deliveries"]),
+            ("protocol:lease pause=leader for=5s", &["holds", "jobs done"]),
+            ("secure-messaging lie=1", &["attacks", "none succeeded"]),
+        ],
+    ) {
         let screen = out(&desk, &format!("{words} seeds=0..3 --no-figures"));
         let lines = strip(&screen).join("\n");
         assert!(parts.iter().all(|part| lines.contains(part)), "{words}\n{screen}");
@@ -70,7 +75,7 @@ fn each_family_has_its_lane_of_progress() {
 #[test]
 fn plain_strip_is_ascii_and_keeps_its_columns() {
     let desk = Desk::new("picture-plain").verbatim();
-    for words in ["raft crash=3", "gossip nodes=50 crash=10", "raft pause=leader"] {
+    for words in sample(1, ["raft pause=leader", "raft crash=3", "gossip nodes=50 crash=10"]) {
         let line = format!("{words} seeds=0..2 --no-figures");
         let mut command = desk.command(&line.split(' ').collect::<Vec<_>>());
         let plain = command.env("LC_ALL", "C").output().expect("it runs").stdout;
@@ -84,12 +89,15 @@ fn plain_strip_is_ascii_and_keeps_its_columns() {
 #[test]
 fn strip_needs_one_configuration_a_fault_and_a_short_run() {
     let desk = Desk::new("picture-none").verbatim();
-    for words in [
-        "raft",
-        "raft nodes=3,5 crash=leader",
-        "raft crash=leader --no-extra-runs",
-        "raft crash=leader duration=10m",
-    ] {
+    for words in sample(
+        3,
+        [
+            "raft",
+            "raft nodes=3,5 crash=leader",
+            "raft crash=leader duration=10m",
+            "raft crash=leader --no-extra-runs",
+        ],
+    ) {
         let screen = out(&desk, &format!("{words} seeds=0..1 --no-figures"));
         assert!(!screen.is_empty() && strip(&screen).is_empty(), "{words}\n{screen}");
     }
@@ -103,8 +111,10 @@ fn screen_chart_and_page_show_the_same_run() {
     let seed = run.strip_prefix("typical seed ").expect("a typical run");
     let outage =
         |seed: &str| metric(&desk, &format!("raft crash=leader --seed {seed}"), "unavailable_ms");
-    let shorter = ["0", "1", "2", "3", "4"].into_iter().filter(|it| outage(it) < outage(seed));
-    assert_eq!(shorter.count(), 2, "the typical run is the median one");
+    if is_whole_range() {
+        let shorter = ["0", "1", "2", "3", "4"].into_iter().filter(|it| outage(it) < outage(seed));
+        assert_eq!(shorter.count(), 2, "the typical run is the median one");
+    }
     let title = format!("No answers for {:.0} ms", outage(seed));
     let chart = desk.text("review.svg");
     assert!(
@@ -173,7 +183,7 @@ fn incidents_agree_with_the_metrics() {
             ["attack succeeds", "more successful attacks"],
         ),
     ] {
-        for seed in 0..4 {
+        for seed in sample(2, 0..4) {
             let words = format!("{words} --seed {seed}");
             let story = out(&desk, &format!("trace {words}"));
             let rest = story.split_once(more).map_or(0, |(before, _)| {

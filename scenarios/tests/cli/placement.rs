@@ -1,5 +1,7 @@
 //! A partition treats a client as it treats the place where that client stands.
 
+use sampling::{is_whole_range, size};
+
 use crate::clusters::sample;
 use crate::driver::Desk;
 
@@ -59,11 +61,14 @@ fn a_client_without_a_quorum_misses_a_limit_on_the_outage() {
 
 #[test]
 fn neither_patience_nor_reads_hide_the_outage_of_a_client() {
-    for line in [
-        "etcd nodes=3 client_placement=beside-nodes timeout=20s",
-        "cassandra nodes=3 R=2 W=2 timeout=20s",
-        "cassandra nodes=3 R=1 W=2 rate=60/s",
-    ] {
+    for line in sampling::sample(
+        1,
+        [
+            "cassandra nodes=3 R=1 W=2 rate=60/s",
+            "etcd nodes=3 client_placement=beside-nodes timeout=20s",
+            "cassandra nodes=3 R=2 W=2 timeout=20s",
+        ],
+    ) {
         Ran::of(&format!("{line} partition=n2 for=14s outage<2s"), 12).has(
             CLIENT_OUTAGE,
             13_000.0,
@@ -82,7 +87,9 @@ fn the_last_reads_are_made_after_a_lasting_partition() {
 
 #[test]
 fn the_key_places_the_clients_of_every_kind_of_service() {
-    for protocol in ["raft", "raft-kv", "multi-paxos", "abd", "pbft nodes=4", "epaxos"] {
+    for protocol in
+        sampling::sample(1, ["raft", "raft-kv", "multi-paxos", "abd", "pbft nodes=4", "epaxos"])
+    {
         let line = format!("{protocol} rate=20/s partition=n1 for=10s client_placement");
         Ran::of(&format!("{line}=n1"), 0).has("unavailable_ms", 9_500.0, 13_000.0);
         Ran::of(&format!("{line}=beside-nodes"), 0).has(CLIENT_OUTAGE, 9_000.0, 13_000.0);
@@ -141,17 +148,20 @@ fn an_agent_that_is_cut_off_stops_working() {
 
 #[test]
 fn every_partition_says_where_the_clients_are() {
-    for (line, words) in [
-        ("raft partition=n0", "clients on the larger side"),
-        ("raft cut=n0:n1", "clients reach all nodes"),
-        (
-            "raft regions=a,b,c round_trip=2ms partition=a",
-            "larger side unless their region is cut off",
-        ),
-        ("kafka partition=n0", "clients reach both sides"),
-        ("riak partition=n4 clients=3", "no client beside 2 of 5 nodes"),
-        ("crdt partition=n0", "clients stay at their nodes"),
-    ] {
+    for (line, words) in sampling::sample(
+        2,
+        [
+            ("raft partition=n0", "clients on the larger side"),
+            ("raft cut=n0:n1", "clients reach all nodes"),
+            (
+                "raft regions=a,b,c round_trip=2ms partition=a",
+                "larger side unless their region is cut off",
+            ),
+            ("kafka partition=n0", "clients reach both sides"),
+            ("riak partition=n4 clients=3", "no client beside 2 of 5 nodes"),
+            ("crdt partition=n0", "clients stay at their nodes"),
+        ],
+    ) {
         Ran::of(&format!("{line} for=1s"), 0).says(words);
     }
 }
@@ -160,7 +170,11 @@ fn every_partition_says_where_the_clients_are() {
 fn compared_sides_have_their_clients_in_the_same_places() {
     let desk = Desk::new("placement-compared");
     let line = "compare cassandra etcd nodes=3 partition=n0 for=10s";
-    desk.says(&format!("{line} {QUICK}"), 0, "clients beside the nodes");
+    let quick = size("seeds=0..1", QUICK);
+    desk.says(&format!("{line} {quick}"), 0, "clients beside the nodes");
+    if !is_whole_range() {
+        return;
+    }
 
     // Only etcd needs a majority, so only its client beside n0 waits for the end of the partition.
     let said = desk.says(&format!("{line} {QUICK}"), 0, "Outage of any client: none");

@@ -2,15 +2,23 @@
 
 use std::fs;
 
+use sampling::{is_whole_range, sample, size};
+
 use crate::clusters::repository;
 use crate::driver::Desk;
 use crate::trials::{number, rows, spread};
 
+const SEEDS: &str = "0..5";
+
 /// The least and the most of a metric over some runs.
 fn range(words: &str, metric: &str) -> [f64; 2] {
+    range_over(SEEDS, words, metric)
+}
+
+fn range_over(seeds: &str, words: &str, metric: &str) -> [f64; 2] {
     let desk =
         Desk::new(&format!("processes-{:x}", sim_core::digest::Digest::of(&(words, metric))));
-    desk.says(&format!("{words} seeds=0..5 --no-figures --no-extra-runs"), 0, "PASS");
+    desk.says(&format!("{words} seeds={seeds} --no-figures --no-extra-runs"), 0, "PASS");
     let runs = rows(&desk.text("results/latest/runs.csv"));
     let [least, _, most] = spread(runs.iter().map(|run| number(run, metric)));
     [least, most]
@@ -19,30 +27,45 @@ fn range(words: &str, metric: &str) -> [f64; 2] {
 /// Each command, with the bounds of its outage in seconds.
 #[track_caller]
 fn check_outages(cases: &[(&str, f64, f64)]) {
+    check_outages_over(SEEDS, cases);
+}
+
+/// The same for a sample of so many commands, with one seed each.
+#[track_caller]
+fn check_some_outages(count: usize, cases: &[(&str, f64, f64)]) {
+    check_outages_over(size("0..1", SEEDS), &sample(count, cases.iter().copied()));
+}
+
+#[track_caller]
+fn check_outages_over(seeds: &str, cases: &[(&str, f64, f64)]) {
     for &(words, least, most) in cases {
-        let [shortest, longest] = range(words, "unavailable_ms").map(|millis| millis / 1e3);
+        let [shortest, longest] =
+            range_over(seeds, words, "unavailable_ms").map(|millis| millis / 1e3);
         assert!(least <= shortest && longest <= most, "{words}: {shortest} to {longest} s");
     }
 }
 
 #[test]
 fn a_restart_takes_the_start_up_time() {
-    check_outages(&[
-        ("raft nodes=3 kill=all for=2s", 2.0, 3.0),
-        ("raft nodes=3 kill=all for=2s start_up=20s", 22.0, 23.0),
-        ("quorum-store nodes=3 kill=all for=2s start_up=20s", 21.9, 23.0),
-        ("tendermint nodes=4 crash=[n0,n1] for=2s start_up=20s", 21.9, 24.0),
-        // The second fault ends the first attempt to start.
-        ("raft nodes=3 start_up=10s kill=all at=2s for=1s crash=all at=8s for=1s", 17.0, 18.0),
-        // An operator waits for each node.
-        ("raft nodes=3 start_up=10s deploy=all down=1s", 0.0, 1.5),
-    ]);
+    check_some_outages(
+        1,
+        &[
+            ("raft nodes=3 kill=all for=2s start_up=20s", 22.0, 23.0),
+            ("raft nodes=3 kill=all for=2s", 2.0, 3.0),
+            ("quorum-store nodes=3 kill=all for=2s start_up=20s", 21.9, 23.0),
+            ("tendermint nodes=4 crash=[n0,n1] for=2s start_up=20s", 21.9, 24.0),
+            // The second fault ends the first attempt to start.
+            ("raft nodes=3 start_up=10s kill=all at=2s for=1s crash=all at=8s for=1s", 17.0, 18.0),
+            // An operator waits for each node.
+            ("raft nodes=3 start_up=10s deploy=all down=1s", 0.0, 1.5),
+        ],
+    );
 }
 
 #[test]
 fn presets_start_as_fast_as_was_measured() {
     let trials = rows(&fs::read_to_string(repository("benches/clusters/start_up.csv")).unwrap());
-    for system in ["etcd", "sentinel", "patroni", "kafka", "cassandra", "cometbft"] {
+    for system in sample(2, ["etcd", "sentinel", "patroni", "kafka", "cassandra", "cometbft"]) {
         let own = trials.iter().filter(|it| it["system"] == system);
         let [_, median, _] = spread(own.map(|it| number(it, "start_up_ms")));
         Desk::new("processes-explain").says(
@@ -57,15 +80,18 @@ fn presets_start_as_fast_as_was_measured() {
 #[test]
 fn a_connection_waits_for_its_next_attempt() {
     const SPLIT: &str = "raft nodes=4 latency=1ms partition=[n0,n1]";
-    check_outages(&[
-        (&format!("{SPLIT} for=14s"), 14.0, 15.0),
-        // Retransmissions come after 12.7 and 25.7 s.
-        (&format!("{SPLIT} for=14s peer_timeout=10m"), 25.6, 27.0),
-        // A dial that begins after 12 s repeats its SYN after 13 and 15 s. The links stall at different times.
-        (&format!("{SPLIT} for=14s peer_timeout=12s"), 14.5, 16.5),
-        // Real networks took 57.2 to 60.2 s.
-        ("cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s", 53.0, 60.2),
-    ]);
+    check_some_outages(
+        1,
+        &[
+            // Retransmissions come after 12.7 and 25.7 s.
+            (&format!("{SPLIT} for=14s peer_timeout=10m"), 25.6, 27.0),
+            (&format!("{SPLIT} for=14s"), 14.0, 15.0),
+            // A dial that begins after 12 s repeats its SYN after 13 and 15 s. The links stall at different times.
+            (&format!("{SPLIT} for=14s peer_timeout=12s"), 14.5, 16.5),
+            // Real networks took 57.2 to 60.2 s.
+            ("cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s", 53.0, 60.2),
+        ],
+    );
 }
 
 #[test]
@@ -84,23 +110,26 @@ fn a_paused_member_of_etcd_counts_no_ticks() {
 #[test]
 fn a_producer_waits_for_a_silent_leader() {
     const CRASH: &str = "kafka crash=leader metadata.max.age.ms=86400000";
-    check_outages(&[
-        (CRASH, 29.9, 30.5),
-        // The first new connection goes to the same leader, and has 8 to 12 s.
-        (&format!("{CRASH} request.timeout.ms=5000"), 13.0, 17.5),
-        (&format!("{CRASH} timeout=5s"), 13.0, 17.5),
-        (&format!("{CRASH} timeout=5s request_timeout=20s"), 19.9, 20.5),
-        (&format!("{CRASH} client=polling"), 7.0, 9.6),
-        ("kafka kill=leader", 7.0, 10.5),
-        // A client that waits for an answer learns of a kill without sending anything.
-        ("kafka pause=n1 at=20s for=5s kill=n0 at=22s think=100ms timeout=60s", 8.0, 13.0),
-        // The machine resets the old connection only at the retransmission after 25 s.
-        (
-            "kafka crash=leader for=15s broker.session.timeout.ms=3000 latency=1ms metadata.max.age.ms=86400000",
-            25.0,
-            27.0,
-        ),
-    ]);
+    check_some_outages(
+        1,
+        &[
+            (CRASH, 29.9, 30.5),
+            // The first new connection goes to the same leader, and has 8 to 12 s.
+            (&format!("{CRASH} request.timeout.ms=5000"), 13.0, 17.5),
+            (&format!("{CRASH} timeout=5s"), 13.0, 17.5),
+            (&format!("{CRASH} timeout=5s request_timeout=20s"), 19.9, 20.5),
+            (&format!("{CRASH} client=polling"), 7.0, 9.6),
+            ("kafka kill=leader", 7.0, 10.5),
+            // A client that waits for an answer learns of a kill without sending anything.
+            ("kafka pause=n1 at=20s for=5s kill=n0 at=22s think=100ms timeout=60s", 8.0, 13.0),
+            // The machine resets the old connection only at the retransmission after 25 s.
+            (
+                "kafka crash=leader for=15s broker.session.timeout.ms=3000 latency=1ms metadata.max.age.ms=86400000",
+                25.0,
+                27.0,
+            ),
+        ],
+    );
     Desk::new("processes-producer").says(
         &format!("{CRASH} seeds=1"),
         0,
@@ -110,10 +139,13 @@ fn a_producer_waits_for_a_silent_leader() {
 
 #[test]
 fn one_lucky_producer_does_not_end_the_outage() {
-    check_outages(&[
-        ("kafka crash=leader clients=50 rate=100/s", 29.9, 30.5),
-        ("kafka crash=leader clients=50 rate=100/s reads=0%", 29.9, 30.5),
-    ]);
+    check_some_outages(
+        1,
+        &[
+            ("kafka crash=leader clients=50 rate=100/s", 29.9, 30.5),
+            ("kafka crash=leader clients=50 rate=100/s reads=0%", 29.9, 30.5),
+        ],
+    );
 }
 
 #[test]
@@ -133,12 +165,19 @@ fn eligible_replicas_shorten_an_outage() {
 #[test]
 fn failsafe_mode_needs_every_member() {
     const FAILSAFE: &str = "patroni failsafe_mode=true reads=0%";
-    check_outages(&[
-        (&format!("{FAILSAFE} crash=controller for=90s"), 0.0, 0.1),
-        (&format!("{FAILSAFE} kill=controller for=90s"), 0.0, 0.1),
-        (&format!("{FAILSAFE} cut=leader:controller for=90s"), 0.0, 0.1),
-        (&format!("{FAILSAFE} crash=controller at=60s for=90s crash=n2 at=60s"), 60.0, 80.0),
-    ]);
+    check_some_outages(
+        2,
+        &[
+            (&format!("{FAILSAFE} crash=controller for=90s"), 0.0, 0.1),
+            (&format!("{FAILSAFE} kill=controller for=90s"), 0.0, 0.1),
+            (&format!("{FAILSAFE} cut=leader:controller for=90s"), 0.0, 0.1),
+            (&format!("{FAILSAFE} crash=controller at=60s for=90s crash=n2 at=60s"), 60.0, 80.0),
+        ],
+    );
+    if !is_whole_range() {
+        return;
+    }
+
     assert_eq!(
         range(&format!("{FAILSAFE} partition=leader for=90s"), "two_primaries_ms"),
         [0.0; 2]
@@ -168,18 +207,25 @@ fn a_restarted_redis_primary_costs_a_full_copy() {
 #[test]
 fn sentinels_share_the_faults_of_their_machines_and_of_the_controller() {
     const REDIS: &str = "sentinel down-after-milliseconds=5000 timeout=1s reads=0% rate=30/s";
-    check_outages(&[
-        // The Sentinel beside the primary outlives it, and both are needed.
-        (&format!("{REDIS} nodes=2 kill=leader"), 5.0, 7.5),
-        (&format!("{REDIS} voters=apart crash=[n0,n1]"), 5.0, 20.0),
-        (&format!("{REDIS} crash=controller for=20s"), 0.0, 0.1),
-        (&format!("{REDIS} crash=controller at=10s for=20s kill=n0 at=12s"), 23.0, 26.0),
-        // Tilt mode lasts for 30 s.
-        (&format!("{REDIS} pause=controller at=10s for=3s kill=n0 at=15s"), 27.5, 31.0),
-        (&format!("{REDIS} pause=controller at=10s for=1s kill=n0 at=15s"), 5.0, 7.5),
-        (&format!("{REDIS} clock-step=all by=5s at=10s kill=n0 at=15s"), 24.5, 28.0),
-        (&format!("{REDIS} transfer=true stop=leader"), 0.1, 12.0),
-    ]);
+    check_some_outages(
+        2,
+        &[
+            // The Sentinel beside the primary outlives it, and both are needed.
+            (&format!("{REDIS} nodes=2 kill=leader"), 5.0, 7.5),
+            (&format!("{REDIS} voters=apart crash=[n0,n1]"), 5.0, 20.0),
+            (&format!("{REDIS} crash=controller for=20s"), 0.0, 0.1),
+            // Tilt mode lasts for 30 s.
+            (&format!("{REDIS} pause=controller at=10s for=3s kill=n0 at=15s"), 27.5, 31.0),
+            (&format!("{REDIS} pause=controller at=10s for=1s kill=n0 at=15s"), 5.0, 7.5),
+            (&format!("{REDIS} clock-step=all by=5s at=10s kill=n0 at=15s"), 24.5, 28.0),
+            (&format!("{REDIS} transfer=true stop=leader"), 0.1, 12.0),
+            (&format!("{REDIS} crash=controller at=10s for=20s kill=n0 at=12s"), 23.0, 26.0),
+        ],
+    );
+    if !is_whole_range() {
+        return;
+    }
+
     assert!(
         range(&format!("{REDIS} cut=leader:controller for=20s"), "two_primaries_ms")[0] > 20_000.0
     );
@@ -204,7 +250,10 @@ fn a_dead_forwarder_fails_the_writes_that_need_its_data_centre() {
 #[test]
 fn a_driver_finds_a_cluster_that_was_down_as_a_whole() {
     // The nodes accept clients after 21.3 s, and the driver tries after about 15 and 31 s.
-    check_outages(&[("cassandra nodes=3 kill=all for=1s rate=20/s", 21.0, 36.0)]);
+    check_some_outages(1, &[("cassandra nodes=3 kill=all for=1s rate=20/s", 21.0, 36.0)]);
+    if !is_whole_range() {
+        return;
+    }
 
     let site = "cassandra layout=a:3,b:3 round_trip=60ms consistency=LOCAL_QUORUM crash=b for=60s rate=20/s seeds=3";
     let said = Desk::new("processes-site").says(site, 0, "PASS");
@@ -213,10 +262,17 @@ fn a_driver_finds_a_cluster_that_was_down_as_a_whole() {
 
 #[test]
 fn a_rolling_restart_closes_the_connections_of_clients() {
-    check_outages(&[
-        ("cassandra nodes=3 consistency=QUORUM deploy=all down=5s pause=15s think=100ms", 0.0, 1.0),
-        ("cometbft nodes=4 deploy=all down=10s pause=15s rate=5/s", 0.0, 9.5),
-    ]);
+    check_some_outages(
+        2,
+        &[
+            (
+                "cassandra nodes=3 consistency=QUORUM deploy=all down=5s pause=15s think=100ms",
+                0.0,
+                1.0,
+            ),
+            ("cometbft nodes=4 deploy=all down=10s pause=15s rate=5/s", 0.0, 9.5),
+        ],
+    );
 }
 
 #[test]
@@ -242,14 +298,18 @@ fn voting_power_decides_which_validators_a_chain_needs() {
 #[test]
 fn the_mechanisms_of_real_systems_keep_the_guarantees() {
     let desk = Desk::new("processes-fuzz");
-    for words in [
-        "primary-backup fetch=true eligible_leaders=true min_in_sync=2 client=connected start_up=100ms",
-        "primary-backup give_up_after=250ms failsafe=true peer_timeout=1s dial_timeout=1s",
-        "raft start_up=200ms peer_timeout=2s timers=ticks",
-        "sentinel down-after-milliseconds=500 failover-timeout=2000",
-        "quorum-store coordinator=node sloppy=false driver=java num_tokens=4",
-        "tendermint nodes=5 voting_power=3,2,2,2,1 flush_throttle=5ms gossip_sleep=5ms submit=one empty_blocks=after-change",
-    ] {
-        desk.says(&format!("fuzz {words} --events 1500000 -j1"), 0, "");
+    let events = size(50_000, 1_500_000);
+    for words in sample(
+        2,
+        [
+            "primary-backup fetch=true eligible_leaders=true min_in_sync=2 client=connected start_up=100ms",
+            "primary-backup give_up_after=250ms failsafe=true peer_timeout=1s dial_timeout=1s",
+            "raft start_up=200ms peer_timeout=2s timers=ticks",
+            "sentinel down-after-milliseconds=500 failover-timeout=2000",
+            "quorum-store coordinator=node sloppy=false driver=java num_tokens=4",
+            "tendermint nodes=5 voting_power=3,2,2,2,1 flush_throttle=5ms gossip_sleep=5ms submit=one empty_blocks=after-change",
+        ],
+    ) {
+        desk.says(&format!("fuzz {words} --events {events} -j1"), 0, "");
     }
 }

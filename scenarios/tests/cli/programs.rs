@@ -4,6 +4,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use sampling::size;
+
 use crate::driver::{Desk, require};
 
 const ECHO: &str = r#"
@@ -200,7 +202,8 @@ fn faults_reach_the_folder_and_the_wall_clock_of_a_leader() {
 #[test]
 fn a_program_in_real_time_is_judged_and_not_shrunk() {
     let desk = desk("program-real", "sed");
-    scenario(&desk, &["sh", "echo.sh"], "echo", "time = 'real'\n[workload]\nuntil = '1s'");
+    let more = format!("time = 'real'\n[workload]\nuntil = '{}'", size("300ms", "1s"));
+    scenario(&desk, &["sh", "echo.sh"], "echo", &more);
     desk.says("run own/it.toml", 0, "PASS: safety");
     desk.says("shrink own/it.toml", 2, "repeat");
 }

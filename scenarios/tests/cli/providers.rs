@@ -1,5 +1,7 @@
 //! Agents that share a provider share its rate limit and its outages.
 
+use sampling::sample;
+
 use crate::driver::Desk;
 use crate::teams::sweep;
 
@@ -53,7 +55,7 @@ fn a_rate_limit_caps_the_work_of_a_team() {
 
     // A provider takes a burst of 10 calls, and 100 more in ten minutes.
     for (words, most) in
-        [("agents=4", 110.0), ("agents=8", 110.0), ("agents=8 provider=a,b", 220.0)]
+        sample(1, [("agents=4", 110.0), ("agents=8", 110.0), ("agents=8 provider=a,b", 220.0)])
     {
         let updates = mean(&desk, &format!("{team} {words}"), "agent_updates_count");
         assert!((0.9 * most..=most).contains(&updates), "{words}: {updates}");

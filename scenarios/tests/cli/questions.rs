@@ -1,5 +1,6 @@
 //! Plain questions in the short form: what they need, and whether the first lines answer them.
 
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, LOG, Said};
@@ -61,18 +62,21 @@ target = "each region"
 fn three_regions_survive_the_loss_of_one_and_two_do_not() {
     let desk = Desk::new("question_region");
     desk.put("cluster.toml", CLUSTER);
-    let three = ask(&desk, "cluster.toml --seeds 0..30 --no-figures").exits(0);
-    has(
-        &answer(&three),
-        &["✓ No acknowledged write was lost. No answers for up to", "held in all 90 runs"],
-    );
+    let (seeds, held) = size(("0..3", "held in all 9 runs"), ("0..30", "held in all 90 runs"));
+    let three = ask(&desk, &format!("cluster.toml --seeds {seeds} --no-figures")).exits(0);
+    has(&answer(&three), &["✓ No acknowledged write was lost. No answers for up to", held]);
     has(&three.out, &["as a round trip takes up to 243 ms", "first leader in frankfurt"]);
 
-    let two = ask(&desk, "cluster.toml regions=eu,us --quick --no-figures").exits(11);
+    let few = size("seeds=0..2", "--quick");
+    let two = ask(&desk, &format!("cluster.toml regions=eu,us {few} --no-figures")).exits(11);
     has(
         &answer(&two),
         &["FAIL at crash=eu, not at us", "3 of 5 nodes are down, and raft tolerates 2"],
     );
+    if !is_whole_range() {
+        return;
+    }
+
     has(&ask(&desk, "trace").exits(0).out, &["(stalled)", "crash {n0, n2, n4}"]);
 
     has(
@@ -90,6 +94,10 @@ fn clients_without_service_are_no_yes() {
         &ask(&desk, cut).exits(0).out,
         &["○ Clients that are cut off got no answer", "outage in us"],
     );
+    if !is_whole_range() {
+        return;
+    }
+
     let limited = ask(&desk, &format!("{cut} for=4s outage=max~<~2s")).exits(12);
     has(&answer(&limited), &["✗ FAIL", "outage in us < 2 s"]);
     let loaded = ask(&desk, "raft rate=300/s message_cost=5ms --seeds 0..3 --no-figures");
@@ -99,10 +107,15 @@ fn clients_without_service_are_no_yes() {
 #[test]
 fn a_comparison_names_the_better_side_and_draws_a_figure() {
     let desk = Desk::new("question_load");
-    let said =
-        ask(&desk, "compare raft pbft rate=100/s,300/s --seeds 0..8 --chart latency.pdf").exits(0);
+    let seeds = size("0..6", "0..8");
+    let line = format!("compare raft pbft rate=100/s,300/s --seeds {seeds} --chart latency.pdf");
+    let said = ask(&desk, &line).exits(0);
     has(&said.out, &["→ Latency p50: ", "significantly better than pbft"]);
     assert!(std::fs::read(desk.path("latency.pdf")).expect("a chart").starts_with(b"%PDF"));
+    if !is_whole_range() {
+        return;
+    }
+
     let slow =
         ask(&desk, "compare raft pbft rate=10/s,300/s message_cost=5ms --seeds 0..8").exits(0);
     has(&slow.out, &["significantly better than pbft", "overloaded"]);
@@ -124,6 +137,10 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
         &["FAIL: safety violated", "Expected at store-regularity.toml:"],
     );
     ask(&desk, &format!("{test} {mended}")).exits(0);
+    if !is_whole_range() {
+        return;
+    }
+
     has(&ask(&desk, &format!("{test} known=stale")).exits(0).out, &["FAIL (known): stale"]);
     has(
         &ask(&desk, &format!("{test} known=stale {mended}")).exits(10).out,
@@ -135,7 +152,7 @@ fn a_bug_is_found_and_kept_as_a_test_that_passes_once_it_is_mended() {
 #[test]
 fn no_protocol_needs_a_setting_to_be_judged() {
     let desk = Desk::new("question_all");
-    for entry in protocols::REGISTRY {
+    for entry in sample(2, protocols::REGISTRY) {
         for more in ["loss=0%", "regions=eu,asia", "pause=n0 for=20ms"] {
             let line = format!("run {} {more}", entry.name);
             let run = json(&desk, &line);

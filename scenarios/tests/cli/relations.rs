@@ -1,6 +1,7 @@
 //! Relations that hold for every protocol of the registry: what no run may say, and what changes nothing.
 
 use rayon::prelude::*;
+use sampling::sample;
 use scenarios::registry;
 use scenarios::scenario::of_text;
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -9,13 +10,22 @@ const SEEDS: u64 = 2;
 
 /// Each protocol, with as many nodes as its defaults take.
 fn protocols() -> Vec<(&'static str, u32)> {
+    with_nodes(registry::entries().iter().map(|entry| entry.name))
+}
+
+/// The same for a sample of the protocols.
+fn some_protocols() -> Vec<(&'static str, u32)> {
+    with_nodes(sample(3, registry::entries().iter().map(|entry| entry.name)))
+}
+
+fn with_nodes(kinds: impl IntoIterator<Item = &'static str>) -> Vec<(&'static str, u32)> {
     let runs =
         |kind: &str, nodes: &u32| outcomes(&scenario(kind, *nodes, "60s", ""), 0..0).is_some();
     let nodes = |kind: &'static str| {
         let nodes = [5, 4, 3, 8, 2, 1].into_iter().find(|nodes| runs(kind, nodes));
         (kind, nodes.unwrap_or_else(|| panic!("{kind} runs with none of these")))
     };
-    registry::entries().iter().map(|entry| nodes(entry.name)).collect()
+    kinds.into_iter().map(nodes).collect()
 }
 
 fn scenario(kind: &str, nodes: u32, horizon: &str, faults: &str) -> String {
@@ -54,7 +64,7 @@ fn fault(kind: &str, at: &str, rest: &str) -> String {
 
 #[test]
 fn no_run_passes_in_which_clients_ask_and_nobody_is_answered() {
-    let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
+    let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let alone: Vec<String> = (0..nodes).map(|node| format!("[\"n{node}\"]")).collect();
         let alone = format!("groups = [{}]", alone[..alone.len() - 1].join(", "));
         let all = "target = \"all\"\npermanent = true";
@@ -83,7 +93,7 @@ fn no_run_passes_in_which_clients_ask_and_nobody_is_answered() {
 
 #[test]
 fn a_fault_without_effect_changes_nothing() {
-    let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
+    let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let real = fault("crash", "2s", "target = \"n0\"\nrestart_after = \"1s\"");
         let plain = run(&scenario(kind, nodes, "30s", &real));
         let idle = [fault("heal", "15s", ""), fault("loss", "15s", "probability = \"0%\"")];
@@ -106,7 +116,7 @@ fn a_fault_without_effect_changes_nothing() {
 
 #[test]
 fn names_of_regions_and_the_order_of_faults_change_nothing() {
-    let wrong = protocols().into_par_iter().filter(|(_, nodes)| *nodes >= 3).flat_map_iter(
+    let wrong = some_protocols().into_par_iter().filter(|(_, nodes)| *nodes >= 3).flat_map_iter(
         |(kind, nodes)| {
             let text = |names: [&str; 3], turned: bool| {
                 let [a, b, c] = names;
@@ -138,7 +148,7 @@ fn names_of_regions_and_the_order_of_faults_change_nothing() {
 
 #[test]
 fn a_longer_horizon_takes_back_no_failure() {
-    let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
+    let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let majority = fault("crash", "2s", "target = \"majority\"\npermanent = true");
         let [short, long] =
             ["25s", "50s"].map(|horizon| run(&scenario(kind, nodes, horizon, &majority)));
@@ -194,7 +204,7 @@ fn slow(value: &mut toml::Value) {
 
 #[test]
 fn twice_as_long_durations_double_all_times_and_keep_all_counts() {
-    let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
+    let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let text = with_defaults(&scenario(kind, nodes, "10s", "network.latency = \"3ms\""));
         let mut slower: toml::Value = toml::from_str(&text).expect("valid TOML");
         slow(&mut slower);
@@ -243,7 +253,7 @@ fn keeps_data(kind: &str) -> bool {
 
 #[test]
 fn new_disks_everywhere_after_the_last_answer_are_no_pass() {
-    let keeping = protocols().into_par_iter().filter(|(kind, _)| keeps_data(kind));
+    let keeping = some_protocols().into_par_iter().filter(|(kind, _)| keeps_data(kind));
     let wrong = keeping.flat_map_iter(|(kind, nodes)| {
         let leave = fault("client-crash", "15s", "clients = 1000");
         let wipe = fault("wipe", "20s", "target = \"all\"\nrestart_after = \"1s\"");
@@ -280,7 +290,7 @@ fn names_of_options_change_nothing() {
 /// Who was elected had a quorum, in protocols that do not announce it too.
 #[test]
 fn a_protocol_that_elects_and_answers_has_a_first_leader() {
-    let wrong = protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
+    let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let leaderless = run(&scenario(kind, nodes, "20s", "")).into_iter().filter(|run| {
             let elects = count(run.metrics.elections_count) > 0.0;
             let answers = count(run.metrics.ops_ok_count) > 0.0;

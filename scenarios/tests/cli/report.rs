@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use sampling::is_whole_range;
+
 use crate::driver::Desk;
 
 /// Three servers under loss, with a chart of one's own.
@@ -31,13 +33,19 @@ fn a_chart_is_drawn_as_the_scenario_asks_and_as_a_command_does() {
         rows(&desk, "chart").into_iter().map(|row| row[2].clone()).collect();
     assert_eq!(series.len(), 2, "a curve for each heartbeat: {series:?}");
     assert!(desk.text("out/latest/figures/fig-chart.svg").contains("width=\"321"));
-    // With one loss rate there is nothing to draw over it, and the sweep runs all the same.
-    desk.verbose(&["sweep", "loss.toml", "--set", "network.loss=5%", "-o", "one"]).exits(0);
+    if is_whole_range() {
+        // With one loss rate there is nothing to draw over it, and the sweep runs all the same.
+        desk.verbose(&["sweep", "loss.toml", "--set", "network.loss=5%", "-o", "one"]).exits(0);
+    }
     let keys = "y = \"msgs_count\", x = \"heartbeat\", panels = \"network.loss\"";
     desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
     let panels: BTreeSet<String> =
         rows(&desk, "chart-2").into_iter().map(|row| row[1].clone()).collect();
     assert_eq!(panels.len(), 2, "a panel for each loss rate: {panels:?}");
+    if !is_whole_range() {
+        return;
+    }
+
     let keys = "kind = \"latency-cdf\", width = \"85mm\", where = { \"network.loss\" = \"5%\" }";
     desk.verbose(&["report", "out/latest", "--chart", keys]).exits(0);
     assert!(desk.text("out/latest/figures/fig-latency-cdf.svg").contains("width=\"321"));

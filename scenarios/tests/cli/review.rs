@@ -1,6 +1,7 @@
 //! `synod review`, against answers that follow from the systems' settings and sources.
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -19,7 +20,7 @@ type Answer = ([f64; 2], &'static str);
 
 /// `answers` are for a node or a zone, and then for a region and a cut, of two regions without and with a witness.
 fn check(words: &str, answers: [Answer; 5], writes: [[f64; 2]; 2]) -> Json {
-    let layouts = review(&format!("{words} seeds=0..3"), 0);
+    let layouts = review(&format!("{words} seeds={}", size("0..1", "0..3")), 0);
     let mut cells = vec![(0, "region", (NEVER, "all"))];
     cells.extend(
         (0..3).flat_map(|layout| [(layout, "node", answers[0]), (layout, "zone", answers[0])]),
@@ -66,6 +67,7 @@ fn etcd_needs_a_third_site() {
 const PATRONI: [f64; 2] = [34.0, 36.0];
 
 #[test]
+#[ignore = "long: one review of all layouts and failures"]
 fn asynchronous_patroni_loses_its_lag_and_what_a_cut_off_primary_takes() {
     let answers = [
         (PATRONI, "lag"),
@@ -82,13 +84,18 @@ fn asynchronous_patroni_loses_its_lag_and_what_a_cut_off_primary_takes() {
 /// The loss of the standby is worse than that of the primary, which replaces it only at its next loop.
 #[test]
 fn synchronous_patroni_needs_its_standby_elsewhere() {
-    let cut = ([60.0, 72.0], "none");
-    let answers = [([34.0, 44.0], "none"), (NEVER, "lag"), cut, (NEVER, "lag"), cut];
-    check("patroni synchronous_mode=on", answers, [[8.0; 2], [8.0, 66.0]]);
+    if is_whole_range() {
+        let cut = ([60.0, 72.0], "none");
+        let answers = [([34.0, 44.0], "none"), (NEVER, "lag"), cut, (NEVER, "lag"), cut];
+        check("patroni synchronous_mode=on", answers, [[8.0; 2], [8.0, 66.0]]);
+    }
 
-    let words = "patroni synchronous_mode=on layouts=east:2,west:2,third:witness failures=region rto<45s rpo=0 seeds=2";
-    for (tags, code) in [("nosync=n1", 0), ("sync_priority=1,1,2,2", 0), ("nosync=n2", 12)] {
-        review(&format!("{words} {tags}"), code);
+    let words = "patroni synchronous_mode=on layouts=east:2,west:2,third:witness failures=region rto<45s rpo=0";
+    let seeds = size(1, 2);
+    for (tags, code) in
+        sample(2, [("nosync=n1", 0), ("sync_priority=1,1,2,2", 0), ("nosync=n2", 12)])
+    {
+        review(&format!("{words} seeds={seeds} {tags}"), code);
     }
 }
 
@@ -102,15 +109,22 @@ fn kafka_needs_a_third_site() {
 
 #[test]
 fn a_write_that_one_site_acknowledges_never_meets_rpo_0() {
-    for (system, code) in [
-        ("sentinel", 12),
-        ("kafka acks=1", 12),
-        ("cassandra", 12),
-        ("cassandra consistency=local_quorum", 12),
-        ("cassandra consistency=quorum", 0),
-    ] {
+    for (system, code) in sample(
+        2,
+        [
+            ("sentinel", 12),
+            ("kafka acks=1", 12),
+            ("cassandra", 12),
+            ("cassandra consistency=local_quorum", 12),
+            ("cassandra consistency=quorum", 0),
+        ],
+    ) {
         review(&format!("{system} layouts=a:1,b:1,c:1 failures=region rpo=0 seeds=1"), code);
     }
+    if !is_whole_range() {
+        return;
+    }
+
     let each =
         review("cassandra consistency=each_quorum layouts=a:3,b:3 failures=node,region seeds=1", 0);
     assert_eq!(
@@ -215,6 +229,10 @@ fn the_saved_test_notices_asynchronous_replication() {
     desk.says("test k.toml", 0, "");
     desk.put("k.properties", "acks=1");
     desk.says("test k.toml", 12, "lost");
+    if !is_whole_range() {
+        return;
+    }
+
     assert!(crate::closure::follow_repeats(&desk, &["test", "k.toml"].map(String::from)) > 0);
 
     // A layout never overrides the file's number of copies.
@@ -246,6 +264,9 @@ fn named_zones_belong_to_their_region() {
     let two = review("consul layouts=us-east-1a:3,us-east-1b:2 failures=zone rto<60s seeds=1", 12);
     let reason = two[0]["failures"]["zone"]["reason"].to_string();
     assert!(reason.contains("2 of 5 voters remain (target: us-east-1a)"), "{reason}");
+    if !is_whole_range() {
+        return;
+    }
 
     let three =
         review("consul layouts=us-east-1a:2,us-east-1b:2,us-east-1c:1 rto<60s rpo=0 seeds=1", 12);
@@ -273,7 +294,12 @@ fn named_zones_belong_to_their_region() {
 #[test]
 fn the_default_cut_outlasts_the_detection() {
     let words = "review sentinel down-after-milliseconds=60000 layouts=east:3 failures=cut rpo<5s";
-    Desk::new("review-long-cut").says(&format!("{words} seeds=2 --no-figures"), 12, "cut 120 s");
+    let seeds = size(1, 2);
+    Desk::new("review-long-cut").says(
+        &format!("{words} seeds={seeds} --no-figures"),
+        12,
+        "cut 120 s",
+    );
 }
 
 #[test]
@@ -311,7 +337,7 @@ fn a_cut_stops_only_a_primary_that_needs_its_voters() {
 #[test]
 fn layouts_places_and_agents_take_the_same_names() {
     let desk = Desk::new("review-names");
-    for name in ["East US", "Zürich", "Zu\u{308}rich", "दिल्ली", "เชียงใหม่"]
+    for name in sample(2, ["East US", "Zürich", "Zu\u{308}rich", "दिल्ली", "เชียงใหม่"])
     {
         let layouts = format!("layouts={name}={name}:2,b:1");
         let said = desk

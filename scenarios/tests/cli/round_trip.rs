@@ -3,6 +3,7 @@
 use std::fs;
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample};
 use scenarios::plan::Plan;
 use scenarios::point::{inline, plain};
 use scenarios::scenario::{self, Overrides, Scenario};
@@ -99,7 +100,8 @@ const RESOLVED: &str = "out/latest/scenario.resolved.toml";
 #[test]
 fn saved_teams_load() {
     let desk = Desk::new("saved-teams");
-    for (name, _) in catalog::built_in().iter().filter(|(_, text)| text.contains("[template]")) {
+    let teams = catalog::built_in().into_iter().filter(|(_, text)| text.contains("[template]"));
+    for (name, _) in sample(2, teams) {
         let team = if name.ends_with("negotiation") { "ann,bob" } else { "ann,bob,cy,dee" };
         assert_saved(
             &desk,
@@ -127,7 +129,7 @@ fn saved_command_lines_load() {
 
 #[test]
 fn written_files_give_the_same_runs() {
-    protocols::REGISTRY.par_iter().for_each(|entry| {
+    sample(2, protocols::REGISTRY).into_par_iter().for_each(|entry| {
         let desk = Desk::new(&format!("same-runs-{}", entry.name));
         let runs = |words: &str, out: &str| {
             let flags = "--seeds 1..2 --no-figures --no-extra-runs --no-fail -j 1";
@@ -177,21 +179,21 @@ const STORE: &str = "allow_unsafe = true\n\
 #[test]
 fn kept_cases_fail_as_they_did() {
     let desk = Desk::new("kept-cases");
-    desk.put("team.toml", format!("team = ['planner', 'coder', 'tester']\n{STORE}"));
-    desk.put("plain.toml", format!("nodes = 3\n{STORE}"));
-    for name in ["team", "plain"] {
-        desk.says(&format!("fuzz {name}.toml"), 10, &format!("{name}-regularity.toml"));
-        desk.says(&format!("test {name}-regularity.toml"), 10, "regularity");
+    if is_whole_range() {
+        desk.put("team.toml", format!("team = ['planner', 'coder', 'tester']\n{STORE}"));
+        desk.put("plain.toml", format!("nodes = 3\n{STORE}"));
+        for name in ["team", "plain"] {
+            desk.says(&format!("fuzz {name}.toml"), 10, &format!("{name}-regularity.toml"));
+            desk.says(&format!("test {name}-regularity.toml"), 10, "regularity");
+        }
+        desk.says("trace team-regularity.toml", 0, "planner");
     }
-    desk.says("trace team-regularity.toml", 0, "planner");
-    for (place, (words, code)) in [
+    let cases = [
         ("byzantine-coordinator agents=ann,bob,cy,dee byzantine=2", 10),
         ("lease agents=ann,bob,cy lease=5s takes=8s renew=never", 11),
         ("raft agents=a,b,c,d,e rate=5/s outage<100ms crash=leader", 12),
-    ]
-    .into_iter()
-    .enumerate()
-    {
+    ];
+    for (place, (words, code)) in sample(1, cases).into_iter().enumerate() {
         desk.says(&format!("shrink {words} --tries 60 -o small-{place}.toml"), 0, "");
         assert!(desk.text(&format!("small-{place}.toml")).contains("team = "), "{words}");
         desk.says(&format!("test small-{place}.toml"), code, "");

@@ -1,6 +1,7 @@
 //! What is there for editors, shells and `man`: the schema of scenarios, completions, the manual.
 
 use boon::{Compiler, SchemaIndex, Schemas};
+use sampling::sample;
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, LOG, VOTE};
@@ -62,7 +63,7 @@ fn what_a_reader_refuses_at_a_glance_the_schema_refuses_too() {
         format!("{VOTE}[[expect]]\nmetric = \"failover_ms\"\nstat = \"p51\"\nmax = 1\n"),
         format!("{VOTE}[sweep]\nseed = \"0..10\"\n"),
     ];
-    for text in &wrong {
+    for text in sample(3, &wrong) {
         assert_ne!(checker.error(text), None, "{text}");
         desk.put("wrong.toml", text);
         desk.synod(&["run", "wrong.toml"]).exits(3);

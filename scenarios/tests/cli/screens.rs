@@ -1,6 +1,7 @@
 //! First screens: one layout for every protocol, and the words that people type.
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample};
 use scenarios::registry;
 use scenarios::scenario::of_text;
 use sim_core::outcome::Measure;
@@ -144,7 +145,7 @@ fn every_protocol_has_the_screen_of_its_family() {
 
 #[test]
 fn every_family_is_compared_in_its_columns() {
-    COMPARISONS.par_iter().for_each(|(protocol, sides)| {
+    sample(3, COMPARISONS).par_iter().for_each(|(protocol, sides)| {
         let said = run(
             &Desk::new(&format!("compared-{protocol}")),
             &format!("compare {sides} seeds=0..2"),
@@ -257,14 +258,17 @@ fn a_word_is_explained_once() {
 #[test]
 fn what_is_lost_has_a_column_where_it_occurs() {
     let desk = Desk::new("losses");
-    for (line, label, is_shown) in [
-        ("raft nodes=3 disk-lie=all at=0s crash=all for=1s", "lost writes", true),
-        ("raft nodes=3 crash=all for=1s", "lost writes", false),
-        ("register/last-write-wins-skew", "overwritten writes", true),
-        ("crdt type=lww-register partition=minority for=2s", "updates discarded", true),
-        ("crdt type=mv-register partition=minority for=2s", "updates discarded", false),
-        ("tendermint crash=1", "failover", false),
-    ] {
+    for (line, label, is_shown) in sample(
+        2,
+        [
+            ("raft nodes=3 disk-lie=all at=0s crash=all for=1s", "lost writes", true),
+            ("register/last-write-wins-skew", "overwritten writes", true),
+            ("crdt type=lww-register partition=minority for=2s", "updates discarded", true),
+            ("crdt type=mv-register partition=minority for=2s", "updates discarded", false),
+            ("tendermint crash=1", "failover", false),
+            ("raft nodes=3 crash=all for=1s", "lost writes", false),
+        ],
+    ) {
         let said = run(&desk, &format!("{line} seeds=0..3 --no-figures"));
         assert!(
             said.out.contains("median") && said.out.contains(label) == is_shown,
@@ -290,17 +294,24 @@ fn what_is_lost_has_a_column_where_it_occurs() {
 #[test]
 fn harm_comes_first_and_never_beside_a_check_mark() {
     let desk = Desk::new("harm-first");
-    for (line, code, start) in [
-        ("raft crash=leader", 0, "✓ No acknowledged write was lost. No answers for 5"),
-        ("raft wipe=n4", 10, "  No acknowledged write was lost."),
-        ("raft crash=3", 11, "✗ The service never recovers: 2 of 5 voters remain"),
-        ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
-        ("server rate=10/s requests=50 crash=n0", 0, "○ "),
-        ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
-        ("crdt nodes=3 partition", 0, "○ The replicas ended in different states in all 3 runs."),
-        ("secure-messaging clock-step=all by=1h", 0, "○ "),
-        ("gossip-coordinator agents=20 partition at=0s", 0, "○ "),
-    ] {
+    for (line, code, start) in sample(
+        2,
+        [
+            ("raft crash=leader", 0, "✓ No acknowledged write was lost. No answers for 5"),
+            ("raft wipe=n4", 10, "  No acknowledged write was lost."),
+            ("raft crash=3", 11, "✗ The service never recovers: 2 of 5 voters remain"),
+            ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
+            ("server rate=10/s requests=50 crash=n0", 0, "○ "),
+            ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
+            (
+                "crdt nodes=3 partition",
+                0,
+                "○ The replicas ended in different states in all 3 runs.",
+            ),
+            ("secure-messaging clock-step=all by=1h", 0, "○ "),
+            ("gossip-coordinator agents=20 partition at=0s", 0, "○ "),
+        ],
+    ) {
         let said = desk.says(&format!("{line} seeds=0..3 --no-figures --no-extra-runs"), code, "");
         let mut lines = said.out.lines().skip_while(|it| !it.ends_with("seeds"));
         assert!(lines.nth(1).is_some_and(|it| it.starts_with(start)), "{line}\n{}", said.out);
@@ -328,28 +339,41 @@ fn a_run_that_is_cut_short_gets_no_other_cause() {
 #[test]
 fn the_outcome_names_what_a_reader_would_miss() {
     let desk = Desk::new("outcome-kinds").verbatim();
-    for (line, part) in [
-        (
-            "quorum-store read_quorum=1 write_quorum=2",
-            "No read was stale, though that is not guaranteed",
-        ),
-        ("lease lock=true pause=leader for=6s fencing=none", "a write of a stale holder"),
-        ("degroot nodes=16 topology=ring", "further apart than epsilon"),
-        ("cassandra crash=1 for=2s", "overwritten writes without the fault too"),
-        ("raft nodes=7 crash=3 at=2s for=1s rate=20/s", "of 10 runs (the others had no outage)"),
-        ("abd write_back=true,false", "linearizability is not guaranteed (write_back=false)"),
-        ("raft nodes=7 crash=3 at=2s duration=6s", "try a longer duration"),
-        ("compare abd raft-kv crash=leader rate=20/s", "ms) with raft-kv. ? abd: UNDECIDED"),
-        ("voting loss=40%", "Some agents ended without the decision"),
-        ("secure-messaging attack=tampering byzantine=1 defences=none", "of the attacks succeeded"),
-        ("gossip nodes=24 topology=ring", "degree 4"),
-        ("heartbeat timeout=1500ms loss=20% crash=1", "protocol.timeout=1500ms"),
-        ("alternating-offers patience=[95%,60%]", "The parties agreed"),
-        ("compare epaxos raft-kv crash=n0 rate=20/s", "n0 is the leader of raft-kv"),
-        ("compare gossip plumtree nodes=30", "depends on period"),
-    ] {
+    for (line, part) in sample(
+        2,
+        [
+            (
+                "quorum-store read_quorum=1 write_quorum=2",
+                "No read was stale, though that is not guaranteed",
+            ),
+            ("lease lock=true pause=leader for=6s fencing=none", "a write of a stale holder"),
+            ("degroot nodes=16 topology=ring", "further apart than epsilon"),
+            ("cassandra crash=1 for=2s", "overwritten writes without the fault too"),
+            (
+                "raft nodes=7 crash=3 at=2s for=1s rate=20/s",
+                "of 10 runs (the others had no outage)",
+            ),
+            ("abd write_back=true,false", "linearizability is not guaranteed (write_back=false)"),
+            ("raft nodes=7 crash=3 at=2s duration=6s", "try a longer duration"),
+            ("compare abd raft-kv crash=leader rate=20/s", "ms) with raft-kv. ? abd: UNDECIDED"),
+            (
+                "secure-messaging attack=tampering byzantine=1 defences=none",
+                "of the attacks succeeded",
+            ),
+            ("gossip nodes=24 topology=ring", "degree 4"),
+            ("heartbeat timeout=1500ms loss=20% crash=1", "protocol.timeout=1500ms"),
+            ("alternating-offers patience=[95%,60%]", "The parties agreed"),
+            ("compare epaxos raft-kv crash=n0 rate=20/s", "n0 is the leader of raft-kv"),
+            ("compare gossip plumtree nodes=30", "depends on period"),
+            ("voting loss=40%", "Some agents ended without the decision"),
+        ],
+    ) {
         desk.says(&format!("{line} seeds=0..10 --no-figures"), 0, part);
     }
+    if !is_whole_range() {
+        return;
+    }
+
     let untested = "compare approximate-agreement delphi lie=n1 nodes=7 seeds=0..10 --no-figures";
     assert!(!desk.says(untested, 0, "delphi: UNDECIDED").out.contains("beats"));
     let own = desk.says("degroot nodes=3 values=[1,2,9] seeds=0..2 --no-figures", 0, "0 apart");
