@@ -1,5 +1,6 @@
 //! What a failover of a primary costs, against values that follow from the settings.
 
+use sampling::{is_whole_range, sample};
 use sim_core::outcome::Verdict;
 
 use crate::driver::Desk;
@@ -65,6 +66,10 @@ fn kafka_waits_for_the_session_or_the_lag() {
     // The servers alone: this client notices a failover at once.
     let of = |words: &str| Runs::of(&format!("kafka client=polling start_up=0s {words}"), 0);
     of("crash=leader").seconds("failover_ms", 7.0, 9.0).seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
+    if !is_whole_range() {
+        return;
+    }
+
     of("kill=leader for=2s").seconds(OUTAGE, 7.0, 9.0).is(LOST, 0.0);
     of("cut=n0:n1 for=60s").seconds(OUTAGE, 30.0, 45.0).is(LOST, 0.0);
     of("stop=leader").seconds(OUTAGE, 0.0, 0.0).is(LOST, 0.0);
@@ -82,6 +87,10 @@ fn local_reads_neither_hide_nor_make_an_outage() {
 fn what_the_last_in_sync_replica_loses_is_lost_everywhere() {
     let words = "kafka flush.messages=1 crash=followers at=6s for=40s rollback=n0 records=7 at=30s for=1s workload.until=5s duration=200s linger=20s";
     Runs::of(words, 10).is(LOST, 7.0);
+    if !is_whole_range() {
+        return;
+    }
+
     Runs::of("kafka crash=all at=40s for=10s", 0).seconds(LOST_SPAN, 0.0, 30.0);
     Runs::of("kafka kill=all at=40s for=10s", 0).is(LOST, 0.0);
 }
@@ -89,12 +98,16 @@ fn what_the_last_in_sync_replica_loses_is_lost_everywhere() {
 /// etcd notices an expiry within 0.5 s, and a candidate waits 2 s for the silent primary.
 #[test]
 fn patroni_steps_down_before_its_key_expires() {
-    Runs::of("patroni crash=leader", 0).seconds("failover_ms", 22.0, 32.5);
-    Runs::of("patroni ttl=60 loop_wait=40 crash=leader", 0).seconds("failover_ms", 22.0, 62.5);
     Runs::of("patroni partition=leader for=43s", 0)
         .seconds(LOST_SPAN, 11.7, 21.7)
         .seconds(OUTAGE, 22.0, 32.5)
         .is("two_primaries_ms", 0.0);
+    if !is_whole_range() {
+        return;
+    }
+
+    Runs::of("patroni crash=leader", 0).seconds("failover_ms", 22.0, 32.5);
+    Runs::of("patroni ttl=60 loop_wait=40 crash=leader", 0).seconds("failover_ms", 22.0, 62.5);
     Runs::of("patroni synchronous_mode=on partition=leader for=43s", 0)
         .is(LOST, 0.0)
         .seconds(OUTAGE, 22.0, 32.5);
@@ -111,6 +124,10 @@ fn redis_spreads_an_empty_primary_and_bounds_a_loss_by_the_lag() {
     )
     .is(LOST, 100.0)
     .seconds(OUTAGE, 14.0, 14.0);
+    if !is_whole_range() {
+        return;
+    }
+
     Runs::of("sentinel min-replicas-to-write=1 partition=leader for=60s", 0)
         .seconds(LOST_SPAN, 10.0, 11.0);
     Runs::of(
@@ -155,13 +172,16 @@ fn fuzz_finds_the_planted_bugs() {
     use std::io::{BufRead as _, BufReader};
 
     let desk = Desk::new("failover-bugs");
-    for (bug, property) in (1..).zip([
-        "survives_restart",
-        "justified_steps",
-        "justified_steps",
-        "log_matching",
-        "termination",
-    ]) {
+    for (bug, property) in sample(
+        1,
+        (1..).zip([
+            "survives_restart",
+            "justified_steps",
+            "justified_steps",
+            "log_matching",
+            "termination",
+        ]),
+    ) {
         let mut command = desk.command(&[
             "fuzz",
             "primary-backup",
@@ -190,6 +210,10 @@ fn local_reads_do_not_split_the_outage_of_a_picture_or_a_region() {
     desk.put("k.toml", "protocol = 'kafka'\nseeds = '0..3'");
     let said = desk.says("k.toml crash=n1 --no-figures", 0, " writes █");
     assert!(!said.out.contains("recur"), "{}", said.out);
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says(
         "k.toml client=polling regions=a,b,c round_trip=2ms partition=a for=30500ms --no-figures",
         0,
@@ -212,6 +236,10 @@ fn raft_hands_over_only_where_its_system_does() {
     };
     assert!(median("like=consul stop=leader") > 4_500.0);
     assert!(median("consul.leave_on_terminate=true stop=leader") < 100.0);
+    if !is_whole_range() {
+        return;
+    }
+
     assert!(median("like=etcd remove=leader") > 900.0);
     assert!(median("like=cockroachdb deploy=all") < 100.0);
 }
@@ -233,11 +261,16 @@ fn says(test: &str, cases: &[(&str, i32, &str)]) {
     }
 }
 
+fn says_sample(test: &str, count: usize, cases: &[(&str, i32, &str)]) {
+    says(test, &sample(count, cases.iter().copied()));
+}
+
 #[test]
 fn voters_are_lost_with_their_machines() {
     let sites = "patroni think=1s nodes=4 regions=a,b round_trip=20ms crash=a";
-    says(
+    says_sample(
         "failover-voters",
+        2,
         &[
             (sites, 11, "never recovers: 2 of 4 voters remain"),
             (&format!("{sites} voters=a:1,b:2 rto<40s"), 0, "Limit met"),
@@ -270,13 +303,14 @@ fn voters_are_lost_with_their_machines() {
 fn a_replica_that_is_far_behind_is_not_promoted() {
     let detached = "sentinel think=1s voters=apart down-after-milliseconds=1000 cut=n0:n1 at=5s cut=n0:n2 at=5s crash=n0";
     let lagging = "patroni think=1s reads=0% crash=[n1,n2] at=5s for=100s crash=n0 at=100s";
-    says(
+    says_sample(
         "failover-barred",
+        1,
         &[
-            (&format!("{detached} at=120s"), 11, "never recovers"),
-            (&format!("{detached} at=60s"), 0, "were lost"),
             (&format!("{lagging} payload=100kB"), 11, "never recovers"),
             (&format!("{lagging} payload=100B"), 0, "were lost"),
+            (&format!("{detached} at=120s"), 11, "never recovers"),
+            (&format!("{detached} at=60s"), 0, "were lost"),
             ("patroni think=1s priority=1,0,0 crash=leader", 11, "never recovers"),
         ],
     );
@@ -293,8 +327,9 @@ fn a_crash_loses_the_replication_lag() {
 #[test]
 fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
     let lag = "within the replication lag";
-    says(
+    says_sample(
         "failover-rpo",
+        4,
         &[
             ("etcd crash=leader rpo=0", 0, "Limit met"),
             ("cassandra consistency=quorum crash=1 rpo=0", 0, "Limit met"),
@@ -325,6 +360,10 @@ fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
 fn patroni_replaces_a_standby_at_its_next_loop() {
     let words = "patroni synchronous_mode=on sync_priority=1,2";
     Runs::of(&format!("{words} kill=n1"), 0).seconds(OUTAGE, 0.0, 10.0);
+    if !is_whole_range() {
+        return;
+    }
+
     Runs::of(&format!("{words} wal_sender_timeout=5000 cut=n0:n1 for=20s"), 0)
         .seconds(OUTAGE, 5.0, 15.0);
     // Without tags, the far standby is as likely as the near one.
@@ -335,8 +374,9 @@ fn patroni_replaces_a_standby_at_its_next_loop() {
 #[test]
 fn valid_settings_of_the_systems_run() {
     let quorum = "patroni think=1s reads=0% synchronous_mode=quorum";
-    says(
+    says_sample(
         "failover-settings",
+        2,
         &[
             (&format!("{quorum} crash=n1 rto<2s"), 0, "Limit met"),
             (&format!("{quorum} crash=n0 rpo=0"), 0, "Limit met"),
@@ -345,6 +385,10 @@ fn valid_settings_of_the_systems_run() {
             ("kafka acks=2", 0, "Kafka takes only"),
         ],
     );
+    if !is_whole_range() {
+        return;
+    }
+
     Runs::of("patroni synchronous_mode=on synchronous_commit=remote_write workload.until=3s", 0)
         .is("decide_p50_ms", 4.0 + 3.0);
     Runs::of("kafka acks=0 timeout=100ms crash=leader", 0).seconds(LOST_SPAN, 6.8, 8.9);

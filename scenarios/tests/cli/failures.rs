@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use sampling::is_whole_range;
+
 use crate::driver::{Desk, Said};
 
 const LIARS: &str = "voting/two-liars-split";
@@ -110,6 +112,10 @@ fn what_is_kept_is_the_same_bytes_resumed_merged_and_on_any_number_of_threads() 
     assert_eq!(runs, ["0"], "one promise, one run");
     run("0..8", &["-o", "four", "-j", "4", "--shrink"]);
     assert!(kept(&desk, "four") == one, "on four threads");
+    if !is_whole_range() {
+        return;
+    }
+
     run("0..3", &["-o", "resumed", "-j", "2"]);
     run("0..8", &["-o", "resumed", "-j", "2", "--shrink"]);
     assert!(kept(&desk, "resumed") == one, "resumed");

@@ -1,6 +1,7 @@
 //! The first sentence of a use case answers its title, and has the mark of what happened.
 
 use records::numbers::amount;
+use sampling::sample;
 use scenarios::scenario::of_text;
 
 use crate::driver::Desk;
@@ -69,22 +70,25 @@ fn timeline_names_the_recorded_answer() {
 #[test]
 fn first_sentence_answers_the_title() {
     let desk = Desk::new("first-titles");
-    for (line, code, part) in [
-        ("failure-detection", 0, "✓ All remaining agents notice the crash after"),
-        ("failure-detection crash=n1 for=1s,60s", 0, "Some members never noticed the crash"),
-        ("spreading-updates", 0, "✓ All 4 agents have heard of it, after"),
-        ("spreading-updates partition=n2 at=0s", 0, "○ 3 of 4 agents have heard of it"),
-        ("offline-first thinking=2s", 0, "✓ 0 % of the agents' updates are missing"),
-        ("offline-first type=lww-register", 0, "○ Last-write-wins overwrites"),
-        ("m-of-n-approval crash=n1 at=0s", 0, "never decides in all 3 runs, having crashed."),
-        ("credential-management", 0, "The thief stops after 200 attempts."),
-        ("security-manager", 0, "at most attempts=200"),
-        ("task-list", 0, "✓ A job is lost in 0 of 3 runs, and has two results in 0 of 3"),
-        ("task-list acknowledge=before", 0, "○ A job is lost in 3 of 3 runs"),
-        ("always-too-slow", 11, "✗ A job stays unfinished in 3 of 3 runs"),
-        ("threat-detection", 0, "100 % of the runs, and 0 % of the honest agents are accused"),
-        ("consensus-builder competence=100%", 0, "right in 100 %. They finish in round 1."),
-    ] {
+    for (line, code, part) in sample(
+        3,
+        [
+            ("failure-detection", 0, "✓ All remaining agents notice the crash after"),
+            ("failure-detection crash=n1 for=1s,60s", 0, "Some members never noticed the crash"),
+            ("spreading-updates", 0, "✓ All 4 agents have heard of it, after"),
+            ("spreading-updates partition=n2 at=0s", 0, "○ 3 of 4 agents have heard of it"),
+            ("offline-first thinking=2s", 0, "✓ 0 % of the agents' updates are missing"),
+            ("offline-first type=lww-register", 0, "○ Last-write-wins overwrites"),
+            ("m-of-n-approval crash=n1 at=0s", 0, "never decides in all 3 runs, having crashed."),
+            ("credential-management", 0, "The thief stops after 200 attempts."),
+            ("security-manager", 0, "at most attempts=200"),
+            ("task-list", 0, "✓ A job is lost in 0 of 3 runs, and has two results in 0 of 3"),
+            ("task-list acknowledge=before", 0, "○ A job is lost in 3 of 3 runs"),
+            ("always-too-slow", 11, "✗ A job stays unfinished in 3 of 3 runs"),
+            ("threat-detection", 0, "100 % of the runs, and 0 % of the honest agents are accused"),
+            ("consensus-builder competence=100%", 0, "right in 100 %. They finish in round 1."),
+        ],
+    ) {
         desk.says(&format!("{line} agents=4 seeds=3"), code, part);
     }
 }

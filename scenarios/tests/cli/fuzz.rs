@@ -1,6 +1,7 @@
 //! `synod fuzz`: its limits, its kept cases, its audits, and what it prints of a cause.
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -34,6 +35,10 @@ fn a_kept_case_fails_until_the_bug_is_fixed_and_is_skipped_by_later_searches() {
         "PASS",
     );
 
+    if !is_whole_range() {
+        return;
+    }
+
     let again = fuzz(&desk, "store.toml --events 30000", 10);
     assert!(
         again["failure"].is_null() && again["skipped"][0]["runs"].as_u64() > Some(0),
@@ -54,7 +59,7 @@ fn a_kept_case_fails_until_the_bug_is_fixed_and_is_skipped_by_later_searches() {
 #[test]
 fn a_search_keeps_to_its_limits_and_says_how_to_go_on() {
     let desk = Desk::new("fuzz_limits");
-    for protocol in ["tendermint", "alternating-offers"] {
+    for protocol in sample(1, ["tendermint", "alternating-offers"]) {
         let first = fuzz(&desk, &format!("{protocol} --events 20000"), 0);
         assert!((1..=20_000).contains(&first["events"].as_u64().unwrap()), "{first}");
         let next =
@@ -62,6 +67,10 @@ fn a_search_keeps_to_its_limits_and_says_how_to_go_on() {
         let said = desk.says(&format!("fuzz {protocol} --events 20000"), 0, "That proves nothing");
         assert_eq!(said.out.lines().last(), Some(next.as_str()));
     }
+    if !is_whole_range() {
+        return;
+    }
+
     assert_eq!(
         fuzz(&desk, "raft --max-time 1ns --seed 7", 0)["next_seed"].as_u64().map(|it| it >= 7),
         Some(true)
@@ -209,6 +218,7 @@ fn a_search_names_what_it_leaves_out() {
 }
 
 #[test]
+#[ignore = "long: its case comes from a search and its shrinking"]
 fn a_saved_case_needs_neither_its_name_nor_its_comments() {
     let desk = Desk::new("fuzz_renamed");
     desk.put("store.toml", STORE);
@@ -227,6 +237,7 @@ fn a_saved_case_needs_neither_its_name_nor_its_comments() {
 }
 
 #[test]
+#[ignore = "long: a search and its shrinking"]
 fn an_expected_property_is_searched_and_shrunk() {
     let desk = Desk::new("fuzz_expected");
     let system = "seeds = '0..3'\nprotocol = { kind = 'primary-backup', acks = 1 }\n\
@@ -279,6 +290,10 @@ fn the_story_of_a_lost_write_ends_with_its_loss() {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}: {}", said.out)).1;
     }
 
+    if !is_whole_range() {
+        return;
+    }
+
     // The wipe is outside the fault model, but the scenario says that the property holds under it.
     assert_eq!(fuzz(&desk, "lost.toml --events 100000", 10)["way"], "as the scenario is");
 }
@@ -326,6 +341,10 @@ fn a_long_scenario_is_run_to_its_end_or_not_passed() {
     let desk = Desk::new("fuzz_long");
     let line = "fuzz raft crash=n0 at=2s rate=2000/s workload.until=15s";
     assert!(!desk.says(&format!("{line} --events 1000"), 0, "has more events").out.contains('✓'));
+    if !is_whole_range() {
+        return;
+    }
+
     let timed = desk.says(&format!("{line} --max-time 2s"), 0, "No violation").out;
     assert!(!timed.contains("has more events") && !timed.contains("in 0 runs"), "{timed}");
 }
@@ -366,6 +385,7 @@ fn the_planted_bugs_of_jolteon_and_simplex_are_found() {
 }
 
 #[test]
+#[ignore = "long: the search shrinks what it finds"]
 fn the_seeds_of_a_scenario_with_an_expected_property_are_tried_first() {
     let desk = Desk::new("fuzz_own_seeds");
     desk.says("quorum-store nodes=3 read_quorum=1 write_quorum=1 keys=1 loss=30% regularity=holds duration=3s seeds=777..778 --save k.toml --no-fail --no-figures", 0, "stale");

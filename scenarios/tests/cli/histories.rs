@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample};
 
 use crate::driver::Desk;
 
@@ -231,7 +232,7 @@ fn a_lost_duplicated_or_invented_element_is_shown_with_few_operations() {
     let right: Vec<i32> = (0..COUNT).collect();
     let lost = [&right[..7], &right[8..]].concat();
     let (twice, invented) = ([&right[..], &[7]].concat(), [&right[..], &[-1]].concat());
-    for (model, verb) in [("set", "add"), ("log", "append"), ("queue", "enqueue")] {
+    for (model, verb) in sample(1, [("set", "add"), ("log", "append"), ("queue", "enqueue")]) {
         for (found, reason) in [
             (&lost, "7 is lost"),
             (&twice, "7 was found 2 times"),
@@ -249,6 +250,10 @@ fn a_lost_duplicated_or_invented_element_is_shown_with_few_operations() {
             assert!(said.out.lines().count() < 12 && said.out.len() < 2_000, "{}", said.out);
         }
     }
+    if !is_whole_range() {
+        return;
+    }
+
     let round = |sum: i32| {
         let found = if sum < 2_000 { sum } else { sum - 1 };
         [("add", "1".to_owned(), "1".to_owned()), ("read", "nil".to_owned(), found.to_string())]

@@ -1,5 +1,6 @@
 //! No request is ignored without a word, and no search runs without a bound.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -30,28 +31,34 @@ fn an_ignored_key_gets_a_note() {
     let text = "protocol = 'raft'\nnodes = 3\nrate = '5/s'\nseeds = '0..2'\nloss = '1%'\nanswer = 'It takes {latency}.'\n\
                 expect.outage = 'max < 9s'\nchart = [{ y = 'latency' }]\n";
     desk.put("a.toml", text);
-    for (line, note) in [
-        ("test a.toml", "test ignores `chart`;"),
-        ("run a.toml", "run ignores `chart`;"),
-        ("trace a.toml", "trace ignores `answer` and `chart`;"),
-        ("compare a.toml sync=1ms,2ms --no-figures", "compare ignores `answer` and `chart`;"),
-        ("fuzz a.toml --events 100", "fuzz ignores `answer`, `chart` and `seeds`;"),
-        ("explore a.toml --events 0", "explore ignores `answer`, `chart`, `expect` and `network`;"),
-        (
-            "frontier a.toml --over nodes=3 --over crashes=0 --seeds 0..1",
-            "frontier ignores `answer`, `chart`, `expect` and `seeds`;",
-        ),
-        (
-            "a.toml sweep.sides=loss --no-figures",
-            "sweep ignores `sweep.sides`; `synod compare` uses it",
-        ),
-        ("run raft nodes=3 curve=true", "run ignores `curve`"),
-        ("test gossip curve=true seeds=1", "`curve` is ignored: gossip has no curve"),
-        (
-            "fuzz raft expect=[{split_vote=\"seen\"}] --events 2000",
-            "`test` checks them: split_vote",
-        ),
-    ] {
+    for (line, note) in sample(
+        3,
+        [
+            ("test a.toml", "test ignores `chart`;"),
+            ("run a.toml", "run ignores `chart`;"),
+            ("trace a.toml", "trace ignores `answer` and `chart`;"),
+            ("compare a.toml sync=1ms,2ms --no-figures", "compare ignores `answer` and `chart`;"),
+            ("fuzz a.toml --events 100", "fuzz ignores `answer`, `chart` and `seeds`;"),
+            (
+                "explore a.toml --events 0",
+                "explore ignores `answer`, `chart`, `expect` and `network`;",
+            ),
+            (
+                "frontier a.toml --over nodes=3 --over crashes=0 --seeds 0..1",
+                "frontier ignores `answer`, `chart`, `expect` and `seeds`;",
+            ),
+            (
+                "a.toml sweep.sides=loss --no-figures",
+                "sweep ignores `sweep.sides`; `synod compare` uses it",
+            ),
+            ("run raft nodes=3 curve=true", "run ignores `curve`"),
+            ("test gossip curve=true seeds=1", "`curve` is ignored: gossip has no curve"),
+            (
+                "fuzz raft expect=[{split_vote=\"seen\"}] --events 2000",
+                "`test` checks them: split_vote",
+            ),
+        ],
+    ) {
         desk.says(line, 0, note);
     }
     // A built-in scenario is not the user's request.
@@ -68,6 +75,10 @@ fn every_command_runs_a_curve_as_a_curve() {
     let bound = 1.25e6 / 2.0 / 16e3;
     let swept = peaks(&document(&desk, "curve.toml --no-figures")["curves"]);
     assert_near(&swept, &[bound]);
+    if !is_whole_range() {
+        return;
+    }
+
     assert_eq!(
         peaks(&document(&desk, "results/latest/scenario.resolved.toml --no-figures")["curves"]),
         swept
@@ -94,9 +105,13 @@ fn the_search_of_a_curve_ends() {
     let desk = Desk::new("curve-bounds");
     desk.put("curve.toml", CURVE);
     desk.says("curve.toml loss=100%", 2, "it answers nothing");
+    desk.says("curve.toml limits.events=1000", 2, "more than 1000 events");
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says("curve.toml crash=all", 2, "it answers nothing");
     desk.says("curve.toml uplink=1", 2, "does not sustain 0.001/s");
-    desk.says("curve.toml limits.events=1000", 2, "more than 1000 events");
     let slow = document(&desk, "curve.toml payload=1MiB uplink=1Mbit --no-figures");
     assert_near(&peaks(&slow["curves"]), &[125e3 / 2.0 / 1_048_576.0]);
     desk.says("curve.toml -v --no-figures", 0, "raft: trying 38/s");

@@ -1,5 +1,6 @@
 //! A configuration has one name in all outputs, and `--only` selects it in all commands.
 
+use sampling::{is_whole_range, sample};
 use serde_json::{Value as Json, json};
 
 use crate::closure::TWO;
@@ -19,17 +20,24 @@ fn column(table: &str, name: &str) -> Vec<String> {
 fn every_command_takes_the_selector() {
     let desk = Desk::new("only");
     desk.put("two.toml", TWO);
-    for (command, code, part) in [
-        ("two.toml --no-figures", 10, "loose · 3 nodes"),
-        ("test two.toml", 10, "trace two.toml --seed 0 --only loose"),
-        ("run two.toml", 10, "loose · 3 nodes"),
-        ("trace two.toml", 0, "regularity is violated"),
-        ("shrink two.toml --tries 20", 0, "label = \"loose\""),
-        ("fuzz two.toml", 10, "regularity is violated"),
-        ("explain two.toml", 0, "loose"),
-        ("explore two.toml --events 0", 0, "of loose"),
-        ("frontier two.toml --over protocol.copies=3 --over crashes=0 --seeds 0..1", 10, "loose"),
-    ] {
+    for (command, code, part) in sample(
+        2,
+        [
+            ("two.toml --no-figures", 10, "loose · 3 nodes"),
+            ("test two.toml", 10, "trace two.toml --seed 0 --only loose"),
+            ("run two.toml", 10, "loose · 3 nodes"),
+            ("trace two.toml", 0, "regularity is violated"),
+            ("shrink two.toml --tries 20", 0, "label = \"loose\""),
+            ("fuzz two.toml", 10, "regularity is violated"),
+            ("explain two.toml", 0, "loose"),
+            ("explore two.toml --events 0", 0, "of loose"),
+            (
+                "frontier two.toml --over protocol.copies=3 --over crashes=0 --seeds 0..1",
+                10,
+                "loose",
+            ),
+        ],
+    ) {
         desk.says(&format!("{command} --only loose"), code, part);
         desk.says(
             &format!("{command} --only losse"),
@@ -38,6 +46,10 @@ fn every_command_takes_the_selector() {
         );
     }
     desk.says("test two.toml --only strict", 0, "strict · 3 nodes");
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says("two.toml --no-figures", 10, "FAIL for loose");
     desk.says("trace results/latest --only strict", 0, "strict kept its guarantees");
     desk.says(

@@ -1,5 +1,6 @@
 //! `compare decision`, `compare shared-state` and `list agents`.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 use sim_core::rng::{Random as _, Stream, Streams};
 
@@ -138,8 +139,10 @@ fn check_wrong_liar(desk: &Desk, percents: &[u32], runs: u32) {
 #[test]
 fn decisions_agree_with_their_closed_forms() {
     let desk = Desk::new("job-decision");
-    check_closed_forms(&desk, &[80; 5], 300);
-    check_closed_forms(&desk, &[95, 70, 70, 70], 200);
+    if is_whole_range() {
+        check_closed_forms(&desk, &[80; 5], 300);
+    }
+    check_closed_forms(&desk, &[95, 70, 70, 70], sampling::size(40, 200));
 }
 
 #[test]
@@ -193,6 +196,7 @@ fn check_orders(desk: &Desk, size: usize, (orders, runs): (u64, u32)) {
 }
 
 #[test]
+#[ignore = "long: only many runs tell two shares apart"]
 fn the_order_of_a_team_changes_no_cell() {
     check_orders(&Desk::new("job-order"), 3, (1, 150));
 }
@@ -222,6 +226,10 @@ fn a_substitute_is_paid_only_if_it_is_asked() {
     }
     grid.has(("orchestrator", "no fault"), "cost", 14.0, 0.0);
 
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says(
         &format!("compare {team} --chart it.svg"),
         0,
@@ -243,25 +251,32 @@ fn a_fault_also_hits_the_substitute() {
 #[test]
 fn written_opinions_get_the_same_advice_in_any_order() {
     let desk = Desk::new("job-opinions");
-    for opinions in ["hold,hold,ship,ship,ship", "ship,ship,ship,hold,hold"] {
+    for opinions in sample(1, ["hold,hold,ship,ship,ship", "ship,ship,ship,hold,hold"]) {
         let team = format!("decision opinions={opinions} seeds=20");
         desk.says(
             &format!("compare {team}"),
             0,
             "decides ship after the loss of any. Cheapest that works without a fault: orchestrator",
         );
-        Grid::of(&desk, &team).has(("Byzantine agreement", "liar"), "wrong_ratio", 1.0, 0.0);
+        if is_whole_range() {
+            Grid::of(&desk, &team).has(("Byzantine agreement", "liar"), "wrong_ratio", 1.0, 0.0);
+        }
     }
 }
 
 #[test]
 fn harm_outside_the_worst_case_is_named() {
     let desk = Desk::new("job-hidden");
+    let seeds = sampling::size(40, 100);
     desk.says(
-        "compare decision agents=3 competence=60% options=a,b,c seeds=100",
+        &format!("compare decision agents=3 competence=60% options=a,b,c seeds={seeds}"),
         0,
         "Another liar splits the team: vote,",
     );
+
+    if !is_whole_range() {
+        return;
+    }
 
     // Without one of the fast agents, the other decides alone.
     let line = "compare decision competence=95%,65%,65% thinking=40s,3s,3s deadline=10s seeds=100";
@@ -273,16 +288,23 @@ fn harm_outside_the_worst_case_is_named() {
 fn rules_weights_and_correlation_reach_the_designs_that_count() {
     let desk = Desk::new("job-settings");
     let team = "decision competence=100%,0%,0% thinking=1s seeds=2";
-    for (words, outcome) in [
-        ("tie=first", "wrong_ratio"),
-        ("weights=3,1,1", "correct_ratio"),
-        ("rule=unanimity", "undecided_ratio"),
-    ] {
+    for (words, outcome) in sample(
+        1,
+        [
+            ("weights=3,1,1", "correct_ratio"),
+            ("tie=first", "wrong_ratio"),
+            ("rule=unanimity", "undecided_ratio"),
+        ],
+    ) {
         let grid = Grid::of(&desk, &format!("{team} {words}"));
         for coordinator in ["orchestrator", "vote", "Byzantine agreement"] {
             grid.has((coordinator, "no fault"), outcome, 1.0, 0.0);
         }
     }
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says(&format!("compare {team} weights=3,1,1"), 0, "It does not use your weights");
 
     // Agents that make the same mistakes gain nothing from a vote.
@@ -311,7 +333,7 @@ fn recorded_answers_are_a_team() {
 #[test]
 fn a_second_provider_keeps_a_team_deciding() {
     let desk = Desk::new("job-providers");
-    for (providers, decided) in [("a", 0.0), ("a,a,b,b", 1.0)] {
+    for (providers, decided) in sample(1, [("a,a,b,b", 1.0), ("a", 0.0)]) {
         let grid = Grid::of(
             &desk,
             &format!("decision agents=4 competence=100% provider={providers} seeds=2"),
@@ -348,7 +370,7 @@ fn only_the_cures_keep_shared_updates() {
 #[test]
 fn three_agents_have_no_coordinator_that_tolerates_a_liar() {
     let desk = Desk::new("job-three");
-    for competence in ["60%,65%,95%", "95%,65%,60%"] {
+    for competence in sample(1, ["60%,65%,95%", "95%,65%,60%"]) {
         let line = format!("compare decision agents=3 competence={competence} seeds=30");
         desk.says(&line, 0, "guarantees nothing against a liar: it needs four");
     }
@@ -373,13 +395,14 @@ fn the_list_of_agents_fits_one_screen_and_its_names_run() {
     );
 
     let rows = screen.lines().skip_while(|line| !line.contains("agents need to")).skip(1);
-    let mut count = 0;
+    let mut names = Vec::new();
     for row in rows.take_while(|row| !row.is_empty()) {
         let cells = row.split("  ").map(str::trim).filter(|cell| !cell.is_empty());
-        for name in cells.skip(1).flat_map(|cell| cell.split(", ")) {
-            desk.says(&format!("explain {name}"), 0, "");
-            count += 1;
-        }
+        names.extend(cells.skip(1).flat_map(|cell| cell.split(", ")));
     }
+    let count = names.len();
     assert!(count >= 14, "{count}");
+    for name in sample(3, names) {
+        desk.says(&format!("explain {name}"), 0, "");
+    }
 }

@@ -474,6 +474,7 @@ fn a_value_in_a_file_ends_the_axis_that_it_inherits() {
 
 /// Readers that do not write back show an old value after a new one.
 #[test]
+#[ignore = "long: the violation lies deep in the exploration"]
 fn exploration_judges_a_property_that_is_expected_and_not_promised() {
     let desk = Desk::new("judged-explored");
     let text = r##"horizon = "10s"

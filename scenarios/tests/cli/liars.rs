@@ -1,5 +1,6 @@
 //! A liar wants harm, whatever its seat.
 
+use sampling::{is_whole_range, sample};
 use scenarios::scenario::of_text;
 use serde_json::json;
 
@@ -9,7 +10,7 @@ use crate::teams::sweep;
 #[test]
 fn two_liars_split_four_agents_from_any_seats() {
     let desk = Desk::new("liars-seats");
-    for liars in ["A,B", "A,C", "A,D", "B,C", "B,D", "C,D"] {
+    for liars in sample(2, ["A,B", "A,C", "A,D", "B,C", "B,D", "C,D"]) {
         for strategy in ["", " strategy=equivocate"] {
             let line = format!(
                 "byzantine-coordinator agents=A,B,C,D byzantine=[{liars}]{strategy} seeds=3"
@@ -41,6 +42,10 @@ fn the_worst_liar_votes_wrongly() {
     let desk = Desk::new("liars-worst");
     let team = "critical-decisions agents=5 competence=80%";
     desk.says(&format!("{team} seeds=50"), 0, "the worst liar, the consistently wrong one");
+
+    if !is_whole_range() {
+        return;
+    }
 
     // It wins whenever two of the four others err: in 1 − 0.8⁴ − 4 · 0.8³ · 0.2 of the runs.
     let (_, runs) = sweep(&desk, &format!("{team} strategy=wrong seeds=2000"));

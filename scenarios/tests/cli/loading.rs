@@ -1,5 +1,6 @@
 //! What a name and a file mean, and what is added without a change to released types.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -14,18 +15,21 @@ fn json(desk: &Desk, line: &str) -> Json {
 #[test]
 fn ambiguous_names_follow_one_rule() {
     let desk = Desk::new("ambiguous_names");
-    for name in ["pbft", "abd", "alternating-offers", "consensus-builder"] {
-        for (line, is_protocol) in [
-            ("sweep NAME --seeds 0..1 --dry-run", false),
-            ("run NAME", false),
-            ("trace NAME", false),
-            ("test NAME --seeds 0..1", false),
-            ("sweep NAME seeds=0..1 --dry-run -v", true),
-            ("run NAME loss=0% -v", true),
-            ("NAME --seeds 0..1 --dry-run -v", true),
-            ("fuzz NAME --events 0", true),
-            ("compare NAME raft --seeds 0..1 -v", true),
-        ] {
+    for name in sample(1, ["pbft", "abd", "alternating-offers", "consensus-builder"]) {
+        for (line, is_protocol) in sample(
+            3,
+            [
+                ("sweep NAME --seeds 0..1 --dry-run", false),
+                ("run NAME", false),
+                ("trace NAME", false),
+                ("test NAME --seeds 0..1", false),
+                ("sweep NAME seeds=0..1 --dry-run -v", true),
+                ("run NAME loss=0% -v", true),
+                ("NAME --seeds 0..1 --dry-run -v", true),
+                ("fuzz NAME --events 0", true),
+                ("compare NAME raft --seeds 0..1 -v", true),
+            ],
+        ) {
             let line = line.replace("NAME", name);
             let said = desk.synod(&line.split(' ').collect::<Vec<_>>());
             // A long note goes on in an indented line.
@@ -53,6 +57,10 @@ fn ambiguous_names_follow_one_rule() {
             }
         }
     }
+    if !is_whole_range() {
+        return;
+    }
+
     let source =
         |line: &str| json(&desk, &format!("{line} --no-figures"))["scenarios"][0]["from"].clone();
     assert_eq!(source("sweep pbft --seeds 0..1"), "catalog:kv/pbft");
@@ -98,14 +106,17 @@ fn one_long_value_does_not_widen_explain() {
 #[test]
 fn every_label_can_be_typed() {
     let desk = Desk::new("typed_labels");
-    for sweep in [
-        "raft regions=eu,us crash=eu,us",
-        "raft --over protocol.heartbeat=20ms,40ms --over workload.timeout=1s,2s",
-        "raft crash=n0 --over fault[0].target=[\"n0\"],[\"n1\",\"n2\"]",
-        "heartbeat --over protocol.timeout=4s,8s",
-        "quorum-store --over protocol.read_quorum=2,3 --over workload.start=1s,2s",
-        "raft --over network.regions=[\"eu\",\"us\"],[\"eu\",\"asia\"]",
-    ] {
+    for sweep in sample(
+        1,
+        [
+            "raft regions=eu,us crash=eu,us",
+            "raft --over protocol.heartbeat=20ms,40ms --over workload.timeout=1s,2s",
+            "raft crash=n0 --over fault[0].target=[\"n0\"],[\"n1\",\"n2\"]",
+            "heartbeat --over protocol.timeout=4s,8s",
+            "quorum-store --over protocol.read_quorum=2,3 --over workload.start=1s,2s",
+            "raft --over network.regions=[\"eu\",\"us\"],[\"eu\",\"asia\"]",
+        ],
+    ) {
         let swept = json(&desk, &format!("{sweep} --seeds 0..1 --no-figures"));
         let last = swept["points"].as_array().and_then(|points| points.last()).expect("a point");
         let table = desk.text("results/latest/runs.csv");

@@ -1,5 +1,6 @@
 //! Long and large questions get an answer, and long traces are read a step at a time.
 
+use sampling::{is_whole_range, sample};
 use sim_core::outcome::Verdict;
 use sim_core::progress::Probe;
 use sim_core::simulation::Simulation;
@@ -34,7 +35,7 @@ const RESTARTS: &str = "nodes = 3\nclients = 1\nrate = '1000/s'\nduration = '52s
 
 #[test]
 fn a_restart_from_packed_state_passes_and_a_lost_disk_is_found() {
-    for protocol in ["raft", "raft-kv"] {
+    for protocol in sample(1, ["raft", "raft-kv"]) {
         let text = format!("protocol = '{protocol}'\n{RESTARTS}");
         let outcome = simulation(&text).run(0);
         assert_eq!(outcome.verdict, Verdict::Pass, "{protocol}: {:?}", outcome.breaches);
@@ -46,7 +47,9 @@ fn a_restart_from_packed_state_passes_and_a_lost_disk_is_found() {
         simulation(&format!("protocol = '{protocol}'\n{}", RESTARTS.replace("'crash'", "'wipe'")))
             .run(0)
     };
-    assert!(wiped("raft-kv").breaches.iter().any(|it| it.property == "linearizability"));
+    if is_whole_range() {
+        assert!(wiped("raft-kv").breaches.iter().any(|it| it.property == "linearizability"));
+    }
     let outcome = wiped("raft");
     let agreement =
         outcome.breaches.iter().find(|it| it.property == "agreement").expect("a violation");

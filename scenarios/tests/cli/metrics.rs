@@ -2,6 +2,7 @@
 
 use rayon::prelude::*;
 use records::codec::{decode, encode};
+use sampling::sample;
 use scenarios::registry;
 use scenarios::scenario::of_text;
 use sim_core::meaning::steady;
@@ -45,7 +46,7 @@ fn outage_ignores_deadline_and_idle_time() {
     let desk = Desk::new("outage_of_services");
     let services: Vec<_> = registry::entries().iter().filter(|it| it.about.is_service).collect();
     assert!(services.len() >= 12);
-    services.into_par_iter().for_each(|entry| {
+    sample(2, services).into_par_iter().for_each(|entry| {
         let outage = |name: &str, settings: &str| {
             let file = format!("{}-{name}.toml", entry.name);
             desk.put(
@@ -146,17 +147,20 @@ fn columns_appear_where_they_occur() {
     desk.put("lease.toml", "protocol = \"lease\"");
     let stale = "raft-kv protocol.reads=read_index max_staleness=2s clock_drift_bound=1% asks=nearest duration=5s";
     let lock = "lease.toml lock=true lease=60s renew=40s partition=leader give_up_after=50s";
-    for (line, heading, expected) in [
-        ("raft duration=4s", "leader changes", None),
-        ("raft crash=leader duration=8s", "leader changes", None),
-        ("raft loss=30% duration=8s", "leader changes", Some("(")),
-        ("raft-kv duration=4s", "stale reads", None),
-        (stale, "stale reads", Some(" %")),
-        (lock, "outage", Some(" s")),
-        ("lease.toml crash=leader", "outage", None),
-        ("plumtree nodes=200 limits.events=2000", "nodes missed", Some("run cut short")),
-        ("gossip crash=n0 at=0s", "nodes missed", Some("rumour lost")),
-    ] {
+    for (line, heading, expected) in sample(
+        3,
+        [
+            ("raft duration=4s", "leader changes", None),
+            ("raft crash=leader duration=8s", "leader changes", None),
+            ("raft loss=30% duration=8s", "leader changes", Some("(")),
+            ("raft-kv duration=4s", "stale reads", None),
+            (stale, "stale reads", Some(" %")),
+            (lock, "outage", Some(" s")),
+            ("lease.toml crash=leader", "outage", None),
+            ("plumtree nodes=200 limits.events=2000", "nodes missed", Some("run cut short")),
+            ("gossip crash=n0 at=0s", "nodes missed", Some("rumour lost")),
+        ],
+    ) {
         let screen = screen(&desk, &format!("{line} seeds=0..2"));
         let found = cell(&screen, heading);
         assert!(screen.contains("\n  me"), "{line}: {screen}");

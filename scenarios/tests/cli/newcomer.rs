@@ -3,6 +3,8 @@
 
 use std::fs;
 
+use sampling::{is_whole_range, sample};
+
 use crate::driver::{Desk, VOTE};
 
 /// What was typed, the exit code, and what must be said.
@@ -155,6 +157,10 @@ fn a_folder_of_results_stands_for_the_latest_sweep_in_it() {
     assert!(compared.out.contains("paired by seed against good/latest"), "{}", compared.out);
     let resumed = desk.verbose(&["sweep", "--resume", "good", "--no-figures"]).exits(0);
     assert!(resumed.err.contains("10 of 10 runs were already stored"), "{}", resumed.err);
+    if !is_whole_range() {
+        return;
+    }
+
     desk.verbose(&["sweep", "vote.toml", "--seeds", "0..2", "--no-figures"]).exits(0);
     desk.verbose(&["report", "latest"]).exits(0);
 }
@@ -194,11 +200,14 @@ fn what_another_version_wrote_is_told_with_what_to_do() {
 fn a_file_of_a_sweep_that_was_changed_is_named_and_the_folder_mends_its_tables() {
     let desk = desk("changed");
     let whole = desk.text("good/latest/runs.csv");
-    for (cut, says) in [
-        (&whole[..whole.len() / 2], "the header has"),
-        ("run_id,point_id\n", "column `seed` is missing"),
-        ("", "column `point_id` is missing"),
-    ] {
+    for (cut, says) in sample(
+        1,
+        [
+            (&whole[..whole.len() / 2], "the header has"),
+            ("run_id,point_id\n", "column `seed` is missing"),
+            ("", "column `point_id` is missing"),
+        ],
+    ) {
         desk.put("good/latest/runs.csv", cut);
         let mends = "next: synod sweep --resume good/latest";
         check(&desk, &[(&["report", "good"], 74, &["good/latest/runs.csv:", says, mends])]);

@@ -1,5 +1,6 @@
 //! Each figure and word of an outcome is true.
 
+use sampling::sample;
 use sim_core::outcome::Metrics;
 
 use crate::driver::Desk;
@@ -19,12 +20,17 @@ fn check(test: &str, cases: &[(&str, &str, &str)]) {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
+fn check_sample(test: &str, count: usize, cases: &[(&str, &str, &str)]) {
+    check(test, &sample(count, cases.iter().copied()));
+}
+
 #[test]
 fn only_a_stall_is_an_outage() {
     let lease =
         "raft-kv reads=95% protocol.reads=lease check_quorum=true clock_drift_bound=10% seeds=10";
-    check(
+    check_sample(
         "outcome-outage",
+        2,
         &[
             (lease, "A request took", "No answers"),
             (&format!("{lease} pause=leader for=100ms"), "No answers for", "No outage"),
@@ -43,9 +49,15 @@ fn outage_of_a_region_names_it() {
     let sites = "cassandra nodes=6 regions=dc1,dc2 round_trip=30ms copies=6 crash=dc2 seeds=4";
     let local = "read_levels.local-quorum=100% write_levels.local-quorum=100%";
     let raft = "raft regions=eu,us,asia nodes=3 seeds=4";
-    check(
+    check_sample(
         "outcome-region",
+        2,
         &[
+            (
+                &format!("{raft} partition=asia for=9s"),
+                "lients in asia were not served for 9",
+                "No answers for 9",
+            ),
             (&format!("{sites} {local}"), "No outage", "nobody was answered"),
             (
                 &format!("{sites} {local} client_placement=larger-side"),
@@ -56,11 +68,6 @@ fn outage_of_a_region_names_it() {
                 &format!("{sites} R=4 W=4"),
                 "never recovers: 3 of 6 replicas remain",
                 "% of the requests",
-            ),
-            (
-                &format!("{raft} partition=asia for=9s"),
-                "lients in asia were not served for 9",
-                "No answers for 9",
             ),
             (&format!("{raft} crash=majority for=9s"), "No answers for", "lients in"),
         ],

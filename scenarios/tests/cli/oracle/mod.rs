@@ -9,6 +9,7 @@ mod service;
 use std::collections::BTreeSet;
 
 use rayon::prelude::*;
+use sampling::is_whole_range;
 use scenarios::registry;
 use scenarios::scenario::of_text;
 use sim_core::outcome::Measure;
@@ -134,7 +135,10 @@ fn check(entry: &Entry) -> (BTreeSet<&'static str>, Vec<String>) {
 
 #[test]
 fn columns_match_the_trace() {
-    let results: Vec<_> = registry::entries().par_iter().map(check).collect();
+    // Between them, these have all the columns that are required below.
+    let few = ["crdt", "heartbeat", "lease", "primary-backup", "raft-kv", "swim"];
+    let is_taken = |entry: &&Entry| is_whole_range() || few.contains(&entry.name);
+    let results: Vec<_> = registry::entries().par_iter().filter(is_taken).map(check).collect();
     let errors: Vec<&str> = results.iter().flat_map(|it| &it.1).map(String::as_str).collect();
     assert!(errors.is_empty(), "{} disagreements:\n{}", errors.len(), errors.join("\n"));
     // These occur only under some faults, which the draws must include.
