@@ -1,6 +1,7 @@
 //! The roles, and the questions that teams of agents ask of a vote.
 
 use rayon::prelude::*;
+use sampling::sample;
 use scenarios::scenario::of_text;
 use serde_json::Value as Json;
 
@@ -90,23 +91,29 @@ fn a_file_that_extends_a_role_keeps_its_settings_and_expectations() {
 #[test]
 fn use_cases_say_their_outcome() {
     let desk = Desk::new("use-cases").verbatim();
-    for (name, part) in [
-        ("code-review", "The reviewers are right most often with"),
-        (
-            "approval-with-veto",
-            "say approve, approve, reject, they decide reject, since n2 vetoes approve.",
-        ),
-        ("feature-flag", "on, on, off, on, on, off, they decide on, but up to"),
-        ("m-of-n-approval", "The agents decide approve, but 1 of them never decides in all 2 runs"),
-        ("critical-decisions", "honest agents act differently in 0 of 2 runs."),
-        ("sequential-work", "200 of 200 steps are done after "),
-        ("sequential-work", "; agents see them in different orders in 0 of 2 runs."),
-        ("configuration-management", "An agent reads an outdated setting in 0 of 2 runs."),
-        ("negotiation", "to the one that gains less. They fail to agree in 0 % of the runs."),
-        ("access-control", "one is carried out in 0 of 2 runs"),
-        ("credential-management", "An expired key is accepted in 0 of 2 runs"),
-        ("audit-logging", "Under edit, an audit is deceived in 0 of 2 runs"),
-    ] {
+    for (name, part) in sample(
+        2,
+        [
+            ("code-review", "The reviewers are right most often with"),
+            (
+                "approval-with-veto",
+                "say approve, approve, reject, they decide reject, since n2 vetoes approve.",
+            ),
+            ("feature-flag", "on, on, off, on, on, off, they decide on, but up to"),
+            (
+                "m-of-n-approval",
+                "The agents decide approve, but 1 of them never decides in all 2 runs",
+            ),
+            ("critical-decisions", "honest agents act differently in 0 of 2 runs."),
+            ("sequential-work", "200 of 200 steps are done after "),
+            ("sequential-work", "; agents see them in different orders in 0 of 2 runs."),
+            ("configuration-management", "An agent reads an outdated setting in 0 of 2 runs."),
+            ("negotiation", "to the one that gains less. They fail to agree in 0 % of the runs."),
+            ("access-control", "one is carried out in 0 of 2 runs"),
+            ("credential-management", "An expired key is accepted in 0 of 2 runs"),
+            ("audit-logging", "Under edit, an audit is deceived in 0 of 2 runs"),
+        ],
+    ) {
         let said = outcome(&desk, &format!("{name} seeds=0..2"));
         assert!(said.contains(part), "{name}: {said}");
     }
@@ -195,12 +202,15 @@ fn an_agent_that_approves_everything_lets_bad_changes_pass() {
 #[test]
 fn each_model_call_is_charged() {
     let desk = Desk::new("case-cost");
-    for (agents, right, cost) in [
-        (1, 70.0, "500 0.01"),
-        (3, 78.4, "1500 0.03"),
-        (5, 83.7, "2500 0.05"),
-        (7, 87.4, "3500 0.07"),
-    ] {
+    for (agents, right, cost) in sample(
+        1,
+        [
+            (3, 78.4, "1500 0.03"),
+            (1, 70.0, "500 0.01"),
+            (5, 83.7, "2500 0.05"),
+            (7, 87.4, "3500 0.07"),
+        ],
+    ) {
         let line = format!(
             "voting agents={agents} truth.competence=[70%] tokens=500 price=0.01 seeds=0..1000"
         );

@@ -1,5 +1,6 @@
 //! Files of recorded answers as people have them.
 
+use sampling::{is_whole_range, sample};
 use serde_json::{Value as Json, json};
 
 use crate::answers::{json, row};
@@ -67,6 +68,10 @@ fn only_answers_vote() {
     desk.put("wide.csv", text.replacen("ERROR: 429", "6", 1));
     expect(&desk, "wide.csv", (MAJORITY, 6), "`no_context`, `sample2`, `c` as agents");
     expect(&desk, "wide.csv", ("c", 1), "`Unnamed: 0`, `lfd`, `area`, `gold_standard`, `a_ms`");
+
+    if !is_whole_range() {
+        return;
+    }
     expect(&desk, "wide.csv answers.compare=text", ("no_context", 0), "failed calls: 5");
     expect(&desk, "wide.csv answers.agents=sample2,area", ("area", 0), "2 recorded agents");
     // A mark of failure that is a truth is an answer.
@@ -81,50 +86,53 @@ fn only_answers_vote() {
 fn an_ambiguous_file_gets_the_words_that_settle_it() {
     let desk = Desk::new("answers-ambiguous");
     let nested = |a: u32| json!({ "question": a, "truth": "so\nA: 1", "x": { "text": format!("A: {a}") }, "y": { "text": "A: 1" } });
-    for (file, text, error, words, expected) in [
-        (
-            "a.csv",
-            "question,gold,label,a,b\n1,x,y,x,y\n".to_owned(),
-            "add answers.truth=gold or answers.truth=label",
-            "answers.truth=label",
-            ("b", 1),
-        ),
-        (
-            "b.csv",
-            "question,answer,a,b\n1,x,x,y\n".to_owned(),
-            "add answers.truth=answer or",
-            "answers.truth=answer",
-            ("a", 1),
-        ),
-        (
-            "c.csv",
-            "frage,truth,agent,answer\n1,x,a,x\n1,x,b,y\n".to_owned(),
-            "answers.question=NAME; the columns are `frage`",
-            "answers.question=frage",
-            ("a", 1),
-        ),
-        (
-            "d.csv",
-            "question,agent,answer,truth\n1,m,x,x\n1,m,x,x\n2,m,y,y\n2,m,y,y\n".to_owned(),
-            "add answers.sample=order",
-            "answers.sample=order",
-            ("rule=plurality", 2),
-        ),
-        (
-            "e.jsonl",
-            lines([1, 2].map(nested)),
-            "answers.agents=NAME,NAME",
-            "answers.agents=*.text answers.after=A:",
-            ("y", 2),
-        ),
-        (
-            "f.json",
-            json!([{ "id": 1, "gold": 2, "tries": [1, 2, 2] }]).to_string(),
-            "`tries.0`",
-            "answers.agents=tries.*",
-            ("rule=plurality", 1),
-        ),
-    ] {
+    for (file, text, error, words, expected) in sample(
+        2,
+        [
+            (
+                "a.csv",
+                "question,gold,label,a,b\n1,x,y,x,y\n".to_owned(),
+                "add answers.truth=gold or answers.truth=label",
+                "answers.truth=label",
+                ("b", 1),
+            ),
+            (
+                "b.csv",
+                "question,answer,a,b\n1,x,x,y\n".to_owned(),
+                "add answers.truth=answer or",
+                "answers.truth=answer",
+                ("a", 1),
+            ),
+            (
+                "c.csv",
+                "frage,truth,agent,answer\n1,x,a,x\n1,x,b,y\n".to_owned(),
+                "answers.question=NAME; the columns are `frage`",
+                "answers.question=frage",
+                ("a", 1),
+            ),
+            (
+                "d.csv",
+                "question,agent,answer,truth\n1,m,x,x\n1,m,x,x\n2,m,y,y\n2,m,y,y\n".to_owned(),
+                "add answers.sample=order",
+                "answers.sample=order",
+                ("rule=plurality", 2),
+            ),
+            (
+                "e.jsonl",
+                lines([1, 2].map(nested)),
+                "answers.agents=NAME,NAME",
+                "answers.agents=*.text answers.after=A:",
+                ("y", 2),
+            ),
+            (
+                "f.json",
+                json!([{ "id": 1, "gold": 2, "tries": [1, 2, 2] }]).to_string(),
+                "`tries.0`",
+                "answers.agents=tries.*",
+                ("rule=plurality", 1),
+            ),
+        ],
+    ) {
         desk.put(file, text);
         desk.says(file, 3, error);
         expect(&desk, &format!("{file} {words}"), expected, "PASS");
@@ -144,6 +152,10 @@ fn files_of_single_models_are_joined_by_question() {
     desk.put("key.csv", "question,truth\nq2,B\nq1,A\nq3,C\n");
     let words = "one.jsonl two.jsonl key.csv answers.answer=response.choices.0.content";
     expect(&desk, words, ("one", 3), "1 of 6 calls have no row");
+
+    if !is_whole_range() {
+        return;
+    }
     let timed = format!(
         "{words} answers.seconds=response.ms latency=0ms sync=0ms agents=two,one rule=plurality"
     );
@@ -371,6 +383,10 @@ fn each_agent_may_have_its_own_columns_of_amounts() {
     assert_eq!(row(&said.out, "b_answer").pop(), Some(7.0), "{}", said.out);
     desk.says("wide.csv answers.cost=a_cost", 3, "needs a `*`");
     desk.says("wide.csv answers.cost=*_eur", 3, "must match a column for each agent");
+
+    if !is_whole_range() {
+        return;
+    }
     let call =
         |tokens: u32| json!({ "answer": "x", "usage": { "total_tokens": tokens }, "wall_time": 1 });
     let question =

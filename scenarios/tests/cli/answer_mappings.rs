@@ -1,6 +1,7 @@
 //! A file of answers gives its right result at once, or with the mapping that Synod prints. The files in
 //! `tests/answers` are made up, in the formats of their tools.
 
+use sampling::{is_whole_range, sample};
 use serde_json::{Value as Json, json};
 
 use crate::driver::{Desk, require};
@@ -42,24 +43,27 @@ fn each_file_gives_the_accuracy_of_its_tool() {
     let runs = "runs/large/quiz/samples_quiz_2026-01-02T10-00-00.000000.jsonl \
                 runs/small/quiz/samples_quiz_2026-01-03T10-00-00.000000.jsonl";
     let mut errors = Vec::new();
-    for (files, code, mapping, expected) in [
-        ("acc-norm.jsonl", 0, "", "acc-norm 1 of 4"),
-        ("acc-norm.jsonl", 0, "answers.correct=acc_norm", "acc-norm 3 of 4"),
-        ("ifeval.jsonl", 0, "", "ifeval 3 of 4"),
-        ("digits.jsonl", 0, "", "digits 1 of 4"),
-        ("old-filters.jsonl", 0, "", "old-filters 1 of 3"),
-        ("old-filters.jsonl", 0, "answers.only.filter=2", "old-filters 3 of 3"),
-        ("rubric.json", 3, "answers.correct=scores.rubric.value.correct", "m 3 of 4"),
-        ("shuffled-a.json shuffled-b.json", 0, "", "a 1, b 2 of 2"),
-        (runs, 0, "", "large 3, small 2 of 3"),
-        ("judged.jsonl", 3, "answers.answer=results.0.winner", "judged 7 of 8"),
-        ("retried.csv", 3, "answers.only.status=ok", "a 3, b 3, c 1 of 3"),
-        ("tickets.csv", 3, "answers.truth=Human label", "gpt 2, claude 2, llama 2 of 3"),
-        ("bool.csv", 0, "", "a 3, b 3, c 2 of 3"),
-        ("weak.csv", 0, "", "small 0, medium 11, large 11 of 12"),
-        ("no-truth.csv", 0, "", "small 2, medium 2, large 2 of 2"),
-        ("failed-call.csv", 0, "", "small 1, large 2 of 2"),
-    ] {
+    for (files, code, mapping, expected) in sample(
+        2,
+        [
+            ("acc-norm.jsonl", 0, "", "acc-norm 1 of 4"),
+            ("acc-norm.jsonl", 0, "answers.correct=acc_norm", "acc-norm 3 of 4"),
+            ("ifeval.jsonl", 0, "", "ifeval 3 of 4"),
+            ("digits.jsonl", 0, "", "digits 1 of 4"),
+            ("old-filters.jsonl", 0, "", "old-filters 1 of 3"),
+            ("old-filters.jsonl", 0, "answers.only.filter=2", "old-filters 3 of 3"),
+            ("shuffled-a.json shuffled-b.json", 0, "", "a 1, b 2 of 2"),
+            (runs, 0, "", "large 3, small 2 of 3"),
+            ("judged.jsonl", 3, "answers.answer=results.0.winner", "judged 7 of 8"),
+            ("retried.csv", 3, "answers.only.status=ok", "a 3, b 3, c 1 of 3"),
+            ("tickets.csv", 3, "answers.truth=Human label", "gpt 2, claude 2, llama 2 of 3"),
+            ("bool.csv", 0, "", "a 3, b 3, c 2 of 3"),
+            ("weak.csv", 0, "", "small 0, medium 11, large 11 of 12"),
+            ("no-truth.csv", 0, "", "small 2, medium 2, large 2 of 2"),
+            ("failed-call.csv", 0, "", "small 1, large 2 of 2"),
+            ("rubric.json", 3, "answers.correct=scores.rubric.value.correct", "m 3 of 4"),
+        ],
+    ) {
         let paths = paths(files);
         let mut words = Vec::from_iter(paths.iter().map(String::as_str).chain(["--no-figures"]));
         let said = desk.synod(&words).exits(code);
@@ -269,13 +273,17 @@ fn grades_in_words_need_a_mapping() {
     let rows = "1,7,It is 7,Correct Answer\n2,8,8,Correct Answer\n3,9,It is 5,Incorrect Answer\n4,6,Unknown,Refusal\n";
     desk.put("m.csv", format!("question,gold_answer,model_answer,label\n{rows}"));
     let (column, value) = ("answers.correct=label", "answers.right=Correct Answer");
-    for truth in ["answers.truth=gold_answer", "answers.truth=label"] {
+    for truth in sample(1, ["answers.truth=gold_answer", "answers.truth=label"]) {
         refused(&desk, &format!("m.csv {truth}"), &format!("add {column} '{value}'"));
         desk.synod(&["m.csv", truth, column, value, "--no-figures"]).exits(0);
         assert_eq!(scores(&stored(&desk)), "m 2 of 4");
     }
     refused(&desk, "m.csv answers.correct=label", "answers.right=VALUE");
     refused(&desk, "m.csv answers.correct=label answers.right=Corect", "must be a value of");
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says("m.csv answers.truth=gold_answer answers.correct=none --no-figures", 0, "");
     assert_eq!(scores(&stored(&desk)), "m 1 of 4");
 

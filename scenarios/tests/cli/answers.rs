@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use sampling::sample;
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -31,14 +32,17 @@ pub(crate) fn row(screen: &str, label: &str) -> Vec<f64> {
 #[test]
 fn the_rows_are_those_that_counting_gives() {
     let desk = desk("answers-rows");
-    for (more, label, expected) in [
-        ("", "small", [4.0, 4.0, 0.0, 2.0, 2_600.0]),
-        ("", "medium", [5.0, 2.0, 1.0, 6.0, 6_500.0]),
-        ("", "large", [7.0, 1.0, 0.0, 30.0, 38_000.0]),
-        ("", "all 3 rule=majority(all)", [6.0, 1.0, 1.0, 7.0, 47_100.0]),
-        (" deadline=30s", "all 3 rule=majority(all)", [4.0, 1.0, 3.0, 6.0, 47_100.0]),
-        (" always.small=MERGE", "all 3 rule=majority(all)", [5.0, 1.0, 2.0, 12.5, 47_100.0]),
-    ] {
+    for (more, label, expected) in sample(
+        2,
+        [
+            ("", "small", [4.0, 4.0, 0.0, 2.0, 2_600.0]),
+            ("", "medium", [5.0, 2.0, 1.0, 6.0, 6_500.0]),
+            ("", "large", [7.0, 1.0, 0.0, 30.0, 38_000.0]),
+            ("", "all 3 rule=majority(all)", [6.0, 1.0, 1.0, 7.0, 47_100.0]),
+            (" deadline=30s", "all 3 rule=majority(all)", [4.0, 1.0, 3.0, 6.0, 47_100.0]),
+            (" always.small=MERGE", "all 3 rule=majority(all)", [5.0, 1.0, 2.0, 12.5, 47_100.0]),
+        ],
+    ) {
         let said = desk.says(
             &format!("answers.csv{more} latency=0ms sync=0ms --no-figures -v"),
             0,

@@ -1,6 +1,7 @@
 //! What was asked is what runs: relations over all protocols and their presets, in the short form.
 
 use rayon::prelude::*;
+use sampling::{sample, size};
 use scenarios::registry;
 use scenarios::scenario::{Scenario, of_text};
 use serde_json::Value as Json;
@@ -28,10 +29,16 @@ fn read(text: &str) -> Scenario {
 /// Fails with everything that `wrong` says of any set-up, or if it applies to fewer than `least`.
 #[track_caller]
 fn holds_for_all(least: usize, wrong: impl Fn(&str) -> Option<Vec<String>> + Sync) {
+    holds_for(&setups(), least, wrong);
+}
+
+/// The same for these set-ups.
+#[track_caller]
+fn holds_for(texts: &[String], least: usize, wrong: impl Fn(&str) -> Option<Vec<String>> + Sync) {
     let told = |text: &String| {
         Some(wrong(text)?.iter().map(|why| format!("{why} in {text:?}")).collect::<Vec<_>>())
     };
-    let checked: Vec<Vec<String>> = setups().par_iter().filter_map(told).collect();
+    let checked: Vec<Vec<String>> = texts.par_iter().filter_map(told).collect();
     assert!(checked.iter().all(Vec::is_empty), "{}", checked.concat().join("\n"));
     assert!(checked.len() >= least, "only {} set-ups were checked", checked.len());
 }
@@ -68,7 +75,7 @@ fn without_a_fault_the_default_load_is_carried() {
 
 #[test]
 fn no_time_is_censored_for_a_crashed_node_that_is_tolerated() {
-    holds_for_all(44, |text| {
+    holds_for(&sample(12, setups()), size(3, 44), |text| {
         let plain = read(text);
         let simulation = &plain.points[0].simulation;
         let (contract, last) = (simulation.contract(), simulation.setup().nodes - 1);

@@ -1,5 +1,6 @@
 //! The benchmark model against exact values; curves, variants and their figures.
 
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -18,32 +19,35 @@ pub(crate) fn metrics<const N: usize>(desk: &Desk, line: &str, names: [&str; N])
 fn every_copy_of_a_payload_counts() {
     let desk = Desk::new("payload-copies");
     let mut errors = Vec::new();
-    for (words, copies) in [
-        // From the client to the leader, and from there to three followers.
-        ("raft first_leader=0", 4.0),
-        ("multi-paxos", 4.0),
-        ("viewstamped-replication", 4.0),
-        ("pbft", 4.0),
-        // The client sends to all four.
-        ("hotstuff", 7.0),
-        ("tendermint", 7.0),
-        ("jolteon", 7.0),
-        ("simplex", 7.0),
-        ("mysticeti submit=one", 4.0),
-        // To one replica, which spreads it. Proposals have none.
-        ("jolteon mempool=shared", 4.0),
-        ("hotstuff mempool=shared", 4.0),
-        // To all four, and no further.
-        ("hotstuff mempool=digests", 4.0),
-        // The commit repeats the command.
-        ("epaxos reads=0%", 7.0),
-        // Only answers have the value that was read.
-        ("raft-kv reads=100%", 1.0),
-        ("multi-paxos-kv reads=100%", 1.0),
-        ("pbft-kv reads=100%", 4.0),
-        ("abd reads=100% preloaded=true", 8.0),
-        ("quorum-store reads=0% copies=all", 4.0),
-    ] {
+    for (words, copies) in sample(
+        4,
+        [
+            // From the client to the leader, and from there to three followers.
+            ("raft first_leader=0", 4.0),
+            ("multi-paxos", 4.0),
+            ("viewstamped-replication", 4.0),
+            ("pbft", 4.0),
+            // The client sends to all four.
+            ("hotstuff", 7.0),
+            ("tendermint", 7.0),
+            ("jolteon", 7.0),
+            ("simplex", 7.0),
+            ("mysticeti submit=one", 4.0),
+            // To one replica, which spreads it. Proposals have none.
+            ("jolteon mempool=shared", 4.0),
+            ("hotstuff mempool=shared", 4.0),
+            // To all four, and no further.
+            ("hotstuff mempool=digests", 4.0),
+            // The commit repeats the command.
+            ("epaxos reads=0%", 7.0),
+            // Only answers have the value that was read.
+            ("raft-kv reads=100%", 1.0),
+            ("multi-paxos-kv reads=100%", 1.0),
+            ("pbft-kv reads=100%", 4.0),
+            ("abd reads=100% preloaded=true", 8.0),
+            ("quorum-store reads=0% copies=all", 4.0),
+        ],
+    ) {
         let line = format!("{words} nodes=4 clients=1 think=100ms requests=40 latency=1ms");
         let [plain] = metrics(&desk, &line, ["bytes_sent"]);
         let [bytes, ops] =
@@ -125,13 +129,18 @@ fn the_cpu_of_a_leader_bounds_its_throughput() {
 #[test]
 fn only_the_peak_of_a_stable_leader_falls_with_the_nodes() {
     let desk = Desk::new("curve-scaling");
+    let sides = size("raft", "raft viewstamped-replication mysticeti");
     let all = curves(
         &desk,
-        "raft viewstamped-replication mysticeti nodes=4,7 payload=512B uplink=20Mbit warm_up=1s workload.until=4s",
+        &format!("{sides} nodes=4,7 payload=512B uplink=20Mbit warm_up=1s workload.until=4s"),
     );
-    for pair in all[..4].chunks(2) {
+    for pair in all[..size(2_usize, 4)].chunks(2) {
         near(peak(&pair[0]) / peak(&pair[1]), 2.0);
         assert!(pair.iter().all(|it| it["limit"]["resource"] == "leader_network"), "{pair:?}");
+    }
+
+    if !is_whole_range() {
+        return;
     }
     // Each of n replicas sends its share to n − 1 others.
     assert!(peak(&all[5]) > 0.75 * peak(&all[4]) && peak(&all[5]) < 2.5e6 / 512.0 * 7.0 / 6.0);
@@ -144,12 +153,15 @@ fn only_the_peak_of_a_stable_leader_falls_with_the_nodes() {
 #[test]
 fn a_curve_finds_exact_peaks_and_latencies() {
     let desk = Desk::new("curve-exact");
-    let all = curves(
-        &desk,
-        "raft tendermint:batch=3 nodes=4 latency=10ms sync=0ms payload=10kB uplink=1Gbit",
-    );
+    let sides = size("raft", "raft tendermint:batch=3");
+    let all =
+        curves(&desk, &format!("{sides} nodes=4 latency=10ms sync=0ms payload=10kB uplink=1Gbit"));
     near(peak(&all[0]), 125e6 / 3e4);
     near(all[0]["low_load_latency_ms"].as_f64().unwrap(), 40.0);
+
+    if !is_whole_range() {
+        return;
+    }
     // A block takes three message delays.
     near(peak(&all[1]), 3.0 / 0.03);
     assert_eq!(all[1]["limit"]["resource"], "batch");
@@ -195,7 +207,7 @@ fn the_start_counts_in_no_steady_metric() {
 #[test]
 fn skewed_keys_follow_zipf() {
     let desk = Desk::new("skew");
-    for protocol in ["raft-kv nodes=1", "abd nodes=1"] {
+    for protocol in sample(1, ["raft-kv nodes=1", "abd nodes=1"]) {
         let trace = desk
             .says(&format!("trace {protocol} keys=3 skew=1 rate=2000/s --kind request"), 0, " k0")
             .out;
@@ -210,14 +222,18 @@ fn skewed_keys_follow_zipf() {
 fn one_replica_or_a_thrifty_quorum_survives_faults() {
     let desk = Desk::new("submit-one");
     let four = "hotstuff jolteon tendermint mysticeti submit=one nodes=4";
-    for line in [
-        format!("{four} crash=n1"),
-        format!("{four} byzantine=1"),
-        format!("{four} crash=all for=1s"),
-        "multi-paxos thrifty=true crash=2".to_owned(),
-    ] {
+    let seeds = size("1..3", "1..4");
+    for line in sample(
+        2,
+        [
+            format!("{four} crash=n1"),
+            format!("{four} byzantine=1"),
+            format!("{four} crash=all for=1s"),
+            "multi-paxos thrifty=true crash=2".to_owned(),
+        ],
+    ) {
         desk.says(
-            &format!("{line} seeds=1..4 --no-figures --no-extra-runs"),
+            &format!("{line} seeds={seeds} --no-figures --no-extra-runs"),
             0,
             "PASS: safety and liveness held",
         );
@@ -246,12 +262,14 @@ fn figures_have_all_protocols_in_one_frame() {
     let draw = |keys: &str| {
         desk.synod(&["report", "results/latest", "--chart", &format!("name = 'it', {keys}")])
     };
-    for (keys, part) in [
+    // The table of the last chart is read below.
+    let charts = [
         ("x = 'region', y = 'latency', y_range = [0, 600]", "600"),
         ("kind = 'latency-cdf', y_scale = 'log'", "99 %"),
         ("kind = 'latency-over-time', y_scale = 'log'", "Median latency (ms, log)"),
         ("kind = 'throughput-over-time', x_label = 'A <b>'", "A &lt;b&gt;"),
-    ] {
+    ];
+    for (keys, part) in charts.into_iter().skip(size(3, 0)) {
         draw(keys).exits(0);
         let svg = desk.text("results/latest/figures/fig-it.svg");
         assert!(
@@ -308,6 +326,7 @@ fn latency_over_time_falls_towards_the_end_of_a_pause() {
 }
 
 #[test]
+#[ignore = "long: its table comes only with all figures of a sweep"]
 fn latency_over_time_shows_unanswered_requests() {
     let desk = Desk::new("latency-unanswered");
     desk.says(&format!("{SINGLE_NODE} crash=all at=3s --chart latency-over-time.svg"), 11, "FAIL");
@@ -330,7 +349,7 @@ fn latency_over_time_is_drawn_from_stored_results() {
     desk.synod(&["merge", "s1", "s0", "-o", "both"]).exits(0);
     let table = "both/latest/latency-over-time.csv";
     assert_eq!(desk.text(table), desk.text("whole/latest/latency-over-time.csv"));
-    for file in ["latency-over-time.png", "latency-over-time.pdf"] {
+    for file in sample(1, ["latency-over-time.png", "latency-over-time.pdf"]) {
         desk.says(&format!("report both/latest --chart {file}"), 0, file);
     }
 
@@ -363,17 +382,23 @@ fn a_curve_lasts_as_long_as_its_peak_needs() {
     let desk = Desk::new("curve-stretch");
     let all = curves(
         &desk,
-        "tendermint:like=cometbft:batch=200 raft-kv:reads=read_index:send_cost=500us:batch=1 nodes=4 workload.reads=0%",
+        size(
+            "tendermint:like=cometbft:batch=200 nodes=4",
+            "tendermint:like=cometbft:batch=200 raft-kv:reads=read_index:send_cost=500us:batch=1 nodes=4 workload.reads=0%",
+        ),
     );
     // A block takes its pause and three flushes.
     near(peak(&all[0]), 200.0 / 1.3);
-    near(peak(&all[1]), 1e6 / (4.0 * 520.0));
+    if is_whole_range() {
+        near(peak(&all[1]), 1e6 / (4.0 * 520.0));
+    }
 }
 
 #[test]
 fn a_thrifty_leader_saves_no_bandwidth_with_any_heartbeat() {
-    let line = "multi-paxos multi-paxos:heartbeat=100ms thrifty=true nodes=5 latency=30ms uplink=40Mbit payload=2kB";
-    for curve in curves(&Desk::new("curve-thrifty"), line) {
+    let sides = size("multi-paxos:heartbeat=100ms", "multi-paxos multi-paxos:heartbeat=100ms");
+    let line = format!("{sides} thrifty=true nodes=5 latency=30ms uplink=40Mbit payload=2kB");
+    for curve in curves(&Desk::new("curve-thrifty"), &line) {
         near(peak(&curve), 5e6 / 4.0 / 2060.0);
     }
 }
@@ -394,8 +419,8 @@ fn every_log_recovers_from_a_crash_at_a_fifth_of_its_peak() {
     );
 
     let mut slow = Vec::new();
-    for words in all {
-        for seconds in [3, 15] {
+    for words in sample(2, all) {
+        for seconds in sample(1, [3, 15]) {
             let line = format!(
                 "{words} nodes=4 latency=20ms uplink=100Mbit payload=4kB crash=n0 at=4s for={seconds}s"
             );
@@ -416,7 +441,7 @@ fn every_replica_verifies_each_request_once() {
     }
 
     // Blocks are so rare that their own signatures hardly count.
-    for words in all {
+    for words in sample(1, all) {
         let line = format!(
             "{words} nodes=4 latency=50ms message_cost=0us cost.verify=10us batch=100000 rate=8000/s warm_up=3s workload.until=12s workload.timeout=9s"
         );
@@ -427,6 +452,7 @@ fn every_replica_verifies_each_request_once() {
 
 /// Each of n replicas sends its share to n − 1 others, also where the regions have unequal numbers of them.
 #[test]
+#[ignore = "long: searches for the peaks of four curves"]
 fn with_a_shared_mempool_the_peak_does_not_fall_with_the_nodes() {
     let desk = Desk::new("curve-mempool");
     let line = "jolteon jolteon:mempool=shared nodes=4,7 regions=east-1,west-1,north-1 round_trip=10ms payload=10kB uplink=100Mbit";
@@ -452,19 +478,24 @@ fn mysticeti_waits_for_a_silent_leader_but_not_for_a_killed_one() {
 fn a_setting_that_limits_a_side_is_named() {
     let desk = Desk::new("limiting-settings");
     let network = "latency=20ms uplink=100Mbit warm_up=1s seeds=0..1 --no-figures";
-    for (line, part) in [
-        (
-            "compare hotstuff mysticeti nodes=4 payload=512B rate=2000/s workload.until=4s",
-            "raise batch",
-        ),
-        (
-            "curve pbft nodes=7 payload=4kB crash=n6 workload.until=8s view_change_timeout=130ms",
-            "view_change_timeout=130ms is too short",
-        ),
-    ] {
+    for (line, part) in sample(
+        1,
+        [
+            (
+                "compare hotstuff mysticeti nodes=4 payload=512B rate=2000/s workload.until=4s",
+                "raise batch",
+            ),
+            (
+                "curve pbft nodes=7 payload=4kB crash=n6 workload.until=8s view_change_timeout=130ms",
+                "view_change_timeout=130ms is too short",
+            ),
+        ],
+    ) {
         desk.says(&format!("{line} {network}"), 0, part);
     }
-    desk.says("curve raft nodes=3 message_cost=1ms --no-figures", 0, "Sending costs nothing");
+    if is_whole_range() {
+        desk.says("curve raft nodes=3 message_cost=1ms --no-figures", 0, "Sending costs nothing");
+    }
 }
 
 /// The log grows by 600 requests in a round trip of the last node, and a usual part of its backlog has 262.

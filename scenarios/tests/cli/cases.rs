@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use sampling::{is_whole_range, sample, size};
+
 use crate::driver::{Desk, Said, input, third_party};
 
 /// Runs a case with this command.
@@ -13,22 +15,32 @@ fn tried(command: &str, name: &str, more: &[&str]) -> Said {
 
 #[test]
 fn writes_that_were_acknowledged_and_lost_are_found_although_an_invariant_broke_first() {
-    let said = tried("test", "a4c-durability-holds.toml", &[]).exits(10);
-    assert!(said.out.contains("durability holds; broken in 60 of 60"), "{}", said.out);
-    tried("test", "a4-nats7567-lazy-sync.toml", &[]).exits(0);
+    let (seeds, runs) = size((vec!["--seeds", "0..4"], 4), (Vec::new(), 60));
+    let said = tried("test", "a4c-durability-holds.toml", &seeds).exits(10);
+    assert!(
+        said.out.contains(&format!("durability holds; broken in {runs} of {runs}")),
+        "{}",
+        said.out
+    );
+    if is_whole_range() {
+        tried("test", "a4-nats7567-lazy-sync.toml", &[]).exits(0);
+    }
 }
 
 #[test]
 fn what_people_brought_and_works_goes_on_working() {
-    for case in [
-        "a1-ra439-maintenance.toml",
-        "a12-crdb138531-asymmetric.toml",
-        "c1-delay-per-pair.toml",
-        "c2-any-number-of-faults.toml",
-        "c3-clock-back.toml",
-        "ci/awkward.toml",
-    ] {
-        let seeds = if case.starts_with("a1-") { "0..40" } else { "0..30" };
+    for case in sample(
+        2,
+        [
+            "a1-ra439-maintenance.toml",
+            "a12-crdb138531-asymmetric.toml",
+            "c1-delay-per-pair.toml",
+            "c2-any-number-of-faults.toml",
+            "c3-clock-back.toml",
+            "ci/awkward.toml",
+        ],
+    ) {
+        let seeds = if case.starts_with("a1-") { size("0..10", "0..40") } else { "0..30" };
         let said = tried("test", case, &["--seeds", seeds]);
         // The last one expects an answer within 1 ms.
         said.exits(if case == "ci/awkward.toml" { 12 } else { 0 });
@@ -98,7 +110,7 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
     let cut =
         "fault=[{ at = \"10s\", for = \"30s\", kind = \"partition\", groups = [[\"zone eu\"]] }]";
     let regions = "network.regions=[\"eu\", \"us\", \"asia\"]";
-    let more = ["--set", regions, "--set", cut, "--seeds", "0..6", "--no-figures"];
+    let more = ["--set", regions, "--set", cut, "--seeds", size("0..1", "0..6"), "--no-figures"];
     let said = tried("sweep", case, &more).exits(0);
     let cells = |start: &str| -> Vec<String> {
         let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");
@@ -124,6 +136,7 @@ fn written(name: &str, words: &[&str], file: &str) -> String {
 
 /// Every protocol, size and loss rate has its place: nothing is chosen by even spacing.
 #[test]
+#[ignore = "long: one figure of 72 configurations"]
 fn latency_over_loss_is_one_figure_for_all_protocols_and_sizes() {
     let words =
         ["sweep", "CASES/new-users/figure.toml", "--seeds", "0..2", "--verify=0%", "-o", "out"];
@@ -351,7 +364,7 @@ fn requests_and_faults_of_tables_happen_when_they_say() {
 /// With two of four replicas there is no quorum, so no round ends, and no timeout grows.
 #[test]
 fn a_long_halt_ends_when_the_replicas_are_back() {
-    for kind in ["pbft", "tendermint", "hotstuff"] {
+    for kind in sample(1, ["pbft", "tendermint", "hotstuff"]) {
         let set = format!("protocol.kind={kind}");
         let more = ["--set", &set, "--set", "workload.rate=4/s", "--seeds", "0..40"];
         tried("test", "a8-tendermint-long-halt.toml", &more).exits(0);
@@ -360,7 +373,8 @@ fn a_long_halt_ends_when_the_replicas_are_back() {
 
 #[test]
 fn a_server_is_removed_while_others_restart() {
-    tried("test", "a5-nats7545-remove-server.toml", &[]).exits(0);
+    let seeds = size(vec!["--seeds", "0..10"], Vec::new());
+    tried("test", "a5-nats7545-remove-server.toml", &seeds).exits(0);
     let case = "a5-nats7545-remove-server.toml";
     let said = tried("test", case, &["--set", "protocol.kind=pbft"]).exits(3);
     assert!(said.err.contains("the members of pbft cannot change"), "{}", said.err);
@@ -389,7 +403,7 @@ fn the_operations_of_a_run_are_a_history_that_others_can_judge() {
 #[test]
 fn a_leader_that_hangs_in_a_write_has_live_keys_deleted_where_its_findings_are_forwarded() {
     let case = "a3-etcd15247-stuck-leader.toml";
-    let keys = ["--set", "protocol.ttl=5s", "--seeds", "0..20"];
+    let keys = ["--set", "protocol.ttl=5s", "--seeds", size("0..3", "0..20")];
     tried("test", case, &keys).exits(0);
     let forwarded = [&keys[..], &["--set", "protocol.expiry=forwarded"]].concat();
     let said = tried("test", case, &forwarded).exits(10);

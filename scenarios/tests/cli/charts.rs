@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
+use sampling::{is_whole_range, sample};
+
 use crate::driver::Desk;
 
 type Row = BTreeMap<String, String>;
@@ -31,12 +33,15 @@ fn chart(desk: &Desk, keys: &str) -> crate::driver::Said {
 #[test]
 fn nobody_leads_and_nothing_is_answered_without_a_majority() {
     let desk = Desk::new("charts_leader");
-    for protocol in ["raft", "multi-paxos", "viewstamped-replication"] {
-        for fault in [
-            "'partition', groups = [['n0'], ['n1'], ['n2']]",
-            "'crash', target = ['n1', 'n2']",
-            "'pause', target = ['n1', 'n2']",
-        ] {
+    for protocol in sample(1, ["raft", "multi-paxos", "viewstamped-replication"]) {
+        for fault in sample(
+            2,
+            [
+                "'partition', groups = [['n0'], ['n1'], ['n2']]",
+                "'crash', target = ['n1', 'n2']",
+                "'pause', target = ['n1', 'n2']",
+            ],
+        ) {
             let rest = "defaults = 7\nhorizon = '12s'\nworkload = { rate = '50/s', until = '9s' }";
             let fault = format!("fault = [{{ at = '3s', permanent = true, kind = {fault} }}]");
             desk.put(
@@ -90,6 +95,7 @@ fn each_region_has_one_curve_and_buckets_that_agree_with_its_metric() {
 }
 
 #[test]
+#[ignore = "long: seven reports that build on each other"]
 fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
     let desk = swept("charts_added");
     let svg = |name: &str| desk.text(&format!("results/latest/figures/fig-{name}.svg"));
@@ -142,6 +148,10 @@ fn a_chart_has_the_size_and_the_parts_that_are_asked_for() {
     };
     let svg = drawn(SLIDE);
     assert!(svg.contains("width=\"1280\" height=\"720\"") && !svg.contains("N = "));
+
+    if !is_whole_range() {
+        return;
+    }
     assert!(svg.contains("our target") && !drawn("outlines = true").contains("<text"));
     assert!(
         chart(&desk, "y = 'latency', height = '20mm'")
@@ -169,16 +179,22 @@ fn title(svg: &str) -> &str {
 #[test]
 fn title_states_the_finding() {
     let desk = Desk::new("charts_titles");
-    for (line, start) in [
-        ("security-manager seeds=0..2", "Successful attacks: 0 % with defences=all, "),
-        ("quorum-manager seeds=0..4", "Stale reads: 0 % with "),
-        ("byzantine-coordinator seeds=0..4", "Safety is violated only with lie=f+1: 4 of 4 runs"),
-        ("voting seeds=0..4", "Runs that decide yes: 100 %"),
-        ("gossip nodes=10,30,100 seeds=0..8", "Time to reach 99 %: "),
-        ("raft pbft nodes=4,7 seeds=0..6", "Latency p"),
-        ("compare raft pbft seeds=0..8", "Latency p50: 14.2 ms with raft, "),
-        ("raft pre_vote=true,false seeds=0..6", "Latency p50: 14.2 ms in every configuration"),
-    ] {
+    for (line, start) in sample(
+        1,
+        [
+            ("voting seeds=0..4", "Runs that decide yes: 100 %"),
+            ("security-manager seeds=0..2", "Successful attacks: 0 % with defences=all, "),
+            ("quorum-manager seeds=0..4", "Stale reads: 0 % with "),
+            (
+                "byzantine-coordinator seeds=0..4",
+                "Safety is violated only with lie=f+1: 4 of 4 runs",
+            ),
+            ("gossip nodes=10,30,100 seeds=0..8", "Time to reach 99 %: "),
+            ("raft pbft nodes=4,7 seeds=0..6", "Latency p"),
+            ("compare raft pbft seeds=0..8", "Latency p50: 14.2 ms with raft, "),
+            ("raft pre_vote=true,false seeds=0..6", "Latency p50: 14.2 ms in every configuration"),
+        ],
+    ) {
         desk.says(&format!("{line} --chart c.svg"), 0, "c.svg");
         let svg = desk.text("c.svg");
         assert!(title(&svg).starts_with(start), "{line}: {}", title(&svg));
@@ -199,6 +215,10 @@ fn chart_is_chosen_by_its_name() {
     desk.says("raft partition=leader for=2s seeds=0..3 --chart availability.svg", 0, "");
     let usual = desk.text("results/latest/figures/fig-availability-p0.svg");
     assert!(desk.text("availability.svg") == usual);
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says("report results/latest --chart latency-cdf.svg", 0, "latency-cdf.svg");
     assert!(
         desk.text("latency-cdf.svg") == desk.text("results/latest/figures/fig-latency-cdf.svg")

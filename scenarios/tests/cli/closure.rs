@@ -6,6 +6,7 @@ use std::fs;
 use std::panic::catch_unwind;
 
 use rayon::prelude::*;
+use sampling::{sample, size};
 use serde_json::{Value as Json, json};
 
 use crate::driver::{Desk, Said};
@@ -238,8 +239,8 @@ fn variants_presets_and_teams() {
         desk.put("two.toml", TWO);
         try_check(&desk, &words(line), check)
     };
-    let repeated = total(LINES.par_iter().enumerate().map(check_line).collect());
-    assert!(repeated >= 15, "only {repeated} failures were repeated");
+    let repeated = total(sample(1, LINES).par_iter().enumerate().map(check_line).collect());
+    assert!(repeated >= size(1, 15), "only {repeated} failures were repeated");
 }
 
 /// A command of the manual as a line for [`check_of_manual`]; `None` if it is another command, or has flags that `--save` refuses.

@@ -1,5 +1,6 @@
 //! Sides compared seed by seed.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, Said, VOTE};
@@ -268,22 +269,28 @@ fn flat(screen: &str) -> String {
 fn metric_follows_from_the_problem_and_its_faults() {
     let desk = Desk::new("fixed-metric");
     let (outage, latency) = (("unavailable_ms", "Outage"), ("decide_p50_ms", "Latency p50"));
-    for (words, (metric, name)) in [
-        ("raft multi-paxos viewstamped-replication crash=leader", outage),
-        ("raft-kv abd quorum-store reads=90%", latency),
-        ("etcd consul nodes=3 kill=leader", outage),
-        ("pbft tendermint hotstuff mysticeti nodes=7 latency=25ms", latency),
-        ("raft multi-paxos pbft nodes=4 loss=3%", latency),
-        ("raft-kv epaxos regions=frankfurt,washington,tokyo nodes=3", latency),
-        ("raft-kv epaxos nodes=5 rate=3000/s duration=2s", latency),
-        ("raft crash=0,1", outage),
-        ("swim heartbeat crash=1", ("detect_all_ms", "Detection time")),
-        ("swim heartbeat loss=5%", ("false_deaths_count", "False positives")),
-        ("lease protocol.lease=1s,5s crash=leader", ("takeover_ms", "Takeover")),
-        ("sqs kubernetes pause=leader for=40s", ("takeover_ms", "Takeover")),
-        ("gossip plumtree nodes=30", ("informed_99_ms", "Time to reach 99 %")),
-        ("raft pbft crash=leader --metric msgs_per_op_ratio", ("msgs_per_op_ratio", "Messages")),
-    ] {
+    for (words, (metric, name)) in sample(
+        2,
+        [
+            ("raft multi-paxos viewstamped-replication crash=leader", outage),
+            ("raft-kv abd quorum-store reads=90%", latency),
+            ("etcd consul nodes=3 kill=leader", outage),
+            ("pbft tendermint hotstuff mysticeti nodes=7 latency=25ms", latency),
+            ("raft multi-paxos pbft nodes=4 loss=3%", latency),
+            ("raft-kv epaxos regions=frankfurt,washington,tokyo nodes=3", latency),
+            ("raft-kv epaxos nodes=5 rate=3000/s duration=2s", latency),
+            ("raft crash=0,1", outage),
+            ("swim heartbeat crash=1", ("detect_all_ms", "Detection time")),
+            ("swim heartbeat loss=5%", ("false_deaths_count", "False positives")),
+            ("lease protocol.lease=1s,5s crash=leader", ("takeover_ms", "Takeover")),
+            ("sqs kubernetes pause=leader for=40s", ("takeover_ms", "Takeover")),
+            ("gossip plumtree nodes=30", ("informed_99_ms", "Time to reach 99 %")),
+            (
+                "raft pbft crash=leader --metric msgs_per_op_ratio",
+                ("msgs_per_op_ratio", "Messages"),
+            ),
+        ],
+    ) {
         let line = format!("compare {words} seeds=0..2 --no-figures --no-extra-runs --format json");
         let document: Json = serde_json::from_str(&desk.says(&line, 0, "").out).expect("JSON");
         let conclusion = &document["conclusion"];
@@ -310,7 +317,7 @@ fn sentence_has_each_value_and_the_table_a_fixed_order() {
 #[test]
 fn order_of_sides_does_not_change_the_ranking() {
     let desk = Desk::new("order-of-sides");
-    for sides in ["raft pbft hotstuff", "pbft hotstuff raft", "hotstuff raft pbft"] {
+    for sides in sample(2, ["raft pbft hotstuff", "pbft hotstuff raft", "hotstuff raft pbft"]) {
         let said =
             desk.says(&format!("compare {sides} seeds=0..8 --no-figures --format json"), 0, "");
         let document: Json = serde_json::from_str(&said.out).expect("JSON");
@@ -356,12 +363,15 @@ fn unequal_guarantees_are_named() {
 #[test]
 fn harm_has_no_check_mark() {
     let desk = Desk::new("harm-mark").verbatim();
-    for (words, part) in [
-        ("quorum-store read_quorum=1,3 loss=10%", "read_quorum=1 has stale reads"),
-        ("security-manager --by protocol.defences", "defences=none has successful attacks"),
-        ("server rate=500/s,2000/s", "overloaded"),
-        ("voting crash=1,3 at=0s", "no decision"),
-    ] {
+    for (words, part) in sample(
+        1,
+        [
+            ("quorum-store read_quorum=1,3 loss=10%", "read_quorum=1 has stale reads"),
+            ("security-manager --by protocol.defences", "defences=none has successful attacks"),
+            ("server rate=500/s,2000/s", "overloaded"),
+            ("voting crash=1,3 at=0s", "no decision"),
+        ],
+    ) {
         let text = flat(&screen(&desk, &format!("{words} seeds=0..2")));
         assert!(text.contains(part) && text.contains('○') && !text.contains('✓'), "{text}");
     }
@@ -395,16 +405,19 @@ fn swept_sides_make_a_grid() {
 fn different_stores_get_one_load() {
     let desk = Desk::new("one-load");
     desk.put("file.toml", "protocol = ['raft-kv', 'abd']");
-    for (words, rate, keys) in [
-        ("abd raft-kv", Some("100/s"), 1_000),
-        ("sweep protocol:abd raft", Some("100/s"), 1_000),
-        ("abd protocol=abd,raft-kv", Some("100/s"), 1_000),
-        ("abd raft rate=7/s keys=3", Some("7/s"), 3),
-        ("abd raft-kv think=50ms", None, 1_000),
-        ("abd raft-kv compared=[]", None, 5),
-        ("abd nodes=3,5", None, 5),
-        ("file.toml protocol=abd,raft-kv", None, 5),
-    ] {
+    for (words, rate, keys) in sample(
+        2,
+        [
+            ("abd raft-kv", Some("100/s"), 1_000),
+            ("sweep protocol:abd raft", Some("100/s"), 1_000),
+            ("abd protocol=abd,raft-kv", Some("100/s"), 1_000),
+            ("abd raft rate=7/s keys=3", Some("7/s"), 3),
+            ("abd raft-kv think=50ms", None, 1_000),
+            ("abd raft-kv compared=[]", None, 5),
+            ("abd nodes=3,5", None, 5),
+            ("file.toml protocol=abd,raft-kv", None, 5),
+        ],
+    ) {
         desk.says(&format!("{words} --seeds 0..1 --no-figures --no-extra-runs"), 0, "");
         let files =
             ["scenario-abd", "scenario"].map(|it| format!("results/latest/{it}.resolved.toml"));
@@ -412,6 +425,10 @@ fn different_stores_get_one_load() {
         let settings: Json = toml::from_str(&desk.text(file)).expect("TOML");
         let load = &settings["workload"];
         assert_eq!((load["rate"].as_str(), load["keys"].as_u64()), (rate, Some(keys)), "{words}");
+    }
+
+    if !is_whole_range() {
+        return;
     }
     let typed = screen(
         &desk,
@@ -432,11 +449,14 @@ fn different_stores_get_one_load() {
 #[test]
 fn differing_settings_stand_side_by_side() {
     let desk = Desk::new("side-by-side").verbatim();
-    for (line, row) in [
-        ("compare gossip plumtree nodes=150", "forward forwarded in the next round –"),
-        ("compare plumtree gossip nodes=20 forward=on-receipt", "forward – on-receipt"),
-        ("raft pbft view_change_timeout=150ms", "view_change_timeout – 150ms"),
-    ] {
+    for (line, row) in sample(
+        1,
+        [
+            ("compare plumtree gossip nodes=20 forward=on-receipt", "forward – on-receipt"),
+            ("compare gossip plumtree nodes=150", "forward forwarded in the next round –"),
+            ("raft pbft view_change_timeout=150ms", "view_change_timeout – 150ms"),
+        ],
+    ) {
         let said = desk.says(&format!("{line} seeds=0..2 -o out"), 0, "settings that differ");
         assert!(flat(&said.out).contains(row), "{}", said.out);
         let page = said.out.lines().find_map(|line| line.strip_prefix("report")).expect("a page");

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rayon::prelude::*;
+use sampling::sample;
 use scenarios::registry;
 use serde_json::Value as Json;
 use sim_core::digest::Digest;
@@ -185,7 +186,7 @@ fn baseline_has_the_same_seeds() {
         }
         errors
     };
-    let errors: Vec<String> = protocols().par_iter().flat_map(of_protocol).collect();
+    let errors: Vec<String> = sample(2, protocols()).par_iter().flat_map(of_protocol).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
@@ -232,21 +233,24 @@ fn cheap_shares_get_more_seeds() {
 #[test]
 fn growing_backlog_is_overload() {
     let desk = Desk::new("backlog");
-    for (line, code, is_overloaded) in [
-        ("server rate=2000/s", 0, true),
-        ("server rate=800/s", 0, false),
-        ("tendermint like=cometbft nodes=4 crash=n1 batch=100", 0, true),
-        ("tendermint like=cometbft nodes=4 crash=n1 batch=100 rate=5/s", 0, false),
-        ("raft message_cost=2ms rate=2000/s", 11, true),
-        ("server rate=2000/s pause=all for=100ms", 0, true),
-        // Outages and clients that are cut off also leave requests open.
-        ("raft pause=all at=7s for=3s workload.until=9s", 0, false),
-        ("raft pause=all at=6s for=2s workload.until=9s", 0, false),
-        ("raft pause=all at=5s for=9s workload.until=9s", 0, false),
-        ("server pause=all at=5500ms for=9s workload.until=9s", 0, false),
-        ("raft regions=eu,us,asia partition=eu", 0, false),
-        ("raft crash=3", 11, false),
-    ] {
+    for (line, code, is_overloaded) in sample(
+        2,
+        [
+            ("server rate=2000/s", 0, true),
+            ("server rate=800/s", 0, false),
+            ("tendermint like=cometbft nodes=4 crash=n1 batch=100", 0, true),
+            ("tendermint like=cometbft nodes=4 crash=n1 batch=100 rate=5/s", 0, false),
+            ("raft message_cost=2ms rate=2000/s", 11, true),
+            ("server rate=2000/s pause=all for=100ms", 0, true),
+            // Outages and clients that are cut off also leave requests open.
+            ("raft pause=all at=7s for=3s workload.until=9s", 0, false),
+            ("raft pause=all at=6s for=2s workload.until=9s", 0, false),
+            ("raft pause=all at=5s for=9s workload.until=9s", 0, false),
+            ("server pause=all at=5500ms for=9s workload.until=9s", 0, false),
+            ("raft regions=eu,us,asia partition=eu", 0, false),
+            ("raft crash=3", 11, false),
+        ],
+    ) {
         let said =
             ask(&desk, &format!("{line} seeds=1..2 --no-figures --no-extra-runs")).exits(code);
         let verdict = said.out.split("\n\n").next().unwrap_or_default();

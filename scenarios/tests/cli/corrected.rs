@@ -1,5 +1,6 @@
 //! Questions that once got a wrong answer.
 
+use sampling::{is_whole_range, sample};
 use scenarios::aggregate::Aggregate;
 use scenarios::scenario::of_text;
 use serde_json::Value as Json;
@@ -230,6 +231,10 @@ fn stale_reads_of_unsafe_runs_are_in_the_table() {
     let row = |label: &str| said.out.lines().find(|line| line.starts_with(label)).expect(label);
     assert!(row("  read_quorum=3").contains("✓ 0 %"), "{}", said.out);
     assert!(row("  read_quorum=1").contains("unsafe"), "{}", said.out);
+
+    if !is_whole_range() {
+        return;
+    }
     let whole = Desk::new("stale-shares-whole")
         .verbatim()
         .says(&format!("{line} -v"), 0, "stale reads")
@@ -422,11 +427,14 @@ fn a_request_to_a_crashed_server_is_unanswered_and_that_of_a_crashed_agent_left_
 #[test]
 fn a_short_load_and_a_leader_that_backs_off_are_no_overload() {
     let desk = Desk::new("no-overload").verbatim();
-    for line in [
-        "raft regions=frankfurt,sydney,sao-paulo rate=5/s,10/s,20/s workload.until=2s seeds=0..5 --no-figures",
-        "raft regions=frankfurt,sydney,sao-paulo rate=10/s,1000/s workload.until=1500ms seeds=0..5 --no-figures",
-        "compare pbft hotstuff loss=10% seeds=0..3",
-    ] {
+    for line in sample(
+        1,
+        [
+            "raft regions=frankfurt,sydney,sao-paulo rate=5/s,10/s,20/s workload.until=2s seeds=0..5 --no-figures",
+            "raft regions=frankfurt,sydney,sao-paulo rate=10/s,1000/s workload.until=1500ms seeds=0..5 --no-figures",
+            "compare pbft hotstuff loss=10% seeds=0..3",
+        ],
+    ) {
         let said = desk.synod(&line.split(' ').collect::<Vec<_>>());
         assert!(!said.out.contains("overloaded") && !said.out.contains("pile up"), "{}", said.out);
         assert!(

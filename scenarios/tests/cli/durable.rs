@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
+use sampling::size;
 use scenarios::run_log::{Appender, Kept, Series};
 
 use crate::driver::{Desk, VOTE};
@@ -52,7 +53,8 @@ fn manifest(desk: &Desk, out: &str) -> serde_json::Value {
 fn a_sweep_killed_at_two_hundred_moments_ends_as_one_that_was_not() {
     let desk = Desk::with_vote("killed").verbatim();
     let (mut moment, mut unfinished) = (7_u64, 0);
-    for kill in 0..200 {
+    let (kills, all) = size((12, "0..68"), (200, "0..820"));
+    for kill in 0..kills {
         // More seeds each time, so that there is always something to do.
         let seeds = format!("0..{}", 20 + kill * 4);
         let mut child = start(&desk, &vote(&seeds, "killed"));
@@ -61,9 +63,9 @@ fn a_sweep_killed_at_two_hundred_moments_ends_as_one_that_was_not() {
         child.kill().expect("a kill");
         unfinished += u32::from(!child.wait().expect("the program").success());
     }
-    assert!(unfinished > 20, "only {unfinished} were killed before their end");
-    desk.synod(&vote("0..820", "killed")).exits(0);
-    desk.synod(&vote("0..820", "whole")).exits(0);
+    assert!(unfinished > size(1, 20), "only {unfinished} were killed before their end");
+    desk.synod(&vote(all, "killed")).exits(0);
+    desk.synod(&vote(all, "whole")).exits(0);
     assert_same(&desk, "killed", "whole");
     assert_eq!(manifest(&desk, "killed"), manifest(&desk, "whole"));
     let parts = ["killed", "whole"].map(|out| fs::read(part(&desk, out)).expect("a part"));
@@ -74,16 +76,18 @@ fn a_sweep_killed_at_two_hundred_moments_ends_as_one_that_was_not() {
 #[test]
 fn eight_sweeps_at_once_lose_and_double_nothing() {
     let desk = Desk::with_vote("eight");
-    let children: Vec<Child> = (0..8).map(|_| start(&desk, &vote("0..300", "eight"))).collect();
+    let count: usize = size(60, 300);
+    let seeds = format!("0..{count}");
+    let children: Vec<Child> = (0..8).map(|_| start(&desk, &vote(&seeds, "eight"))).collect();
     for child in children {
         let output = child.wait_with_output().expect("the program");
         let err = String::from_utf8_lossy(&output.stderr).into_owned();
         assert_eq!(output.status.code(), Some(0), "{err}");
     }
-    desk.synod(&vote("0..300", "alone")).exits(0);
+    desk.synod(&vote(&seeds, "alone")).exits(0);
     assert_same(&desk, "eight", "alone");
     let lines = fs::read_to_string(part(&desk, "eight")).expect("a part").lines().count();
-    assert_eq!(lines, 1 + 2 * 300, "each run was kept once");
+    assert_eq!(lines, 1 + 2 * count, "each run was kept once");
 }
 
 #[test]
@@ -325,6 +329,7 @@ fn a_sweep_that_is_precise_enough_stops_at_the_same_seed_on_any_number_of_thread
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "long: growth shows only over thousands of seeds"]
 fn memory_does_not_grow_with_the_seeds() {
     let desk = Desk::with_vote("memory");
     let peak = |seeds: &str| -> u64 {

@@ -1,5 +1,7 @@
 //! What the evaluation of a paper needs beside curves: clients that do no harm, equal pacing, and real machines.
 
+use sampling::{is_whole_range, sample};
+
 use crate::benchmark::{STEADY, curves, metrics, near, peak};
 use crate::driver::Desk;
 
@@ -77,9 +79,11 @@ fn the_latency_under_crashed_leaders_has_its_closed_form() {
     let desk = Desk::new("pacing-closed-form");
     let (delay, view) = (10.0, 20.0);
     for (protocol, delays, successors) in
-        [("hotstuff", 10.0, 3.0), ("jolteon", 8.0, 2.0), ("simplex", 6.0, 0.0)]
+        sample(1, [("hotstuff", 10.0, 3.0), ("jolteon", 8.0, 2.0), ("simplex", 6.0, 0.0)])
     {
-        for (crashed, count, growth) in [("n6", 1, 1_u32), ("[n5,n6]", 2, 1), ("[n5,n6]", 2, 2)] {
+        for (crashed, count, growth) in
+            sample(2, [("n6", 1, 1_u32), ("[n5,n6]", 2, 1), ("[n5,n6]", 2, 2)])
+        {
             let lost = u32::from(successors > 0.0);
             let stall: f64 =
                 (0..count + lost).map(|failed| 500.0 * f64::from(growth.pow(failed)) + delay).sum();
@@ -130,11 +134,14 @@ fn reputation_passes_over_crashed_leaders() {
 #[test]
 fn a_slow_recovery_is_no_violation_but_pacing_that_never_commits_is() {
     let desk = Desk::new("pacing-liveness");
-    for line in [
-        "hotstuff nodes=10 crash=[n7,n8,n9] view_change_timeout=1s",
-        "pbft nodes=16 crash=[n0,n1,n2,n3,n4] view_change_timeout=1s rate=5/s",
-        "jolteon nodes=31 crash=10 rate=5/s workload.until=30s",
-    ] {
+    for line in sample(
+        1,
+        [
+            "hotstuff nodes=10 crash=[n7,n8,n9] view_change_timeout=1s",
+            "pbft nodes=16 crash=[n0,n1,n2,n3,n4] view_change_timeout=1s rate=5/s",
+            "jolteon nodes=31 crash=10 rate=5/s workload.until=30s",
+        ],
+    ) {
         desk.says(
             &format!("{line} latency=50ms at=0s seeds=0..3 --no-figures"),
             0,
@@ -178,7 +185,7 @@ fn further_cores_verify_more_signatures_but_none_faster() {
 #[test]
 fn client_batches_keep_the_rates_and_cost_only_their_own_messages() {
     let desk = Desk::new("client-batches");
-    for words in ["raft", "pbft", "jolteon mempool=shared"] {
+    for words in sample(1, ["raft", "pbft", "jolteon mempool=shared"]) {
         let run = |size: u32| {
             let line = format!(
                 "{words} nodes=4 payload=1kB warm_up=1s client_batch={size} rate={}/s",
@@ -193,6 +200,9 @@ fn client_batches_keep_the_rates_and_cost_only_their_own_messages() {
         assert_eq!(batches, as_many);
     }
 
+    if !is_whole_range() {
+        return;
+    }
     // A block of 1,000 requests takes two message delays.
     near(
         peak(

@@ -1,5 +1,6 @@
 //! A limit is met only if the runs could have missed it, and a sample is not shown as an exact value.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -13,11 +14,15 @@ fn json(desk: &Desk, line: &str) -> Json {
 fn a_load_that_cannot_notice_an_outage_leaves_its_limit_undecided() {
     let desk = Desk::new("evidence-seldom");
     let question = "raft crash=leader workload.until=100s rto<5s seeds=2";
-    for (seldom, enough) in [("think=60s", "think=100ms"), ("rate=0.05/s", "rate=10/s")] {
+    for (seldom, enough) in sample(1, [("think=60s", "think=100ms"), ("rate=0.05/s", "rate=10/s")])
+    {
         desk.says(&format!("{question} {seldom}"), 20, &format!("{enough} would decide it"));
         desk.says(&format!("{question} {enough}"), 0, "Limit met");
     }
 
+    if !is_whole_range() {
+        return;
+    }
     let review = "review patroni rto<5s layouts=east:3 failures=node seeds=2";
     desk.says(&format!("{review} think=60s"), 20, "think=100ms would decide it");
     desk.says(&format!("{review} think=100ms"), 12, "does not meet RTO < 5 s");
@@ -51,7 +56,7 @@ fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
             "ends before the fault",
         ),
     ];
-    for (line, reason) in cases {
+    for (line, reason) in sample(2, cases) {
         desk.says(&format!("{line} seeds=2"), 20, reason);
     }
 }
@@ -80,8 +85,12 @@ fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
     };
     let sides = "compare etcd election-timeout=1000,3000 crash=leader seeds=10";
     gate(&format!("{sides} think=30s"), "rto=p50 +10%", 20, "ask only every 30 s");
-    gate(&format!("{sides} at=20s requests=50"), "rto=p50 +10%", 20, "ends before the fault");
     gate(&format!("{sides} rate=20/s"), "rto=p50 +10%", 12, "limit exceeded");
+
+    if !is_whole_range() {
+        return;
+    }
+    gate(&format!("{sides} at=20s requests=50"), "rto=p50 +10%", 20, "ends before the fault");
 
     // The load that Synod chooses grows with the timeout, and hides the longer outage.
     for (until, code, reason) in
@@ -120,6 +129,10 @@ fn a_load_without_writes_decides_no_limit_on_lost_writes() {
     let desk = Desk::new("evidence-no-writes");
     let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo<3s seeds=2";
     desk.says(&format!("{question} reads=100%"), 20, "nothing is written");
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says(&format!("{question} think=200s workload.until=400s"), 20, "only every 200 s");
     desk.says(question, 12, "FAIL");
 
@@ -185,11 +198,13 @@ fn an_availability_has_its_period() {
 #[test]
 fn a_limit_that_is_met_states_the_bound_of_its_independent_runs() {
     let desk = Desk::new("evidence-bound");
-    desk.says(
-        "raft crash=leader rto<5s seeds=60",
-        0,
-        "Exceeded in fewer than 6 % of such failures",
-    );
+    if is_whole_range() {
+        desk.says(
+            "raft crash=leader rto<5s seeds=60",
+            0,
+            "Exceeded in fewer than 6 % of such failures",
+        );
+    }
 
     // Three configurations with the same seeds are not three times as many trials.
     desk.says("raft crash=n1,n2,n3 rto<5s seeds=20", 0, "fewer than 17 %");
@@ -217,6 +232,9 @@ fn sampled_shares_show_their_uncertainty() {
     let desk = Desk::new("evidence-shares");
     desk.says("voting agents=5 competence=80% seeds=200", 0, "Shares are sampled: ±");
 
+    if !is_whole_range() {
+        return;
+    }
     // With one of five agents gone, three of the other four are right in 81.92 % of all decisions.
     let team = "compare decision agents=5 competence=80%";
     let document = json(&desk, &format!("{team} seeds=200"));
@@ -271,14 +289,15 @@ fn the_defaults_of_a_review_overwrite_no_setting() {
 fn a_dry_run_of_any_command_estimates_and_writes_nothing() {
     let desk = Desk::with_log("evidence-dry-run");
     let lines =
-        ["test log.toml", "compare raft pbft", "review etcd", "frontier raft", "compare decision"];
-    for line in lines {
+        ["test log.toml", "review etcd", "frontier raft", "compare decision", "compare raft pbft"];
+    for line in sample(2, lines) {
         desk.says(&format!("{line} --dry-run"), 0, "runs · pilot");
     }
     assert_eq!(std::fs::read_dir(desk.path(".")).expect("the folder").count(), 1);
 }
 
 #[test]
+#[ignore = "long: a ranking of 46 configurations needs many seeds"]
 fn a_comparison_of_coordinators_can_be_saved_and_has_a_page() {
     let desk = Desk::new("evidence-job").verbatim();
     let line = "compare decision agents=5 competence=80% seeds=30 --save team.toml";
@@ -298,7 +317,7 @@ fn a_chart_draws_the_figure_of_a_limit_and_no_costs() {
         ("raft crash=leader nodes=3,5,7 rto<1s", 0, "met in every configuration"),
         ("compare raft etcd crash=leader rto<1s", 0, "met with raft"),
     ];
-    for (line, code, title) in lines {
+    for (line, code, title) in sample(1, lines) {
         desk.says(&format!("{line} seeds=3 --chart it.svg"), code, "it.svg");
         let svg = desk.text("it.svg");
         assert!(svg.contains(title) && svg.contains("limit 1 s"), "{line}: {svg}");

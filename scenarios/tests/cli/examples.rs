@@ -1,5 +1,6 @@
 //! A built-in example gives way to its mechanism, or to `adapt` and `example`; the result names what was dropped.
 
+use sampling::sample;
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -20,13 +21,16 @@ fn dropped(document: &Json) -> String {
 #[test]
 fn limits_of_an_example_fail_on_a_worse_network() {
     let desk = Desk::new("example-limits");
-    for line in [
-        "test spreading-updates --set network.loss=80%",
-        "test spreading-updates loss=80%",
-        "test spreading-updates agents=30 loss=80%",
-        "sweep spreading-updates --over network.loss=80% --no-figures",
-        "spreading-updates loss=80% --no-figures",
-    ] {
+    for line in sample(
+        2,
+        [
+            "test spreading-updates --set network.loss=80%",
+            "test spreading-updates loss=80%",
+            "test spreading-updates agents=30 loss=80%",
+            "sweep spreading-updates --over network.loss=80% --no-figures",
+            "spreading-updates loss=80% --no-figures",
+        ],
+    ) {
         desk.says(&format!("{line} --seeds 0..40"), 12, "600 ms");
     }
     desk.says("test spreading-updates loss=80% example=false --seeds 0..10", 0, "dropped");
@@ -38,35 +42,42 @@ fn only_what_is_asked_for_is_dropped() {
     // The example allows the failures of a row that this file does not have.
     let rows = "[matrix]\n'protocol.write_quorum' = [3, 4]\n";
     desk.put("rows.toml", format!("extends = 'roles/quorum-manager'\nexample = false\n{rows}"));
-    for (line, points, names) in [
-        ("rows.toml", 4, "title liveness_timeout workload.writers"),
-        ("approval-with-veto loss=1%", 2, ""),
-        ("approval-with-veto agents=ann,bob,cy adapt=[agents,expectations]", 2, "title expect"),
-        ("approval-with-veto thinking=2s adapt=[times,expectations]", 2, "title expect"),
-        (
-            "approval-with-veto options=merge,block adapt=[agents,expectations]",
-            2,
-            "title expect workload.default",
-        ),
-        ("approval-with-veto agents=5 example=false", 1, "title matrix.workload.opinions expect"),
-        ("approval-with-veto agents=5 example=true", 2, ""),
-        (
-            "feature-flag crash=n0 adapt=[faults,expectations]",
-            2,
-            "title duration fault loss expect",
-        ),
-        // The mechanism has nothing to drop.
-        ("approval-with-veto agents=3 tokens=500", 1, ""),
-        ("feature-flag crash=n0", 1, ""),
-        ("code-review rule=copeland,borda", 4, "expect"),
-        ("sweep code-review --over protocol.rule=borda,score", 4, "expect"),
-        ("raft-manager nodes=3", 1, ""),
-        ("spreading-updates latency=5ms", 1, ""),
-        ("spreading-updates latency=5ms adapt=[times]", 1, "title duration"),
-        ("spreading-updates agents=10 example=false", 1, "title duration fault expect"),
-        ("spreading-updates --set protocol.nodes=10", 1, ""),
-        ("long-tool-call lease=15m", 1, ""),
-    ] {
+    for (line, points, names) in sample(
+        4,
+        [
+            ("rows.toml", 4, "title liveness_timeout workload.writers"),
+            ("approval-with-veto loss=1%", 2, ""),
+            ("approval-with-veto agents=ann,bob,cy adapt=[agents,expectations]", 2, "title expect"),
+            ("approval-with-veto thinking=2s adapt=[times,expectations]", 2, "title expect"),
+            (
+                "approval-with-veto options=merge,block adapt=[agents,expectations]",
+                2,
+                "title expect workload.default",
+            ),
+            (
+                "approval-with-veto agents=5 example=false",
+                1,
+                "title matrix.workload.opinions expect",
+            ),
+            ("approval-with-veto agents=5 example=true", 2, ""),
+            (
+                "feature-flag crash=n0 adapt=[faults,expectations]",
+                2,
+                "title duration fault loss expect",
+            ),
+            // The mechanism has nothing to drop.
+            ("approval-with-veto agents=3 tokens=500", 1, ""),
+            ("feature-flag crash=n0", 1, ""),
+            ("code-review rule=copeland,borda", 4, "expect"),
+            ("sweep code-review --over protocol.rule=borda,score", 4, "expect"),
+            ("raft-manager nodes=3", 1, ""),
+            ("spreading-updates latency=5ms", 1, ""),
+            ("spreading-updates latency=5ms adapt=[times]", 1, "title duration"),
+            ("spreading-updates agents=10 example=false", 1, "title duration fault expect"),
+            ("spreading-updates --set protocol.nodes=10", 1, ""),
+            ("long-tool-call lease=15m", 1, ""),
+        ],
+    ) {
         let manifest = json(&desk, &format!("{line} --seeds 0..1 --no-figures --no-extra-runs"));
         assert_eq!(dropped(&manifest), names, "{line}");
         assert_eq!(manifest["scenarios"][0]["points"], points, "{line}");

@@ -1,5 +1,6 @@
 //! `synod check` gives an exported history the verdict that the run's own checker gave it.
 
+use sampling::sample;
 use scenarios::export::history::{Form, history};
 use sim_core::id::NodeId;
 use sim_core::time::Time;
@@ -10,7 +11,8 @@ use crate::driver::Desk;
 #[test]
 fn every_store_exports_a_history_that_passes() {
     let desk = Desk::new("exports-stores");
-    for entry in protocols::REGISTRY.iter().filter(|it| ["kv", "register"].contains(&it.problem)) {
+    let stores = protocols::REGISTRY.iter().filter(|it| ["kv", "register"].contains(&it.problem));
+    for entry in sample(2, stores) {
         let own = match entry.name {
             "raft-kv" => " ttl=400ms clock_drift_bound=10% compare_and_sets=30%",
             // It has no write-back, so its reads are linearizable only with one copy.

@@ -1,5 +1,6 @@
 //! Extra runs: settings that made no difference, and the defaults that decide an answer.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, Said};
@@ -20,27 +21,33 @@ fn setting_without_effect_is_reported() {
     let desk = Desk::new("no-difference").verbatim();
     // No batch of this light load has 50 requests.
     let words = "nodes=3 rate=10/s workload.until=2s";
-    for (line, part) in [
-        (format!("raft {words} batch=50 seeds=0..3"), "batch=50 made no difference in 3 runs"),
-        (
-            format!("raft {words} batch=50,70 seeds=0..3"),
-            "batch=50,70 made no difference in 6 runs",
-        ),
-        (format!("run raft {words} batch=50"), "batch=50 made no difference in 1 run."),
-        (format!("compare raft multi-paxos {words} batch=50 seeds=0..2"), "batch=50 made no"),
-    ] {
+    for (line, part) in sample(
+        1,
+        [
+            (format!("raft {words} batch=50 seeds=0..3"), "batch=50 made no difference in 3 runs"),
+            (
+                format!("raft {words} batch=50,70 seeds=0..3"),
+                "batch=50,70 made no difference in 6 runs",
+            ),
+            (format!("run raft {words} batch=50"), "batch=50 made no difference in 1 run."),
+            (format!("compare raft multi-paxos {words} batch=50 seeds=0..2"), "batch=50 made no"),
+        ],
+    ) {
         let said = desk.says(&line, 0, part);
         assert_eq!(said.out.matches("no difference").count(), 1, "{}", said.out);
     }
-    for line in [
-        format!("raft {words} batch=100 seeds=0..3 --no-figures"),
-        format!("raft {words} heartbeat=50ms,20ms seeds=0..3 --no-figures"),
-        format!("raft {words} batch=50 seeds=0..3 --no-figures --no-extra-runs"),
-        format!("raft {words} batch=50 seeds=0..3 --shard 1/2"),
-        format!("test raft {words} batch=50 seeds=0..3"),
-        // Only the contents of its messages and the decision differ.
-        "voting opinions=no,no,no,no,no seeds=0..3 --no-figures".to_owned(),
-    ] {
+    for line in sample(
+        2,
+        [
+            format!("raft {words} batch=100 seeds=0..3 --no-figures"),
+            format!("raft {words} heartbeat=50ms,20ms seeds=0..3 --no-figures"),
+            format!("raft {words} batch=50 seeds=0..3 --no-figures --no-extra-runs"),
+            format!("raft {words} batch=50 seeds=0..3 --shard 1/2"),
+            format!("test raft {words} batch=50 seeds=0..3"),
+            // Only the contents of its messages and the decision differ.
+            "voting opinions=no,no,no,no,no seeds=0..3 --no-figures".to_owned(),
+        ],
+    ) {
         assert!(!ask(&desk, &line).out.contains("no difference"), "{line}");
     }
 }
@@ -52,6 +59,10 @@ fn deciding_default_is_named_and_drawn() {
     assert!(said.out.contains("load 100/s"), "{}", said.out);
     let page = desk.text("results/latest/report.html");
     assert!(page.contains("Which defaults decide the answer?") && page.contains("at 250 ms"));
+
+    if !is_whole_range() {
+        return;
+    }
     let tables = || ["runs.csv", "points.csv"].map(|it| desk.text(&format!("results/latest/{it}")));
     let with_extra_runs = tables();
     assert_eq!(ask(&desk, &format!("{CRASH} -j3")).out, said.out);
