@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 use sim_core::rng::{Random as _, Stream, Streams};
 
@@ -266,7 +267,8 @@ fn check(turn: u64) {
 
 #[test]
 fn sentence_limit_and_picture_agree_with_the_history() {
-    (0..4).for_each(check);
+    // The lock comes first, since it has no load to simulate.
+    sample(1, [3, 0, 1, 2]).into_iter().for_each(check);
 }
 
 #[test]
@@ -282,14 +284,19 @@ fn says(test: &str, cases: &[(&str, i32, &str)]) {
     }
 }
 
+fn says_sample(count: usize, test: &str, cases: &[(&str, i32, &str)]) {
+    says(test, &sample(count, cases.iter().copied()));
+}
+
 #[test]
 fn keys_without_a_quorum_are_an_outage_however_their_clients_wait() {
     let half = "nodes=4 R=2 W=2 crash=[n2,n3] for=10s keys=200 outage<2s";
-    says(
+    says_sample(
+        2,
         "service-keys",
         &[
-            (&format!("cassandra {half}"), 12, "% of the requests failed for"),
             (&format!("cassandra {half} rate=20/s"), 12, "% of the requests failed for"),
+            (&format!("cassandra {half}"), 12, "% of the requests failed for"),
             (
                 &format!("cassandra {half} rate=20/s timeout=30s"),
                 12,
@@ -314,7 +321,8 @@ fn keys_without_a_quorum_are_an_outage_however_their_clients_wait() {
 #[test]
 fn neither_few_keys_nor_a_thin_load_hide_a_range_without_a_quorum() {
     let ring = "nodes=12 copies=3 R=2 W=2 crash=[n8,n9] for=30s";
-    says(
+    says_sample(
+        2,
         "service-ring",
         &[
             (&format!("cassandra {ring} rate=20/s outage<29s"), 12, "300 keys"),
@@ -333,7 +341,8 @@ fn neither_few_keys_nor_a_thin_load_hide_a_range_without_a_quorum() {
 fn each_side_of_a_partition_has_its_own_outage() {
     let quorum = "cassandra R=2 W=2 peer_timeout=0s for=20s";
     let regions = format!("{quorum} nodes=6 regions=a,b,c round_trip=30ms partition=a");
-    says(
+    says_sample(
+        1,
         "service-sides",
         &[
             (&format!("{quorum} nodes=6 partition=[n0,n3] outage<19s"), 12, "max outage"),
@@ -400,7 +409,8 @@ fn a_client_that_waits_cannot_improve_the_availability() {
 #[test]
 fn rto_leaves_out_only_the_clients_that_are_cut_off() {
     let regions = "etcd regions=a,b,c round_trip=20ms rate=20/s partition=a for=20s";
-    says(
+    says_sample(
+        2,
         "service-rto",
         &[
             (&format!("{regions} rto<5s"), 0, "clients in a were not served for"),
@@ -419,7 +429,8 @@ fn rto_leaves_out_only_the_clients_that_are_cut_off() {
 #[test]
 fn a_quorum_that_is_lost_for_good_misses_every_limit() {
     let sites = "etcd nodes=4 regions=a,b round_trip=20ms rate=10/s crash=a";
-    says(
+    says_sample(
+        1,
         "service-never",
         &[
             (&format!("{sites} rto<1h"), 11, "never recovers: 2 of 4 voters remain"),
@@ -483,6 +494,10 @@ fn a_comparison_has_the_worst_run_and_what_the_retry_hides() {
     let desk = Desk::new("service-compare");
     let line = "compare raft viewstamped-replication crash=leader seeds=0..12 --no-figures";
     desk.says(line, 0, "with viewstamped-replication; a tie, within 5 %. → Failover: ");
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says(
         "compare abd raft-kv crash=1 seeds=0..12 --no-figures",
         0,
@@ -534,15 +549,16 @@ fn pooled_runs_show_the_clients_that_wait() {
 #[test]
 fn nodes_that_are_apart_on_the_ring_share_keys_in_cassandra() {
     let ring = "cassandra nodes=6 think=200ms start_up=0s";
-    says(
+    says_sample(
+        2,
         "service-tokens",
         &[
+            (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 12, "it is 8"),
             (
                 &format!("{ring} consistency=quorum crash=[n0,n3] for=8s outage<4s keys=1"),
                 20,
                 "up to 8 s",
             ),
-            (&format!("{ring} consistency=quorum pause=[n0,n3] for=8s outage<4s"), 12, "it is 8"),
             (
                 &format!("{ring} consistency=quorum crash=[n0,n3] outage<4s"),
                 11,
@@ -591,28 +607,32 @@ fn the_harm_of_a_store_is_named_and_drawn() {
     let desk = Desk::new("service-of-stores").verbatim();
     let store = "quorum-store nodes=3 crash=n2 for=10s rate=100/s";
     let riak = "riak nodes=5 partition=[n0,n1] for=35s clients=5 rate=30/s";
-    for (line, code, part) in [
-        (
-            format!("{store} read_quorum=1 write_quorum=3 reads=95%"),
-            0,
-            "98 % of the writes and 0 % of the reads failed",
-        ),
-        (
-            format!("{store} read_quorum=3 write_quorum=1 reads=5%"),
-            0,
-            "0 % of the writes and 93 % of the reads failed",
-        ),
-        (
-            "quorum-store coordinator=node R=1 W=1 fail_after=2500ms partition for=30s".to_owned(),
-            0,
-            "In the worst run, clients that were cut off",
-        ),
-        (riak.to_owned(), 0, "No outage"),
-        (riak.to_owned(), 0, "stale reads ▃"),
-        (format!("{riak} outage<5s"), 20, "may be up to 75 s"),
-        (format!("{riak} availability>95%"), 20, "may be up to 75 s"),
-        ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),
-    ] {
+    for (line, code, part) in sample(
+        2,
+        [
+            (
+                format!("{store} read_quorum=1 write_quorum=3 reads=95%"),
+                0,
+                "98 % of the writes and 0 % of the reads failed",
+            ),
+            (
+                format!("{store} read_quorum=3 write_quorum=1 reads=5%"),
+                0,
+                "0 % of the writes and 93 % of the reads failed",
+            ),
+            (
+                "quorum-store coordinator=node R=1 W=1 fail_after=2500ms partition for=30s"
+                    .to_owned(),
+                0,
+                "In the worst run, clients that were cut off",
+            ),
+            (riak.to_owned(), 0, "No outage"),
+            (format!("{riak} outage<5s"), 20, "may be up to 75 s"),
+            (format!("{riak} availability>95%"), 20, "may be up to 75 s"),
+            ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),
+            (riak.to_owned(), 0, "stale reads ▃"),
+        ],
+    ) {
         desk.says(&format!("{line} seeds=3 --no-figures"), code, part);
     }
 }

@@ -1,5 +1,7 @@
 //! Shrinking: what is left is small, breaks the same, and does not depend on the machine.
 
+use sampling::is_whole_range;
+
 use crate::driver::Desk;
 
 const LIARS: &str = "voting/two-liars-split";
@@ -104,6 +106,10 @@ fn a_run_beyond_an_expected_limit_is_shrunk_to_one_that_is_beyond_it_too() {
     );
     assert!(text.contains("failover = \"max <= 20ms\""), "{text}");
     desk.synod(&["sweep", "small.toml", "--no-figures"]).exits(12);
+
+    if !is_whole_range() {
+        return;
+    }
     desk.synod(&["sweep", "small.toml", "known=slow", "--no-figures"]).exits(0);
     // A run of a stored sweep has the limits of its point.
     let sweep = ["sweep", "log.toml", "--seeds", "0..2", "--no-figures", "--no-fail"];

@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, Said, require};
@@ -89,7 +90,7 @@ fn desk(test: &str, scenario: &str) -> Desk {
 
 #[track_caller]
 fn check_all(desk: &Desk, expected: Expected) {
-    for line in [SWEEP, TEST, REVIEW, FRONTIER, GATE] {
+    for line in sample(2, [TEST, SWEEP, REVIEW, GATE, FRONTIER]) {
         check(desk, line, expected);
     }
 }
@@ -110,6 +111,9 @@ fn runs_that_were_cut_short_decide_nothing_anywhere() {
     let desk = desk("status-cut-short", "protocol = \"raft\"\nlimits.events = 30\n");
     check_all(&desk, UNDECIDED);
 
+    if !is_whole_range() {
+        return;
+    }
     // Without `--fail-on`, a comparison only reports.
     let line = "compare decision agents=5 competence=80% limits.events=30 seeds=20";
     check(&desk, line, Expected { code: 0, ..UNDECIDED });
@@ -120,13 +124,17 @@ fn runs_that_were_cut_short_decide_nothing_anywhere() {
 fn an_overload_is_no_clean_pass_anywhere() {
     let scenario = "protocol = \"raft\"\nrate = \"100/s\"\nuplink = \"1Mbit\"\npayload = \"1kB\"\n";
     let desk = desk("status-overloaded", scenario);
-    for line in [SWEEP, TEST, REVIEW, FRONTIER] {
+    for line in sample(2, [TEST, SWEEP, REVIEW, FRONTIER]) {
         check(&desk, line, OVERLOADED);
     }
 
     // Its latency only measures the length of the run, and so meets no limit.
-    check(&desk, &format!("{SWEEP} latency<1h"), UNDECIDED);
     check(&desk, &format!("{TEST} latency<1h"), UNDECIDED);
+
+    if !is_whole_range() {
+        return;
+    }
+    check(&desk, &format!("{SWEEP} latency<1h"), UNDECIDED);
     check(&desk, &format!("{REVIEW} write<1h"), UNDECIDED);
     check(&desk, GATE, UNDECIDED);
 }
@@ -135,7 +143,9 @@ fn an_overload_is_no_clean_pass_anywhere() {
 fn a_fault_without_effect_decides_nothing_anywhere() {
     let fault = "[[fault]]\nkind = \"partition\"\ntarget = \"n1\"\nat = \"3s\"\nfor = \"0s\"\n";
     let desk = desk("status-idle", &format!("protocol = \"raft\"\n{fault}"));
-    for line in [SWEEP, TEST, GATE, &format!("{SWEEP} rto<1h"), &format!("{TEST} rto<1h")] {
+    for line in
+        sample(2, [TEST, SWEEP, GATE, &format!("{SWEEP} rto<1h"), &format!("{TEST} rto<1h")])
+    {
         check(&desk, line, UNDECIDED);
     }
 }
@@ -145,9 +155,11 @@ fn a_limit_on_a_figure_that_was_not_measured_is_undecided_everywhere() {
     let desk = desk("status-unmeasured", "protocol = \"raft\"\n");
 
     // Nothing fails, so there is no failover.
-    check(&desk, &format!("{SWEEP} failover<1s"), UNDECIDED);
     check(&desk, &format!("{TEST} failover<1s"), UNDECIDED);
-    check(&desk, "compare good.toml it.toml seeds=20 --fail-on failover=p50~+5%", UNDECIDED);
+    if is_whole_range() {
+        check(&desk, &format!("{SWEEP} failover<1s"), UNDECIDED);
+        check(&desk, "compare good.toml it.toml seeds=20 --fail-on failover=p50~+5%", UNDECIDED);
+    }
 
     // No client asks while the node is away.
     check(&desk, &format!("{REVIEW} think=60s rto<5s"), UNDECIDED);
@@ -316,7 +328,12 @@ fn commands_agree(test: &str, cases: u32, seed: u64) {
 
 #[test]
 fn commands_agree_on_drawn_questions() {
-    commands_agree("status-drawn", 3, 1);
+    if is_whole_range() {
+        commands_agree("status-drawn", 3, 1);
+    } else {
+        // A drawn question may take seconds, so the sample is a cheap one of those that can be drawn.
+        ask_of_a_fault(&Desk::new("status-drawn"), (0, 1, 0), 2.0);
+    }
 }
 
 #[test]

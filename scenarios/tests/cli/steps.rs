@@ -1,5 +1,6 @@
 //! Agents that read, think and write, and model calls that fail.
 
+use sampling::{is_whole_range, sample};
 use sim_core::rng::{Random as _, Stream, Streams};
 
 use crate::driver::Desk;
@@ -40,12 +41,15 @@ fn counter_model() -> [f64; 2] {
 fn lost_updates_agree_with_a_model_of_a_counter() {
     let desk = Desk::new("steps-lost");
     let [lost, overwritten] = counter_model();
-    for store in [
-        "configuration-management",
-        "abd",
-        "quorum-manager versions=wall-clock",
-        "crdt-synchronizer type=lww-register",
-    ] {
+    for store in sample(
+        1,
+        [
+            "abd",
+            "configuration-management",
+            "quorum-manager versions=wall-clock",
+            "crdt-synchronizer type=lww-register",
+        ],
+    ) {
         let (_, runs) = sweep(&desk, &format!("{store} {TEAM} seeds=12"));
         for (column, expected) in
             [("lost_updates_ratio", lost), ("overwritten_updates_ratio", overwritten)]
@@ -63,11 +67,14 @@ fn lost_updates_agree_with_a_model_of_a_counter() {
 fn each_cure_loses_nothing_and_has_its_cost() {
     let desk = Desk::new("steps-cures");
     // One agent alone makes an update each 30 s, so 33 in all.
-    for (cure, updates, calls) in [
-        ("configuration-management step=compare-and-set", 32.0..37.0, 3.5..4.0),
-        ("configuration-management step=lock", 29.0..33.4, 1.0..1.01),
-        ("crdt-synchronizer type=or-map", 128.0..134.0, 1.0..1.01),
-    ] {
+    for (cure, updates, calls) in sample(
+        1,
+        [
+            ("configuration-management step=compare-and-set", 32.0..37.0, 3.5..4.0),
+            ("configuration-management step=lock", 29.0..33.4, 1.0..1.01),
+            ("crdt-synchronizer type=or-map", 128.0..134.0, 1.0..1.01),
+        ],
+    ) {
         let (_, runs) = sweep(&desk, &format!("{cure} {TEAM} tokens=10 seeds=4"));
         assert_eq!(mean(&runs, "lost_updates_ratio"), 0.0, "{cure}");
         let found =
@@ -88,6 +95,10 @@ fn compare_and_set_starves_slow_agents() {
         "configuration-management {team} step=compare-and-set faults=none seeds=2 --no-figures"
     );
     desk.says(&line, 0, "Some agents got no update through");
+
+    if !is_whole_range() {
+        return;
+    }
     let said = desk.says(
         &format!("compare shared-state {team} seeds=1"),
         0,
@@ -137,7 +148,9 @@ fn failed_calls_cost_time_and_tokens() {
     let desk = Desk::new("steps-failures");
     let team = "consensus-raft agents=3 thinking=10s tokens=100 workload.until=3000s seeds=3";
     // With a failure in one call of four, a step takes 4/3 calls; one that hangs takes 30 s.
-    for (failures, seconds) in [("call_errors=25%", 40.0 / 3.0), ("call_hangs=25%", 20.0)] {
+    for (failures, seconds) in
+        sample(1, [("call_errors=25%", 40.0 / 3.0), ("call_hangs=25%", 20.0)])
+    {
         let (_, runs) = sweep(&desk, &format!("{team} {failures}"));
         let (steps, failed) = (mean(&runs, "ops_count"), mean(&runs, "failed_calls_count"));
         assert!((failed / (steps + failed) - 0.25).abs() < 0.03, "{failures}: {failed} of {steps}");

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+use sampling::{is_whole_range, sample};
+
 use crate::driver::Desk;
 
 const CLUSTER: &str = "protocol = \"raft\"\nregions = [\"frankfurt\", \"sao-paulo\", \"tokyo\"]\nseeds = \"0..8\"\n\
@@ -83,6 +85,10 @@ fn the_page_tells_the_story_in_order() {
     }
     assert!(open.matches("<figure").count() == 2 && folded.contains("id=\"fig-availability"));
     assert_eq!(raw_text(&html), BTreeSet::new());
+
+    if !is_whole_range() {
+        return;
+    }
     // A later report has the same page, though it runs nothing for the table.
     desk.says("report results/latest", 0, "report.html");
     assert!(desk.text("results/latest/report.html") == html);
@@ -91,12 +97,15 @@ fn the_page_tells_the_story_in_order() {
 #[test]
 fn the_chart_has_the_cells_of_the_table() {
     let desk = Desk::new("chart-cells");
-    for line in [
-        "raft loss=0%,5% seeds=0..8",
-        "compare abd quorum-store seeds=0..8",
-        "crdt type=g-counter,or-set seeds=0..8",
-        "compare voting ben-or seeds=0..8",
-    ] {
+    for line in sample(
+        1,
+        [
+            "raft loss=0%,5% seeds=0..8",
+            "compare abd quorum-store seeds=0..8",
+            "crdt type=g-counter,or-set seeds=0..8",
+            "compare voting ben-or seeds=0..8",
+        ],
+    ) {
         let (text, out) = chart(&desk, &format!("{line} --chart c.svg"), 0);
         let is_table = |part: &&str| part.starts_with("  ") && part.trim_start().contains("  ");
         let rows = out.split("\n\n").filter(is_table).flat_map(str::lines);
@@ -215,6 +224,10 @@ fn a_comparison_writes_a_page_or_says_why_not() {
         assert!(html.contains(part), "{part}");
     }
     assert!(raw_text(&html).is_empty() && !desk.path("results/latest").exists());
+
+    if !is_whole_range() {
+        return;
+    }
     fs::remove_dir_all(desk.path("results")).expect("a folder");
     desk.put("results", "a file");
     assert!(!desk.says(line, 0, "no report was written").out.contains("report.html"));
@@ -223,17 +236,20 @@ fn a_comparison_writes_a_page_or_says_why_not() {
 #[test]
 fn every_command_names_the_files_that_it_was_asked_to_write() {
     let desk = Desk::new("named-files").verbatim();
-    for (line, file) in [
-        ("raft seeds=0..2 --no-figures --chart c.pdf", "c.pdf"),
-        ("raft seeds=0..2 --no-figures --format json --chart j.png", "j.png"),
-        ("raft seeds=0..2 --no-figures --save s.toml", "s.toml"),
-        ("compare raft pbft seeds=0..2 -o out", "out/compare.csv"),
-        ("test s.toml --junit j.xml", "j.xml"),
-        ("trace voting --seed 0 --export mermaid -o t.md", "t.md"),
-        ("trace raft --seed 0 --save t.trace", "t.trace"),
-        ("trace voting --seed 0 --record r.md", "r.md"),
-        ("shrink pbft nodes=4 lie=2 --seed 0 --tries 3 -o small.toml", "small.toml"),
-    ] {
+    for (line, file) in sample(
+        2,
+        [
+            ("raft seeds=0..2 --no-figures --save s.toml", "s.toml"),
+            ("raft seeds=0..2 --no-figures --chart c.pdf", "c.pdf"),
+            ("raft seeds=0..2 --no-figures --format json --chart j.png", "j.png"),
+            ("compare raft pbft seeds=0..2 -o out", "out/compare.csv"),
+            ("test s.toml --junit j.xml", "j.xml"),
+            ("trace voting --seed 0 --export mermaid -o t.md", "t.md"),
+            ("trace raft --seed 0 --save t.trace", "t.trace"),
+            ("shrink pbft nodes=4 lie=2 --seed 0 --tries 3 -o small.toml", "small.toml"),
+            ("trace voting --seed 0 --record r.md", "r.md"),
+        ],
+    ) {
         let said = desk.synod(&line.split(' ').collect::<Vec<_>>()).exits(0);
         let names = |it: &str| {
             !it.trim_start().starts_with("next") && !it.starts_with("asked") && it.contains(file)
@@ -250,12 +266,15 @@ fn markdown_has_verdict_table_assumptions_and_a_command_that_repeats_it() {
     let desk = Desk::new("markdown");
     desk.put("t.toml", "title = \"<b>*a*</b> | [x](y)\"\nprotocol = \"voting\"\nseeds = \"0..4\"\nworkload.options = [\"a|b\", \"c\"]\n");
     let markdown = |line: &str| desk.says(&format!("{line} --format markdown"), 0, "PASS").out;
-    for line in [
-        "t.toml",
-        "test t.toml",
-        "raft crash=leader for=1s --seeds 0..4",
-        "compare abd quorum-store crash=1 seeds=0..4",
-    ] {
+    for line in sample(
+        1,
+        [
+            "t.toml",
+            "test t.toml",
+            "raft crash=leader for=1s --seeds 0..4",
+            "compare abd quorum-store crash=1 seeds=0..4",
+        ],
+    ) {
         let text = markdown(line);
         for part in ["PASS", "|\n|---|---|", "\n\nAssumed:\n\n- "] {
             assert!(text.contains(part), "{line}: no {part:?} in\n{text}");

@@ -4,6 +4,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use expect_test::expect;
+use sampling::{is_whole_range, sample};
 
 #[cfg(unix)]
 use crate::driver::signal;
@@ -29,7 +30,7 @@ fn points_their_mistakes_and_their_capacities_do_not_depend_on_the_threads() {
     let drawn = "search/mixed-levels --set duration=2s --set sweep.draw=70";
     let loaded = "pbft/saturation --seeds 0..2 --set duration=4s --set workload.until=2s \
                   --over cost.receive=1ms,2ms --over workload.rate=20/s,400/s";
-    for (place, sweep) in [many, drawn, loaded].into_iter().enumerate() {
+    for (place, sweep) in sample(1, [loaded, many, drawn]).into_iter().enumerate() {
         let [one, five] = [1, 5].map(|jobs| {
             let out = format!("out{place}-{jobs}");
             desk.says(&format!("sweep {sweep} --no-figures --no-fail -j {jobs} -o {out}"), 0, "");
@@ -202,10 +203,14 @@ fn expectations_decide_the_exit_code() {
     };
     let dead = ["--set", "network.loss=100%"];
     sweep("", &[]).exits(0);
-    sweep("", &dead).exits(11);
-    sweep("", &[&dead[..], &["--no-fail"]].concat()).exits(0);
     sweep("[[expect]]\nverdict = \"stalled\"\n", &dead).exits(0);
     sweep("[[expect]]\nverdict = \"stalled\"\n", &[]).exits(11);
+
+    if !is_whole_range() {
+        return;
+    }
+    sweep("", &dead).exits(11);
+    sweep("", &[&dead[..], &["--no-fail"]].concat()).exits(0);
     sweep("[[expect]]\nverdict = \"pass\"\nholds = false\n", &dead).exits(0);
     sweep("[[expect]]\nverdict = \"pass\"\nholds = false\n", &[]).exits(10);
     sweep("[[expect]]\nverdict = \"pass\"\nmin = \"99%\"\n", &[]).exits(20);

@@ -1,5 +1,7 @@
 //! The configuration files of Patroni, Kafka and Sentinel, as scenarios.
 
+use sampling::{is_whole_range, sample};
+
 use crate::driver::Desk;
 
 /// The resolved settings of the protocol.
@@ -71,6 +73,10 @@ fn check(cases: &[(&str, &str, &str, i32, &str)]) {
     }
 }
 
+fn check_sample(count: usize, cases: &[(&str, &str, &str, i32, &str)]) {
+    check(&sample(count, cases.iter().copied()));
+}
+
 #[test]
 fn the_cluster_is_that_of_the_file() {
     let one_voter =
@@ -78,107 +84,137 @@ fn the_cluster_is_that_of_the_file() {
     let zookeeper = "broker.id=1\nzookeeper.connect=a:1,b:1,c:1\nzookeeper.session.timeout.ms=36000\ndefault.replication.factor=3\n";
     let sentinels = "sentinel monitor m a 6379 2\nsentinel known-replica m b 6379\nsentinel known-sentinel m b 26379 01\n";
     let pods = format!("{MEMBER}kubernetes:\n  use_endpoints: true\n");
-    check(&[
-        ("a.properties", BROKER, "FILE crash=leader rpo=0", 11, "every copy of some data is lost"),
-        (
-            "a.properties",
-            &one_voter,
-            "FILE crash=leader rto<60s rpo=0",
-            11,
-            "every copy of some data is lost",
-        ),
-        (
-            "a.properties",
-            &one_voter,
-            &format!("{REVIEW} replication.factor=3"),
-            12,
-            "0 of 1 voters remain",
-        ),
-        (
-            "a.properties",
-            &format!("{one_voter}default.replication.factor=3"),
-            REVIEW,
-            12,
-            "0 of 1 voters remain",
-        ),
-        ("a.properties", zookeeper, "FILE crash=leader rto<24s", 12, "max rto"),
-        ("a.conf", sentinels, "FILE crash=leader rto<60s", 11, "never recovers"),
-        (
-            "a.conf",
-            &format!("{sentinels}sentinel known-sentinel m c 26379 02"),
-            "FILE crash=leader rto<60s",
-            0,
-            "Limit met",
-        ),
-        (
-            "a.yml",
-            &pods,
-            "review FILE layouts=east:2 failures=node,cut rto<35s",
-            0,
-            "the lock is kept elsewhere",
-        ),
-        (
-            "a.yml",
-            &pods,
-            "review FILE layouts=a:1,b:1 failures=region rto<60s",
-            20,
-            "the sites of the lock",
-        ),
-    ]);
+    check_sample(
+        2,
+        &[
+            ("a.properties", zookeeper, "FILE crash=leader rto<24s", 12, "max rto"),
+            (
+                "a.properties",
+                BROKER,
+                "FILE crash=leader rpo=0",
+                11,
+                "every copy of some data is lost",
+            ),
+            (
+                "a.properties",
+                &one_voter,
+                "FILE crash=leader rto<60s rpo=0",
+                11,
+                "every copy of some data is lost",
+            ),
+            (
+                "a.properties",
+                &one_voter,
+                &format!("{REVIEW} replication.factor=3"),
+                12,
+                "0 of 1 voters remain",
+            ),
+            (
+                "a.properties",
+                &format!("{one_voter}default.replication.factor=3"),
+                REVIEW,
+                12,
+                "0 of 1 voters remain",
+            ),
+            ("a.conf", sentinels, "FILE crash=leader rto<60s", 11, "never recovers"),
+            (
+                "a.conf",
+                &format!("{sentinels}sentinel known-sentinel m c 26379 02"),
+                "FILE crash=leader rto<60s",
+                0,
+                "Limit met",
+            ),
+            (
+                "a.yml",
+                &pods,
+                "review FILE layouts=east:2 failures=node,cut rto<35s",
+                0,
+                "the lock is kept elsewhere",
+            ),
+            (
+                "a.yml",
+                &pods,
+                "review FILE layouts=a:1,b:1 failures=region rto<60s",
+                20,
+                "the sites of the lock",
+            ),
+        ],
+    );
 }
 
 #[test]
 fn a_key_counts_only_where_its_server_reads_it() {
     let synchronous = format!("{MEMBER}    synchronous_mode: true\n");
     let parameters = "    postgresql:\n      parameters:\n        ";
-    check(&[
-        ("a.yml", &synchronous, REVIEW, 0, "meets"),
-        (
-            "a.yml",
-            &format!("{MEMBER}{parameters}synchronous_mode: true"),
-            REVIEW,
-            12,
-            "a.yml:7: `synchronous_mode` has no effect",
-        ),
-        ("a.yml", &format!("{MEMBER}    Synchronous_Mode: true"), REVIEW, 12, "in this spelling"),
-        (
-            "a.yml",
-            &format!("{synchronous}    standby_cluster: {{host: a}}"),
-            REVIEW,
-            12,
-            "in a standby cluster",
-        ),
-        (
-            "a.yml",
-            &format!("{synchronous}{parameters}fsync: 'off'"),
-            "FILE crash=all for=5s rpo=0",
-            20,
-            "lacks `fsync`",
-        ),
-        ("a.yml", "failsafe_mode: true", "FILE crash=controller for=60s outage<5s", 0, "No outage"),
-        (
-            "a.properties",
-            "bootstrap.servers=k1:9092\nproducer.acks=1",
-            REVIEW,
-            12,
-            "last writes lost",
-        ),
-        ("a.properties", &format!("{BROKER}replication.factor=3"), "FILE", 0, "Used: copies=1."),
-        (
-            "a.conf",
-            "sentinel monitor m a 1 2\nappendonly yes",
-            "FILE",
-            0,
-            "has no effect in a Sentinel's file",
-        ),
-        (
-            "a.conf",
-            "sentinel monitor m a 1 2\ninclude b.conf",
-            "FILE crash=leader rto<60s",
-            20,
-            "lacks the settings that the file inserts",
-        ),
-    ]);
+    check_sample(
+        2,
+        &[
+            ("a.yml", &synchronous, REVIEW, 0, "meets"),
+            (
+                "a.yml",
+                &format!("{MEMBER}    Synchronous_Mode: true"),
+                REVIEW,
+                12,
+                "in this spelling",
+            ),
+            (
+                "a.yml",
+                &format!("{synchronous}    standby_cluster: {{host: a}}"),
+                REVIEW,
+                12,
+                "in a standby cluster",
+            ),
+            (
+                "a.yml",
+                &format!("{synchronous}{parameters}fsync: 'off'"),
+                "FILE crash=all for=5s rpo=0",
+                20,
+                "lacks `fsync`",
+            ),
+            (
+                "a.yml",
+                "failsafe_mode: true",
+                "FILE crash=controller for=60s outage<5s",
+                0,
+                "No outage",
+            ),
+            (
+                "a.properties",
+                "bootstrap.servers=k1:9092\nproducer.acks=1",
+                REVIEW,
+                12,
+                "last writes lost",
+            ),
+            (
+                "a.properties",
+                &format!("{BROKER}replication.factor=3"),
+                "FILE",
+                0,
+                "Used: copies=1.",
+            ),
+            (
+                "a.conf",
+                "sentinel monitor m a 1 2\nappendonly yes",
+                "FILE",
+                0,
+                "has no effect in a Sentinel's file",
+            ),
+            (
+                "a.conf",
+                "sentinel monitor m a 1 2\ninclude b.conf",
+                "FILE crash=leader rto<60s",
+                20,
+                "lacks the settings that the file inserts",
+            ),
+            (
+                "a.yml",
+                &format!("{MEMBER}{parameters}synchronous_mode: true"),
+                REVIEW,
+                12,
+                "a.yml:7: `synchronous_mode` has no effect",
+            ),
+        ],
+    );
 }
 
 #[test]
@@ -214,93 +250,108 @@ fn what_a_server_accepts_is_read() {
 fn settings_are_found_within_other_files() {
     let template = "scope: {{ name }}\nbootstrap:\n  dcs:\n    ttl: ${TTL}\n";
     let conditional = format!("{MEMBER}{{% if safe %}}\n    synchronous_mode: true\n{{% endif %}}");
-    check(&[
-        (
-            "values.yaml",
-            "replicaCount: 2\npatroni:\n  bootstrap: {dcs: {ttl: 40}}",
-            "FILE",
-            0,
-            "copies=2, ttl=40",
-        ),
-        (
-            "a.yaml",
-            "kind: postgresql\nspec:\n  numberOfInstances: 2\n  patroni: {ttl: 40}",
-            "FILE",
-            0,
-            "33554432, ttl=40",
-        ),
-        (
-            "a.yaml",
-            "kind: PostgresCluster\nspec:\n  patroni:\n    dynamicConfiguration: {ttl: 20}",
-            "FILE",
-            0,
-            "the operator replaces it",
-        ),
-        (
-            "a.yaml",
-            "kind: Service\n---\ndata:\n  server.properties: |\n    node.id=1\n    min.insync.replicas=x",
-            "FILE",
-            3,
-            "a.yaml:6",
-        ),
-        (
-            "a.yaml",
-            "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nspec: {replicas: 2}",
-            "FILE",
-            0,
-            "copies=2",
-        ),
-        (
-            "a.yaml",
-            "k:\n  environment: [KAFKA_NODE_ID=1, KAFKA_DEFAULT_REPLICATION_FACTOR=2]",
-            "FILE",
-            0,
-            "copies=2",
-        ),
-        ("a.yaml", "spring:\n  kafka:\n    producer: {acks: 1}", "FILE", 0, "acks=1"),
-        (
-            "a.conf",
-            "sentinel monitor m a 1 2\nsentinel failover-timeout m 45000",
-            "FILE",
-            0,
-            "failover-timeout=45000",
-        ),
-        (
-            "a.yaml",
-            "sentinel: {enabled: true, failoverTimeout: 18000}",
-            "FILE",
-            0,
-            "failover-timeout=18000",
-        ),
-        ("a.yaml", "sentinel: {enabled: true}", "FILE", 0, "down-after-milliseconds=60000"),
-        ("a.yaml", "sentinel: {quorum: 2}", "FILE", 0, "min-replicas-to-write=1"),
-        (
-            "a.yaml",
-            "kind: RedisFailover\nspec: {redis: {replicas: 2}}",
-            "review FILE layouts=a:2 failures=zone rto<20s",
-            0,
-            "meets",
-        ),
-        ("a.yaml", "kraft: {enabled: false}\nzookeeper: {enabled: true}", "FILE", 0, "voters=1"),
-        (
-            "a.yaml",
-            "config: {min.insync.replicas: 2}\npool: {replicas: 1, roles: [controller]}",
-            "FILE",
-            0,
-            "voters=1",
-        ),
-        ("a.yaml", "args: |\n  echo \"sentinel monitor m $HOST 1 3\" >> a", "FILE", 0, "quorum=3"),
-        ("settings", MEMBER, "FILE", 0, "is read as patroni"),
-        ("a.yml.tpl", template, "FILE", 3, "4 | ttl: ${TTL}"),
-        (
-            "a.yml.tpl",
-            template,
-            "review FILE ttl=90 layouts=a:3 failures=node rto<60s",
-            12,
-            "does not meet",
-        ),
-        ("a.j2", &conditional, "FILE", 3, "add patroni.synchronous_mode=VALUE"),
-    ]);
+    check_sample(
+        3,
+        &[
+            (
+                "values.yaml",
+                "replicaCount: 2\npatroni:\n  bootstrap: {dcs: {ttl: 40}}",
+                "FILE",
+                0,
+                "copies=2, ttl=40",
+            ),
+            (
+                "a.yaml",
+                "kind: postgresql\nspec:\n  numberOfInstances: 2\n  patroni: {ttl: 40}",
+                "FILE",
+                0,
+                "33554432, ttl=40",
+            ),
+            (
+                "a.yaml",
+                "kind: PostgresCluster\nspec:\n  patroni:\n    dynamicConfiguration: {ttl: 20}",
+                "FILE",
+                0,
+                "the operator replaces it",
+            ),
+            (
+                "a.yaml",
+                "kind: Service\n---\ndata:\n  server.properties: |\n    node.id=1\n    min.insync.replicas=x",
+                "FILE",
+                3,
+                "a.yaml:6",
+            ),
+            (
+                "a.yaml",
+                "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nspec: {replicas: 2}",
+                "FILE",
+                0,
+                "copies=2",
+            ),
+            (
+                "a.yaml",
+                "k:\n  environment: [KAFKA_NODE_ID=1, KAFKA_DEFAULT_REPLICATION_FACTOR=2]",
+                "FILE",
+                0,
+                "copies=2",
+            ),
+            ("a.yaml", "spring:\n  kafka:\n    producer: {acks: 1}", "FILE", 0, "acks=1"),
+            (
+                "a.conf",
+                "sentinel monitor m a 1 2\nsentinel failover-timeout m 45000",
+                "FILE",
+                0,
+                "failover-timeout=45000",
+            ),
+            (
+                "a.yaml",
+                "sentinel: {enabled: true, failoverTimeout: 18000}",
+                "FILE",
+                0,
+                "failover-timeout=18000",
+            ),
+            ("a.yaml", "sentinel: {enabled: true}", "FILE", 0, "down-after-milliseconds=60000"),
+            ("a.yaml", "sentinel: {quorum: 2}", "FILE", 0, "min-replicas-to-write=1"),
+            (
+                "a.yaml",
+                "kind: RedisFailover\nspec: {redis: {replicas: 2}}",
+                "review FILE layouts=a:2 failures=zone rto<20s",
+                0,
+                "meets",
+            ),
+            (
+                "a.yaml",
+                "kraft: {enabled: false}\nzookeeper: {enabled: true}",
+                "FILE",
+                0,
+                "voters=1",
+            ),
+            (
+                "a.yaml",
+                "config: {min.insync.replicas: 2}\npool: {replicas: 1, roles: [controller]}",
+                "FILE",
+                0,
+                "voters=1",
+            ),
+            (
+                "a.yaml",
+                "args: |\n  echo \"sentinel monitor m $HOST 1 3\" >> a",
+                "FILE",
+                0,
+                "quorum=3",
+            ),
+            ("settings", MEMBER, "FILE", 0, "is read as patroni"),
+            ("a.yml.tpl", template, "FILE", 3, "4 | ttl: ${TTL}"),
+            (
+                "a.yml.tpl",
+                template,
+                "review FILE ttl=90 layouts=a:3 failures=node rto<60s",
+                12,
+                "does not meet",
+            ),
+            ("a.j2", &conditional, "FILE", 3, "add patroni.synchronous_mode=VALUE"),
+        ],
+    );
 }
 
 #[test]
@@ -316,6 +367,9 @@ fn several_files_are_one_cluster_in_every_output() {
     desk.put("b.properties", "bootstrap.servers=a:1\nacks=1");
     desk.says("test it.toml", 12, "lost");
 
+    if !is_whole_range() {
+        return;
+    }
     desk.put("b.properties", "bootstrap.servers=a:1\nreconnect.backoff.ms=90000");
     desk.says(
         &format!("{review} --chart it.svg --format json"),
@@ -343,11 +397,14 @@ fn several_files_are_one_cluster_in_every_output() {
 #[test]
 fn a_resaved_file_has_the_same_settings() {
     let desk = Desk::new("system-files-resaved");
-    for (name, text, used) in [
-        ("a.yml", "ttl: 40\nloop_wait: 5\n", "loop_wait=5, ttl=40."),
-        ("a.properties", "acks=1\nreplication.factor=2\n", "acks=1, copies=2."),
-        ("a.conf", "appendonly yes\nappendfsync no\n", "appendfsync=no, appendonly=yes."),
-    ] {
+    for (name, text, used) in sample(
+        1,
+        [
+            ("a.yml", "ttl: 40\nloop_wait: 5\n", "loop_wait=5, ttl=40."),
+            ("a.properties", "acks=1\nreplication.factor=2\n", "acks=1, copies=2."),
+            ("a.conf", "appendonly yes\nappendfsync no\n", "appendfsync=no, appendonly=yes."),
+        ],
+    ) {
         let marked = format!("\u{feff}{text}");
         let mut variants = vec![
             marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
@@ -357,7 +414,7 @@ fn a_resaved_file_has_the_same_settings() {
             [marked, text.replace('\n', " \r\n"), text.replace('\n', "\r"), text.trim().to_owned()]
                 .map(String::into_bytes),
         );
-        for bytes in variants {
+        for bytes in sample(3, variants) {
             std::fs::write(desk.path(name), bytes).unwrap();
             desk.says(&format!("{name} seeds=1 rate=1/s"), 0, used);
         }

@@ -1,6 +1,7 @@
 //! What operators know of their systems: how nodes go down, flags, and measured delays.
 
 use rayon::prelude::*;
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -28,12 +29,16 @@ fn a_stop_hands_over_and_a_kill_is_refused_at_once() {
         values(&desk, &format!("raft nodes=3 rate=20/s timeout=3s {fault}"), metric)
     };
     assert!(run("stop=leader", "failover_ms").iter().all(|ms| *ms < 50.0));
+    assert!(run("asks=any kill=n1", "decide_max_ms").iter().all(|ms| *ms < 100.0));
+
+    if !is_whole_range() {
+        return;
+    }
     for fault in ["kill=leader", "crash=leader", "pause=leader"] {
         assert!(run(fault, "failover_ms").iter().all(|ms| *ms > 100.0), "{fault}");
     }
     // Clients that ask a lost follower wait for their timeout only if it is silent.
     assert!(run("asks=any crash=n1", "decide_max_ms").iter().all(|ms| *ms > 3_000.0));
-    assert!(run("asks=any kill=n1", "decide_max_ms").iter().all(|ms| *ms < 100.0));
     // A leader without a successor gives up, and one whose fault ends first restarts all the same.
     assert_eq!(
         run("crash=followers at=3s for=4s stop=leader at=4s for=3s", "crashes_count"),
@@ -73,7 +78,8 @@ fn every_protocol_can_be_killed_and_stopped_and_says_so() {
 #[test]
 fn a_slow_and_a_stalled_disk_agree_under_each_preset() {
     let desk = Desk::new("slow_disks");
-    for (words, is_deposed) in [("like=etcd", true), ("consul.raft_multiplier=1", false)] {
+    for (words, is_deposed) in sample(1, [("like=etcd", true), ("consul.raft_multiplier=1", false)])
+    {
         for fault in ["disk-slow=leader factor=1000 for=4s", "disk-stall=leader for=4s"] {
             let line = format!("raft {words} nodes=3 sync=4ms rate=20/s {fault}");
             assert!(
@@ -93,8 +99,9 @@ fn a_slow_and_a_stalled_disk_agree_under_each_preset() {
 #[test]
 fn a_leader_without_a_quorum_steps_down_when_its_lease_ends() {
     let desk = Desk::new("leader_lease");
+    let end = size(" --to 12s", "");
     let trace = desk.says(
-        "trace raft like=consul nodes=3 rate=20/s crash=followers at=9s for=9s --seed 0 --all",
+        &format!("trace raft like=consul nodes=3 rate=20/s crash=followers at=9s for=9s --seed 0 --all{end}"),
         0,
         "n0",
     );
@@ -118,16 +125,23 @@ fn flags_of_a_system_set_its_timers_or_are_refused() {
         0,
         "etcd.election-timeout=2000",
     );
-    for (line, error) in [
-        ("raft etcd.election-timeout=300", "a fifth of the election timeout"),
-        ("raft like=etcd election_timeout=1s..1100ms", "must span two ticks"),
-        ("raft consul.raft_multiplier=0", "1 to 10"),
-        ("raft etcd.election_timeout=2000", "election-timeout"),
-        ("raft like=consul etcd.pre-vote=false", "apply only to raft"),
-        ("pbft etcd.pre-vote=false", "apply only to raft"),
-        ("raft etcd.heartbeat-interval=50 heartbeat=20ms", "set the same"),
-    ] {
+    for (line, error) in sample(
+        2,
+        [
+            ("raft etcd.election-timeout=300", "a fifth of the election timeout"),
+            ("raft like=etcd election_timeout=1s..1100ms", "must span two ticks"),
+            ("raft consul.raft_multiplier=0", "1 to 10"),
+            ("raft etcd.election_timeout=2000", "election-timeout"),
+            ("raft like=consul etcd.pre-vote=false", "apply only to raft"),
+            ("pbft etcd.pre-vote=false", "apply only to raft"),
+            ("raft etcd.heartbeat-interval=50 heartbeat=20ms", "set the same"),
+        ],
+    ) {
         desk.says(line, 3, error);
+    }
+
+    if !is_whole_range() {
+        return;
     }
     let said = desk.synod(&[
         "raft",
@@ -143,16 +157,22 @@ fn flags_of_a_system_set_its_timers_or_are_refused() {
 #[test]
 fn an_answer_with_a_preset_says_what_was_measured() {
     let desk = Desk::new("measured_presets");
-    for (words, part) in [
-        (
-            "raft like=etcd nodes=3 kill=leader",
-            "like=etcd: compared with etcd 3.5.16 on one machine",
-        ),
-        ("raft like=etcd nodes=7 kill=leader", "not validated for this case"),
-        ("raft like=etcd nodes=3,7 kill=leader", "Not measured for 1 of 2 cases"),
-        ("quorum-store like=riak", "never measured"),
-        ("compare raft like=paper,etcd --by like nodes=3 kill=leader", "like=etcd: compared with"),
-    ] {
+    for (words, part) in sample(
+        2,
+        [
+            (
+                "raft like=etcd nodes=3 kill=leader",
+                "like=etcd: compared with etcd 3.5.16 on one machine",
+            ),
+            ("raft like=etcd nodes=7 kill=leader", "not validated for this case"),
+            ("raft like=etcd nodes=3,7 kill=leader", "Not measured for 1 of 2 cases"),
+            ("quorum-store like=riak", "never measured"),
+            (
+                "compare raft like=paper,etcd --by like nodes=3 kill=leader",
+                "like=etcd: compared with",
+            ),
+        ],
+    ) {
         desk.says(&format!("{words} rate=5/s seeds=0..2 -v"), 0, part);
     }
     desk.says(
@@ -160,6 +180,10 @@ fn an_answer_with_a_preset_says_what_was_measured() {
         0,
         "etcd preset measured in other cases",
     );
+
+    if !is_whole_range() {
+        return;
+    }
     for entry in protocols::REGISTRY {
         for preset in entry.presets.iter().filter(|preset| preset.name != "paper") {
             desk.says(&format!("explain {} like={}", entry.name, preset.name), 0, "differs");

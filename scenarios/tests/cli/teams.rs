@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rayon::prelude::*;
 use records::numbers::{amount, spoken};
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 use sim_core::rng::{ChaCha, Random as _, Stream, Streams};
 
@@ -330,7 +331,7 @@ fn order_and_names_of_agents_do_not_change_a_decision() {
         "consensus-builder",
         "consensus-voting",
     ];
-    deciding.par_iter().enumerate().for_each(|(place, use_case)| {
+    sample(1, deciding.iter().enumerate().rev()).into_par_iter().for_each(|(place, use_case)| {
         let desk = Desk::new(&format!("team-order-{place}"));
         let mut random = Streams::new(0).chacha(Stream::Load, place as u64);
         let mut decided = 0;
@@ -382,6 +383,9 @@ fn order_and_names_of_agents_do_not_change_a_decision() {
             });
             assert!(decisions.iter().all(|it| it.0 == decisions[0].0), "{decisions:#?}");
             decided += usize::from(decisions[0].0[0].is_some());
+            if decided > 0 && !is_whole_range() {
+                break;
+            }
         }
         assert!(decided > 0, "{use_case} never decided");
     });
@@ -419,7 +423,7 @@ fn every_example_adapts_to_drawn_teams() {
 
 #[test]
 fn one_liar_too_many_splits_the_honest_agents_at_every_size() {
-    (3..=16_usize).into_par_iter().for_each(|size| {
+    sampling::size(4..=4_usize, 3..=16).into_par_iter().for_each(|size| {
         let desk = Desk::new(&format!("team-liars-{size}"));
         let (team, f) = (format!("byzantine-coordinator agents={size} seeds=0..2"), (size - 1) / 3);
         let (sentences, _) = sweep(&desk, &team);
@@ -470,69 +474,84 @@ fn agents_take_turns_and_a_crashed_one_makes_no_calls() {
 #[test]
 fn the_example_does_not_judge_another_case() {
     let desk = Desk::new("team-examples");
-    for (line, code, part) in [
-        ("code-review competence=95% rule=majority", 0, "truth.competence=[95%]"),
-        ("code-review competence=95% right<10%", 12, "FAIL"),
-        (
-            "m-of-n-approval agents=5 opinions=approve,approve,approve,reject,reject",
-            0,
-            "all decide approve",
-        ),
-        ("offline-first partition=n0 for=30s rate=1/s", 0, "have received each other's updates"),
-        (
-            "byzantine-coordinator agents=7 byzantine=2,3 strategy=equivocate",
-            10,
-            "FAIL at lie=3, not at 2",
-        ),
-        (
-            "byzantine-coordinator agents=7 example=false adversary.against=n1 adversary.rushing=false",
-            0,
-            "but 1 of them never decides",
-        ),
-        ("feature-flag opinions=on,on,off,on,on,off", 0, "they all decide on"),
-        ("failure-detection period=5s example=false", 0, "timeout – 20s"),
-        (
-            "quorum-manager crash=3 adapt=[faults,expectations]",
-            11,
-            "write_quorum=all ✗ 2 stalled ✗ 2 stalled",
-        ),
-        ("quorum-manager write_quorum=2,3 faults=none", 0, "no faults"),
-        ("gossip-coordinator agents=12 crash=[n3,n4] at=0s", 0, "All remaining agents know it"),
-        ("gossip-coordinator agents=12 partition=[n3,n4] at=0s", 0, "10 of 12 agents know it"),
-        ("negotiation outcomes=[[9,1],[6,6],[1,9]]", 0, "compromise is (6, 6)"),
-        (
-            "quorum-manager agents=east,west,north thinking=15s crash=east W=3 R=1",
-            11,
-            "no write quorum of 3",
-        ),
-        ("quorum-manager agents=3 example=false", 0, "keys 1 · timeout 200 ms"),
-        ("membership/management agents=6 example=false", 0, "turnover 50%"),
-        (
-            "membership/management agents=6 crash=n2 period=10s",
-            0,
-            "in the median run. All notice the crash after",
-        ),
-        ("raft-manager faults=none", 0, "nodes · no faults ·"),
-        ("negotiation faults=none", 0, "nodes · no faults ·"),
-        ("m-of-n-approval opinions=approve,approve,reject,reject,reject", 0, "all decide reject"),
-        ("consensus-voting agents=3 opinions=Mongo,Postgres,postgres", 0, "all decide Postgres"),
-        (
-            "failure-detection agents=4 protocol=heartbeat period=2s timeout=10s crash=none pause=n1 for=5s",
-            0,
-            "✓ No live member was declared dead",
-        ),
-        (
-            "failure-detection agents=4 timeout=10s example=false",
-            0,
-            "for that of heartbeat, write protocol.timeout=10s",
-        ),
-        (
-            "sequential-work agents=3 thinking=5s,40s,15s requests=9 faults=none",
-            0,
-            "done after 181 s",
-        ),
-        ("lease takes=30s lease=60s agents=2 rate=0.1/s", 0, "Overloaded at 0.1/s"),
-    ] {
+    for (line, code, part) in sample(
+        3,
+        [
+            ("code-review competence=95% rule=majority", 0, "truth.competence=[95%]"),
+            (
+                "m-of-n-approval agents=5 opinions=approve,approve,approve,reject,reject",
+                0,
+                "all decide approve",
+            ),
+            (
+                "offline-first partition=n0 for=30s rate=1/s",
+                0,
+                "have received each other's updates",
+            ),
+            (
+                "byzantine-coordinator agents=7 byzantine=2,3 strategy=equivocate",
+                10,
+                "FAIL at lie=3, not at 2",
+            ),
+            (
+                "byzantine-coordinator agents=7 example=false adversary.against=n1 adversary.rushing=false",
+                0,
+                "but 1 of them never decides",
+            ),
+            ("feature-flag opinions=on,on,off,on,on,off", 0, "they all decide on"),
+            ("failure-detection period=5s example=false", 0, "timeout – 20s"),
+            (
+                "quorum-manager crash=3 adapt=[faults,expectations]",
+                11,
+                "write_quorum=all ✗ 2 stalled ✗ 2 stalled",
+            ),
+            ("quorum-manager write_quorum=2,3 faults=none", 0, "no faults"),
+            ("gossip-coordinator agents=12 crash=[n3,n4] at=0s", 0, "All remaining agents know it"),
+            ("gossip-coordinator agents=12 partition=[n3,n4] at=0s", 0, "10 of 12 agents know it"),
+            ("negotiation outcomes=[[9,1],[6,6],[1,9]]", 0, "compromise is (6, 6)"),
+            (
+                "quorum-manager agents=east,west,north thinking=15s crash=east W=3 R=1",
+                11,
+                "no write quorum of 3",
+            ),
+            ("quorum-manager agents=3 example=false", 0, "keys 1 · timeout 200 ms"),
+            ("membership/management agents=6 example=false", 0, "turnover 50%"),
+            (
+                "membership/management agents=6 crash=n2 period=10s",
+                0,
+                "in the median run. All notice the crash after",
+            ),
+            ("raft-manager faults=none", 0, "nodes · no faults ·"),
+            ("negotiation faults=none", 0, "nodes · no faults ·"),
+            (
+                "m-of-n-approval opinions=approve,approve,reject,reject,reject",
+                0,
+                "all decide reject",
+            ),
+            (
+                "consensus-voting agents=3 opinions=Mongo,Postgres,postgres",
+                0,
+                "all decide Postgres",
+            ),
+            (
+                "failure-detection agents=4 protocol=heartbeat period=2s timeout=10s crash=none pause=n1 for=5s",
+                0,
+                "✓ No live member was declared dead",
+            ),
+            (
+                "failure-detection agents=4 timeout=10s example=false",
+                0,
+                "for that of heartbeat, write protocol.timeout=10s",
+            ),
+            (
+                "sequential-work agents=3 thinking=5s,40s,15s requests=9 faults=none",
+                0,
+                "done after 181 s",
+            ),
+            ("lease takes=30s lease=60s agents=2 rate=0.1/s", 0, "Overloaded at 0.1/s"),
+            ("code-review competence=95% right<10%", 12, "FAIL"),
+        ],
+    ) {
         desk.says(&format!("{line} seeds=0..2 --no-figures"), code, part);
     }
 }
@@ -545,6 +564,10 @@ fn names_are_targets_and_stand_for_their_nodes() {
     desk.says(&format!("{crash} seeds=0..1 --no-figures -o out"), 0, "crash gpt-4.1, permanently");
     desk.says("trace out --run 0", 0, "crash {gpt-4.1}");
     desk.says(&format!("trace {crash} --all --to 100ms"), 0, "tester ^ boots");
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says(&format!("trace consensus-builder {team} --record"), 0, "| gpt-4.1 |");
     desk.says(&format!("trace {crash} --chart run.svg"), 0, "run.svg");
     assert!(desk.text("run.svg").contains("gpt-4.1"));
@@ -620,6 +643,10 @@ fn an_attack_that_nobody_tried_does_not_pass() {
     let line = "security-manager agents=triage,billing,intern thinking=2s seeds=0..2 --no-figures";
     desk.says(&format!("{line} byzantine=intern"), 0, "attack=overreach");
     desk.says(&format!("{line} faults=none"), 20, "NOT TESTED");
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says(&format!("{line} byzantine=broker attack=overreach"), 20, "NOT TESTED");
 
     let line = format!("{line} adapt=[agents,size,expectations]");
@@ -632,8 +659,8 @@ fn an_attack_that_nobody_tried_does_not_pass() {
 #[test]
 fn ordinary_latency_is_no_outage() {
     let desk = with_crew("team-outage").verbatim();
-    let line = "raft-manager seeds=0..10 --no-figures";
-    for target in ["architect", "none"] {
+    let line = format!("raft-manager seeds=0..{} --no-figures", sampling::size(2, 10));
+    for target in sample(1, ["architect", "none"]) {
         desk.says(&format!("{line} team=crew.toml crash={target}"), 0, "no outage)");
     }
     let said = desk.says(&format!("{line} agents=a,b,c crash=leader"), 0, "work stops for");
@@ -677,17 +704,24 @@ fn a_veto_rejects_in_any_order_of_the_options() {
 fn times_are_those_of_the_work() {
     let desk = Desk::new("team-times");
     let plan = "sequential-work agents=plan,code,test,ship requests=8";
-    for (line, column, seconds) in [
-        (
-            "negotiation outcomes=[[9,1],[7,4],[6,6],[4,7],[1,9]] thinking=12s loss=0%",
-            "decide_max_ms",
-            36.0,
-        ),
-        // Both begin at once; the offers of the second and third round follow each other.
-        ("alternating-offers pie=10 assumed=0% rounds=3 thinking=10s,20s", "decide_max_ms", 50.0),
-        (&format!("{plan} thinking=10s,2m,30s,5s crash=code at=0s"), "unavailable_ms", 120.0),
-        (&format!("{plan} thinking=10s crash=ship at=0s"), "unavailable_ms", 10.0),
-    ] {
+    for (line, column, seconds) in sample(
+        2,
+        [
+            (
+                "negotiation outcomes=[[9,1],[7,4],[6,6],[4,7],[1,9]] thinking=12s loss=0%",
+                "decide_max_ms",
+                36.0,
+            ),
+            // Both begin at once; the offers of the second and third round follow each other.
+            (
+                "alternating-offers pie=10 assumed=0% rounds=3 thinking=10s,20s",
+                "decide_max_ms",
+                50.0,
+            ),
+            (&format!("{plan} thinking=10s,2m,30s,5s crash=code at=0s"), "unavailable_ms", 120.0),
+            (&format!("{plan} thinking=10s crash=ship at=0s"), "unavailable_ms", 10.0),
+        ],
+    ) {
         let (_, runs) = sweep(&desk, &format!("{line} seeds=0..1"));
         assert_eq!((runs[0].get(column) / 1_000.0).round(), seconds, "{line}");
     }
@@ -700,14 +734,17 @@ fn times_are_those_of_the_work() {
 fn filters_exports_and_tables_have_the_names() {
     let desk = Desk::new("team-exports").verbatim();
     desk.put("calls.csv", "question,truth,\"big, slow\",bo,cy\nq1,-5,-5,-5,7\n");
-    for vote in ["voting agents=al,bo,cy", "calls.csv"] {
-        for (export, part) in [
-            ("text", "bo ^ boots"),
-            ("mermaid", "participant n1 as bo"),
-            ("shiviz", "bo {\"bo\":1}"),
-            ("perfetto", "{\"name\":\"bo\"}"),
-            ("ndjson", "\"n1\":\"bo\""),
-        ] {
+    for vote in sample(1, ["voting agents=al,bo,cy", "calls.csv"]) {
+        for (export, part) in sample(
+            2,
+            [
+                ("text", "bo ^ boots"),
+                ("mermaid", "participant n1 as bo"),
+                ("shiviz", "bo {\"bo\":1}"),
+                ("perfetto", "{\"name\":\"bo\"}"),
+                ("ndjson", "\"n1\":\"bo\""),
+            ],
+        ) {
             let said = desk.says(&format!("trace {vote} --node bo --export {export}"), 0, part);
             assert!(!said.out.contains("cy ^ boots"), "{said:?}");
         }
@@ -716,6 +753,10 @@ fn filters_exports_and_tables_have_the_names() {
     desk.says("trace calls.csv", 0, "options: A = -5, B = 7");
     desk.synod(&["calls.csv", "cascade=[\"bo\",\"cy\",\"big, slow\"]", "--no-figures"]).exits(0);
     assert!(desk.text("results/latest/decisions.csv").contains("q1,-5,-5,right"));
+
+    if !is_whole_range() {
+        return;
+    }
     desk.says(
         "byzantine-coordinator agents=al,bo,cy,di byzantine=[al,bo] seeds=0..1 -o out",
         10,

@@ -46,10 +46,11 @@ fn each_way_back_restores_the_stored_rows() {
     let releases = [("baf7b124", "scenarios-"), ("c5f4bfb", ""), ("aa4e9e1", "")];
     assert_eq!(recipes.len(), releases.len());
     let mut changed = Vec::new();
+    let mut expected = WITHOUT_WAY_BACK.to_vec();
     for (recipe, (release, prefix)) in recipes.into_iter().zip(releases) {
         let stored = Desk::unpacked("upgrading-stored", &format!("released/{release}.tar.gz"));
         let (desk, folder) = (Desk::new("upgrading"), stored.path(""));
-        let mut samples = Vec::new();
+        let mut samples = Vec::<String>::new();
         for file in fs::read_dir(folder.join("scenarios")).expect("samples") {
             let name = file.expect("a file").file_name().into_string().expect("UTF-8");
             desk.put(&name, fs::read(folder.join("scenarios").join(&name)).expect("a file"));
@@ -58,7 +59,14 @@ fn each_way_back_restores_the_stored_rows() {
             );
         }
         assert!(samples.len() >= 8);
-        for sample in samples {
+        // A folder is listed in no fixed order, so the first is chosen by its name.
+        let first = Vec::from_iter(samples.iter().min().cloned());
+        let chosen = sampling::size(first, samples.clone());
+        for left_out in samples.iter().filter(|it| !chosen.contains(it)) {
+            let name = format!("{release} {left_out}");
+            expected.retain(|it| *it != name);
+        }
+        for sample in chosen {
             let stored = fs::read_to_string(folder.join(format!("rows/{prefix}{sample}.csv")));
             let stored = rows(&stored.expect("a table"));
             let file = format!("{sample}.toml");
@@ -78,5 +86,5 @@ fn each_way_back_restores_the_stored_rows() {
         }
     }
     changed.sort();
-    assert_eq!(changed, WITHOUT_WAY_BACK);
+    assert_eq!(changed, expected);
 }

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use sampling::{is_whole_range, sample};
 use scenarios::catalog;
 
 use crate::driver::Desk;
@@ -49,6 +50,9 @@ fn a_liar_casts_its_written_opinion() {
     let (sentences, _) = sweep(&desk, &format!("{team} opinions=React,React,Vue,Vue byzantine=D"));
     assert!(sentences.contains("reach no decision"), "{sentences}");
 
+    if !is_whole_range() {
+        return;
+    }
     // The third ballot for React is that of the slowest agent, unless the liar may change its own.
     let opinions = [("A", "React", 1), ("B", "React", 2), ("C", "Vue", 3), ("D", "React", 60)];
     let agent = |(name, opinion, seconds)| {
@@ -71,7 +75,8 @@ fn a_liar_casts_its_written_opinion() {
 #[test]
 fn a_fault_of_the_user_replaces_that_of_the_mechanism() {
     let desk = Desk::new("use-faults").verbatim();
-    let team = "configuration-management agents=5 thinking=40s seeds=3";
+    let seeds = sampling::size(1, 3);
+    let team = format!("configuration-management agents=5 thinking=40s seeds={seeds}");
     desk.says(&format!("{team} --no-figures"), 0, "crash leader");
     let said =
         desk.says(&format!("{team} partition=[n0,n1] for=3m rto<50s --no-figures"), 0, "PASS");
@@ -85,15 +90,17 @@ fn an_event_that_never_occurred_is_not_tested() {
     let said = desk.says(&format!("{line} --save keys.toml"), 20, "NOT TESTED");
     assert!(said.out.contains("workload.until=1800s") && !said.out.contains('✓'), "{said:?}");
     desk.says("test keys.toml", 20, "a key expired");
-    desk.says(&format!("{line} workload.until=1800s"), 0, "after its expiry in 0 of 1");
-    let said = desk.synod(&[
-        "credential-management",
-        "agents=4",
-        "defences=all but revocation",
-        "seeds=2",
-        "--no-figures",
-    ]);
-    assert!(crate::outputs::flat(&said.out).contains("after its expiry in 2 of 2"), "{said:?}");
+    if is_whole_range() {
+        desk.says(&format!("{line} workload.until=1800s"), 0, "after its expiry in 0 of 1");
+        let said = desk.synod(&[
+            "credential-management",
+            "agents=4",
+            "defences=all but revocation",
+            "seeds=2",
+            "--no-figures",
+        ]);
+        assert!(crate::outputs::flat(&said.out).contains("after its expiry in 2 of 2"), "{said:?}");
+    }
 
     let saved = desk.text("keys.toml");
     assert!(!saved.contains("adapt") && !saved.contains("example"), "{saved}");
@@ -102,10 +109,13 @@ fn an_event_that_never_occurred_is_not_tested() {
 #[test]
 fn an_attacker_that_never_attacks_tests_nothing() {
     let desk = Desk::new("use-idle-attacker");
-    for line in [
-        "credential-management agents=a,b,c byzantine=c attack=replay defences=none seeds=1",
-        "security-manager agents=a,b,c faults=none seeds=1",
-    ] {
+    for line in sample(
+        1,
+        [
+            "credential-management agents=a,b,c byzantine=c attack=replay defences=none seeds=1",
+            "security-manager agents=a,b,c faults=none seeds=1",
+        ],
+    ) {
         let said = desk.says(line, 20, "NOT TESTED");
         let next =
             said.out.lines().find_map(|it| it.strip_prefix("next     synod ")).expect("a command");
@@ -117,23 +127,26 @@ fn an_attacker_that_never_attacks_tests_nothing() {
 fn the_screen_has_what_decides_the_answer() {
     let desk = Desk::new("use-screens");
     let veto = "approval-with-veto agents=dev,security,qa veto=security thinking=5s";
-    for (line, part) in [
-        ("code-review agents=3", "options=merge,rework,reject"),
-        ("code-review agents=3", "rule=plurality"),
-        ("quorum-manager agents=3 duration=20s faults=none", "fsync"),
-        ("consensus-builder agents=3", "threshold=66%"),
-        ("credential-management agents=3", "validity=3s"),
-        ("quorum-manager agents=a,b,c thinking=2s partition=c for=120s", "s at some agents"),
-        ("configuration-management agents=3 thinking=2s call_errors=50%", "model calls fail"),
-        (
-            &format!("{veto} crash=security at=1s"),
-            "decide reject, by default in 100 %; nothing else passes without the ballot of security",
-        ),
-        (
-            &format!("{veto} opinions=approve,reject,approve call_errors=0%,90%,0%"),
-            "security was not counted",
-        ),
-    ] {
+    for (line, part) in sample(
+        3,
+        [
+            ("code-review agents=3", "options=merge,rework,reject"),
+            ("code-review agents=3", "rule=plurality"),
+            ("quorum-manager agents=3 duration=20s faults=none", "fsync"),
+            ("consensus-builder agents=3", "threshold=66%"),
+            ("credential-management agents=3", "validity=3s"),
+            ("quorum-manager agents=a,b,c thinking=2s partition=c for=120s", "s at some agents"),
+            ("configuration-management agents=3 thinking=2s call_errors=50%", "model calls fail"),
+            (
+                &format!("{veto} crash=security at=1s"),
+                "decide reject, by default in 100 %; nothing else passes without the ballot of security",
+            ),
+            (
+                &format!("{veto} opinions=approve,reject,approve call_errors=0%,90%,0%"),
+                "security was not counted",
+            ),
+        ],
+    ) {
         desk.says(&format!("{line} seeds=5 --no-figures"), 0, part);
     }
 }
@@ -159,18 +172,22 @@ fn vetoes_and_other_roles_are_named() {
     let desk = Desk::new("use-roles");
     let late = "agents=lint,peer,owner,legal veto=legal options=publish,hold opinions=publish,publish,publish,hold \
                 thinking=2s,20s,30s,90s deadline=60s";
-    for (line, part) in [
-        (format!("approval-with-veto {late}"), "the veto of legal came too late"),
-        ("approval-with-veto agents=e,f,g".to_owned(), "g has the veto"),
-        (
-            "approval-with-veto agents=e,f,g veto=all opinions=reject,approve,approve".to_owned(),
-            "e vetoes approve",
-        ),
-        ("raft-manager agents=e,f,g crash=f".to_owned(), "crash f"),
-        ("feature-flag agents=a,b,c,d".to_owned(), "first half: a and b"),
-        ("consensus-builder agents=a,b,c".to_owned(), "a facilitates first"),
-        ("critical-decisions agents=7 competence=60%".to_owned(), "are right in"),
-    ] {
+    for (line, part) in sample(
+        2,
+        [
+            (format!("approval-with-veto {late}"), "the veto of legal came too late"),
+            ("approval-with-veto agents=e,f,g".to_owned(), "g has the veto"),
+            (
+                "approval-with-veto agents=e,f,g veto=all opinions=reject,approve,approve"
+                    .to_owned(),
+                "e vetoes approve",
+            ),
+            ("raft-manager agents=e,f,g crash=f".to_owned(), "crash f"),
+            ("feature-flag agents=a,b,c,d".to_owned(), "first half: a and b"),
+            ("consensus-builder agents=a,b,c".to_owned(), "a facilitates first"),
+            ("critical-decisions agents=7 competence=60%".to_owned(), "are right in"),
+        ],
+    ) {
         desk.says(&format!("{line} seeds=5 --no-figures"), 0, part);
     }
 }
@@ -213,7 +230,7 @@ fn each_worker_keeps_its_own_speed() {
         "two.toml",
         "agent = [{ name = 'fast', thinking = '10s' }, { name = 'slow', thinking = '50s' }]",
     );
-    for team in ["team=two.toml", "agents=fast,slow thinking=[10s,50s]"] {
+    for team in sample(1, ["team=two.toml", "agents=fast,slow thinking=[10s,50s]"]) {
         let line = format!("lease {team} lease=30s renew=never seeds=3");
         desk.says(&format!("{line} crash=slow at=0s"), 0, "PASS");
         desk.says(&format!("{line} crash=fast at=0s"), 11, "50 s of work outlast");

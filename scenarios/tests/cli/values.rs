@@ -3,6 +3,8 @@
 
 use std::fs;
 
+use sampling::{is_whole_range, sample, size};
+
 use crate::driver::{Desk, VOTE};
 
 /// The scenario with these lines after it.
@@ -128,6 +130,7 @@ fn a_schedule_without_end_ends_at_its_bound() {
 }
 
 #[test]
+#[ignore = "long: a run of 100,000 nodes up to its bound of memory"]
 fn a_mesh_that_does_not_fit_is_ended_before_memory_is() {
     let desk = Desk::with_vote("mesh");
     let set = ["--set", "protocol.nodes=100000", "--set", "workload.opinions=[\"yes\"]"];
@@ -162,21 +165,29 @@ fn tables_that_are_not_what_a_sweep_wrote_are_refused_with_their_line() {
     desk.synod(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).exits(0);
     let good = desk.text("results/latest/runs.csv");
     let header = good.lines().next().expect("a header");
-    let wide: Vec<String> = (0..1_000_000).map(|column| format!("c{column}")).collect();
+    let wide: Vec<String> =
+        (0..size(1_000, 1_000_000)).map(|column| format!("c{column}")).collect();
     fs::create_dir(desk.path("bad")).expect("a folder");
-    for (text, part) in [
-        (String::new(), "runs.csv:1"),
-        (wide.join(","), "runs.csv:1"),
-        (good.replacen("pass", "\"pass", 1), "runs.csv:"),
-        (good.replacen("pass", "great", 1), "great"),
-        (format!("{header}\nonly,two\n"), "runs.csv:2"),
-        (good.replacen("0,p0,0", "0,p0,NaN", 1), "runs.csv:2"),
-        (good.replacen("0,p0,0", "0,p0,1\n2", 1), "runs.csv:2"),
-    ] {
+    for (text, part) in sample(
+        3,
+        [
+            (String::new(), "runs.csv:1"),
+            (wide.join(","), "runs.csv:1"),
+            (good.replacen("pass", "\"pass", 1), "runs.csv:"),
+            (good.replacen("pass", "great", 1), "great"),
+            (format!("{header}\nonly,two\n"), "runs.csv:2"),
+            (good.replacen("0,p0,0", "0,p0,NaN", 1), "runs.csv:2"),
+            (good.replacen("0,p0,0", "0,p0,1\n2", 1), "runs.csv:2"),
+        ],
+    ) {
         desk.put("bad/runs.csv", text);
         let said = desk.synod(&["report", "bad"]).exits(74);
         assert!(said.err.contains(part), "{part}: {}", said.err);
         assert!(said.err.len() < 2_000, "an error is not as long as its file");
+    }
+
+    if !is_whole_range() {
+        return;
     }
     // A spreadsheet changes the separator and the decimal point, and keeps ten digits.
     let short = |cell: &str| match cell.parse::<f64>() {

@@ -1,6 +1,7 @@
 //! What `run`, `trace`, `list`, `explain` and `report` show.
 
 use expect_test::expect;
+use sampling::is_whole_range;
 
 use crate::driver::{Desk, LOG, VOTE};
 
@@ -231,6 +232,10 @@ fn lists_show_protocols_faults_metrics_and_adversaries() {
     assert!(list("marks").contains("split_vote"));
     assert!(list("bugs").contains("R01") && list("keys").contains("election_timeout"));
     assert!(list("charts").contains("failover_ms"));
+
+    if !is_whole_range() {
+        return;
+    }
     let overview = desk.synod(&["list"]).exits(0).out;
     assert!(overview.lines().count() < 24, "{overview}");
     let topics = Vec::from_iter(

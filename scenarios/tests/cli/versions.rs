@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use sampling::{is_whole_range, sample};
 use scenarios::results::ENGINE;
 use scenarios::scenario::of_text;
 use serde_json::Value as Json;
@@ -98,16 +99,19 @@ fn comment_does_not_change_a_run() {
 fn every_command_names_old_rules() {
     let desk = Desk::new("old-rules");
     desk.put("s.toml", "protocol = 'raft'\nnodes = 3\nrate = '5/s'\nseeds = '0..2'\n");
-    for line in [
-        "sweep s.toml --no-figures",
-        "run s.toml",
-        "test s.toml",
-        "trace s.toml",
-        "compare s.toml s.toml",
-        "fuzz s.toml --events 2000",
-        "explore voting nodes=2 --states 10",
-        "frontier s.toml --over liars=0..1:1 --over workload.rate=5/s --seeds 0..1",
-    ] {
+    for line in sample(
+        2,
+        [
+            "sweep s.toml --no-figures",
+            "run s.toml",
+            "test s.toml",
+            "trace s.toml",
+            "compare s.toml s.toml",
+            "fuzz s.toml --events 2000",
+            "explore voting nodes=2 --states 10",
+            "frontier s.toml --over liars=0..1:1 --over workload.rate=5/s --seeds 0..1",
+        ],
+    ) {
         for (rules, is_old) in [("", false), (" edition=3", true), (" --set corrections=[]", true)]
         {
             let said = desk.synod(&Vec::from_iter(format!("{line}{rules}").split(' ')));
@@ -281,12 +285,17 @@ fn sizes_of_the_third_release_load() {
             }
         }
     }
+
+    if !is_whole_range() {
+        return;
+    }
     let said =
         Desk::new("cheap-cluster").says("quorum-store nodes=2500 clients=5 --seed 1", 0, "PASS");
     assert!(!cfg!(target_os = "linux") || !said.err.contains("may need"), "{}", said.err);
 }
 
 #[test]
+#[ignore = "long: estimates the memory of 2,000 nodes"]
 fn large_cluster_is_announced_before_it_runs() {
     use std::io::BufRead as _;
     let desk = Desk::new("large-cluster");

@@ -1,5 +1,6 @@
 //! What people type: the examples of the help, other names, systems, places, and the repairs of mistakes.
 
+use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -48,16 +49,16 @@ fn help_begins_with_examples_that_run() {
     let listed = overview.split("Commands:\n").nth(1).expect("commands").lines();
     let listed = listed.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with("   "));
     let commands = listed.filter_map(|line| line.split_whitespace().next());
-    let helps =
-        commands.filter(|it| *it != "help").map(|it| desk.synod(&[it, "--help"]).exits(0).out);
+    let commands: Vec<&str> = commands.filter(|it| *it != "help").collect();
+    assert!(commands.len() >= 20, "{overview}");
+    let helps = sample(1, commands).into_iter().map(|it| desk.synod(&[it, "--help"]).exits(0).out);
     let helps: Vec<String> = helps.collect();
-    assert!(helps.len() >= 20, "{overview}");
     for help in [&overview].into_iter().chain(&helps) {
         let opening = help.split("\nUsage:").next().unwrap_or_default();
         let examples: Vec<&str> =
             opening.lines().filter_map(|it| it.strip_prefix("  synod ")).collect();
         assert!(opening.contains("\nExamples:\n") && !examples.is_empty(), "{help}");
-        for example in examples {
+        for example in sample(2, examples) {
             let line = ["  #", " > ", " | "]
                 .iter()
                 .fold(example, |line, end| line.split(end).next().unwrap_or(line));
@@ -95,40 +96,46 @@ fn help_begins_with_examples_that_run() {
 fn other_words_mean_the_same() {
     let desk = Desk::new("other-words");
     desk.put("dotted.csv", "question,truth,gpt-4.1,meta/llama3:8b,c\nq1,a,a,b,b\n");
-    for (guess, known) in [
-        ("pbft byzantine=2 strategy=mute", "pbft lie=2 strategy=mute"),
-        (
-            "raft fsync=1–5ms cpu=1ms fifo=false",
-            "raft sync=1ms..5ms message_cost=1ms network.fifo=false",
-        ),
-        ("raft load=120/min retry-after=1sec seeds=40", "raft rate=2/s timeout=1s seeds=0..40"),
-        ("raft rate=10/min,1/s duration=2 min", "raft rate=0.167/s,1/s duration=2m"),
-        ("raft election-timeout=1-2s skew=5ms", "raft election_timeout=1s..2s clock.offset=5ms"),
-        ("raft slow=n1 slow_disk=n2 for=1min", "raft slow-node=n1 disk-slow=n2 for=1m"),
-        ("raft partition=follower permanently freeze", "raft partition=last pause"),
-        ("raft cut=n0:n1 for=forever", "raft cut=n0:n1"),
-        ("raft regions=us,eu leader=eu", "raft regions=us,eu first_leader=1"),
-        ("raft-kv reads=read_index", "raft-kv protocol.reads=read_index"),
-        (
-            "Cassandra N=5 R=4 W=2",
-            "quorum-store like=cassandra copies=5 read_quorum=4 write_quorum=2",
-        ),
-        ("etcd kill=primary n=3", "raft like=etcd kill=leader nodes=3"),
-        (
-            "voting agents=planner,coder,tester crash=coder",
-            "voting team=[planner,coder,tester] crash=n1",
-        ),
-        ("voting accuracy=90%,70%", "voting truth.competence=[90%,70%]"),
-        ("voting rule=plurality veto=n4", "voting rule=plurality voters.veto=n4"),
-        (
-            "consensus-builder criteria=speed",
-            "consensus-builder 'criteria=[{ name = \"speed\", weight = 1 }]'",
-        ),
-        (
-            "dotted.csv panel=all rule=plurality weights.gpt-4.1=2 weights.meta/llama3:8b=3",
-            "dotted.csv panel=all rule=plurality voters.weights=2,3,1",
-        ),
-    ] {
+    for (guess, known) in sample(
+        3,
+        [
+            ("pbft byzantine=2 strategy=mute", "pbft lie=2 strategy=mute"),
+            (
+                "raft fsync=1–5ms cpu=1ms fifo=false",
+                "raft sync=1ms..5ms message_cost=1ms network.fifo=false",
+            ),
+            ("raft load=120/min retry-after=1sec seeds=40", "raft rate=2/s timeout=1s seeds=0..40"),
+            ("raft rate=10/min,1/s duration=2 min", "raft rate=0.167/s,1/s duration=2m"),
+            (
+                "raft election-timeout=1-2s skew=5ms",
+                "raft election_timeout=1s..2s clock.offset=5ms",
+            ),
+            ("raft slow=n1 slow_disk=n2 for=1min", "raft slow-node=n1 disk-slow=n2 for=1m"),
+            ("raft partition=follower permanently freeze", "raft partition=last pause"),
+            ("raft cut=n0:n1 for=forever", "raft cut=n0:n1"),
+            ("raft regions=us,eu leader=eu", "raft regions=us,eu first_leader=1"),
+            ("raft-kv reads=read_index", "raft-kv protocol.reads=read_index"),
+            (
+                "Cassandra N=5 R=4 W=2",
+                "quorum-store like=cassandra copies=5 read_quorum=4 write_quorum=2",
+            ),
+            ("etcd kill=primary n=3", "raft like=etcd kill=leader nodes=3"),
+            (
+                "voting agents=planner,coder,tester crash=coder",
+                "voting team=[planner,coder,tester] crash=n1",
+            ),
+            ("voting accuracy=90%,70%", "voting truth.competence=[90%,70%]"),
+            ("voting rule=plurality veto=n4", "voting rule=plurality voters.veto=n4"),
+            (
+                "consensus-builder criteria=speed",
+                "consensus-builder 'criteria=[{ name = \"speed\", weight = 1 }]'",
+            ),
+            (
+                "dotted.csv panel=all rule=plurality weights.gpt-4.1=2 weights.meta/llama3:8b=3",
+                "dotted.csv panel=all rule=plurality voters.weights=2,3,1",
+            ),
+        ],
+    ) {
         assert_eq!(meaning(&desk, guess), meaning(&desk, known), "{guess}");
     }
     desk.says("explain raft rate=10/min", 0, "10/min is rounded to 0.167/s");
@@ -156,15 +163,17 @@ fn systems_stand_for_their_presets() {
     let systems = overview.split("systems").nth(1).and_then(|it| it.split("settings").next());
     let systems: Vec<&str> = systems.expect("systems").split(',').map(str::trim).collect();
     assert!(systems.len() >= 11, "{overview}");
-    for system in systems {
+    for system in sample(2, systems) {
         let page = desk.says(&format!("explain {system}"), 0, "Left out").out;
         let long = page.lines().next().and_then(|it| it.split("short for ").nth(1)).expect(&page);
         assert_eq!(meaning(&desk, system), meaning(&desk, long), "{system}");
     }
-    for faults in ["kill=leader", "--faults raft/leader-crash"] {
-        let line = format!("compare etcd cockroachdb {faults} --seeds 0..1 --no-figures -v");
-        let said = desk.synod(&split(&line));
-        assert!(said.out.contains("election_timeout=2s..4s"), "{}{}", said.err, said.out);
+    if is_whole_range() {
+        for faults in ["kill=leader", "--faults raft/leader-crash"] {
+            let line = format!("compare etcd cockroachdb {faults} --seeds 0..1 --no-figures -v");
+            let said = desk.synod(&split(&line));
+            assert!(said.out.contains("election_timeout=2s..4s"), "{}{}", said.err, said.out);
+        }
     }
     for (system, nearest) in
         [("MariaDB", "primary-backup"), ("nomad", "raft"), ("mysql", "primary-backup")]
@@ -212,28 +221,31 @@ fn estimated_round_trips_are_marked() {
 #[test]
 fn a_suggested_command_loads() {
     let desk = Desk::new("repairs").verbatim();
-    for (typed, repaired) in [
-        ("raft crsh=leadr", "raft crash=leader"),
-        ("rafft loss=5 latency=50", "raft loss=5% latency=50ms"),
-        ("raft for=2 crash=leader", "raft for=2s crash=leader"),
-        ("raft for=2 crash=leader pause=n1", "raft crash=leader for=2s pause=n1"),
-        ("raft crash=leader restart=2s", "raft crash=leader for=2s"),
-        ("raft election=1s", "raft election_timeout=1s"),
-        ("raft outage=2s", "raft 'outage<2s'"),
-        ("raft rtt=80ms", "raft latency=40ms"),
-        ("raft regions=frankfort,tokyo", "raft regions=frankfurt,tokyo"),
-        ("raft-kv reads=lease", "raft-kv reads=lease check_quorum=true clock_drift_bound=10%"),
-        ("voting veto=n4", "voting veto=n4 'rule=majority(all)'"),
-        ("tikv crash=leader", "raft crash=leader"),
-        ("scylla r=1", "quorum-store r=1"),
-    ] {
+    for (typed, repaired) in sample(
+        3,
+        [
+            ("raft crsh=leadr", "raft crash=leader"),
+            ("rafft loss=5 latency=50", "raft loss=5% latency=50ms"),
+            ("raft for=2 crash=leader", "raft for=2s crash=leader"),
+            ("raft for=2 crash=leader pause=n1", "raft crash=leader for=2s pause=n1"),
+            ("raft crash=leader restart=2s", "raft crash=leader for=2s"),
+            ("raft election=1s", "raft election_timeout=1s"),
+            ("raft outage=2s", "raft 'outage<2s'"),
+            ("raft rtt=80ms", "raft latency=40ms"),
+            ("raft regions=frankfort,tokyo", "raft regions=frankfurt,tokyo"),
+            ("raft-kv reads=lease", "raft-kv reads=lease check_quorum=true clock_drift_bound=10%"),
+            ("voting veto=n4", "voting veto=n4 'rule=majority(all)'"),
+            ("tikv crash=leader", "raft crash=leader"),
+            ("scylla r=1", "quorum-store r=1"),
+        ],
+    ) {
         let said = desk.synod(&split(typed));
         assert_eq!(suggested(&said.err), Some(repaired), "{}", said.err);
         assert!([2, 3].contains(&said.code) && said.out.is_empty(), "{typed}");
         meaning(&desk, repaired);
     }
     // Each has a near word with which it would fail again.
-    for typed in ["raft los=many", "raft crsh=n9", "pbft pre_vot=true"] {
+    for typed in sample(1, ["raft los=many", "raft crsh=n9", "pbft pre_vot=true"]) {
         let said = desk.synod(&split(typed)).exits(2);
         assert!(!said.err.contains("did you mean"), "{}", said.err);
         assert!(suggested(&said.err).is_some_and(|it| it.starts_with("explain")), "{}", said.err);

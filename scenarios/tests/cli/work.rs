@@ -71,6 +71,7 @@ fn lease_expires_when_all_its_renewals_are_lost() {
 
 /// (e^(λT) − 1)(1/λ + D) for λ = 0.1/s, T = 10 s and D = 5 s. The lease has expired when the worker is back.
 #[test]
+#[ignore = "long: a mean within 5 % takes thousands of runs"]
 fn crashes_prolong_work_that_starts_anew() {
     let text = format!(
         "{IDEAL}duration = \"700s\"\nworkload.requests = 1\n\
@@ -177,12 +178,15 @@ fn impossible_settings_are_refused_with_the_repair() {
 #[cfg(feature = "mutants")]
 fn fuzz_finds_each_planted_bug() {
     let desk = Desk::new("work_fuzz");
-    for (bug, broken) in [
-        ("LS1", "held_within_lease"),
-        ("LS2", "held_within_lease"),
-        ("LS3", "one_result"),
-        ("LS4", "one_result"),
-    ] {
+    for (bug, broken) in sampling::sample(
+        1,
+        [
+            ("LS3", "one_result"),
+            ("LS1", "held_within_lease"),
+            ("LS2", "held_within_lease"),
+            ("LS4", "one_result"),
+        ],
+    ) {
         desk.says(&format!("fuzz lease mutant={bug} --events 2000000 -o {bug}"), 10, broken);
     }
 }
