@@ -118,7 +118,7 @@ fn charts_of_many_points_are_those_of_all_their_rows() {
     let dir = folder("many");
     let losses: Vec<f64> = (0..12).map(f64::from).collect();
     synthetic::write(&dir, &Sweep { losses: &losses, seeds: 3, ..SMALL });
-    for without_rows in ["", "p5,"] {
+    for without_rows in sampling::sample(1, ["", "p5,"]) {
         let path = dir.join("timeline.csv");
         let timeline = fs::read_to_string(&path).expect("a timeline");
         let is_kept = |line: &&str| without_rows.is_empty() || !line.starts_with(without_rows);

@@ -258,7 +258,7 @@ fn with_local_coins_and_t_silent_the_number_of_rounds_is_geometric() {
 /// Then the next round decides, so P(more than 1+k rounds) ≤ 2⁻ᵏ and the mean is at most 3.
 #[test]
 fn with_a_common_coin_a_round_more_is_at_most_half_as_likely() {
-    const RUNS: u64 = 2_000;
+    let seeds: u64 = sampling::size(400, 2_000);
     for (n, config, liars) in [
         (4, Config::default(), 0),
         (5, Config::default(), 0),
@@ -266,21 +266,21 @@ fn with_a_common_coin_a_round_more_is_at_most_half_as_likely() {
         (6, byzantine(), 1),
         (11, byzantine(), 2),
     ] {
-        let runs = (0..RUNS).map(|seed| {
+        let runs = (0..seeds).map(|seed| {
             let config = Config { coin: Coin::Common, salt: seed, ..config.clone() };
             let divided = ben_or(n, config, &["yes", "no"]);
             among_liars(divided, liars, Strategy::Equivocate).run(seed)
         });
         let rounds = rounds(runs);
-        let mean = rounds.iter().sum::<f64>() / RUNS as f64;
+        let mean = rounds.iter().sum::<f64>() / seeds as f64;
         println!("n = {n}, {liars} liars: {mean} rounds");
-        assert!(mean <= 3.0 + 4.0 * (2.0 / RUNS as f64).sqrt(), "n = {n}: {mean} rounds");
+        assert!(mean <= 3.0 + 4.0 * (2.0 / seeds as f64).sqrt(), "n = {n}: {mean} rounds");
         assert!(mean > 1.05, "n = {n}: {mean} rounds, so the coin was hardly tossed");
         for k in 0..8 {
             let bound = 0.5_f64.powi(k);
             let share = rounds.iter().filter(|round| **round > f64::from(1 + k)).count();
-            let slack = 4.0 * (bound * (1.0 - bound) / RUNS as f64).sqrt();
-            let share = share as f64 / RUNS as f64;
+            let slack = 4.0 * (bound * (1.0 - bound) / seeds as f64).sqrt();
+            let share = share as f64 / seeds as f64;
             assert!(share <= bound + slack, "n = {n}: P(> {}) = {share}", 1 + k);
         }
     }

@@ -1,6 +1,7 @@
 //! Bracha's broadcast in the whole world: what it survives, what breaks it, and its oracles.
 
 use protocols::dissemination::bracha::{Bracha, Config};
+use sampling::size;
 use sim_core::adversary::Strategy;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec, When};
@@ -51,11 +52,11 @@ fn up_to_a_third_of_liars_of_any_kind_break_nothing() {
         for liars in &lots {
             assert_eq!(liars.len() as u32, bound);
             for strategy in STRATEGIES {
-                holds(&among_liars(liars, strategy, bracha(n, Config::default())), 20);
+                holds(&among_liars(liars, strategy, bracha(n, Config::default())), size(5, 20));
                 // A liar that lies now and then is harder to pin down than one that always does.
                 let mut moody = among_liars(liars, strategy, bracha(n, Config::default()));
                 moody.setup.adversary.probability = Ratio::new(1, 2);
-                holds(&moody, 20);
+                holds(&moody, size(5, 20));
             }
         }
     }

@@ -71,7 +71,7 @@ fn every_type_converges_in_every_way() {
 fn loss_copies_reordering_and_crashes_break_nothing() {
     for data in Type::ALL {
         for sync in WAYS {
-            holds(&stormy(crdt(4, *data, sync)), 8);
+            holds(&stormy(crdt(4, *data, sync)), sampling::size(3, 8));
         }
     }
 }

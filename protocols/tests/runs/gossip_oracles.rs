@@ -1,6 +1,7 @@
 //! Gossip against published tables and closed forms of epidemics.
 
 use protocols::dissemination::gossip::{Config, Contact, Gossip, Interest, Rounds, Topology};
+use sampling::sample;
 use sim_core::experiment::Experiment;
 use sim_core::latency::Latency;
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -65,7 +66,9 @@ fn residue_traffic_and_last_contact_are_those_of_demers_table_1() {
 #[test]
 fn residue_and_last_contact_are_those_of_demers_table_3() {
     let names = ["residue_ratio", "last_learned_round_count"];
-    for (k, residue, slack, last) in [(1, 0.031, 0.003, 17.63), (2, 0.000_58, 0.000_3, 15.39)] {
+    for (k, residue, slack, last) in
+        sample(1, [(1, 0.031, 0.003, 17.63), (2, 0.000_58, 0.000_3, 15.39)])
+    {
         let interest = Interest::Counter;
         let config = Config { contact: Contact::Pull, interest, k, ..Config::default() };
         let [found, round] = means(&epidemic(1_000, config), names, 60);
@@ -78,11 +81,14 @@ fn residue_and_last_contact_are_those_of_demers_table_3() {
 /// Rumor", 1987, up to a constant) by push, to log₃ n + O(log log n) (Karp et al. 2000) by both.
 #[test]
 fn rounds_until_all_know_are_those_of_push_and_of_push_and_pull() {
-    for (contact, nodes, seeds, rounds) in [
-        (Contact::Push, 1_000, 200, 18.00),
-        (Contact::PushPull, 1_000, 200, 9.09),
-        (Contact::Push, 10_000, 10, 23.66),
-    ] {
+    for (contact, nodes, seeds, rounds) in sample(
+        1,
+        [
+            (Contact::PushPull, 1_000, 200, 9.09),
+            (Contact::Push, 1_000, 200, 18.00),
+            (Contact::Push, 10_000, 10, 23.66),
+        ],
+    ) {
         let config = Config { contact, ..Config::default() };
         let [found] = means(&epidemic(nodes, config), ["rounds_all_count"], seeds);
         // Ten runs of a standard deviation of 1.4 say less than two hundred.

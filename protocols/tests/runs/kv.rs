@@ -54,7 +54,12 @@ fn schedule(profile: Profile) -> Vec<FaultSpec> {
 /// No seed breaks anything or leaves anything open.
 #[track_caller]
 fn holds<P: Protocol>(experiment: &Experiment<P>, what: &str) {
-    for seed in 0..SEEDS {
+    holds_for(SEEDS, experiment, what);
+}
+
+#[track_caller]
+fn holds_for<P: Protocol>(seeds: u64, experiment: &Experiment<P>, what: &str) {
+    for seed in 0..seeds {
         let run = experiment.run(seed);
         let good = run.verdict == Verdict::Pass
             || (run.verdict == Verdict::Inconclusive && run.reason == "vacuous");
@@ -91,7 +96,7 @@ fn a_store_over_raft_is_linearizable_however_it_reads_and_whatever_goes_wrong() 
                 store.setup.faults.retain(|spec| !upsets_clocks(spec));
                 store.setup.clock.drift_ppm = 150_000;
             }
-            holds(&store, &format!("{reads:?} {profile:?}"));
+            holds_for(sampling::size(5, SEEDS), &store, &format!("{reads:?} {profile:?}"));
         }
     }
 }

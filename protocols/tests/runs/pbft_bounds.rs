@@ -3,6 +3,7 @@
 //! were exceeded.
 
 use protocols::replication::pbft::{Authentication, Config, Pbft};
+use sampling::{sample, size};
 use sim_core::adversary::Strategy;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec, When};
@@ -90,7 +91,8 @@ fn breaks(pbft: &Experiment<Pbft>, verdict: Verdict) {
 
 #[test]
 fn one_liar_more_divides_pbft_or_stops_it() {
-    for (nodes, liars) in [(4, vec![0, 1]), (4, vec![0, 3]), (7, vec![0, 1, 2]), (7, vec![0, 2, 4])]
+    for (nodes, liars) in
+        sample(2, [(4, vec![0, 1]), (4, vec![0, 3]), (7, vec![0, 1, 2]), (7, vec![0, 2, 4])])
     {
         for mode in MODES {
             let with = |strategy| corrupt(experiment(nodes, mode), &liars, strategy);
@@ -148,8 +150,8 @@ fn pbft_survives_a_storm_with_a_liar_in_it() {
     for (mode, strategy) in
         MODES.into_iter().flat_map(|mode| STRATEGIES.map(|strategy| (mode, strategy)))
     {
-        holds(&corrupt(stormy(experiment(7, mode)), &[6], strategy), SEEDS);
-        holds(&corrupt(stormy(experiment(7, mode)), &[1], strategy), SEEDS);
+        holds(&corrupt(stormy(experiment(7, mode)), &[6], strategy), size(1, SEEDS));
+        holds(&corrupt(stormy(experiment(7, mode)), &[1], strategy), size(1, SEEDS));
     }
 }
 

@@ -3,6 +3,7 @@
 
 use protocols::problem::secure_messaging::SecureMessaging as Trust;
 use protocols::security::secure_messaging::{Attack, Config, Defences, SecureMessaging, Theft};
+use sampling::{sample, size};
 use sim_core::adversary::{AttackSpec, Strategy};
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec, When};
@@ -71,24 +72,27 @@ fn each_attack_fails_where_its_defence_stands_and_succeeds_where_it_is_the_one_l
     // The share of the attempts that succeeds, at most with all defences and at least without these.
     // (Letters that act on resources are still checked when nobody signs them; and of a log it is
     // too soon to tell in the first seconds.)
-    for (attack, through, without, most, least) in [
-        (Attack::Impersonation, BROKER, "signatures", 0.0, 0.95),
-        (Attack::Tampering, BROKER, "signatures, encryption", 0.0, 0.6),
-        (Attack::Replay, BROKER, "replay-window, freshness", 0.0, 0.95),
-        (Attack::Eavesdropping, BROKER, "encryption", 0.0, 0.9),
-        // The key works for the second until its victim notices, of ten, and until that is known.
-        (Attack::StolenKey, BROKER, "revocation", 0.2, 0.95),
-        (Attack::Overreach, 2, "access-control", 0.0, 0.95),
-        // What anybody may say in a second is taken of a flood too, each time that it is heard.
-        (Attack::Flood, 1, "detection", 0.1, 0.95),
-        (Attack::Truncation, KEEPER, "audit", 0.0, 0.3),
-        (Attack::Edit, KEEPER, "audit", 0.0, 0.6),
-        (Attack::SplitView, KEEPER, "audit", 0.0, 0.5),
-        (Attack::Silence, 1, "silence", 0.0, 0.9),
-        // The first three pairs of two hundred, until two who were told compare.
-        (Attack::Equivocation, 1, "equivocation", 0.03, 0.9),
-        (Attack::PolicyEdit, AUTHORITY, "policy-log", 0.0, 0.6),
-    ] {
+    for (attack, through, without, most, least) in sample(
+        2,
+        [
+            (Attack::Impersonation, BROKER, "signatures", 0.0, 0.95),
+            (Attack::Tampering, BROKER, "signatures, encryption", 0.0, 0.6),
+            (Attack::Replay, BROKER, "replay-window, freshness", 0.0, 0.95),
+            (Attack::Eavesdropping, BROKER, "encryption", 0.0, 0.9),
+            // The key works for the second until its victim notices, of ten, and until that is known.
+            (Attack::StolenKey, BROKER, "revocation", 0.2, 0.95),
+            (Attack::Overreach, 2, "access-control", 0.0, 0.95),
+            // What anybody may say in a second is taken of a flood too, each time that it is heard.
+            (Attack::Flood, 1, "detection", 0.1, 0.95),
+            (Attack::Truncation, KEEPER, "audit", 0.0, 0.3),
+            (Attack::Edit, KEEPER, "audit", 0.0, 0.6),
+            (Attack::SplitView, KEEPER, "audit", 0.0, 0.5),
+            (Attack::Silence, 1, "silence", 0.0, 0.9),
+            // The first three pairs of two hundred, until two who were told compare.
+            (Attack::Equivocation, 1, "equivocation", 0.03, 0.9),
+            (Attack::PolicyEdit, AUTHORITY, "policy-log", 0.0, 0.6),
+        ],
+    ) {
         let mut company = company(attack, through);
         if attack == Attack::Eavesdropping {
             (company.load.acts, company.load.secrets) = (Ratio::NEVER, Ratio::ALWAYS);
@@ -148,12 +152,15 @@ fn evidence_convicts_the_guilty_and_nobody_else_whoever_crashes_and_whatever_is_
             ..FaultSpec::at(Duration::ZERO, Fault::crash(Target::Random(2)))
         });
         company.workload.until = Some(Duration::from_secs(5));
-        for run in runs(&mut company, "all", 100) {
+        for run in runs(&mut company, "all", size(12, 100)) {
             assert_eq!(measure(&run, "convictions_false_count"), 0.0, "{attack:?}: {run:?}");
             convictions += measure(&run, "convictions_true_count");
             acquitted += measure(&run, "acquitted_count");
         }
     }
-    assert!(convictions > 150.0, "only {convictions} convictions");
-    assert!(acquitted > 50.0, "a thief had only {acquitted} victims convicted before they noticed");
+    assert!(convictions > size(15.0, 150.0), "only {convictions} convictions");
+    assert!(
+        acquitted > size(5.0, 50.0),
+        "a thief had only {acquitted} victims convicted before they noticed"
+    );
 }

@@ -15,6 +15,7 @@ use fixtures::{
     fixtures, juries, panels, replicas, suspects, thefts,
 };
 use roxmltree::{Document, Node};
+use sampling::sample;
 use std::collections::BTreeSet;
 
 fn pictures(tables: &Tables) -> Vec<Picture> {
@@ -88,7 +89,7 @@ fn a_grid_and_a_chart_of_curves_draw_their_golden_pictures() {
 
 #[test]
 fn every_picture_has_a_png_of_twice_its_size() {
-    for picture in fixtures().iter().flat_map(pictures) {
+    for picture in sample(3, sample(3, fixtures()).iter().flat_map(pictures)) {
         let png = png(&picture.svg).unwrap_or_else(|error| panic!("{}: {error}", picture.name));
         let document = Document::parse(&picture.svg).expect("well-formed XML");
         for (name, at) in [("width", 16), ("height", 20)] {
@@ -128,7 +129,9 @@ fn no_label_lies_on_another_or_leaves_the_picture() {
 #[test]
 fn every_chart_can_be_read_in_every_preset_and_curves_have_its_height() {
     for (preset, Frame { size, fit }) in Frame::PRESETS {
-        for picture in fixtures().into_iter().flat_map(|it| pictures(&Tables { size, fit, ..it })) {
+        for picture in
+            sample(3, fixtures()).into_iter().flat_map(|it| pictures(&Tables { size, fit, ..it }))
+        {
             assert_legible(&picture);
             assert!(texts(&picture.svg).iter().all(|(text, _)| !text.contains("N = ")));
             let has_rows = ["verdicts", "defences", "choices", "divergence"]
@@ -157,7 +160,7 @@ fn a_line_stops_before_a_point_without_a_value_and_a_missing_metric_is_named() {
 #[test]
 fn every_chart_can_be_read_where_there_is_little_room() {
     for size in [Size { width: 321.3, text: 10.7 }, Size { width: 390.0, text: 12.0 }] {
-        for tables in fixtures() {
+        for tables in sample(3, fixtures()) {
             for picture in pictures(&Tables { size, ..tables }) {
                 assert_legible(&picture);
                 let wide = roxmltree::Document::parse(&picture.svg).expect("XML");
@@ -535,11 +538,14 @@ fn hostile_names_come_out_as_text() {
         }
         tables.faults[0].label = hostile.to_owned();
     }
-    for picture in all.iter().flat_map(pictures) {
+    let drawn: Vec<Picture> = all.iter().flat_map(pictures).collect();
+    for picture in &drawn {
         let document = Document::parse(&picture.svg).expect("well-formed XML");
         assert!(!document.descendants().any(|node| node.has_tag_name("script")));
         let shown = texts(&picture.svg).into_iter().any(|(text, _)| text.contains("<script>"));
         assert!(shown, "{}", picture.name);
+    }
+    for picture in sample(2, &drawn) {
         assert!(png(&picture.svg).is_ok(), "{}", picture.name);
     }
 }

@@ -265,6 +265,14 @@ mod tests {
             prop_assert!(compact(&one).len() <= 2 * one.len());
             prop_assert!(between(&one, &other, &|_| false).len() <= 40);
         }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            cases: sampling::size(48, 256),
+            rng_seed: RngSeed::Fixed(1),
+            ..ProptestConfig::default()
+        })]
 
         #[test]
         fn only_the_changed_entry_is_named(mut map: BTreeMap<u8, String>, key: u8, text in "[(\",:} ]{0,6}") {

@@ -59,7 +59,9 @@ mod tests {
 
     #[test]
     fn smaller_clusters_predict_the_events() {
-        for (protocol, nodes) in [("gossip", 30_000), ("voting", 400), ("bracha", 80)] {
+        for (protocol, nodes) in
+            sampling::sample(1, [("voting", 400), ("gossip", 30_000), ("bracha", 80)])
+        {
             let point = point(&format!("protocol = '{protocol}'\nnodes = {nodes}"));
             let events = guarded(point.simulation.as_ref(), 1).events as f64;
             let ratio = events_to_outcome(&point).expect(protocol) / events;

@@ -3,8 +3,8 @@
 //!
 //! Random bytes do not get past the first parser. So a target takes a good file and lets the
 //! generator edit it: cut, repeat, move and replace pieces, and put in words that have hurt readers
-//! before. `cargo test` makes a few hundred inputs of each kind; for a long look, set
-//! `PROPTEST_CASES=1000000` and run one target by name.
+//! before. `cargo test` makes a few dozen inputs of each kind; for a long look, set
+//! `SYNOD_WHOLE_RANGE=1 PROPTEST_CASES=1000000` and run one target by name.
 
 mod edits;
 
@@ -33,7 +33,8 @@ fn folder(target: &str) -> PathBuf {
 fn attack(good: &[Vec<u8>], words: &[&str], read: impl Fn(&[u8])) {
     assert!(!good.is_empty(), "there is something to damage");
     let rng_seed = RngSeed::Fixed(1);
-    let config = Config { rng_seed, failure_persistence: None, ..Config::default() };
+    let cases = sampling::size(64, Config::default().cases);
+    let config = Config { cases, rng_seed, failure_persistence: None, ..Config::default() };
     let drawn = (0..good.len(), vec(Edit::drawn(), 0..=6));
     let tried = TestRunner::new(config).run(&drawn, |(which, edits)| {
         let mut text = good[which].clone();

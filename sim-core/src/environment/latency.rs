@@ -166,16 +166,16 @@ mod tests {
     /// The largest distance between the empirical and the given distribution function stays below
     /// the Kolmogorov–Smirnov bound for 0.1 % at this sample size.
     fn fits(latency: &Latency, cdf: impl Fn(f64) -> f64) {
-        const COUNT: usize = 1_000_000;
+        let count: usize = sampling::size(50_000, 1_000_000);
         let mut draw = Streams::new(1).key(Stream::Weather).member(0);
         let mut sample: Vec<f64> =
-            (0..COUNT).map(|_| latency.sample(draw.next_u64()).as_millis_f64()).collect();
+            (0..count).map(|_| latency.sample(draw.next_u64()).as_millis_f64()).collect();
         sample.sort_by(f64::total_cmp);
         let distance = sample.iter().enumerate().fold(0.0_f64, |worst, (rank, x)| {
-            let (below, upto) = (rank as f64 / COUNT as f64, (rank + 1) as f64 / COUNT as f64);
+            let (below, upto) = (rank as f64 / count as f64, (rank + 1) as f64 / count as f64);
             worst.max((cdf(*x) - below).abs()).max((upto - cdf(*x)).abs())
         });
-        assert!(distance < 1.95 / (COUNT as f64).sqrt(), "{latency}: distance {distance}");
+        assert!(distance < 1.95 / (count as f64).sqrt(), "{latency}: distance {distance}");
     }
 
     fn ms(millis: u64) -> Duration {

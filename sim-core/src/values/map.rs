@@ -481,6 +481,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(sampling::size(128, 256)))]
+
         #[test]
         fn does_what_the_ordered_map_does(
             ascending in 0_u16..600,

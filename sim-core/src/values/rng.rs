@@ -288,13 +288,13 @@ mod tests {
     }
 
     fn is_uniform(words: impl Iterator<Item = u64> + Clone) {
-        const COUNT: u32 = 200_000;
-        bits_are_balanced(words.clone(), COUNT);
-        cells_are_even(words.clone(), COUNT, 0);
-        cells_are_even(words.clone(), COUNT, 56);
+        let count = sampling::size(15_000, 200_000);
+        bits_are_balanced(words.clone(), count);
+        cells_are_even(words.clone(), count, 0);
+        cells_are_even(words.clone(), count, 56);
         // Neighbours: the difference of successive words is as uniform as the words.
         let next = words.clone().skip(1);
-        bits_are_balanced(words.zip(next).map(|(a, b)| a ^ b), COUNT);
+        bits_are_balanced(words.zip(next).map(|(a, b)| a ^ b), count);
     }
 
     fn key() -> Key {

@@ -183,6 +183,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long: quantiles at 99.9 % need a million trials a row"]
     fn the_table_of_solid_state_disks_is_hit() {
         row(ssd(), (1, 1), 0.655, 0.655, 1.973, 0.9735);
         row(ssd(), (2, 1), 1.629, 0.655, 0.0, 0.9994);
@@ -190,6 +191,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long: quantiles at 99.9 % need a million trials a row"]
     fn the_table_of_spinning_disks_is_hit() {
         let first = row(disk(), (1, 1), 0.655, 10.95, 52.4, 0.4367);
         row(disk(), (2, 1), 1.633, 10.95, 14.14, 0.7628);

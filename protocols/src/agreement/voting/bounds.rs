@@ -4,6 +4,7 @@
 //! executions are: all opinions, times all subsets of the honest ballots, times all that the liars
 //! may say to this agent (or not say). The real agent is run on each of these views.
 
+use sampling::{sample, size};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::map::SortedSet;
 use sim_core::protocol::Protocol as _;
@@ -100,7 +101,7 @@ fn bound(n: u32, config: &Config) -> u32 {
 
 #[test]
 fn up_to_the_bound_no_execution_breaks_safety_and_one_liar_more_breaks_it() {
-    for n in 3..=5 {
+    for n in 3..=size(4, 5) {
         let majority = Cluster { n }.majority();
         for quorum in majority..=n {
             let config = Config { quorum: Rule::Count(quorum), ..Config::default() };
@@ -118,7 +119,7 @@ fn up_to_the_bound_no_execution_breaks_safety_and_one_liar_more_breaks_it() {
 
 #[test]
 fn where_a_tie_has_a_winner_no_liar_is_survived() {
-    for n in 3..=5 {
+    for n in 3..=size(4, 5) {
         let config = Config { tie: Tie::First, ..Config::default() };
         assert_eq!(bound(n, &config), 0);
         let with = |liars, options| Electorate { n, liars, options, config: config.clone() };
@@ -148,14 +149,17 @@ fn of_four(text: &str) -> (Config, u32) {
 
 #[test]
 fn quorum_systems_survive_one_liar_fewer_than_two_quorums_share() {
-    for (text, survived) in [
-        ("choose(3)", 1),
-        ("wheel", 0),
-        ("weighted(4, 3 * n0, n1, n2, n3)", 0),
-        ("grid(2, 2)", 1),
-        ("n0 & n1 & (n2 | n3)", 1),
-        ("n0 & n1 & n2 & n3", 3),
-    ] {
+    for (text, survived) in sample(
+        3,
+        [
+            ("choose(3)", 1),
+            ("wheel", 0),
+            ("weighted(4, 3 * n0, n1, n2, n3)", 0),
+            ("grid(2, 2)", 1),
+            ("n0 & n1 & (n2 | n3)", 1),
+            ("n0 & n1 & n2 & n3", 3),
+        ],
+    ) {
         let (config, bound) = of_four(text);
         assert_eq!(bound, survived, "{text}");
         // The last agents lie: the bound holds for whomever it is, its tightness not.
@@ -170,16 +174,19 @@ fn quorum_systems_survive_one_liar_fewer_than_two_quorums_share() {
 
 #[test]
 fn shares_of_the_whole_electorate_survive_one_liar_fewer_than_two_of_them_have_in_common() {
-    for (n, rule, survived) in [
-        (3, "majority(all)", 0),
-        (4, "majority(all)", 1),
-        (4, "supermajority(2/3, all)", 1),
-        (4, "supermajority(3/4, all)", 1),
-        (5, "majority(all)", 0),
-        (5, "supermajority(2/3, all)", 2),
-        (4, "unanimity(all)", 3),
-        (4, "quorum(1/2, veto(majority(all)))", 1),
-    ] {
+    for (n, rule, survived) in sample(
+        3,
+        [
+            (3, "majority(all)", 0),
+            (4, "majority(all)", 1),
+            (4, "supermajority(2/3, all)", 1),
+            (4, "supermajority(3/4, all)", 1),
+            (5, "majority(all)", 0),
+            (5, "supermajority(2/3, all)", 2),
+            (4, "unanimity(all)", 3),
+            (4, "quorum(1/2, veto(majority(all)))", 1),
+        ],
+    ) {
         let rule = Some(rule.parse().expect("a rule"));
         let config = Config { rule, ..Config::default() };
         assert_eq!(bound(n, &config), survived, "{:?} of {n}", config.rule);

@@ -1,5 +1,6 @@
 //! Voting under the rules of elections: ballots, early ends, weights, and what is not counted.
 
+use sampling::{sample, size};
 use sim_core::id::{ClientId, OpId};
 use sim_core::message::{Forger, Lie, Message as _};
 use sim_core::rng::{Draw, Random as _, Stream, Streams};
@@ -114,8 +115,9 @@ fn at_once(config: &Config, opinions: &[Opinion]) -> Option<Conclusion> {
 #[test]
 fn in_every_form_and_order_all_decide_what_the_rule_finds_on_all_ballots() {
     let mut outcomes = sim_core::map::SortedSet::new();
-    for (rule, form) in RULES.iter().flat_map(|rule| FORMS.map(|form| (*rule, form))) {
-        for case in 0..40 {
+    let pairs = RULES.iter().flat_map(|rule| FORMS.map(|form| (*rule, form)));
+    for ((rule, form), first) in pairs.zip((0..40_u64).step_by(2).cycle()) {
+        for case in size(first..first + 2, 0..40) {
             let draw = &mut draws(case);
             let tie = if case % 2 == 0 { Tie::First } else { Tie::Undecided };
             let config = Config { form, tie, ..under(rule) };
@@ -443,7 +445,7 @@ fn scored_winner(rule: &str, equal: Equal, order: [usize; 4]) -> Option<usize> {
 
 #[test]
 fn converted_scores_have_one_winner_in_every_order_of_the_columns() {
-    let orders = orders(&[0, 1, 2, 3]);
+    let orders = sample(8, orders(&[0, 1, 2, 3]));
     let orders: Vec<[usize; 4]> =
         orders.iter().map(|order| std::array::from_fn(|place| order[place] as usize)).collect();
     let mut listed = 0;

@@ -178,7 +178,7 @@ fn a_shuffle_exchanges_as_many_nodes_as_it_names() {
 /// The experiment of HyParView's paper: the overlay heals from the passive views.
 #[test]
 fn an_overlay_that_loses_most_of_its_nodes_is_connected_and_symmetric_again() {
-    for (each, least) in [(2, 240), (5, 90), (10, 40)] {
+    for (each, least) in sampling::sample(1, [(5, 90), (2, 240), (10, 40)]) {
         let (mut test, nodes) = overlay(200, Config::default());
         settle(&mut test, &nodes, 5);
         let (left, lost): (Vec<u32>, Vec<u32>) = nodes.iter().partition(|node| *node % each == 0);

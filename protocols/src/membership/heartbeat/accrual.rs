@@ -140,6 +140,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long: the tolerance is that of 200,000 heartbeats"]
     fn a_silence_exceeds_the_threshold_once_in_ten_to_the_phi_heartbeats() {
         let mut draw = draws();
         let mut exceeds = |model, mut interval: Box<dyn FnMut(&mut Draw) -> f64>| {

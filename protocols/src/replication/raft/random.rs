@@ -1,5 +1,6 @@
 //! Raft under random schedules: random orders, losses, copies and restarts.
 
+use sampling::size;
 use sim_core::id::{ClientId, OpId};
 use sim_core::rng::{Draw, Random as _, Stream, Streams};
 use sim_core::test_cluster::{MessageInFlight, TestCluster};
@@ -71,13 +72,13 @@ fn any_link(test: &TestCluster<Raft>, draw: &mut Draw) -> Option<(u32, u32)> {
 fn nothing_breaks_under_random_schedules() {
     for n in [1, 2, 3, 4, 5] {
         let mut committed = 0;
-        for seed in 0..60 {
+        for seed in 0..size(12, 60) {
             let test = play(n, seed, 1_500, None);
             let transcript = test.transcript();
             assert!(test.violations().is_empty(), "seed {seed}: {transcript}");
             committed += (0..n).map(|node| test.state(node).commit()).max().unwrap_or(0);
         }
-        assert!(committed > 600, "only {committed} entries committed with n = {n}");
+        assert!(committed > size(120, 600), "only {committed} entries committed with n = {n}");
     }
 }
 
@@ -86,7 +87,7 @@ fn nothing_breaks_under_random_schedules() {
 fn what_random_schedules_find_of_a_mutant_is_named_by_it() {
     let mut found = 0;
     for mutant in super::invariants::MUTANTS {
-        for seed in 0..100 {
+        for seed in 0..size(6, 100) {
             if let Some(violation) = play(3, seed, 1_500, Some(mutant.id)).violations().first() {
                 let names = mutant.breaks;
                 assert!(names.contains(&violation.property), "{} {violation:?}", mutant.id);
@@ -95,5 +96,5 @@ fn what_random_schedules_find_of_a_mutant_is_named_by_it() {
             }
         }
     }
-    assert!(found >= 5, "only {found} mutants were found");
+    assert!(found >= size(2, 5), "only {found} mutants were found");
 }

@@ -77,9 +77,13 @@ fn joined(one: &Data, other: &Data) -> Data {
 }
 
 /// Does this with many drawn replicas of each type.
-fn each(mut test: impl FnMut(&mut Drawn)) {
+fn each(test: impl FnMut(&mut Drawn)) {
+    each_of(40, test);
+}
+
+fn each_of(seeds: u64, mut test: impl FnMut(&mut Drawn)) {
     for data in Type::ALL {
-        for seed in 0..40 {
+        for seed in 0..seeds {
             test(&mut Drawn::new(*data, seed));
         }
     }
@@ -96,7 +100,7 @@ fn elements(drawn: &mut Drawn) -> Vec<Data> {
 
 #[test]
 fn the_join_is_commutative_associative_and_idempotent() {
-    each(|drawn| {
+    each_of(sampling::size(10, 40), |drawn| {
         let elements = elements(drawn);
         for x in &elements {
             assert_eq!(joined(x, x), *x);

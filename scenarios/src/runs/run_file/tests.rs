@@ -282,8 +282,9 @@ fn a_trace_reads_no_file_beside_it() {
 #[test]
 fn scenarios_of_every_protocol_replay_as_they_went() {
     let mut protocols = Vec::new();
+    let wanted = sampling::size(3, ::protocols::REGISTRY.len());
     // Drawn settings take long to read, and each protocol has scenarios without them.
-    for (name, text) in
+    'scenarios: for (name, text) in
         catalog::built_in().into_iter().filter(|(_, text)| !text.contains("\ndraw = "))
     {
         let Ok(scenario) = scenario::of_text(&name, text) else { continue };
@@ -299,7 +300,10 @@ fn scenarios_of_every_protocol_replay_as_they_went() {
             assert_eq!(read.compare(&again(&read)), Finding::Identical, "{name}");
             // A trace says what a run says that keeps none.
             assert_eq!(point.simulation.run(1).fingerprint, outcome.fingerprint, "{name}");
+            if protocols.len() == wanted && !sampling::is_whole_range() {
+                break 'scenarios;
+            }
         }
     }
-    assert_eq!(protocols.len(), ::protocols::REGISTRY.len(), "{protocols:?}");
+    assert_eq!(protocols.len(), wanted, "{protocols:?}");
 }

@@ -177,13 +177,14 @@ fn a_lock_has_one_owner_who_alone_can_release_it() {
 #[test]
 fn past_its_budget_a_search_is_inconclusive_and_within_it_is_not() {
     let spec = Queue::default();
+    let (count, queues) = sampling::size((7, 13_699), (8, 109_600));
     let mut history: Vec<_> =
-        (0..8).map(|value| ok(0, 9, QueueOp::Enqueue(value), QueueResult::Enqueued)).collect();
+        (0..count).map(|value| ok(0, 9, QueueOp::Enqueue(value), QueueResult::Enqueued)).collect();
     history.push(ok(10, 11, QueueOp::Dequeue, QueueResult::Dequeued(Some(99))));
-    // Every order of every non-empty choice of the eight leads to a queue of its own.
-    assert_eq!(check(&spec, &history, 109_599), Verdict::Inconclusive);
-    let verdict = check(&spec, &history, 109_600);
-    assert!(matches!(verdict, Verdict::Violation(found) if found.misfit == 8));
+    // Every order of every non-empty choice of them leads to a queue of its own.
+    assert_eq!(check(&spec, &history, queues - 1), Verdict::Inconclusive);
+    let verdict = check(&spec, &history, queues);
+    assert!(matches!(verdict, Verdict::Violation(found) if found.misfit == history.len() - 1));
 }
 
 #[test]
@@ -222,15 +223,16 @@ fn a_long_history_of_distinct_writes_is_judged_without_a_search() {
     // Each write overlaps the next; with no budget at all only the zones can tell.
     let spec = Register { initial: 0_u32 };
     let mut history = Vec::new();
-    for value in 1..=50_000_u32 {
+    let (last, misfit) = sampling::size((10_000_u32, 20_000), (50_000, 100_000));
+    for value in 1..=last {
         let from = u64::from(value) * 10;
         history.push(ok(from, from + 12, RegisterOp::Write(value), RegisterResult::Written));
         history.push(ok(from + 3, from + 8, RegisterOp::Read, RegisterResult::Value(value)));
     }
     assert_eq!(check(&spec, &history, 0), Verdict::Linearizable);
-    history.push(ok(600_000, 600_001, RegisterOp::Read, RegisterResult::Value(49_999)));
+    history.push(ok(600_000, 600_001, RegisterOp::Read, RegisterResult::Value(last - 1)));
     assert!(
-        matches!(check(&spec, &history, 0), Verdict::Violation(found) if found.misfit == 100_000)
+        matches!(check(&spec, &history, 0), Verdict::Violation(found) if found.misfit == misfit)
     );
 }
 
@@ -337,7 +339,7 @@ struct Tally {
 #[test]
 fn search_zones_and_brute_force_agree_on_random_histories() {
     let mut tally = Tally::default();
-    for case in 0..20_000 {
+    for case in 0..sampling::size(2_000, 20_000) {
         let plain = |distinct: bool| {
             random(case, move |[kind, a, _, which]| match kind {
                 0 | 1 => {
@@ -383,7 +385,11 @@ fn search_zones_and_brute_force_agree_on_random_histories() {
             judge_three_ways(&Lock::default(), &lock, &mut tally);
         }
     }
-    assert!(tally.violations > 10_000, "only {} violations", tally.violations);
+    assert!(
+        tally.violations > sampling::size(1_000, 10_000),
+        "only {} violations",
+        tally.violations
+    );
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn has_order(left: &[Transaction], state: &[Vec<i64>; 2], keeps_time: bool) -> b
 fn verdicts_are_those_of_trying_all_orders() {
     let mut rng = Streams::new(1).chacha(Stream::Application, 0);
     let mut valid = 0;
-    for round in 0..4_000 {
+    for round in 0..sampling::size(1_000_usize, 4_000) {
         let (mut states, mut history) = (vec![[vec![], vec![]]], Vec::new());
         for place in 0..5 {
             let steps: Vec<Step> = (0..=rng.below(3))
@@ -116,5 +116,5 @@ fn verdicts_are_those_of_trying_all_orders() {
             valid += u32::from(expected);
         }
     }
-    assert!((1_000..7_000).contains(&valid), "{valid}");
+    assert!(sampling::size(250..1_750, 1_000..7_000).contains(&valid), "{valid}");
 }

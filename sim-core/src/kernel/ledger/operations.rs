@@ -325,9 +325,9 @@ mod tests {
     #[test]
     fn a_rank_is_that_of_the_sorted_latencies() {
         let mut random = Streams::new(1).chacha(Stream::Load, 0);
-        for (count, spread) in
-            [(1, 1), (1_000, 1 << 40), (200_000, 1), (200_000, 3), (300_000, 1 << 30)]
-        {
+        // Both are more than `nth_shortest` copies.
+        let (many, more) = sampling::size((70_000, 100_000), (200_000, 300_000));
+        for (count, spread) in [(1, 1), (1_000, 1 << 40), (many, 1), (many, 3), (more, 1 << 30)] {
             let mut latency = |at| if at == 7 { u64::MAX } else { 900 + random.below(spread) };
             let all: Vec<_> =
                 (0..count).map(|at| (Time::ZERO, Duration::from_nanos(latency(at)))).collect();

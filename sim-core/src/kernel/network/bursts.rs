@@ -73,8 +73,8 @@ mod tests {
 
     #[test]
     fn bad_periods_have_the_share_and_the_mean_length_that_were_asked_for() {
-        for (percent, mean) in [(2, 20), (10, 5), (50, 10), (90, 40)] {
-            let (asked, steps) = (percent as f64 / 100.0, 4_000_000);
+        for (percent, mean) in sampling::sample(1, [(10, 5), (2, 20), (50, 10), (90, 40)]) {
+            let (asked, steps) = (percent as f64 / 100.0, sampling::size(900_000, 4_000_000));
             // Fine enough to see nearly every period, good or bad.
             let step = (mean as f64 * 1e6 * ((1.0 - asked) / asked).min(1.0) / 80.0) as u64;
             let length = Duration::from_millis(mean);
@@ -92,7 +92,8 @@ mod tests {
 
     #[test]
     fn good_periods_are_exponential() {
-        let watched = watch(Ratio::new(1, 2), Duration::from_millis(10), 3, 50_000, 4_000_000);
+        let count = sampling::size(800_000, 4_000_000);
+        let watched = watch(Ratio::new(1, 2), Duration::from_millis(10), 3, 50_000, count);
         let runs = watched.chunk_by(|one, other| one == other).filter(|run| !run[0]);
         let lengths: Vec<usize> = runs.map(<[bool]>::len).collect();
         let longer = |steps: usize| {

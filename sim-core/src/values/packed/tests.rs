@@ -1,5 +1,7 @@
 //! A packed vector behaves as a plain one, and is small.
 
+use sampling::size;
+
 use super::*;
 use crate::values::digest::Digest;
 use crate::values::id::{ClientId, OpId};
@@ -22,10 +24,11 @@ fn item(shape: u64, at: usize, random: &mut impl Random) -> Item {
 
 #[test]
 fn any_operations_leave_the_items_of_a_plain_vector() {
-    for seed in 0..10 {
+    // The last seed changes, removes and truncates packed items within its first steps.
+    for seed in size(9..10, 0..10) {
         let mut random = Streams::new(seed).chacha(Stream::Load, 0);
         let (mut packed, mut plain, mut was_packed) = (PackedVec::new(), Vec::new(), 0);
-        for _ in 0..60 {
+        for _ in 0..size(22, 60) {
             let [at, other] = [(); 2].map(|()| random.below(plain.len() as u64 + 1) as usize);
             match random.below(12) {
                 0 => {
@@ -61,7 +64,7 @@ fn any_operations_leave_the_items_of_a_plain_vector() {
         }
         assert!(packed.iter().eq(plain.iter().copied()), "seed {seed}");
         assert_eq!(Digest::of(&packed), Digest::of(&plain));
-        assert!(was_packed > 20, "seed {seed}: {was_packed}");
+        assert!(was_packed > size(7, 20), "seed {seed}: {was_packed}");
     }
 }
 

@@ -70,7 +70,7 @@ fn the_root_of_every_prefix_is_that_of_the_definition() {
 #[test]
 fn every_leaf_of_every_tree_is_proved_at_its_place_and_at_no_other() {
     let tree = tree(SIZES);
-    for size in 1..=SIZES {
+    for size in 1..=sampling::size(40, SIZES) {
         let root = tree.root_at(size).unwrap();
         for index in 0..size {
             let path = tree.inclusion(index, size).unwrap();

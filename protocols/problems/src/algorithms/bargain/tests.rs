@@ -144,7 +144,7 @@ fn domains() -> impl Strategy<Value = Domain> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 3_000,
+        cases: sampling::size(500, 3_000),
         failure_persistence: None,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1994),
         ..ProptestConfig::default()

@@ -6,6 +6,8 @@
 //! or that a larger one is known, which is tried by itself. Rules may elect several, so the axioms
 //! say what they mean then. Planted errors show that the checks see.
 
+use sampling::{is_whole_range, size};
+
 use super::*;
 
 /// What is asked of a rule.
@@ -88,6 +90,11 @@ pub(super) fn multisets<T: Copy>(of: &[T], size: usize, see: &mut dyn FnMut(&[T]
 const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
 const VOTERS: usize = 5;
 
+/// Nearly all profiles are those of four options and four or five voters, which the sample leaves out.
+fn most_voters(options: usize) -> usize {
+    if options < 4 { VOTERS } else { size(3, VOTERS) }
+}
+
 /// The winners of every profile of the domain, found once.
 struct Table {
     /// By the number of options, from 2.
@@ -112,7 +119,7 @@ impl Table {
         for options in OPTIONS {
             let orders = &table.orders[options - 2];
             let mut by_size = Vec::new();
-            for voters in 1..=VOTERS {
+            for voters in 1..=most_voters(options) {
                 let mut winners = vec![Options::EMPTY; choose(orders.len() + voters - 1, voters)];
                 multisets(orders, voters, &mut |ballots| {
                     winners[table.rank(options, ballots)] = elect(options, ballots);
@@ -260,7 +267,7 @@ impl Axiom {
         let elect = |options: usize, ballots: &[Ranking]| table.elect(options, ballots);
         let mut found = None;
         for options in OPTIONS {
-            for voters in 1..=VOTERS {
+            for voters in 1..=most_voters(options) {
                 multisets(&table.orders[options - 2], voters, &mut |ballots| {
                     if found.is_none() && self.is_broken(&elect, options, ballots) {
                         found = Some(format!("{ballots:?}"));
@@ -339,6 +346,13 @@ const LARGER: [(&str, Axiom, Weighted); 12] = [
     ("coombs", Participation, &[(3, "CDBA"), (2, "ABCD"), (2, "ACDB"), (1, "BDAC")]),
 ];
 
+/// Counter-examples within the domain, where the sample has none.
+const BEYOND_THE_SAMPLE: [(&str, Axiom, &[&str]); 3] = [
+    ("nanson", Monotonicity, &["ABCD", "ABCD", "BCAD", "CADB", "CDBA"]),
+    ("baldwin", Clones, &["ABCD", "ABCD", "CDAB", "DABC"]),
+    ("coombs", Monotonicity, &["ABCD", "ABDC", "BCDA", "CADB"]),
+];
+
 /// Compares a rule with its row of the table.
 #[track_caller]
 fn is_as_in_the_table(name: &str) {
@@ -348,7 +362,12 @@ fn is_as_in_the_table(name: &str) {
     let table = Table::new(&elect);
     let (_, verdicts) = TABLE.iter().find(|(row, _)| *row == name).expect("a row");
     for (axiom, verdict) in AXIOMS.into_iter().zip(*verdicts) {
-        let found = axiom.counter_example(&table);
+        let mut found = axiom.counter_example(&table);
+        let beyond = BEYOND_THE_SAMPLE.iter().find(|(row, of, _)| *row == name && *of == axiom);
+        if let Some((.., ballots)) = beyond.filter(|_| !is_whole_range()) {
+            let all: Vec<Ranking> = ballots.iter().copied().map(tests::ranking).collect();
+            found = axiom.is_broken(&elect, 4, &all).then(|| format!("{all:?}"));
+        }
         assert_eq!(found.is_some(), verdict == '-', "{rule}, {axiom:?}: {found:?}");
         let larger = LARGER.iter().find(|(row, of, _)| *row == name && *of == axiom);
         assert_eq!(larger.is_some(), verdict == '>', "{rule}, {axiom:?}");

@@ -1,6 +1,7 @@
 //! Tests of early finalisation, against all possible completions of the missing ballots.
 
 use proptest::prelude::*;
+use sampling::{is_whole_range, sample, size};
 
 use super::axioms::multisets;
 use super::*;
@@ -79,7 +80,8 @@ fn is_told(rule: &str, voters: usize, groups: &[&[Voter]]) {
     let rule: Kind = rule.parse().expect("a rule");
     let ballots = every_ballot(rule.form());
     let (settled, open) = compare(&rule, Conventions::default(), &ballots, voters, groups);
-    assert!(settled > 50 && open > 50, "{rule}: {settled} settled, {open} open");
+    let least = size(10, 50);
+    assert!(settled > least && open > least, "{rule}: {settled} settled, {open} open");
 }
 
 /// The same for profiles that are read like this and have these ballots; how often the rule says that
@@ -135,7 +137,7 @@ fn thresholds_and_counts_know_exactly_when_they_are_settled() {
         "plurality",
     ] {
         assert!(rule.parse::<Kind>().expect("a rule").settles_exactly());
-        is_told(rule, 5, &[ONE, TWO, HEAVY]);
+        is_told(rule, size(3, 5), &[ONE, TWO, HEAVY]);
     }
 }
 
@@ -143,17 +145,20 @@ fn thresholds_and_counts_know_exactly_when_they_are_settled() {
 fn points_approvals_and_condorcet_know_exactly_when_they_are_settled() {
     for rule in ["borda", "condorcet"] {
         assert!(rule.parse::<Kind>().expect("a rule").settles_exactly());
-        is_told(rule, 5, &[ONE, TWO, HEAVY]);
+        is_told(rule, size(3, 5), &[ONE, TWO, HEAVY]);
     }
-    is_told("approval", 6, &[ONE, TWO, HEAVY]);
-    is_told("score(2)", 4, &[ONE]);
+    is_told("approval", size(5, 6), &[ONE, TWO, HEAVY]);
+    is_told("score(2)", size(3, 4), &[ONE]);
 }
 
 #[test]
 fn grades_and_their_run_offs_never_call_settled_what_can_change() {
     for rule in ["star(2)", "majority-judgement(2)"] {
-        is_told(rule, 4, &[ONE]);
-        is_told(rule, 4, &[HEAVY]);
+        is_told(rule, size(3, 4), &[ONE]);
+        // Two ballots settle nothing against a weight of two.
+        if is_whole_range() {
+            is_told(rule, 4, &[HEAVY]);
+        }
     }
 }
 
@@ -171,7 +176,7 @@ fn comparisons_and_run_offs_never_call_settled_what_can_change() {
         "coombs",
         "instant-runoff",
     ] {
-        is_told(rule, 5, &[ONE, TWO, HEAVY]);
+        is_told(rule, size(3, 5), &[ONE, TWO, HEAVY]);
     }
 }
 
@@ -181,9 +186,9 @@ fn shared_ranks_and_other_conventions_never_make_settled_what_can_change() {
         every_ballot(Form::Ranking).into_iter().chain(with_shared_ranks()).collect();
     let thresholds = ["majority(all)", "supermajority(2/3)", "unanimity", "unanimity(all)"];
     let thresholds = thresholds.map(|name| name.parse().expect("a rule"));
-    for rule in axioms::rules().into_iter().chain(thresholds) {
+    for rule in sample(6, axioms::rules().into_iter().chain(thresholds)) {
         let (mut settled, mut open) = (0, 0);
-        for conventions in neutrality::conventions() {
+        for conventions in sample(2, neutrality::conventions()) {
             let counts = compare(&rule, conventions, &ballots, 3, &[ONE]);
             (settled, open) = (settled + counts.0, open + counts.1);
         }
@@ -201,7 +206,7 @@ fn conditions_never_call_settled_what_can_change() {
         "veto(unanimity)",
         "quorum(2/3, veto(plurality))",
     ] {
-        is_told(rule, 5, &[ONE, TWO, HEAVY, VETO]);
+        is_told(rule, size(3, 5), &[ONE, TWO, HEAVY, VETO]);
     }
 }
 
@@ -255,7 +260,7 @@ fn drawn(number: u32, form: Form) -> Ballot {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 200,
+        cases: size(50, 200),
         failure_persistence: None,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1785),
         ..ProptestConfig::default()

@@ -297,6 +297,7 @@ const MERRILL: [(usize, [(&str, f64); 6]); 4] = [
 ];
 
 #[test]
+#[ignore = "long: the tolerance is that of 5,000 elections a row"]
 fn a_condorcet_winner_is_elected_as_often_as_merrill_published() {
     const ELECTIONS: u32 = 5_000;
     let mut draw = Streams::new(1_984).key(Stream::Application).member(0);

@@ -457,10 +457,10 @@ fn sixteen_options_that_all_tie_are_all_winners_soon() {
     let ballots: Vec<(u32, &str)> = letters.iter().map(|letters| (1, letters.as_str())).collect();
     let profile = ranked(16, &ballots);
     let all = "plurality borda copeland minimax kemeny schulze ranked-pairs split-cycle nanson";
-    for rule in all.split_whitespace() {
+    for rule in sampling::sample(4, all.split_whitespace()) {
         assert_eq!(kind(rule).outcome(&profile).winners, Options::all(16), "{rule}");
     }
-    for rule in ["instant-runoff", "baldwin", "coombs"] {
+    for rule in sampling::sample(1, ["instant-runoff", "baldwin", "coombs"]) {
         assert!(!kind(rule).outcome(&profile).winners.is_empty(), "{rule}");
     }
 }
@@ -470,15 +470,16 @@ fn thousands_of_voters_on_sixteen_options_elect_their_condorcet_winner() {
     let mut draw = Streams::new(3).key(Stream::Application).member(0);
     // Everybody sees the options in one order, option 5 first, each shifted by up to nine places.
     let quality: Vec<u64> = (0..16).map(|option| (option + 11) % 16).collect();
-    let mut profile = Profile::new(16, Form::Ranking, 5_000);
-    for _ in 0..5_000 {
+    let voters = sampling::size(2_000, 5_000);
+    let mut profile = Profile::new(16, Form::Ranking, voters);
+    for _ in 0..voters {
         let seen: Vec<u64> = quality.iter().map(|place| 10 * place + draw.below(100)).collect();
         let mut places: Vec<usize> = (0..16).collect();
         places.sort_by_key(|option| seen[*option]);
         let ballot = Ballot::Ranking(Ranking::new(&places).expect("each once"));
         profile.cast(ballot, Voter::PLAIN).expect("counts");
     }
-    assert!(profile.rankings().count() > 4_000, "hardly two think alike");
+    assert!(profile.rankings().count() > sampling::size(1_600, 4_000), "hardly two think alike");
     let expected = Options::only(5);
     let by_pairs =
         "condorcet copeland minimax kemeny schulze ranked-pairs split-cycle nanson baldwin";

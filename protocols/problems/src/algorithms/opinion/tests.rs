@@ -63,7 +63,7 @@ fn seeded(cases: u32) -> ProptestConfig {
 }
 
 proptest! {
-    #![proptest_config(seeded(2_000))]
+    #![proptest_config(seeded(sampling::size(500, 2_000)))]
 
     #[test]
     fn a_round_shrinks_the_range_and_never_leaves_it(
@@ -186,7 +186,7 @@ fn trust_that_cannot_be_is_objected_to() {
 }
 
 proptest! {
-    #![proptest_config(seeded(300))]
+    #![proptest_config(seeded(sampling::size(50, 300)))]
 
     #[test]
     fn influence_is_where_many_steps_lead(

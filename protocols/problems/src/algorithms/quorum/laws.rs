@@ -56,7 +56,8 @@ fn includes(whole: &NodeSet, part: &NodeSet) -> bool {
 
 fn seeded() -> ProptestConfig {
     let rng_seed = proptest::test_runner::RngSeed::Fixed(1991);
-    ProptestConfig { cases: 200, failure_persistence: None, rng_seed, ..ProptestConfig::default() }
+    let cases = sampling::size(100, 200);
+    ProptestConfig { cases, failure_persistence: None, rng_seed, ..ProptestConfig::default() }
 }
 
 proptest! {

@@ -163,7 +163,7 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig {
-            cases: 2_000,
+            cases: sampling::size(600, 2_000),
             failure_persistence: None,
             rng_seed: RngSeed::Fixed(1998),
             ..ProptestConfig::default()

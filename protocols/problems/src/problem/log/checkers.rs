@@ -473,8 +473,14 @@ mod tests {
     #[test]
     fn what_is_forgotten_of_old_operations_changes_no_verdict() {
         fn compare<C: Checker<Command, Indication> + Default>() {
+            let names_old_events = !std::any::type_name::<C>().ends_with("Validity");
             let mut of_forgotten = 0;
-            for history in histories().take(60) {
+            for (tried, history) in histories().take(60).enumerate() {
+                // The sample ends once a witness has named something forgotten, if any can.
+                let is_enough = tried >= 2 && (of_forgotten > 0 || !names_old_events);
+                if is_enough && !sampling::is_whole_range() {
+                    break;
+                }
                 let (mut short, mut long) = (C::default(), C::default());
                 for (number, entry) in history.iter().enumerate() {
                     if number == 6 {
@@ -485,7 +491,6 @@ mod tests {
                     of_forgotten += usize::from(found[0] != found[1]);
                 }
             }
-            let names_old_events = !std::any::type_name::<C>().ends_with("Validity");
             assert_eq!(of_forgotten > 0, names_old_events, "{}", std::any::type_name::<C>());
         }
         compare::<Agreement>();

@@ -48,17 +48,21 @@ fn passages(network: &mut Network) -> impl Iterator<Item = Delivery> {
 
 /// A share of all messages, within 5 standard deviations.
 fn is_share(count: usize, share: f64) -> bool {
-    let all = COUNT as f64;
+    is_share_of(COUNT, count, share)
+}
+
+fn is_share_of(all: u64, count: usize, share: f64) -> bool {
+    let all = all as f64;
     (count as f64 - share * all).abs() <= 5.0 * (share * (1.0 - share) * all).sqrt()
 }
 
 #[test]
 fn each_weather_changes_as_many_messages_as_it_says_and_answers_for_them() {
-    let tenth = percent(10);
+    let (tenth, sent) = (percent(10), sampling::size(25_000, COUNT));
     let changed = |link_fault: LinkFault, spec: &NetworkSpec, seen: fn(&Delivery) -> bool| {
         let mut network = network(spec);
         network.set_in(link_rule(link_fault.clone(), 7));
-        let all: Vec<Delivery> = passages(&mut network).collect();
+        let all: Vec<Delivery> = passages(&mut network).take(sent as usize).collect();
         for delivery in &all {
             assert_eq!(
                 delivery.strikes,
@@ -67,7 +71,7 @@ fn each_weather_changes_as_many_messages_as_it_says_and_answers_for_them() {
             );
         }
         let count = all.iter().filter(|delivery| seen(delivery)).count();
-        assert!(is_share(count, 0.1), "{link_fault}: {count}");
+        assert!(is_share_of(sent, count, 0.1), "{link_fault}: {count}");
     };
     let spec = spread();
     let bad = NetworkSpec { checksums: false, ..spread() };

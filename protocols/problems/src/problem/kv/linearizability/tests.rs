@@ -1,5 +1,6 @@
 //! A checker that forgets gives the verdict of one that does not.
 
+use sampling::{sample, size};
 use sim_core::rng::{ChaCha, Random as _, Stream, Streams};
 use sim_core::time::Duration;
 
@@ -151,9 +152,10 @@ fn forgetting_changes_no_verdict() {
         Store { deletions: 40, ..plain },
         Store { deletions: 60, compare_and_sets: 3, ..plain },
     ];
-    for store in stores {
+    let seeds = size(60, SEEDS);
+    for store in sample(3, stores) {
         let (mut violations, mut forgetful) = (0, 0);
-        for seed in 0..SEEDS {
+        for seed in 0..seeds {
             let history = history(store, seed);
             let (whole, is_violated) = checked(&history, NEVER);
             let batch = Batch { requests: 1 + seed as usize % 20, segment: 1 + seed as usize % 3 };
@@ -168,8 +170,8 @@ fn forgetting_changes_no_verdict() {
             violations += u64::from(is_violated);
             forgetful += u64::from(checker.forgotten.values().sum::<usize>() >= 10);
         }
-        let is_mixed = (SEEDS / 10..SEEDS * 9 / 10).contains(&violations);
-        assert!(is_mixed && forgetful > SEEDS / 2, "{store:?}: {violations}, {forgetful}");
+        let is_mixed = (seeds / 10..seeds * 9 / 10).contains(&violations);
+        assert!(is_mixed && forgetful > seeds / 2, "{store:?}: {violations}, {forgetful}");
     }
 }
 
