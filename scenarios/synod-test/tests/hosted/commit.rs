@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sampling::{is_whole_range, size};
 use synod_test::prelude::*;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 
 use self::Step::{Abort, Begin, Commit, Prepare, Vote};
-use crate::{fails, folder, fresh, unshrunk};
+use crate::{failing, fails, folder, passing, unshrunk};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
@@ -91,10 +92,18 @@ fn an_answer_before_the_sync_is_found_kept_and_fixed() {
     let test = |test: Test, version| {
         cluster(test.keep_in(folder()), version).faults("crash partition loss")
     };
-    fails(
-        test(fresh().runs(256), Version::Faulty),
-        &["`atomicity` is violated", "; 1 operation.", "unsynced"],
-    );
+    let found = fails(test(failing().runs(256), Version::Faulty), &["`atomicity` is violated"]);
+    // A case that was not shrunk need not outlast an edit, and is slow to replay once it passes.
+    if !is_whole_range() {
+        fails(
+            test(Test::new().runs(0), Version::Faulty),
+            &["`atomicity` is violated", "A kept case"],
+        );
+        test(passing(), Version::Fixed).run();
+        return;
+    }
+
+    assert!(found.contains("; 1 operation.") && found.contains("unsynced"), "{found}");
     fails(
         test(Test::new().runs(0), Version::Edited),
         &["`atomicity` is violated", "A kept case", "`&str` was sent"],
@@ -113,5 +122,5 @@ fn participants_block_while_the_coordinator_is_down() {
         )
     };
     fails(test("crash=n0"), &["`all decide` is violated", "crash n0"]);
-    test("crash=n0 for=3s").run();
+    test("crash=n0 for=3s").runs(size(2, 10)).run();
 }

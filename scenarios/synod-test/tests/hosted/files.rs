@@ -6,7 +6,7 @@ use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 use tokio::time::sleep;
 
-use crate::{fails, fresh};
+use crate::{failing, fails, fresh, passing};
 
 #[test]
 fn unsynced_writes_are_lost_kept_or_torn_and_stay_so() {
@@ -38,8 +38,8 @@ fn unsynced_writes_are_lost_kept_or_torn_and_stay_so() {
 
 #[test]
 fn a_rename_needs_a_sync_before_it() {
-    let test = |syncs: bool| {
-        fresh().faults("crash").nodes(1, async move |_| {
+    let test = |test: Test, syncs: bool| {
+        test.faults("crash").nodes(1, async move |_| {
             assert!(fs::read("state").await.ok().is_none_or(|it| it == b"whole"), "damaged");
             let mut file = fs::File::create("./state.new").await?;
             file.write_all(b"whole").await?;
@@ -50,8 +50,8 @@ fn a_rename_needs_a_sync_before_it() {
             Ok(fs::File::open(".").await?.sync_all().await?)
         })
     };
-    fails(test(false), &["damaged", "files.rs:", "has lost unsynced writes to /state"]);
-    test(true).run();
+    fails(test(failing(), false), &["damaged", "files.rs:", "has lost unsynced writes to /state"]);
+    test(passing(), true).run();
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod sockets;
 
 use std::path::{Path, PathBuf};
 
+use sampling::size;
 use synod_test::Test;
 
 /// Where this test keeps its cases.
@@ -26,6 +27,16 @@ fn fresh() -> Test {
 /// The same without shrinking, which takes most of the time of a test that only looks for the cause of its failure.
 fn unshrunk() -> Test {
     fresh().shrink_for(std::time::Duration::ZERO)
+}
+
+/// A search that is to fail. It has all its runs, but is shrunk only in the whole range.
+fn failing() -> Test {
+    size(unshrunk(), fresh())
+}
+
+/// A search that is to pass. It has all its runs only in the whole range.
+fn passing() -> Test {
+    fresh().runs(size(6, 40))
 }
 
 #[track_caller]

@@ -2,10 +2,11 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use sampling::{is_whole_range, size};
 use synod_test::prelude::*;
 use tokio::time::{Instant, sleep};
 
-use crate::{fails, folder, fresh};
+use crate::{failing, fails, folder, fresh};
 
 fn records_one() -> Test {
     fresh().runs(4).nodes(1, async |_| {
@@ -60,7 +61,7 @@ fn a_panic_in_a_task_has_its_location_and_its_log() {
     );
     assert!(!text.contains("Wake"));
     fails(
-        fresh().nodes(1, async |_| Ok(fs::remove_file("none").await?)),
+        failing().nodes(1, async |_| Ok(fs::remove_file("none").await?)),
         &["n0 returned an error: /none does not exist"],
     );
 }
@@ -181,7 +182,7 @@ fn nothing_happens_during_the_start_up() {
         Ok(())
     };
     let test = || {
-        fresh().nodes(1, node).always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
+        failing().nodes(1, node).always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
     };
     fails(test(), &["`whole` is violated"]);
 
@@ -192,7 +193,11 @@ fn nothing_happens_during_the_start_up() {
             Ok(())
         })
         .sometimes("a restart", |seen: &[(bool, bool)]| seen.len() > 1)
+        .runs(size(6, 40))
         .run();
+    if !is_whole_range() {
+        return;
+    }
 
     // Shrinking keeps a fault out of that time too.
     fails(

@@ -5,12 +5,13 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
+use sampling::size;
 use synod_test::net::{TcpListener, TcpStream, ToSocketAddrs};
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 
-use crate::{fails, fresh};
+use crate::{failing, fails, fresh, passing};
 
 async fn echo(_: usize) -> TaskResult {
     let listener = TcpListener::bind("0.0.0.0:7").await?;
@@ -22,7 +23,7 @@ async fn echo(_: usize) -> TaskResult {
 
 #[test]
 fn bytes_arrive_once_and_in_order() {
-    fresh()
+    passing()
         .node("echo", echo)
         .clients(2, async |op| {
             record(1);
@@ -73,7 +74,7 @@ fn a_retry_that_counts_twice_is_not_linearizable() {
         })
         .await?
     }
-    let test = |retries: bool| {
+    let test = |test: Test, retries: bool| {
         let server = async |_| {
             let listener = TcpListener::bind("0.0.0.0:1").await?;
             for count in 1.. {
@@ -91,7 +92,7 @@ fn a_retry_that_counts_twice_is_not_linearizable() {
             call("increment", attempts).await?;
             Ok(())
         };
-        fresh().nodes(1, server).clients(2, client).faults("loss").set("requests=10").linearizable(
+        test.nodes(1, server).clients(2, client).faults("loss").set("requests=10").linearizable(
             0_u64,
             |count, _: &&str| {
                 *count += 1;
@@ -99,16 +100,17 @@ fn a_retry_that_counts_twice_is_not_linearizable() {
             },
         )
     };
-    fails(test(true), &["`linearizability` is violated", "fits no order"]);
-    test(false).run();
-    fails(test(true).without_interception(), &["`linearizability` is violated"]);
-    test(false).without_interception().run();
+    fails(test(failing(), true), &["`linearizability` is violated", "fits no order"]);
+    test(passing(), false).run();
+    fails(test(failing(), true).without_interception(), &["`linearizability` is violated"]);
+    test(passing(), false).without_interception().run();
 }
 
 #[test]
 fn any_text_resolves_or_is_an_error() {
     let node = async |_| {
         let config = ProptestConfig {
+            cases: size(32, ProptestConfig::default().cases),
             rng_seed: RngSeed::Fixed(1),
             failure_persistence: None,
             ..ProptestConfig::default()

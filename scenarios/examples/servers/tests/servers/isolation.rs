@@ -8,6 +8,7 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use rustix::process::{Pid, Signal, geteuid, kill_process};
+use sampling::{is_whole_range, size};
 use synod_test::{Line, Program};
 
 use crate::client::test_of;
@@ -80,6 +81,9 @@ fn no_process_outlives_a_panic_or_a_blocked_test() {
         &["1 running"],
     );
     assert_eq!(marked(&mark), 0);
+    if !is_whole_range() {
+        return;
+    }
 
     let endless = case("count").args(["--mark", &mark]);
     fails(
@@ -119,7 +123,7 @@ fn memory_threads_and_descriptors_do_not_grow_with_the_runs() {
     let count = |folder| fs::read_dir(folder).unwrap().count();
     let after = |searches| {
         for _ in 0..searches {
-            fresh(test_of(store())).faults("crash kill").set("requests=2").runs(10).run();
+            fresh(test_of(store())).faults("crash kill").set("requests=2").runs(size(2, 10)).run();
         }
         wait_until(|| count("/proc/self/task") <= 2);
         let pages: usize = fs::read_to_string("/proc/self/statm")
@@ -131,7 +135,7 @@ fn memory_threads_and_descriptors_do_not_grow_with_the_runs() {
             .unwrap();
         (pages, count("/proc/self/fd"))
     };
-    let ((pages, descriptors), later) = (after(2), after(6));
+    let ((pages, descriptors), later) = (after(2), after(size(2, 6)));
     assert!(later.0 < pages + 250, "{pages} pages have become {}", later.0);
     assert_eq!(later.1, descriptors);
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use sampling::{is_whole_range, size};
 use synod_test::{Line, Program, Test};
 
 use crate::client::test_of;
@@ -10,7 +11,7 @@ use crate::{alone, case, fails, folder, fresh, output, repeats, store};
 
 #[test]
 fn a_tokio_binary_passes_and_repeats() {
-    let lines = repeats(|| test_of(store()).runs(10));
+    let lines = repeats(|| test_of(store()).runs(size(2, 10)));
     for side in ["heads", "tails"] {
         assert!(lines.iter().any(|line| line.ends_with(side)));
     }
@@ -23,6 +24,7 @@ fn a_tokio_binary_repeats_a_thousand_seeds() {
 }
 
 #[test]
+#[ignore = "long: shrinking starts a process for each try"]
 fn a_missing_sync_is_found_shrunk_and_replayed() {
     let test = || test_of(store().env("BUG", "no-sync")).shrink_for(Duration::MAX);
     fails(
@@ -47,7 +49,7 @@ fn a_kill_loses_statics_but_not_unsynced_files() {
         test("static").shrink_for(Duration::ZERO),
         &["`linearizability` is violated", "kill {n0}"],
     );
-    fresh(test("no-sync")).run();
+    fresh(test("no-sync")).runs(size(3, 20)).run();
 }
 
 #[test]
@@ -57,7 +59,7 @@ fn each_boot_has_its_own_statics_and_environment() {
         .programs(3, |id| case("globals").env("NODE_ID", id.to_string()))
         .always("own state", move |lines: &[Line]| lines.iter().all(is_own))
         .sometimes("a second boot", |lines: &[Line]| lines.len() > 3)
-        .runs(10)
+        .runs(size(3, 10))
         .run();
 }
 
@@ -69,7 +71,8 @@ fn a_program_that_loses_a_closure_is_restarted() {
             listener.accept().await?;
         }
     };
-    let test = fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(20);
+    let test =
+        fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(size(4, 20));
     let test = test.sometimes("it works", |lines: &[Line]| lines[0].text == "works");
     assert!(test.try_run().unwrap().restarts > 0);
 }
@@ -88,8 +91,10 @@ fn entropy_follows_the_seed() {
 
 #[test]
 fn a_spinning_thread_lets_time_pass_but_a_computation_does_not() {
-    assert!(repeats(|| alone(case("spin")))[1].starts_with("done after"));
-    assert_eq!(output(alone(case("compute")).runs(1))[0], "took 0ns");
+    assert!(repeats(|| alone(case("spin")).runs(size(1, 2)))[1].starts_with("done after"));
+    if is_whole_range() {
+        assert_eq!(output(alone(case("compute")).runs(1))[0], "took 0ns");
+    }
 }
 
 #[test]
@@ -97,6 +102,9 @@ fn an_end_without_a_fault_fails_with_the_output() {
     fails(alone(case("unknown")), &["n0 exited with status 1", "no such case"]);
     fails(alone(case("panic")), &["n0 panicked and exited with status 101", "    out of luck"]);
     fails(alone(case("abort")), &["n0 died of SIGABRT"]);
+    if !is_whole_range() {
+        return;
+    }
     fails(alone(case("overflow")), &["n0 died of SIGSEGV"]);
     fails(alone(case("deadlock")), &["n0 is deadlocked"]);
 }

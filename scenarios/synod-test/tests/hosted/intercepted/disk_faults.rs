@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt as _;
 
+use sampling::size;
 use synod_test::{Test, record};
 use tokio::time::{Duration, sleep};
 
@@ -47,7 +48,7 @@ fn each_sector_has_any_of_its_versions_under_any_length() {
         seen.iter().all(|file| *file == seen[0]) && ALL.iter().any(|sectors| is(&seen[0], sectors))
     })
     .faults("crash=n0 at=2s for=1ms crash=n0 at=3s for=1ms")
-    .runs(400)
+    .runs(size(128, 400))
     .run();
 }
 

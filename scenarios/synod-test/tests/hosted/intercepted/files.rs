@@ -7,10 +7,11 @@ use std::path::Path;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
+use sampling::{sample, size};
 use synod_test::{Test, record};
 
 use super::completes;
-use crate::{fails, folder, fresh, unshrunk};
+use crate::{failing, fails, folder, fresh, unshrunk};
 
 fn rising(test: Test) -> Test {
     test.faults("crash").always("epochs rise", |seen: &[usize]| seen.is_sorted_by(|a, b| a < b))
@@ -35,10 +36,10 @@ fn a_replaced_file_needs_its_own_sync_and_that_of_its_directory() {
         }))
     };
     fails(test(false, "state"), &["has lost unsynced writes to /state/epoch"]);
-    for wrong in ["other", ".", "state/epoch"] {
+    for wrong in sample(1, ["other", ".", "state/epoch"]) {
         fails(test(true, wrong), &["`epochs rise` is violated", "sync of the directory"]);
     }
-    test(true, "state").run();
+    test(true, "state").runs(size(6, 40)).run();
 }
 
 #[test]
@@ -87,7 +88,7 @@ fn directories_reach_the_disk_in_any_order_and_a_handle_follows_its_own() {
 #[test]
 fn a_failure_lists_the_real_files_that_were_read() {
     let node = async |_| Err(fs::read_to_string("Cargo.toml")?[..9].into());
-    fails(fresh().nodes(1, node), &["returned an error: [package]", "real files: Cargo.toml"]);
+    fails(failing().nodes(1, node), &["returned an error: [package]", "real files: Cargo.toml"]);
 }
 
 #[test]
@@ -141,14 +142,15 @@ fn tree(path: &Path) -> String {
 #[test]
 fn any_operations_do_what_they_do_on_the_real_disk_and_leave_it_alone() {
     let operations = prop::collection::vec((0..11_u8, 0..PATHS.len(), 0..PATHS.len()), 25);
-    let cases = prop::collection::vec(operations, 40)
+    let count: usize = size(6, 40);
+    let cases = prop::collection::vec(operations, count)
         .new_tree(&mut TestRunner::deterministic())
         .unwrap()
         .current();
     let (test, root) = (fresh(), folder().with_extension("real"));
     let prepare = || {
         _ = fs::remove_dir_all(&root);
-        for number in 0..40 {
+        for number in 0..count {
             fs::create_dir_all(root.join(format!("{number}/d"))).unwrap();
             for path in ["a", "d/a"] {
                 fs::write(root.join(format!("{number}/{path}")), "real").unwrap();

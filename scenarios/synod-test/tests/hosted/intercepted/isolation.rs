@@ -8,11 +8,12 @@ use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::{Instant, SystemTime};
 use std::{env, thread};
 
+use sampling::size;
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::completes;
-use crate::{fails, folder, fresh};
+use crate::{failing, fails, folder, fresh};
 
 /// Runs this test alone in a new process, with a variable. Returns whether it passed and what it printed, or `None` in
 /// that process.
@@ -76,7 +77,7 @@ fn a_refused_call_fails_the_test_even_if_its_error_is_ignored() {
             Ok(())
         };
         fails(
-            fresh().faults("none").nodes(1, node),
+            failing().faults("none").nodes(1, node),
             &[&format!("n0 called `{name}"), "The caller is hosted::"],
         );
     }
@@ -135,7 +136,7 @@ fn a_panic_at_the_second_boot_is_shown_with_its_line() {
             config.set(()).expect("set once");
             Ok(())
         };
-        let text = fails(fresh().nodes(nodes, node), &["isolation.rs:", "set once"]);
+        let text = fails(failing().nodes(nodes, node), &["isolation.rs:", "set once"]);
         assert!(!text.contains("nondeterminism"));
     }
 }
@@ -176,7 +177,7 @@ fn two_processes_have_the_same_trace() {
         .nodes(1, super::sockets::echo)
         .clients(2, client)
         .always("printed", print)
-        .runs(8)
+        .runs(size(2, 8))
         .run();
 }
 
@@ -199,7 +200,7 @@ fn threads_and_memory_do_not_grow_with_the_runs() {
         tokio::task::spawn_blocking(move || listener.accept()).await??;
         Ok(())
     };
-    let [few, many] = [10, 100].map(|runs| {
+    let [few, many] = [10, size(40, 100)].map(|runs| {
         fresh().nodes(2, node).faults("crash").runs(runs).run();
         ["Threads:", "RssAnon:"].map(status)
     });
@@ -276,7 +277,7 @@ fn nodes_that_share_a_channel_run_and_are_told() {
         signal.notify_waiters();
         Ok(())
     };
-    fails(fresh().faults("none").nodes(2, node), &["woken", "n1 and n0 share memory"]);
+    fails(failing().faults("none").nodes(2, node), &["woken", "n1 and n0 share memory"]);
 }
 
 #[test]

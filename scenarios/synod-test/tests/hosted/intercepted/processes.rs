@@ -2,6 +2,7 @@
 
 use std::io::ErrorKind;
 
+use sampling::sample;
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -95,7 +96,7 @@ fn a_reset_excuses_no_panic() {
 
 #[test]
 fn an_error_excuses_only_the_process_that_got_it() {
-    for (end, words, _) in ENDS {
+    for (end, words, _) in sample(2, ENDS) {
         let node = async move |_| {
             sleep(SECOND).await;
             std::fs::write("file", "text")?;

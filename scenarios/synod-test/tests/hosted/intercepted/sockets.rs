@@ -9,7 +9,7 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::sleep;
 
 use super::completes;
-use crate::{fails, fresh};
+use crate::{failing, fails, fresh};
 
 pub(super) async fn echo(_: usize) -> TaskResult {
     let listener = TcpListener::bind("[::]:7").await?;
@@ -110,7 +110,7 @@ fn datagrams_find_their_port_and_can_come_twice() {
         Ok(())
     };
     let test = || {
-        fresh()
+        failing()
             .nodes(1, server)
             .clients(1, client)
             .always("once", |seen: &[u64]| seen.is_sorted_by(|a, b| a < b))

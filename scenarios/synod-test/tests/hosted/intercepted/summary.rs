@@ -1,11 +1,12 @@
 //! What a test says when it passes.
 
+use sampling::{is_whole_range, size};
 use synod_test::prelude::*;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::sockets::echo;
-use crate::{fails, fresh};
+use crate::{failing, fails, fresh};
 
 async fn dial(_: Op) -> TaskResult {
     timeout(Duration::from_millis(100), TcpStream::connect("n0:7")).await??;
@@ -55,15 +56,18 @@ fn a_service_that_never_recovers_is_a_warning_or_a_failure() {
     let server = async |id| {
         if std::fs::File::create_new("lock").is_ok() { echo(id).await } else { Ok(()) }
     };
-    let test = || fresh().nodes(1, server).clients(1, dial).faults("kill").runs(8);
-    let warnings = test().try_run().unwrap().warnings;
+    let test = || failing().nodes(1, server).clients(1, dial).faults("kill").runs(8);
+    let warnings = test().runs(size(2, 8)).try_run().unwrap().warnings;
     assert!(
         warnings[0].contains("c0 still fail: Connection refused")
             && warnings[0].contains(".recovers()"),
         "{warnings:?}"
     );
 
-    fails(test().recovers(), &["`recovery` is violated", "shrunk to: 1 node; kill", "refused"]);
+    let story = fails(test().recovers(), &["`recovery` is violated", "refused"]);
+    if is_whole_range() {
+        assert!(story.contains("shrunk to: 1 node; kill"), "{story}");
+    }
     fails(fresh().nodes(1, echo).recovers().runs(1), &["`recovery` was never checked"]);
 }
 
@@ -80,6 +84,6 @@ fn the_last_operation_comes_after_the_last_fault() {
             .faults("crash")
             .eventually("serves", |seen: &[bool]| seen.last() != Some(&false))
     };
-    assert!(test().try_run().unwrap().warnings.is_empty());
+    assert!(test().runs(size(3, 40)).try_run().unwrap().warnings.is_empty());
     fails(test().set("calm_phase=false").shrink_for(Duration::ZERO), &["`serves` is violated"]);
 }

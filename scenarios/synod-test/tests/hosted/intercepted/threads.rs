@@ -5,11 +5,12 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::thread;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
+use sampling::is_whole_range;
 use synod_test::prelude::*;
 use tokio::task::spawn_blocking;
 
 use super::completes;
-use crate::{fails, fresh};
+use crate::{failing, fails, fresh, passing};
 
 #[test]
 fn every_way_to_wait_takes_virtual_time() {
@@ -59,8 +60,8 @@ fn the_seed_orders_threads() {
 
 #[test]
 fn a_race_on_a_file_is_found_and_a_lock_ends_it() {
-    let test = |locks: bool| {
-        fresh().faults("none").nodes(1, async move |_| {
+    let test = |test: Test, locks: bool| {
+        test.faults("none").nodes(1, async move |_| {
             let lock = Arc::new(Mutex::new(()));
             let add = move || {
                 let _guard = locks.then(|| lock.lock());
@@ -73,8 +74,8 @@ fn a_race_on_a_file_is_found_and_a_lock_ends_it() {
             Ok(())
         })
     };
-    fails(test(false), &["lost update"]);
-    test(true).run();
+    fails(test(failing(), false), &["lost update"]);
+    test(passing(), true).run();
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn a_node_can_have_a_runtime_with_several_workers() {
 
 #[test]
 fn a_node_that_cannot_go_on_is_named() {
-    let second = || fresh().faults("none").nodes(1, async |_| Ok(()));
+    let second = || failing().faults("none").nodes(1, async |_| Ok(()));
     let deadlock = async |_| {
         spawn_blocking(|| ()).await?;
         let lock = Mutex::new(());
@@ -133,10 +134,12 @@ fn a_node_that_cannot_go_on_is_named() {
             std::hint::black_box(Instant::now());
         }
     };
-    fails(
-        second().nodes(1, spin).blocked_after(Duration::from_secs(1)),
-        &["n1 is blocked or spins"],
-    );
+    if is_whole_range() {
+        fails(
+            second().nodes(1, spin).blocked_after(Duration::from_secs(1)),
+            &["n1 is blocked or spins"],
+        );
+    }
     fails(second().nodes(1, async |_| std::process::abort()), &["n1 called `abort`"]);
 
     let panics = async |_| {

@@ -264,7 +264,7 @@ fn correct_sector() {
         file.write_all_at(&[count; 8], 0)?;
         file.sync_all()
     };
-    counter(crate::fresh(), load, save).run();
+    counter(crate::passing(), load, save).run();
     violates("durable", counter(crate::unshrunk().set("tearing=bytes"), load, save));
 }
 

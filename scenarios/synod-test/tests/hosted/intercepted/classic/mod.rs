@@ -21,7 +21,7 @@ enum Version {
 #[track_caller]
 fn pair(invariant: &str, program: impl Fn(Test, Version) -> Test) {
     violates(invariant, program(crate::unshrunk(), Buggy));
-    program(crate::fresh(), Fixed).run();
+    program(crate::passing(), Fixed).run();
 }
 
 #[track_caller]

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io;
 use std::time::Duration;
 
+use sampling::size;
 use socket2::{SockRef, TcpKeepalive};
 use synod_test::{Op, TaskResult, Test, record};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -112,6 +113,8 @@ fn short_write() {
         test.nodes(1, async |_| serve(count).await)
             .clients(1, client)
             .always("all arrives", all_true)
+            // Uploads are slow. The search for the bug sets its own runs.
+            .runs(size(1, 40))
     });
 }
 
@@ -167,7 +170,7 @@ fn send_deadlock() {
     };
     violates("swapped", program(crate::unshrunk(), Buggy));
     // A complete swap takes thousands of packets.
-    program(crate::fresh(), Fixed).runs(2).run();
+    program(crate::fresh(), Fixed).runs(size(1, 2)).run();
 }
 
 /// Waits before it answers, so that a crash can come between the request and the answer.

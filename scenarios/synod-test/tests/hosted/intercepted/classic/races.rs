@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::sync::Mutex;
 use std::time::{Instant, SystemTime};
 
+use sampling::size;
 use synod_test::{Test, record};
 
 use super::Version::{self, Buggy, Fixed};
@@ -39,8 +40,8 @@ fn check_then_act() {
         };
         test.nodes(1, node).always("sold once", all_true)
     };
-    program(crate::unshrunk(), Buggy).runs(256).run();
-    program(crate::fresh(), Fixed).run();
+    program(crate::unshrunk(), Buggy).runs(size(16, 256)).run();
+    program(crate::passing(), Fixed).run();
 }
 
 /// Two threads both see that there is no lock file, and both create it.
