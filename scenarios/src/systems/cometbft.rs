@@ -7,7 +7,7 @@ use sim_core::time::Duration;
 use super::System;
 use super::case::CUTS;
 use super::case::Case::{Awaited, Both, Ends, Of, Own, Restarts, Unset};
-use super::difference::Bound::{By, Computed, Unknown};
+use super::difference::Bound::{Computed, Unknown};
 use super::difference::Figure::{Latency, Recovery};
 use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Switch, Time};
@@ -34,7 +34,7 @@ pub(super) const SYSTEM: System = System {
 
 const DIFFERENCES: &[Difference] = &[
 // Only a scenario that an earlier release has resolved lacks them.
-differs("gossip and block sync", Unset("flush_throttle"), "makes empty blocks, waits at each hop, and returns through block sync; like = \"cometbft\" models that").worse(&[(Latency, Computed(|runs, it| it + runs.millis("commit_pause") + 1_200.0)), (Recovery, By(11_600.0))]),
+differs("gossip and block sync", Unset("flush_throttle"), "makes empty blocks, waits at each hop, and returns through block sync; like = \"cometbft\" models that").worse(&[(Latency, Unknown), (Recovery, Unknown)]),
 differs("relayed votes", Of(&[Kind::OneWay]), "passes the proposals and votes of others on, around a link that is cut").better(&[(Latency, Unknown), (Recovery, Unknown)]),
 differs("retransmissions", Own(|runs| !runs.simulation.setup().network.loss.is_never()), "has TCP repeat a lost message; here it waits for a timeout").better(&[(Latency, Unknown), (Recovery, Unknown)]),
 // `filterPeer`.
