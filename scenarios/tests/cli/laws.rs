@@ -4,6 +4,9 @@ mod fault_free;
 mod little;
 mod load;
 
+use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use rayon::prelude::*;
 use scenarios::point::Point;
 use scenarios::registry;
@@ -43,6 +46,8 @@ struct Case {
     delay: u64,
     /// The period of the protocol, if one was drawn.
     period: Option<u64>,
+    /// Whether the law says anything about it.
+    applies: bool,
 }
 
 impl Case {
@@ -54,7 +59,8 @@ impl Case {
         // Bargains have two parties, and some protocols need more than three nodes.
         let nodes =
             if of_text("a law", &text).is_ok() { wanted } else { usual.simulation.setup().nodes };
-        let mut case = Self { entry, usual, seed, random, nodes, delay: 0, period: None };
+        let mut case =
+            Self { entry, usual, seed, random, nodes, delay: 0, period: None, applies: true };
         case.delay = case.time(1, 60_000);
         if seed % 2 == 1 && PERIODS.iter().any(|(name, ..)| *name == entry.name) {
             // A period is safe if it outlasts several round trips with a sync.
@@ -62,6 +68,12 @@ impl Case {
             case.period = Some(case.time(16 * case.delay + 400, 300_000));
         }
         case
+    }
+
+    /// The result of a law that says nothing about this case. It is no evidence for the law.
+    const fn skip(&mut self) -> Result<(), String> {
+        self.applies = false;
+        Ok(())
     }
 
     /// Draws a time, each power of two about as often.
@@ -125,19 +137,43 @@ fn value(measure: Measure) -> f64 {
     }
 }
 
+/// The seeds of the cases of the protocol at this place. Only odd seeds draw a period, so there are at least two.
+fn seeds(cases: u64, place: usize) -> Range<u64> {
+    if let Ok(count) = std::env::var("SYNOD_LAW_CASES") {
+        return 0..count.parse().expect("a number");
+    }
+    // In a sample, every second protocol has a period.
+    let first = place as u64 % 2;
+    sampling::size(first..first + cases.div_ceil(8), 0..cases.max(2))
+}
+
 /// Checks a law on so many cases of each protocol. `SYNOD_LAW_CASES` asks for more.
 fn check(cases: u64, law: impl Fn(&mut Case) -> Result<(), String> + Sync) {
-    let more = std::env::var("SYNOD_LAW_CASES").map(|count| count.parse().expect("a number"));
-    let cases = more.unwrap_or(cases);
+    let applied = AtomicU64::new(0);
     let violations = registry::entries().par_iter().enumerate().flat_map_iter(|(place, entry)| {
         let mut violations = Vec::new();
-        for seed in 0..cases {
-            if let Err(violation) = law(&mut Case::draw(entry, place as u64, seed)) {
+        for seed in seeds(cases, place) {
+            let mut case = Case::draw(entry, place as u64, seed);
+            if let Err(violation) = law(&mut case) {
                 violations.push(format!("{}, seed {seed}: {violation}", entry.name));
             }
+            applied.fetch_add(case.applies.into(), Ordering::Relaxed);
         }
         violations
     });
     let violations: Vec<String> = violations.collect();
     assert!(violations.is_empty(), "{}", violations.join("\n"));
+    assert!(applied.into_inner() > 0, "the law applied to no case");
+}
+
+#[test]
+#[should_panic(expected = "the law applied to no case")]
+fn a_law_without_a_case_fails() {
+    check(1, Case::skip);
+}
+
+#[test]
+#[should_panic(expected = "has a period")]
+fn the_smallest_check_draws_periods() {
+    check(1, |case| case.period.map_or(Ok(()), |_| Err("has a period".to_owned())));
 }

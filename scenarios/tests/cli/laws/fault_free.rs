@@ -54,7 +54,7 @@ fn a_tolerated_crash_violates_nothing() {
         let crash = "fault = [{ kind = \"crash\", target = \"last\" }]";
         let text = case.text(&(case.light_load() + crash));
         let outcome = load(&text).simulation.run(case.seed);
-        if outcome.assumptions_held { passes(&outcome, &text) } else { Ok(()) }
+        if outcome.assumptions_held { passes(&outcome, &text) } else { case.skip() }
     });
 }
 
@@ -82,7 +82,7 @@ fn deadline_allows_for_any_detector() {
                 case.time(100, 8_000),
             ),
             "swim" => format!("suspicion = {}", case.time(3, 60)),
-            _ => return Ok(()),
+            _ => return case.skip(),
         };
         case.delay = case.delay.min(50);
         let crash = "fault = [{ kind = 'crash', target = 'last' }]";
@@ -96,7 +96,7 @@ fn deadline_allows_for_any_detector() {
 fn deadline_allows_for_timeouts_of_single_nodes() {
     check(4, |case| {
         let keys = PERIODS.iter().find(|(name, ..)| *name == case.entry.name);
-        let Some((name, _, Some(key))) = keys else { return Ok(()) };
+        let Some((name, _, Some(key))) = keys else { return case.skip() };
         let mut text = format!("protocol = '{name}'\nnodes = 3\nrate = '2/s'\n");
         for node in 1..3 {
             let (at, timeout) = (2 * node, case.time(15, 100));

@@ -37,7 +37,7 @@ fn has_steady_means(case: &Case) -> bool {
 fn open_requests_are_throughput_times_latency() {
     check(1, |case| {
         if !has_steady_means(case) {
-            return Ok(());
+            return case.skip();
         }
         let gap = case.gap();
         let (outcome, text) =
@@ -55,7 +55,7 @@ fn open_requests_are_throughput_times_latency() {
 fn think_without_a_rate_is_a_closed_loop() {
     check(1, |case| {
         if !has_steady_means(case) {
-            return Ok(());
+            return case.skip();
         }
         let clients = 1 + case.random.below(4);
         let think = case.gap() * (1 + case.random.below(4));

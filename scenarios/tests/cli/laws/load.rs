@@ -28,7 +28,7 @@ fn answers_a_steady_load(case: &Case) -> bool {
 fn the_load_follows_the_duration() {
     check(1, |case| {
         if !answers_a_steady_load(case) {
-            return Ok(());
+            return case.skip();
         }
         let gap = case.gap().max(300);
         // Replicas need a quiet time at the end to converge, so the load may end a little early.
@@ -50,7 +50,7 @@ fn the_load_follows_the_duration() {
 fn the_load_lasts_for_a_number_of_requests() {
     check(1, |case| {
         if !case.has_steady_load() {
-            return Ok(());
+            return case.skip();
         }
         let text = case.text(&format!("{}workload.requests = 30", rate(case.gap().max(500))));
         let made = value(load(&text).simulation.run(case.seed).metrics.ops_count);
@@ -62,7 +62,7 @@ fn the_load_lasts_for_a_number_of_requests() {
 fn a_default_time_meets_a_steady_load() {
     check(2, |case| {
         if !answers_a_steady_load(case) {
-            return Ok(());
+            return case.skip();
         }
         let limit = if case.seed % 2 == 0 {
             "workload = { requests = 12, arrivals = \"even\" }\n"
@@ -85,7 +85,7 @@ fn a_default_time_meets_a_steady_load() {
 fn a_default_time_meets_a_single_request() {
     check(2, |case| {
         if case.has_steady_load() {
-            return Ok(());
+            return case.skip();
         }
         let has_rounds = case.usual.simulation.premises().asked_within.is_some();
         let thinks = case.seed % 2 == 1 && !has_rounds;
@@ -110,7 +110,7 @@ fn a_default_time_meets_a_single_request() {
 fn a_single_request_is_made_during_churn() {
     check(1, |case| {
         if case.has_steady_load() || case.usual.simulation.premises().asked_within.is_some() {
-            return Ok(());
+            return case.skip();
         }
         let text = case.text(
             "fault = [{ kind = \"churn\", target = \"all\", up = \"2s..3s\", down = \"1s\", for = \"9s\" }]",
@@ -131,7 +131,7 @@ fn a_default_target_exists() {
     check(1, |case| {
         let name = format!("protocol:{}", case.entry.name);
         let first = case.random.below(WORDS.len() as u64) as usize;
-        for word in [WORDS[0], WORDS[first.max(1)]] {
+        for word in sampling::sample(1, [WORDS[first.max(1)], WORDS[0]]) {
             // `server` is one node, without links. A minority of two parties is nobody. `one-way` cuts links between
             // nodes, and those of `abd` talk only to clients.
             let nodes = case.usual.simulation.setup().nodes;
