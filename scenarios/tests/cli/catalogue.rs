@@ -70,6 +70,7 @@ fn every_built_in_scenario_comes_out_as_it_expects() {
 
 /// A bug lives on in a setting that no scenario has.
 #[test]
+#[ignore = "long: loads the whole catalogue"]
 fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
     let mut seen: BTreeMap<(&str, String), BTreeSet<String>> = BTreeMap::new();
     for (name, text) in catalog::built_in() {

@@ -10,7 +10,8 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 /// A folder, and the program in it. The folder goes when the test is over.
 ///
 /// Figures and extra runs take most of the time of a small sweep, and few tests read them. So commands run without
-/// them, unless the test asks for [`Desk::verbatim`].
+/// them, unless the test asks for [`Desk::verbatim`]. A sweep also repeats its first seed to check determinism, which
+/// doubles the work of a single seed. That is left to the whole range of the tests.
 pub(crate) struct Desk {
     folder: PathBuf,
     is_verbatim: bool,
@@ -129,7 +130,7 @@ impl Desk {
         Said::of(command.output().expect("the program"))
     }
 
-    /// The flags that spare a command line its figures and its extra runs.
+    /// The flags that spare a command line its figures, its extra runs and its repeated runs.
     fn savings(&self, arguments: &[&str]) -> Vec<&'static str> {
         static PROGRAM: LazyLock<clap::Command> = LazyLock::new(scenarios::cli::command);
         let has = |flag: &str| arguments.iter().any(|word| word.split('=').next() == Some(flag));
@@ -153,9 +154,13 @@ impl Desk {
         let command = command.expect("a command of the program");
 
         let mut flags = vec!["--no-figures", "--no-extra-runs"];
+        if !sampling::is_whole_range() {
+            flags.push("--verify=0%");
+        }
         flags.retain(|flag| {
-            let is_taken = command.get_arguments().any(|it| it.get_long() == Some(&flag[2..]));
-            is_taken && !has(flag)
+            let name = flag.split('=').next().expect("a name");
+            let is_taken = command.get_arguments().any(|it| it.get_long() == Some(&name[2..]));
+            is_taken && !has(name)
         });
         flags
     }

@@ -18,7 +18,7 @@ fn restating_a_default_changes_nothing() {
     for entry in protocols::REGISTRY {
         for preset in entry.presets {
             let plain = resolved(entry.name, preset.name, "");
-            for line in preset.settings.lines() {
+            for line in sampling::sample(4, preset.settings.lines()) {
                 let restated = scenario(entry.name, preset.name, line);
                 let mut expected = plain.clone();
                 // Whoever writes the key asks for all of it, though etcd itself hands over only when it is stopped.
@@ -141,14 +141,15 @@ fn native_names_set_what_their_systems_mean() {
 #[test]
 fn the_screen_names_a_difference_only_under_its_fault() {
     let desk = crate::driver::Desk::new("differences").verbatim();
-    for (system, fault, words) in [
+    let cases = [
         ("cassandra nodes=3", "crash=all for=2s", "syncs its commit log"),
         ("cassandra nodes=3", "clock-step=n0 by=-3s", "takes timestamps"),
         ("memberlist nodes=4", "partition=half for=40s", "stops contacting"),
         ("kubernetes", "pause=leader for=20s", "lets a holder that wakes"),
         ("consul nodes=3 workload.until=2s", "sync=20ms rate=5000/s", "at most 65 entries"),
         ("etcd nodes=3", "remove=n1", "refuses a removal"),
-    ] {
+    ];
+    for (system, fault, words) in sampling::sample(2, cases) {
         desk.says(&format!("{system} {fault} --seeds 0..2 --no-figures"), 0, words);
         let calm = desk.says(&format!("{system} --seeds 0..2 --no-figures"), 0, "PASS");
         assert!(!calm.out.contains(words), "{system}");

@@ -232,7 +232,7 @@ fn a_run_of_a_sweep_replays_by_its_number_whatever_order_the_axes_had() {
 
 #[test]
 fn a_sweep_says_how_many_runs_it_made_twice() {
-    let desk = Desk::with_vote("verify");
+    let desk = Desk::with_vote("verify").verbatim();
     let sweep = |verify: &[&str]| {
         let sweep = ["sweep", "vote.toml", "--seeds", "0..200", "--no-figures"];
         desk.verbose(&[&sweep[..], verify].concat()).exits(0)
