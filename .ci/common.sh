@@ -1,9 +1,28 @@
-# What .ci/run and .ci/full share. They read this file in the root of the project.
+# What .ci/run, .ci/full and .ci/slowest share. They read this file in the root of the project.
 export RUST_BACKTRACE=1
 target="${CARGO_TARGET_DIR:-target}"
 # A working checkout has an incremental build to reuse. A fresh one builds nothing twice, so it saves that cost.
 [ -n "$(ls -A "$target/debug/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 step() { printf '\n== [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; "$@"; }
+
+# The README's command, so that what it promises is what is tested. It has no quotes, and is used word by word.
+tests="cargo test --workspace --features scenarios/mutants"
+
+# Runs a command of cargo whose tests print their times.
+timed() {
+  local host
+  host="$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')"
+  # Cargo splits this variable at blanks, and looks for a relative path from the folder in which it was started.
+  env "CARGO_TARGET_${host}_RUNNER=.ci/timer" "$@"
+}
+# Writes the time of each test in a log to a table, and prints the top of it.
+list_slowest() {
+  local table="$target/test-times.tsv"
+  sed -nE 's/^test ([^ ]+) .*\.\.\. [a-zA-Z]+ <([0-9.]+)s>$/\2\t\1/p' "$1" | sort -rn >"$table"
+  [ -s "$table" ] || { echo "no test has printed its time"; return 1; }
+  printf '\n== the slowest tests, in seconds; %s has all\n' "$table"
+  head -n 15 "$table"
+}
 
 # The tests of the long tier that every change must pass: the catalogue, and the promise that released words keep working.
 first_level=(
