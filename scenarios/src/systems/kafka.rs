@@ -113,7 +113,8 @@ const FLAGS: &[Flag] = &[
     flag("metadata.max.age.ms", Millis, "300000", "lookup"),
     flag("eligible.leader.replicas.version", Word(&["1", "0"]), "1", "eligible_leaders")
         .by(|it, _| Ok(json!({ "eligible_leaders": it == "1" }))),
-    flag("request.timeout.ms", Millis, "30000", "workload.timeout"),
+    flag("request.timeout.ms", Millis, "30000", "request_timeout, or workload.timeout")
+        .by(request_timeout),
     flag(SETUP[0], Millis, "10000", "connect_timeout")
         .by(|_, all| waits("connect_timeout", SETUP, all)),
     flag(SETUP[1], Millis, "30000", "connect_timeout")
@@ -127,6 +128,16 @@ const FLAGS: &[Flag] = &[
         "voters=east:2,west:1 places the controllers",
     ),
 ];
+
+/// The producer has a timeout of its own. That of the workload would also lengthen the run, so it is set only for a
+/// client that has no other.
+fn request_timeout(timeout: &Json, given: &Given) -> Meaning {
+    let polls = given.protocol["client"] == "polling"
+        || given.protocol["acks"] == 0
+        || given.get("acks") == "0";
+    let key = if polls { "workload.timeout" } else { "request_timeout" };
+    Ok(json!({ key: timeout }))
+}
 
 /// The first and the longest of a producer's waits.
 const SETUP: [&str; 2] =
