@@ -110,6 +110,10 @@ fn a_preset_has_its_name_and_released_keys_keep_the_protocol() {
             ["raft", "etcd"]
         );
     }
+    if !is_whole_range() {
+        return;
+    }
+
     desk.says("compare results/latest --no-figures", 0, "etcd vs pbft");
     desk.says("results/latest/scenario.resolved.toml --no-figures", 0, "etcd, pbft · 4 nodes");
 

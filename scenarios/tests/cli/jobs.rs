@@ -213,9 +213,11 @@ fn no_order_of_a_small_team_changes_a_cell() {
 #[test]
 fn a_substitute_is_paid_only_if_it_is_asked() {
     let desk = Desk::new("job-substitute");
-    let team =
-        "decision competence=70%,90%,80% price=1,10,3 thinking=1s,4s,2s deadline=6s seeds=20";
-    let grid = Grid::of(&desk, team);
+    let seeds = sampling::size(5, 20);
+    let team = format!(
+        "decision competence=70%,90%,80% price=1,10,3 thinking=1s,4s,2s deadline=6s seeds={seeds}"
+    );
+    let grid = Grid::of(&desk, &team);
     for (cell, cost, millis) in [
         (("single agent", "no fault"), 10.0, 4_000.0),
         (("agent + substitute", "no fault"), 10.0, 4_000.0),
@@ -267,7 +269,7 @@ fn written_opinions_get_the_same_advice_in_any_order() {
 #[test]
 fn harm_outside_the_worst_case_is_named() {
     let desk = Desk::new("job-hidden");
-    let seeds = sampling::size(40, 100);
+    let seeds = sampling::size(20, 100);
     desk.says(
         &format!("compare decision agents=3 competence=60% options=a,b,c seeds={seeds}"),
         0,

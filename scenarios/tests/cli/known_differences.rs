@@ -133,14 +133,14 @@ fn a_limit_that_real_clusters_met_is_met() {
         2,
         [
             (
-                "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
-                0,
-                "3 in each data centre",
-            ),
-            (
                 "cassandra nodes=3 consistency=QUORUM crash=n2 for=40s rate=20/s availability>99%",
                 0,
                 "Java driver",
+            ),
+            (
+                "cassandra nodes=6 regions=a,b round_trip=2ms replication_factor=3 consistency=LOCAL_QUORUM kill=n1 for=20s rto<5s",
+                0,
+                "3 in each data centre",
             ),
             (
                 "cassandra nodes=3 consistency=QUORUM kill=n2 rate=50/s timeout=10s fail_after=10s availability>99%",

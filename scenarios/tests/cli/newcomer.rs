@@ -355,12 +355,15 @@ fn a_question_in_plain_words_is_a_sweep() {
 #[test]
 fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
     let desk = Desk::new("words");
-    for (word, meaning) in [
-        ("failover_ms", "without a leader"),
-        ("disk-stall", "no sync completes"),
-        ("patience", "earlier name of `liveness_timeout`"),
-        ("election_timeout", "Time without a message from a leader"),
-    ] {
+    for (word, meaning) in sample(
+        2,
+        [
+            ("failover_ms", "without a leader"),
+            ("disk-stall", "no sync completes"),
+            ("patience", "earlier name of `liveness_timeout`"),
+            ("election_timeout", "Time without a message from a leader"),
+        ],
+    ) {
         let said = desk.synod(&["explain", word]).exits(0);
         assert!(said.out.contains(meaning), "{word}: {}", said.out);
     }

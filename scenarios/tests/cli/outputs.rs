@@ -115,7 +115,7 @@ fn outage_is_one_number_under_one_label() {
     let desk = Desk::new("one_outage").verbatim();
     desk.put("cluster.toml", CLUSTER);
     let (manifest, screen, _) =
-        everywhere(&desk, &["cluster.toml", "--seeds", size("0..5", "0..12")], 0);
+        everywhere(&desk, &["cluster.toml", "--seeds", size("0..3", "0..12")], 0);
     let headline = &manifest["conclusion"]["headline"];
     assert_eq!([&headline["metric"], &headline["label"]], ["outage", "crash=frankfurt"]);
     let [median, worst] = ["value", "worst"]
@@ -164,8 +164,8 @@ fn known_failure_is_named_everywhere() {
         "known.toml",
         "protocol = \"raft\"\nknown = \"ticket 12\"\nfault = [{ kind = \"crash\", target = 3 }]\n",
     );
-    let (manifest, _, tested) =
-        everywhere(&desk, &["known.toml", "--seeds", size("0..1", "0..3")], 0);
+    let words = size(["known.toml", "rate=2/s", "seeds=0..1"], ["known.toml", "--seeds", "0..3"]);
+    let (manifest, _, tested) = everywhere(&desk, &words, 0);
     assert_eq!(manifest["conclusion"]["kind"], "known_failure");
     assert!(text(&manifest["answer"]).contains("ticket 12") && tested.contains("ticket 12"));
 }
@@ -181,7 +181,7 @@ fn few_runs_have_a_median_and_caveats_everywhere() {
 #[test]
 fn an_outage_without_an_end_has_no_length_on_screen_or_page() {
     let desk = Desk::new("censored_everywhere").verbatim();
-    let seeds = size("seeds=0..2", "--quick");
+    let seeds = size("seeds=0..1", "--quick");
     let screen =
         desk.synod(&["raft", "pbft", "lie=leader", "outage=max<1h", seeds, "--no-fail"]).out;
     agree(&desk, "results", &screen);
@@ -192,7 +192,7 @@ fn an_outage_without_an_end_has_no_length_on_screen_or_page() {
 #[test]
 fn junit_words_a_limit_as_the_terminal_does() {
     let desk = Desk::new("limit_everywhere").verbatim();
-    let words = ["raft", "crash=leader", "outage=max < 100ms", size("seeds=0..2", "--quick")];
+    let words = ["raft", "crash=leader", "outage=max < 100ms", size("seeds=0..1", "--quick")];
     let (manifest, _, tested) = everywhere(&desk, &words, 12);
     let conclusion = text(&manifest["conclusion"]["text"]);
     let limit = conclusion.trim_start_matches("FAIL: expected ").trim_end_matches('.');

@@ -89,7 +89,7 @@ fn no_option_replaces_an_input() {
     desk.says("trace panel.toml --save run.trace", 0, "events");
     desk.says("sweep panel.toml -o stored --no-figures", 0, "");
 
-    for [command, option, rest, input] in sample(4, WRITERS) {
+    for [command, option, rest, input] in sample(3, WRITERS) {
         for file in BTreeSet::from([input, "patroni.yml"]) {
             // A chart needs the ending of a picture, so only a link can lead it to such a file.
             let _ = fs::remove_file(desk.path("link.svg"));

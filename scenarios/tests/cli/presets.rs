@@ -149,11 +149,16 @@ fn the_screen_names_a_difference_only_under_its_fault() {
         ("consul nodes=3 workload.until=2s", "sync=20ms rate=5000/s", "at most 65 entries"),
         ("etcd nodes=3", "remove=n1", "refuses a removal"),
     ];
+    let seeds = sampling::size("0..1", "0..2");
     for (system, fault, words) in sampling::sample(2, cases) {
-        desk.says(&format!("{system} {fault} --seeds 0..2 --no-figures"), 0, words);
-        let calm = desk.says(&format!("{system} --seeds 0..2 --no-figures"), 0, "PASS");
+        desk.says(&format!("{system} {fault} --seeds {seeds} --no-figures"), 0, words);
+        let calm = desk.says(&format!("{system} --seeds {seeds} --no-figures"), 0, "PASS");
         assert!(!calm.out.contains(words), "{system}");
     }
+    if !sampling::is_whole_range() {
+        return;
+    }
+
     desk.says(
         "etcd nodes=2 members=1 crash=n1 at=0s add=n1 at=5s --seeds 0..2 --no-figures",
         11,

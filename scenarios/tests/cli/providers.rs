@@ -16,7 +16,7 @@ fn agents_without_jitter_retry_together() {
     let vote = "consensus-voting thinking=10s tokens=1 rate_limit=2/s call_retries=10 seeds=5";
 
     // Two calls get through after 0, 1, 3, 7, 15 and 31 s, and a majority must wait for its last one.
-    for (agents, seconds) in [(3, 10.0), (7, 11.0), (11, 13.0), (23, 41.0)] {
+    for (agents, seconds) in sample(2, [(3, 10.0), (7, 11.0), (11, 13.0), (23, 41.0)]) {
         let line = format!("{vote} agents={agents} call_jitter=false");
         let millis = mean(&desk, &line, "decision_ms");
         assert!((millis - 1e3 * seconds).abs() < 50.0, "{agents}: {millis}");
@@ -32,9 +32,10 @@ fn agents_without_jitter_retry_together() {
 fn an_outage_fails_all_agents_of_its_provider() {
     let desk = Desk::new("providers-outage");
     let vote = "consensus-voting agents=3 thinking=10s provider_down=a call_jitter=false seeds=2";
-    for (words, undecided) in
-        [("a", 1.0), ("a,a,b", 1.0), ("a,b,b", 0.0), ("a down_at=9s", 1.0), ("a down_at=11s", 0.0)]
-    {
+    for (words, undecided) in sample(
+        2,
+        [("a", 1.0), ("a,a,b", 1.0), ("a,b,b", 0.0), ("a down_at=9s", 1.0), ("a down_at=11s", 0.0)],
+    ) {
         assert_eq!(
             mean(&desk, &format!("{vote} provider={words}"), "undecided_ratio"),
             undecided,

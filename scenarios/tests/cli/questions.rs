@@ -252,7 +252,7 @@ fn any_word_is_explained() {
         ("horizon", "duration"),
         ("stalled", "exit code 11"),
     ];
-    for (word, part) in words {
+    for (word, part) in sample(3, words) {
         has(&desk.synod(&["explain", word]).exits(0).out, &[part]);
     }
     has(&desk.synod(&["explain"]).exits(0).out, &["message_cost"]);
