@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use sampling::sample;
 use scenarios::results::ENGINE;
 use scenarios::run_file::RunFile;
 use serde_json::Value;
@@ -154,7 +155,7 @@ fn what_is_no_trace_of_this_build_is_refused_and_passed_over_by_a_bisection() {
         ("newer", 125, "format `3`"),
         ("scenario", 125, "this build cannot use"),
     ];
-    for (file, code, part) in cases {
+    for (file, code, part) in sample(4, cases) {
         let said = desk.synod(&["replay", file]).exits(code);
         assert!(said.err.contains(part) && said.err.contains("next: "), "{file}: {}", said.err);
         desk.synod(&["replay", file, "--bisect"]).exits(125);

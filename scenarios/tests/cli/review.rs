@@ -326,7 +326,8 @@ fn the_latency_covers_each_leader_and_each_failure() {
 
 #[test]
 fn a_cut_stops_only_a_primary_that_needs_its_voters() {
-    review("sentinel layouts=east:2,west:2;east:2,west:1 failures=cut rto<30s seeds=1", 0);
+    let sites = size("east:2,west:2", "east:2,west:2;east:2,west:1");
+    review(&format!("sentinel layouts={sites} failures=cut rto<30s seeds=1"), 0);
     let layouts = review("etcd layouts=a:2,b:2;a:1,b:1,c:1 failures=cut for=20s seeds=1", 0);
     assert_eq!(
         [0, 1].map(|at| layouts[at]["failures"]["cut"]["waits_for_heal"] == true),

@@ -115,14 +115,17 @@ fn saved_teams_load() {
 fn saved_command_lines_load() {
     let desk = Desk::new("saved-lines");
     desk.put("answers.csv", "question,truth,a,b,c\nq1,1,1,1,2\nq2,2,1,2,2\nq3,3,3,2,3\n");
-    for line in [
-        "code-review agents=3",
-        "approval-with-veto options=merge,block",
-        "raft-manager thinking=20s fault[0].at=50s",
-        "raft crash=0,1 partition=leader at=2s,4s",
-        "raft protocol=raft,pbft tolerates=1,2 rate=10/s",
-        "answers.csv rule=median,plurality cascade=a,b,c",
-    ] {
+    for line in sample(
+        3,
+        [
+            "code-review agents=3",
+            "approval-with-veto options=merge,block",
+            "raft-manager thinking=20s fault[0].at=50s",
+            "raft crash=0,1 partition=leader at=2s,4s",
+            "raft protocol=raft,pbft tolerates=1,2 rate=10/s",
+            "answers.csv rule=median,plurality cascade=a,b,c",
+        ],
+    ) {
         assert_saved(&desk, &words(line), &[RESOLVED]);
     }
 }

@@ -339,6 +339,7 @@ fn a_run_that_is_cut_short_gets_no_other_cause() {
 #[test]
 fn the_outcome_names_what_a_reader_would_miss() {
     let desk = Desk::new("outcome-kinds").verbatim();
+    let flags = sampling::size("--no-figures --no-extra-runs", "--no-figures");
     for (line, part) in sample(
         2,
         [
@@ -368,7 +369,7 @@ fn the_outcome_names_what_a_reader_would_miss() {
             ("voting loss=40%", "Some agents ended without the decision"),
         ],
     ) {
-        desk.says(&format!("{line} seeds=0..10 --no-figures"), 0, part);
+        desk.says(&format!("{line} seeds=0..10 {flags}"), 0, part);
     }
     if !is_whole_range() {
         return;

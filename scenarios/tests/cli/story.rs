@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 
 use crate::driver::Desk;
 
@@ -196,7 +196,7 @@ fn a_configuration_has_one_colour_in_all_charts() {
 #[test]
 fn an_empty_chart_is_left_out_and_the_answer_printed() {
     let desk = Desk::new("chart-empty").verbatim();
-    for line in ["raft", "compare raft pbft"] {
+    for line in sample(1, ["raft", "compare raft pbft"]) {
         let said = desk.says(
             &format!("{line} seeds=0..4 --chart informed_99_ms.png"),
             4,
@@ -213,7 +213,7 @@ fn an_empty_chart_is_left_out_and_the_answer_printed() {
 #[test]
 fn a_comparison_writes_a_page_or_says_why_not() {
     let desk = Desk::new("compare-page").verbatim();
-    let line = "compare raft pbft lie=leader seeds=0..4";
+    let line = &format!("compare raft pbft lie=leader seeds=0..{}", size(2, 4));
     let html = desk.text(named(&desk.says(line, 0, "Not ranked").out, "report"));
     for part in [
         "How do raft and pbft compare under Byzantine faults?",

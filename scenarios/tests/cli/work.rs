@@ -91,7 +91,11 @@ fn two_workers_queue_as_erlang_says() {
         "{IDEAL}duration = \"2000s\"\nworkload = {{ rate = \"1.6/s\", until = \"1900s\" }}\n[protocol]\n\
          kind = \"lease\"\nnodes = 3\nlease = \"60s\"\ntakes = {{ dist = \"exponential\", mean = \"1s\" }}\n"
     );
-    agrees(&runs(&text, 40), |run| value(run, "queued_jobs_ratio"), 32.0 / 45.0);
+    agrees(
+        &runs(&text, sampling::size(20, 40)),
+        |run| value(run, "queued_jobs_ratio"),
+        32.0 / 45.0,
+    );
 }
 
 #[test]
