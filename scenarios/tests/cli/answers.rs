@@ -139,7 +139,7 @@ fn complementary(agents: usize) -> String {
 #[test]
 fn panels_are_chosen_on_one_half_and_scored_on_the_other() {
     let desk = Desk::new("answers-held-out");
-    for (agents, is_greedy) in [(5, false), (12, true)] {
+    for (agents, is_greedy) in sample(1, [(5, false), (12, true)]) {
         desk.put("many.csv", complementary(agents));
         let held_out = &json(&desk, &["many.csv"])["held_out"];
         let [chosen, scored] =
@@ -284,7 +284,7 @@ fn panels_and_cascades_equal_an_independent_count() {
 fn the_median_is_the_lower_middle_grade() {
     let desk = Desk::new("answers-median");
     // The last table has more different grades than a vote has options.
-    for size in [(40, 2, 5), (40, 5, 14), (40, 6, 5), (8, 25, 100)] {
+    for size in sample(2, [(40, 2, 5), (40, 5, 14), (40, 6, 5), (8, 25, 100)]) {
         let all = drawn(&desk, size);
         desk.says("drawn.csv rule=median panel=all --no-figures", 0, "PASS");
         let rows = decisions(&desk);

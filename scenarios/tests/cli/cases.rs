@@ -49,7 +49,8 @@ fn what_people_brought_and_works_goes_on_working() {
 
 #[test]
 fn the_time_until_the_first_leader_has_a_metric() {
-    tried("test", "a2-etcd15784-simultaneous-start.toml", &[]).exits(0);
+    let more = size::<&[&str]>(&["--set", "workload.until=8s"], &[]);
+    tried("test", "a2-etcd15784-simultaneous-start.toml", more).exits(0);
 }
 
 /// Clients of the region `b` ask its only node, which does not reach the leader.
@@ -366,7 +367,8 @@ fn requests_and_faults_of_tables_happen_when_they_say() {
 fn a_long_halt_ends_when_the_replicas_are_back() {
     for kind in sample(1, ["pbft", "tendermint", "hotstuff"]) {
         let set = format!("protocol.kind={kind}");
-        let more = ["--set", &set, "--set", "workload.rate=4/s", "--seeds", "0..40"];
+        let rate = size("workload.rate=1/s", "workload.rate=4/s");
+        let more = ["--set", &set, "--set", rate, "--seeds", "0..40"];
         tried("test", "a8-tendermint-long-halt.toml", &more).exits(0);
     }
 }
@@ -384,10 +386,13 @@ fn a_server_is_removed_while_others_restart() {
 #[test]
 fn the_operations_of_a_run_are_a_history_that_others_can_judge() {
     let desk = Desk::new("export-history");
-    for (scenario, more, exit) in [
-        ("protocol:raft-kv", "workload.compare_and_sets=30%", 0),
-        ("protocol:abd", "workload.until=5s", 0),
-    ] {
+    for (scenario, more, exit) in sample(
+        1,
+        [
+            ("protocol:raft-kv", "workload.compare_and_sets=30%", 0),
+            ("protocol:abd", "workload.until=5s", 0),
+        ],
+    ) {
         for export in ["edn", "history"] {
             let words = ["trace", scenario, "--set", more, "--export", export, "--out", "h.txt"];
             desk.synod(&words).exits(0);

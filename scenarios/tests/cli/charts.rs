@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 
 use crate::driver::Desk;
 
@@ -21,8 +21,12 @@ fn number(row: &Row, column: &str) -> f64 {
 
 /// A sweep of two rates of loss.
 fn swept(test: &str) -> Desk {
+    swept_with(test, "")
+}
+
+fn swept_with(test: &str, more: &str) -> Desk {
     let desk = Desk::new(test).verbatim();
-    desk.says("sweep raft loss=0%,2% --seeds 0..6 --no-fail", 0, "");
+    desk.says(&format!("sweep raft loss=0%,2% --seeds 0..6 --no-fail{more}"), 0, "");
     desk
 }
 
@@ -141,7 +145,7 @@ fn pdf_has_the_text_of_its_chart() {
 
 #[test]
 fn a_chart_has_the_size_and_the_parts_that_are_asked_for() {
-    let desk = swept("charts_fitted");
+    let desk = swept_with("charts_fitted", size(" --no-figures --no-extra-runs", ""));
     let drawn = |keys: &str| {
         chart(&desk, &format!("y = 'latency', name = 'a', {keys}")).exits(0);
         desk.text("results/latest/figures/fig-a.svg")
@@ -204,7 +208,8 @@ fn title_states_the_finding() {
 #[test]
 fn seed_noise_is_no_histogram() {
     let desk = Desk::new("charts_noise").verbatim();
-    desk.says("raft seeds=0..20 --no-figures --chart c.svg", 0, "c.svg");
+    let raft = size("raft rate=20/s", "raft");
+    desk.says(&format!("{raft} seeds=0..20 --no-figures --chart c.svg"), 0, "c.svg");
     let svg = desk.text("c.svg");
     assert!(svg.contains("runs: ") && !svg.contains("Each bar counts"), "{svg}");
 }

@@ -1,6 +1,6 @@
 //! Sides compared seed by seed.
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, Said, VOTE};
@@ -244,14 +244,17 @@ fn what_the_seeds_cannot_tell_is_named_before_and_after() {
                 protocol.nodes = 5\nfault = [{ profile = \"chaos\" }]\n\
                 [[expect]]\nmetric = \"failover_ms\"\nstat = \"p99\"\nmax = \"90s\"\n";
     desk.put("chaos.toml", text);
-    let said = desk.verbose(&["compare", "chaos.toml", "--seeds", "0..12"]).exits(0);
+    let count = size(6, 12);
+    let seeds = format!("0..{count}");
+    let said = desk.verbose(&["compare", "chaos.toml", "--seeds", &seeds]).exits(0);
     let hidden = "too small to be seen in these runs: differences up to ";
     assert!(said.out.replace("\n      ", " ").contains(hidden), "{}", said.out);
-    let sweep = ["sweep", "chaos.toml", "--seeds", "0..12", "--no-figures"];
+    let sweep = ["sweep", "chaos.toml", "--seeds", &seeds, "--no-figures"];
     let said = desk.verbose(&sweep).exits(20);
-    let limit =
-        "chaos: 12 seeds cannot decide failover_ms p99 ≤ 90000 (needs 368); use --seeds 0..368";
-    assert!(said.err.contains(limit), "{}", said.err);
+    let limit = format!(
+        "chaos: {count} seeds cannot decide failover_ms p99 ≤ 90000 (needs 368); use --seeds 0..368"
+    );
+    assert!(said.err.contains(&limit), "{}", said.err);
 }
 
 /// The screen of a comparison, without what was assumed.
@@ -307,6 +310,10 @@ fn sentence_has_each_value_and_the_table_a_fixed_order() {
                     significantly better than pre_vote=false.";
     assert!(flat(&short).contains(sentence), "{short}");
     assert!(flat(&short).contains("outage (worst) latency p50 latency p99 messages/op"), "{short}");
+
+    if !is_whole_range() {
+        return;
+    }
     let equal = flat(&screen(&desk, "raft multi-paxos crash=leader seeds=0..10"));
     assert!(equal.contains(" with multi-paxos; a tie, within 5 %."), "{equal}");
     let regions =
@@ -317,9 +324,9 @@ fn sentence_has_each_value_and_the_table_a_fixed_order() {
 #[test]
 fn order_of_sides_does_not_change_the_ranking() {
     let desk = Desk::new("order-of-sides");
+    let runs = size("seeds=0..8 rate=20/s", "seeds=0..8");
     for sides in sample(2, ["raft pbft hotstuff", "pbft hotstuff raft", "hotstuff raft pbft"]) {
-        let said =
-            desk.says(&format!("compare {sides} seeds=0..8 --no-figures --format json"), 0, "");
+        let said = desk.says(&format!("compare {sides} {runs} --no-figures --format json"), 0, "");
         let document: Json = serde_json::from_str(&said.out).expect("JSON");
         let wins = document["conclusion"]["wins"].as_array().expect("wins").iter();
         let wins = wins.filter(|win| win["metric"] == "decide_p50_ms");
@@ -347,12 +354,18 @@ fn answer_names_what_cannot_be_ranked() {
 #[test]
 fn unequal_guarantees_are_named() {
     let desk = Desk::new("unequal-guarantees").verbatim();
-    for (sides, part) in [
-        ("raft-kv quorum-store", "! quorum-store does not guarantee linearizability. raft-kv"),
-        ("abd quorum-store", "! quorum-store does not guarantee linearizability. abd tolerates 2"),
-        ("voting ben-or", "voting tolerates crashes (no decision after too many)"),
-        ("oral_messages ben-or", "oral_messages is safe only with bounded message delays"),
-    ] {
+    for (sides, part) in sample(
+        2,
+        [
+            ("raft-kv quorum-store", "! quorum-store does not guarantee linearizability. raft-kv"),
+            (
+                "abd quorum-store",
+                "! quorum-store does not guarantee linearizability. abd tolerates 2",
+            ),
+            ("voting ben-or", "voting tolerates crashes (no decision after too many)"),
+            ("oral_messages ben-or", "oral_messages is safe only with bounded message delays"),
+        ],
+    ) {
         let text = flat(&screen(&desk, &format!("{sides} seeds=0..2")));
         assert!(text.contains(part), "{text}");
     }
@@ -379,8 +392,9 @@ fn harm_has_no_check_mark() {
 
 #[test]
 fn safe_sides_are_ranked_after_an_unsafe_first_one() {
+    let runs = size("seeds=0..10 rate=20/s", "seeds=0..10");
     let text =
-        flat(&screen(&Desk::new("unsafe-first"), "raft pbft hotstuff lie=leader seeds=0..10"));
+        flat(&screen(&Desk::new("unsafe-first"), &format!("raft pbft hotstuff lie=leader {runs}")));
     assert!(text.contains("✗ Not ranked: raft violates safety in 10 of 10 runs ("), "{text}");
     assert!(text.contains("with hotstuff; pbft is significantly better than hotstuff"), "{text}");
 }

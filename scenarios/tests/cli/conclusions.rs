@@ -193,9 +193,10 @@ fn baseline_has_the_same_seeds() {
 #[test]
 fn no_nodes_are_no_fault() {
     let desk = Desk::new("zero-targets").verbatim();
-    for words in
-        ["crash=0,1", "pause=0,1 for=1s", "partition=0,1 for=1s", "crash=0,1 pause=1 for=1s"]
-    {
+    for words in sample(
+        2,
+        ["crash=0,1", "pause=0,1 for=1s", "partition=0,1 for=1s", "crash=0,1 pause=1 for=1s"],
+    ) {
         let kind = words.split('=').next().unwrap_or_default();
         let line = format!("raft {words} seeds=0..1 --no-figures");
         let said = desk.says(&line, 0, &format!("{kind}=0 "));

@@ -1,6 +1,6 @@
 //! Questions that once got a wrong answer.
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 use scenarios::aggregate::Aggregate;
 use scenarios::scenario::of_text;
 use serde_json::Value as Json;
@@ -226,8 +226,9 @@ fn a_preset_keeps_the_first_leader_and_its_timeouts() {
 
 #[test]
 fn stale_reads_of_unsafe_runs_are_in_the_table() {
-    let line = "coordinators/quorum-manager seeds=0..5 --no-fail --no-figures";
-    let said = Desk::new("stale-shares").verbatim().says(line, 0, "stale reads");
+    let seeds = size("0..2", "0..5");
+    let line = format!("coordinators/quorum-manager seeds={seeds} --no-fail --no-figures");
+    let said = Desk::new("stale-shares").verbatim().says(&line, 0, "stale reads");
     let row = |label: &str| said.out.lines().find(|line| line.starts_with(label)).expect(label);
     assert!(row("  read_quorum=3").contains("✓ 0 %"), "{}", said.out);
     assert!(row("  read_quorum=1").contains("unsafe"), "{}", said.out);

@@ -76,7 +76,7 @@ fn a_sweep_killed_at_two_hundred_moments_ends_as_one_that_was_not() {
 #[test]
 fn eight_sweeps_at_once_lose_and_double_nothing() {
     let desk = Desk::with_vote("eight");
-    let count: usize = size(60, 300);
+    let count: usize = size(30, 300);
     let seeds = format!("0..{count}");
     let children: Vec<Child> = (0..8).map(|_| start(&desk, &vote(&seeds, "eight"))).collect();
     for child in children {

@@ -104,7 +104,7 @@ fn compared_sides_have_one_pacing_and_a_protocol_alone_keeps_its_own() {
     let desk = Desk::new("pacing-shared");
     desk.put("both.toml", "protocol = ['hotstuff', 'jolteon']");
     let words = "nodes=4 crash=n1 seeds=0..2 --no-figures";
-    for sides in ["hotstuff jolteon", "compare jolteon hotstuff", "both.toml"] {
+    for sides in sample(1, ["hotstuff jolteon", "compare jolteon hotstuff", "both.toml"]) {
         let said = desk.says(&format!("{sides} {words}"), 0, "leaders keep 4 views");
         assert!(
             said.out.contains("doubles after each failed view")
@@ -120,7 +120,7 @@ fn compared_sides_have_one_pacing_and_a_protocol_alone_keeps_its_own() {
 #[test]
 fn reputation_passes_over_crashed_leaders() {
     let desk = Desk::new("reputation");
-    for words in PACED {
+    for words in sample(2, PACED) {
         let line = format!(
             "{words} nodes=10 latency=10ms crash=[n1,n4,n5] at=0s warm_up=15s workload.until=20s batch=1000"
         );

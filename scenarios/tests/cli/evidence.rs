@@ -1,6 +1,6 @@
 //! A limit is met only if the runs could have missed it, and a sample is not shown as an exact value.
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
@@ -85,7 +85,8 @@ fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
     };
     let sides = "compare etcd election-timeout=1000,3000 crash=leader seeds=10";
     gate(&format!("{sides} think=30s"), "rto=p50 +10%", 20, "ask only every 30 s");
-    gate(&format!("{sides} rate=20/s"), "rto=p50 +10%", 12, "limit exceeded");
+    let rate = size("5/s", "20/s");
+    gate(&format!("{sides} rate={rate}"), "rto=p50 +10%", 12, "limit exceeded");
 
     if !is_whole_range() {
         return;

@@ -19,7 +19,7 @@ fn a_planted_bug_gives_an_order_that_other_commands_take() {
     let desk = Desk::new("explore");
     for (mutant, property) in sample(
         1,
-        [("R02", "election_safety"), ("R03", "term_monotonicity"), ("R13", "leader_completeness")],
+        [("R03", "term_monotonicity"), ("R02", "election_safety"), ("R13", "leader_completeness")],
     ) {
         let plant = format!("protocol.mutant={mutant}");
         let said =

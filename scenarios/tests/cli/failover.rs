@@ -1,6 +1,6 @@
 //! What a failover of a primary costs, against values that follow from the settings.
 
-use sampling::{is_whole_range, sample};
+use sampling::{is_whole_range, sample, size};
 use sim_core::outcome::Verdict;
 
 use crate::driver::Desk;
@@ -49,13 +49,16 @@ const LOST_SPAN: &str = "lost_span_ms";
 
 #[test]
 fn a_write_takes_its_message_delays_and_syncs() {
-    for (words, millis) in [
-        ("acks=1 flush=never", 2),
-        ("flush=never", 4),
-        ("acks=1", 2 + 3),
-        ("", 4 + 2 * 3),
-        ("acks=2", 4 + 2 * 3),
-    ] {
+    for (words, millis) in sample(
+        2,
+        [
+            ("acks=1 flush=never", 2),
+            ("flush=never", 4),
+            ("acks=1", 2 + 3),
+            ("", 4 + 2 * 3),
+            ("acks=2", 4 + 2 * 3),
+        ],
+    ) {
         Runs::of(&format!("primary-backup {words}"), 0).is("decide_p50_ms", millis.into());
     }
 }
@@ -247,8 +250,10 @@ fn raft_hands_over_only_where_its_system_does() {
 #[test]
 fn the_typical_run_has_the_median_loss() {
     let desk = Desk::new("failover-typical").verbatim();
-    let line = "patroni partition=leader for=70s rate=20/s reads=0% --seeds 0..9 --no-figures";
-    let said = desk.says(line, 0, "typical seed");
+    let rate = size("5/s", "20/s");
+    let line =
+        format!("patroni partition=leader for=70s rate={rate} reads=0% --seeds 0..9 --no-figures");
+    let said = desk.says(&line, 0, "typical seed");
     let lost = crate::clusters::sample(&desk.text("results/latest/runs.csv"), LOST);
     assert!(lost[0] < lost[4] && lost[4] < lost[8], "{lost:?}");
     assert!(said.out.contains(&format!("{} writes", lost[4])), "{lost:?}\n{}", said.out);
@@ -272,11 +277,11 @@ fn voters_are_lost_with_their_machines() {
         "failover-voters",
         2,
         &[
+            ("sentinel think=1s nodes=2 crash=leader", 11, "1 of 2 voters remain"),
             (sites, 11, "never recovers: 2 of 4 voters remain"),
             (&format!("{sites} voters=a:1,b:2 rto<40s"), 0, "Limit met"),
             (&format!("{sites} voters=a:3"), 3, "a number up to 2"),
             ("patroni think=1s crash=leader", 0, "the controller stands apart"),
-            ("sentinel think=1s nodes=2 crash=leader", 11, "1 of 2 voters remain"),
             ("sentinel think=1s nodes=2 kill=leader rto<33s", 0, "Limit met"),
             ("sentinel think=1s nodes=5 quorum=2 crash=[n0,n1,n2]", 11, "2 of 5 voters remain"),
             ("sentinel think=1s quorum=3 crash=leader", 11, "2 of 3 voters remain"),
