@@ -116,7 +116,7 @@ fn many_points_keep_their_order_and_their_first_warnings() {
 #[test]
 fn charts_of_many_points_are_those_of_all_their_rows() {
     let dir = folder("many");
-    let losses: Vec<f64> = (0..12).map(f64::from).collect();
+    let losses: Vec<f64> = (0..sampling::size(4_u8, 12)).map(f64::from).collect();
     synthetic::write(&dir, &Sweep { losses: &losses, seeds: 3, ..SMALL });
     for without_rows in sampling::sample(1, ["", "p5,"]) {
         let path = dir.join("timeline.csv");

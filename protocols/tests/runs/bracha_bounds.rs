@@ -75,7 +75,7 @@ fn thresholds_made_for_a_third_of_three_nodes_are_safe_and_stall() {
         let config = Config { faults: Some(f), ..Config::default() };
         for strategy in STRATEGIES {
             let past = among_liars(liars, strategy, bracha(n, config.clone()));
-            for seed in 0..10 {
+            for seed in 0..size(3, 10) {
                 assert_ne!(past.run(seed).verdict, Verdict::Unsafe, "seed {seed}");
             }
         }

@@ -129,7 +129,7 @@ fn sparing_the_judges_changes_nothing_but_what_they_say() {
         setup.judges = checkers;
         Experiment::<Raft>::new(Default::default(), setup).run(seed)
     };
-    for seed in 0..20 {
+    for seed in 0..sampling::size(5, 20) {
         let checked = run(Checkers::All, seed);
         assert_eq!(run(Checkers::Properties, seed), checked, "seed {seed}");
         assert_eq!(run(Checkers::None, seed).fingerprint, checked.fingerprint, "seed {seed}");

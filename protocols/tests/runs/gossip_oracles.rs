@@ -1,7 +1,7 @@
 //! Gossip against published tables and closed forms of epidemics.
 
 use protocols::dissemination::gossip::{Config, Contact, Gossip, Interest, Rounds, Topology};
-use sampling::sample;
+use sampling::{sample, size};
 use sim_core::experiment::Experiment;
 use sim_core::latency::Latency;
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -66,14 +66,17 @@ fn residue_traffic_and_last_contact_are_those_of_demers_table_1() {
 #[test]
 fn residue_and_last_contact_are_those_of_demers_table_3() {
     let names = ["residue_ratio", "last_learned_round_count"];
+    let seeds: u64 = size(20, 60);
+    // The slack is that of 60 seeds, and grows with the standard error.
+    let wider = (60.0 / seeds as f64).sqrt();
     for (k, residue, slack, last) in
         sample(1, [(1, 0.031, 0.003, 17.63), (2, 0.000_58, 0.000_3, 15.39)])
     {
         let interest = Interest::Counter;
         let config = Config { contact: Contact::Pull, interest, k, ..Config::default() };
-        let [found, round] = means(&epidemic(1_000, config), names, 60);
-        assert_near(&format!("residue, k = {k}"), found, residue, slack);
-        assert_near(&format!("last, k = {k}"), round, last, 0.6);
+        let [found, round] = means(&epidemic(1_000, config), names, seeds);
+        assert_near(&format!("residue, k = {k}"), found, residue, slack * wider);
+        assert_near(&format!("last, k = {k}"), round, last, 0.6 * wider);
     }
 }
 

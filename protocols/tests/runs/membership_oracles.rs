@@ -4,6 +4,7 @@
 use protocols::membership::heartbeat::Heartbeat;
 use protocols::membership::swim::{Config, Swim, Targets as Probing};
 use protocols::problem::membership::{Membership, STRONG_ACCURACY};
+use sampling::sample;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::id::NodeId;
@@ -55,7 +56,9 @@ fn the_first_member_suspects_after_as_many_periods_as_the_closed_form_says() {
     // The crash is just before the periods begin, and a probe fails when its period ends: what is
     // measured is the number of periods.
     let at = Duration::from_millis(3_000) - Duration::from_nanos(1);
-    for (nodes, seeds, expected, tolerance) in [(8, 2_000, 1.5150, 0.06), (32, 500, 1.5671, 0.12)] {
+    for (nodes, seeds, expected, tolerance) in
+        sample(1, [(8, 2_000, 1.5150, 0.06), (32, 500, 1.5671, 0.12)])
+    {
         let mut swim = swim(nodes, Duration::from_secs(14));
         let crash = FaultSpec::at(at, Fault::crash(Target::Random(1)));
         swim.setup.faults = vec![FaultSpec { permanent: true, ..crash }];

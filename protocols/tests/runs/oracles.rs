@@ -7,6 +7,7 @@ use protocols::replication::paxos::Paxos;
 use protocols::replication::raft::Raft;
 use protocols::replication::viewstamped::Viewstamped;
 use protocols::validation::server::Server;
+use sampling::size;
 use sim_core::experiment::Experiment;
 use sim_core::latency::Latency;
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -139,18 +140,26 @@ fn assert_near(what: &str, measured: f64, expected: f64, tolerance: f64) {
     assert!(off.abs() <= tolerance, "{what}: {measured} is off {expected} by {:.2} %", off * 100.0);
 }
 
+/// So many observations, or a quarter of them in the sample, and the factor by which that widens
+/// their standard error.
+fn observations(whole: u32) -> (u32, f64) {
+    let count = size(whole / 4, whole);
+    (count, (f64::from(whole) / f64::from(count)).sqrt())
+}
+
 #[test]
 fn the_queue_mm1_waits_as_long_as_its_closed_form() {
     // Service rate 1 per ms, ρ = 0.8: L = ρ/(1−ρ), W = 1/(μ−λ), Wq = ρW; W is exponential, so its
     // 99th percentile is W · ln 100.
     let mean = ms(1);
     let service = Latency::Exponential { mean, min: Duration::ZERO };
-    let (run, times) = queue(service, 800, 1_000_000);
+    let (customers, wider) = observations(1_000_000);
+    let (run, times) = queue(service, 800, customers);
     let (w, l) = (value(run.metrics.decide_mean_ms), value(run.metrics.waiting_mean_count));
-    assert_near("L", l, 4.0, 0.03);
-    assert_near("W", w, 5.0, 0.03);
-    assert_near("Wq", w - 1.0, 4.0, 0.03);
-    assert_near("p99 of W", times[times.len() * 99 / 100], 23.026, 0.03);
+    assert_near("L", l, 4.0, 0.03 * wider);
+    assert_near("W", w, 5.0, 0.03 * wider);
+    assert_near("Wq", w - 1.0, 4.0, 0.03 * wider);
+    assert_near("p99 of W", times[times.len() * 99 / 100], 23.026, 0.03 * wider);
     // Little's law with the rate that came out, not the one that was asked for.
     let rate = times.len() as f64 / run.ended.as_millis_f64();
     assert_near("L = λW", l, rate * w, 0.01);
@@ -159,8 +168,9 @@ fn the_queue_mm1_waits_as_long_as_its_closed_form() {
 #[test]
 fn the_queue_md1_waits_as_long_as_its_closed_form() {
     // ρ = 0.5: Wq = ρ / (2μ(1−ρ)) = 0.5 of a service time.
-    let (run, _) = queue(Latency::Constant(ms(1)), 500, 1_000_000);
-    assert_near("Wq", value(run.metrics.decide_mean_ms) - 1.0, 0.5, 0.01);
+    let (customers, wider) = observations(1_000_000);
+    let (run, _) = queue(Latency::Constant(ms(1)), 500, customers);
+    assert_near("Wq", value(run.metrics.decide_mean_ms) - 1.0, 0.5, 0.01 * wider);
 }
 
 /// Elections of the simulated WAN (Ongaro's dissertation, section 9.5): five servers, one-way
@@ -188,15 +198,16 @@ fn wan(seeds: u64) -> (Vec<f64>, f64) {
 
 #[test]
 fn raft_elections_on_the_simulated_wan_take_as_long_as_published() {
-    let (times, one_term) = wan(20_000);
+    let (seeds, wider) = observations(20_000);
+    let (times, one_term) = wan(u64::from(seeds));
     let mean = times.iter().sum::<f64>() / times.len() as f64;
     let quantile = |q: f64| times[(times.len() as f64 * q) as usize];
-    assert_near("mean", mean, 429.9, 0.01);
-    assert_near("p10", quantile(0.10), 375.4, 0.01);
-    assert_near("p50", quantile(0.50), 409.6, 0.01);
-    assert_near("p90", quantile(0.90), 489.2, 0.015);
-    assert_near("p99", quantile(0.99), 833.0, 0.03);
-    assert_near("P(one term)", one_term, 0.973, 0.005);
+    assert_near("mean", mean, 429.9, 0.01 * wider);
+    assert_near("p10", quantile(0.10), 375.4, 0.01 * wider);
+    assert_near("p50", quantile(0.50), 409.6, 0.01 * wider);
+    assert_near("p90", quantile(0.90), 489.2, 0.015 * wider);
+    assert_near("p99", quantile(0.99), 833.0, 0.03 * wider);
+    assert_near("P(one term)", one_term, 0.973, 0.005 * wider);
 }
 
 #[test]

@@ -92,7 +92,7 @@ fn breaks(pbft: &Experiment<Pbft>, verdict: Verdict) {
 #[test]
 fn one_liar_more_divides_pbft_or_stops_it() {
     for (nodes, liars) in
-        sample(2, [(4, vec![0, 1]), (4, vec![0, 3]), (7, vec![0, 1, 2]), (7, vec![0, 2, 4])])
+        sample(1, [(4, vec![0, 1]), (4, vec![0, 3]), (7, vec![0, 1, 2]), (7, vec![0, 2, 4])])
     {
         for mode in MODES {
             let with = |strategy| corrupt(experiment(nodes, mode), &liars, strategy);
@@ -140,7 +140,7 @@ fn stormy(mut pbft: Experiment<Pbft>) -> Experiment<Pbft> {
 fn pbft_is_safe_in_a_storm_and_recovers_from_it() {
     for nodes in [4, 5, 7] {
         for mode in MODES {
-            holds(&stormy(experiment(nodes, mode)), 2 * SEEDS);
+            holds(&stormy(experiment(nodes, mode)), size(2, 2 * SEEDS));
         }
     }
 }

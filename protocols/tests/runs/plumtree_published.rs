@@ -2,6 +2,7 @@
 //! mass failures.
 
 use protocols::dissemination::plumtree::{Config, Plumtree, Push};
+use sampling::size;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::latency::Latency;
@@ -44,7 +45,7 @@ fn assert_within(what: &str, value: f64, range: std::ops::RangeInclusive<f64>) {
 /// the fan-out less one. The tree needs none of them ("Epidemic Broadcast Trees").
 #[test]
 fn the_tree_saves_the_redundancy_of_eager_push() {
-    for seed in 0..3 {
+    for seed in 0..size(1, 3) {
         let eager = Config { push: Push::Eager, ..Config::default() };
         let eager = rumours(300, 1, eager).run(seed);
         assert_within("eager push", measure(&eager, "redundancy_ratio"), 2.8..=3.02);

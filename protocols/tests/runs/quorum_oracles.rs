@@ -2,6 +2,7 @@
 
 use protocols::agreement::voting::{Config, Voting};
 use protocols::algorithms::quorum::{Expression, Outages, Rule, System};
+use sampling::sample;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{CrashKeeps, Fault, FaultSpec, Loss};
 use sim_core::id::Cluster;
@@ -36,7 +37,8 @@ fn without_decision(quorum: &Expression, nodes: u32, down: Ratio) -> f64 {
 
 #[test]
 fn votes_fail_as_often_as_no_quorum_is_alive() {
-    for (text, nodes) in [("majority", 5), ("grid(3, 3)", 9), ("tree", 7), ("wheel", 5)] {
+    for (text, nodes) in sample(2, [("majority", 5), ("grid(3, 3)", 9), ("tree", 7), ("wheel", 5)])
+    {
         let quorum: Expression = text.parse().expect(text);
         let system = System::new(&quorum, Cluster { n: nodes }).expect(text);
         let outages = Outages::of(&system).expect(text);

@@ -288,7 +288,7 @@ mod tests {
     }
 
     fn is_uniform(words: impl Iterator<Item = u64> + Clone) {
-        let count = sampling::size(15_000, 200_000);
+        let count = sampling::size(2_000, 200_000);
         bits_are_balanced(words.clone(), count);
         cells_are_even(words.clone(), count, 0);
         cells_are_even(words.clone(), count, 56);

@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn the_first_share_is_that_of_rubinstein_as_far_as_the_pie_can_be_cut() {
-        for percent in [10, 30, 50, 70, 90] {
+        for percent in sampling::sample(2, [10, 30, 50, 70, 90]) {
             let patience = Ratio::new(percent, 100);
             let found = share([patience; 2], 200);
             let expected = 1.0 / (1.0 + percent as f64 / 100.0);
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn with_few_rounds_the_share_is_that_of_backward_induction() {
         let patience = Ratio::new(3, 4);
-        for rounds in 1..8 {
+        for rounds in sampling::sample(3, 1..8) {
             let both = Patience { proposer: patience, responder: patience };
             let expected = f64::from(both.share_within(rounds)) / 1e9;
             let found = share([patience; 2], rounds);

@@ -260,7 +260,7 @@ fn drawn(number: u32, form: Form) -> Ballot {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: size(50, 200),
+        cases: size(20, 200),
         failure_persistence: None,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1785),
         ..ProptestConfig::default()

@@ -94,7 +94,7 @@ fn rules() -> Vec<Kind> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: sampling::size(60, 400),
+        cases: sampling::size(20, 400),
         failure_persistence: None,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1882),
         ..ProptestConfig::default()

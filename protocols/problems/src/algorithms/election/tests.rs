@@ -483,7 +483,7 @@ fn thousands_of_voters_on_sixteen_options_elect_their_condorcet_winner() {
     let expected = Options::only(5);
     let by_pairs =
         "condorcet copeland minimax kemeny schulze ranked-pairs split-cycle nanson baldwin";
-    for rule in by_pairs.split_whitespace().chain(["borda", "coombs"]) {
+    for rule in sampling::sample(3, by_pairs.split_whitespace().chain(["borda", "coombs"])) {
         assert_eq!(kind(rule).outcome(&profile).winners, expected, "{rule}");
     }
     // The true order comes out, though nobody may have seen it.

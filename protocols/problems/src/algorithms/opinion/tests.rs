@@ -186,7 +186,7 @@ fn trust_that_cannot_be_is_objected_to() {
 }
 
 proptest! {
-    #![proptest_config(seeded(sampling::size(50, 300)))]
+    #![proptest_config(seeded(sampling::size(15, 300)))]
 
     #[test]
     fn influence_is_where_many_steps_lead(

@@ -381,7 +381,7 @@ mod tests {
 
     #[test]
     fn each_agent_is_right_as_often_as_it_is_competent_whatever_all_have_read() {
-        for correlation in [Ratio::NEVER, Ratio::new(1, 2), Ratio::ALWAYS] {
+        for correlation in sampling::sample(2, [Ratio::NEVER, Ratio::new(1, 2), Ratio::ALWAYS]) {
             let truth = Some(truth(&[(9, 10), (6, 10)], correlation));
             let load = Load { options: options(3), truth, ..Load::default() };
             let (mut right, mut both) = ([0, 0], 0);
@@ -406,7 +406,9 @@ mod tests {
 
     #[test]
     fn agents_who_are_as_competent_are_right_together_by_their_correlation() {
-        for (percent, competence) in [(10, (3, 5)), (20, (4, 5)), (50, (3, 4)), (90, (1, 2))] {
+        for (percent, competence) in
+            sampling::sample(2, [(10, (3, 5)), (20, (4, 5)), (50, (3, 4)), (90, (1, 2))])
+        {
             let rho = percent as f64 / 100.0;
             let truth = Some(truth(&[competence], Ratio::new(percent, 100)));
             let load = Load { options: options(2), truth, ..Load::default() };
