@@ -1,6 +1,7 @@
 //! A test of a state machine.
 
 use protocols::storage::quorum_store::QuorumStore;
+use sampling::size;
 use synod_test::Test;
 
 #[test]
@@ -19,7 +20,10 @@ fn a_protocol_is_tested_by_its_problem() {
         "{failure}"
     );
     assert!(failure.contains("  Δ "), "no changed field: {failure}");
-    assert_eq!(test().set("read_quorum=2 write_quorum=2").try_run().unwrap().replayed, 1);
+    assert_eq!(
+        test().set("read_quorum=2 write_quorum=2").runs(size(2, 20)).try_run().unwrap().replayed,
+        1
+    );
 }
 
 #[test]

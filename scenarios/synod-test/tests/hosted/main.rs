@@ -36,7 +36,7 @@ fn failing() -> Test {
 
 /// A search that is to pass. It has all its runs only in the whole range.
 fn passing() -> Test {
-    fresh().runs(size(6, 40))
+    fresh().runs(size(3, 40))
 }
 
 #[track_caller]

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sampling::{is_whole_range, size};
+use sampling::{is_whole_range, sample, size};
 use synod_test::prelude::*;
 use tokio::time::{Instant, sleep};
 
@@ -29,17 +29,20 @@ fn unchecked_is_not_passed() {
 
 #[test]
 fn wrong_words_are_refused() {
-    for (words, error) in [
-        ("crahs", "did you mean `crash`"),
-        ("crash=n7", "n7"),
-        ("crash=leader", "does not know their leader"),
-        ("stop=n0", "no signals"),
-        ("surge", "cannot draw `surge`"),
-        ("loss=1%,2%", "several values"),
-        ("outage<1s", "invariants only"),
-        ("nodes=3", "`Test::nodes`"),
-        ("latncy=1ms", "latncy"),
-    ] {
+    for (words, error) in sample(
+        3,
+        [
+            ("crahs", "did you mean `crash`"),
+            ("crash=n7", "n7"),
+            ("crash=leader", "does not know their leader"),
+            ("stop=n0", "no signals"),
+            ("surge", "cannot draw `surge`"),
+            ("loss=1%,2%", "several values"),
+            ("outage<1s", "invariants only"),
+            ("nodes=3", "`Test::nodes`"),
+            ("latncy=1ms", "latncy"),
+        ],
+    ) {
         fails(records_one().faults(words), &[error]);
     }
 }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
-use sampling::size;
+use sampling::{is_whole_range, size};
 use synod_test::net::{TcpListener, TcpStream, ToSocketAddrs};
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -102,8 +102,10 @@ fn a_retry_that_counts_twice_is_not_linearizable() {
     };
     fails(test(failing(), true), &["`linearizability` is violated", "fits no order"]);
     test(passing(), false).run();
-    fails(test(failing(), true).without_interception(), &["`linearizability` is violated"]);
-    test(passing(), false).without_interception().run();
+    if is_whole_range() {
+        fails(test(failing(), true).without_interception(), &["`linearizability` is violated"]);
+        test(passing(), false).without_interception().run();
+    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::{alone, case, fails, folder, fresh, output, repeats, store};
 
 #[test]
 fn a_tokio_binary_passes_and_repeats() {
-    let lines = repeats(|| test_of(store()).runs(size(2, 10)));
+    let lines = repeats(|| test_of(store()).runs(size(1, 10)));
     for side in ["heads", "tails"] {
         assert!(lines.iter().any(|line| line.ends_with(side)));
     }
@@ -49,7 +49,7 @@ fn a_kill_loses_statics_but_not_unsynced_files() {
         test("static").shrink_for(Duration::ZERO),
         &["`linearizability` is violated", "kill {n0}"],
     );
-    fresh(test("no-sync")).runs(size(3, 20)).run();
+    fresh(test("no-sync")).set(size("requests=10", "")).runs(size(3, 20)).run();
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn a_program_that_loses_a_closure_is_restarted() {
         }
     };
     let test =
-        fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(size(4, 20));
+        fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(size(2, 20));
     let test = test.sometimes("it works", |lines: &[Line]| lines[0].text == "works");
     assert!(test.try_run().unwrap().restarts > 0);
 }
@@ -86,7 +86,9 @@ fn files_are_installed_once() {
 
 #[test]
 fn entropy_follows_the_seed() {
-    assert_eq!(BTreeSet::from_iter(repeats(|| alone(case("entropy")).runs(5))).len(), 5);
+    let runs = size(2, 5);
+    let lines = repeats(|| alone(case("entropy")).runs(runs));
+    assert_eq!(BTreeSet::from_iter(lines).len() as u64, runs);
 }
 
 #[test]
@@ -101,10 +103,10 @@ fn a_spinning_thread_lets_time_pass_but_a_computation_does_not() {
 fn an_end_without_a_fault_fails_with_the_output() {
     fails(alone(case("unknown")), &["n0 exited with status 1", "no such case"]);
     fails(alone(case("panic")), &["n0 panicked and exited with status 101", "    out of luck"]);
-    fails(alone(case("abort")), &["n0 died of SIGABRT"]);
     if !is_whole_range() {
         return;
     }
+    fails(alone(case("abort")), &["n0 died of SIGABRT"]);
     fails(alone(case("overflow")), &["n0 died of SIGSEGV"]);
     fails(alone(case("deadlock")), &["n0 is deadlocked"]);
 }

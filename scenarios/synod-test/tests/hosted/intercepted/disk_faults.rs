@@ -80,7 +80,7 @@ fn a_removal_can_overtake_a_rename() {
             .always("one", |seen: &[[bool; 2]]| seen != [[false; 2]])
     };
     fails(test(), &["`one` is violated", "/current"]);
-    test().set("tearing=prefix").run();
+    test().set("tearing=prefix").runs(size(4, 40)).run();
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_wipe_and_a_lying_disk_lose_what_was_synced() {
             .nodes(1, node)
             .faults(faults)
             .always("kept", |seen: &[bool]| seen != [false; 2])
-            .runs(8)
+            .runs(size(2, 8))
     };
     test("crash=n0 at=2s for=1ms").run();
     for faults in ["wipe=n0 at=2s for=1ms", "disk-lie=n0 at=0s for=3s crash=n0 at=2s for=1ms"] {

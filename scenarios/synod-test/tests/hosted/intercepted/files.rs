@@ -39,7 +39,7 @@ fn a_replaced_file_needs_its_own_sync_and_that_of_its_directory() {
     for wrong in sample(1, ["other", ".", "state/epoch"]) {
         fails(test(true, wrong), &["`epochs rise` is violated", "sync of the directory"]);
     }
-    test(true, "state").runs(size(6, 40)).run();
+    test(true, "state").runs(size(2, 40)).run();
 }
 
 #[test]
@@ -82,7 +82,9 @@ fn directories_reach_the_disk_in_any_order_and_a_handle_follows_its_own() {
         Ok(fs::write("two/file", "")?)
     };
     let test = fresh().unix_time(0).nodes(1, node).faults("crash=n0 at=2s for=1ms");
-    test.sometimes("only the later", |seen: &[[bool; 2]]| seen == [[false, true]]).run();
+    test.sometimes("only the later", |seen: &[[bool; 2]]| seen == [[false, true]])
+        .runs(size(8, 40))
+        .run();
 }
 
 #[test]
@@ -142,7 +144,7 @@ fn tree(path: &Path) -> String {
 #[test]
 fn any_operations_do_what_they_do_on_the_real_disk_and_leave_it_alone() {
     let operations = prop::collection::vec((0..11_u8, 0..PATHS.len(), 0..PATHS.len()), 25);
-    let count: usize = size(6, 40);
+    let count: usize = size(3, 40);
     let cases = prop::collection::vec(operations, count)
         .new_tree(&mut TestRunner::deterministic())
         .unwrap()

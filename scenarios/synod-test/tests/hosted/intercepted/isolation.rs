@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::{Instant, SystemTime};
 use std::{env, thread};
 
-use sampling::size;
+use sampling::{sample, size};
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -130,7 +130,7 @@ fn a_fatal_signal_names_its_node_and_seed() {
 
 #[test]
 fn a_panic_at_the_second_boot_is_shown_with_its_line() {
-    for nodes in [1, 2] {
+    for nodes in sample(1, [1, 2]) {
         let config = std::sync::OnceLock::new();
         let node = async move |_| {
             config.set(()).expect("set once");
@@ -177,7 +177,7 @@ fn two_processes_have_the_same_trace() {
         .nodes(1, super::sockets::echo)
         .clients(2, client)
         .always("printed", print)
-        .runs(size(2, 8))
+        .runs(size(1, 8))
         .run();
 }
 

@@ -2,7 +2,7 @@
 
 use std::io::ErrorKind;
 
-use sampling::sample;
+use sampling::{sample, size};
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -26,7 +26,7 @@ fn a_kill_closes_sockets_and_refuses_until_the_restart() {
     let is_right = |seen: &[Option<ErrorKind>]| {
         seen == [Some(ErrorKind::UnexpectedEof), Some(ErrorKind::ConnectionRefused), None]
     };
-    for faults in ["kill=n0 at=1s for=1s", "kill=n0 at=1s restart=n0 at=2s"] {
+    for faults in sample(1, ["kill=n0 at=1s for=1s", "kill=n0 at=1s restart=n0 at=2s"]) {
         fresh()
             .nodes(1, echo)
             .nodes(1, caller)
@@ -122,7 +122,7 @@ fn a_worker_may_exit_when_its_peer_is_silent() {
             .nodes(1, echo)
             .nodes(1, worker)
             .faults("partition")
-            .runs(8)
+            .runs(size(4, 8))
             .try_run()
             .unwrap()
             .restarts

@@ -3,6 +3,7 @@
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::Instant;
 
+use sampling::{is_whole_range, sample, size};
 use synod_test::prelude::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
@@ -115,7 +116,7 @@ fn datagrams_find_their_port_and_can_come_twice() {
             .clients(1, client)
             .always("once", |seen: &[u64]| seen.is_sorted_by(|a, b| a < b))
     };
-    test().faults("none").runs(4).run();
+    test().faults("none").runs(size(1, 4)).run();
     fails(test().faults("duplicate"), &["`once` is violated", "UDP 53"]);
 }
 
@@ -143,12 +144,15 @@ fn a_peer_on_loopback_has_that_address() {
 #[test]
 fn a_silent_peer_times_out_as_the_options_say() {
     let seconds = Duration::from_secs;
-    for (has_keepalive, user_timeout, writes, expected) in [
-        (true, None, false, 2 + 3),
-        (true, Some(7), false, 7),
-        (false, Some(3), true, 1 + 3),
-        (true, None, true, 1 + 924),
-    ] {
+    for (has_keepalive, user_timeout, writes, expected) in sample(
+        2,
+        [
+            (true, None, false, 2 + 3),
+            (true, Some(7), false, 7),
+            (false, Some(3), true, 1 + 3),
+            (true, None, true, 1 + 924),
+        ],
+    ) {
         let caller = async move |_| {
             let (mut stream, start) = (std::net::TcpStream::connect("n0:7")?, Instant::now());
             let socket = socket2::SockRef::from(&stream);
@@ -208,7 +212,9 @@ fn the_story_of_a_hang_ends_with_the_state_of_the_connections() {
         test(0).faults("crash=n0 at=1s for=1s"),
         &["n1  has a connection with n0", "n0 no longer has it"],
     );
-    fails(test(4 << 20).faults("none"), &["its send buffer is full", "bytes are unread"]);
+    if is_whole_range() {
+        fails(test(4 << 20).faults("none"), &["its send buffer is full", "bytes are unread"]);
+    }
 }
 
 #[test]

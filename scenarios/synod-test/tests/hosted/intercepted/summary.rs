@@ -84,6 +84,6 @@ fn the_last_operation_comes_after_the_last_fault() {
             .faults("crash")
             .eventually("serves", |seen: &[bool]| seen.last() != Some(&false))
     };
-    assert!(test().runs(size(3, 40)).try_run().unwrap().warnings.is_empty());
+    assert!(test().runs(size(2, 40)).try_run().unwrap().warnings.is_empty());
     fails(test().set("calm_phase=false").shrink_for(Duration::ZERO), &["`serves` is violated"]);
 }

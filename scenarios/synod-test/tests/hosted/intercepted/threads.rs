@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::thread;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use sampling::is_whole_range;
+use sampling::{is_whole_range, size};
 use synod_test::prelude::*;
 use tokio::task::spawn_blocking;
 
@@ -55,6 +55,7 @@ fn the_seed_orders_threads() {
         .faults("none")
         .sometimes("in order", |seen: &[i32]| seen == [1, 2])
         .sometimes("reversed", |seen: &[i32]| seen == [2, 1])
+        .runs(size(8, 40))
         .run();
 }
 
@@ -123,8 +124,6 @@ fn a_node_that_cannot_go_on_is_named() {
         let _guards = [lock.lock(), lock.lock()];
         Ok(())
     };
-    fails(second().nodes(1, deadlock), &["n1 is blocked"]);
-
     let spin = async |_| {
         // The clock is read only so that the thread can be stopped once the test has failed.
         loop {
@@ -134,7 +133,9 @@ fn a_node_that_cannot_go_on_is_named() {
             std::hint::black_box(Instant::now());
         }
     };
+    // Both take real time to be noticed.
     if is_whole_range() {
+        fails(second().nodes(1, deadlock), &["n1 is blocked"]);
         fails(
             second().nodes(1, spin).blocked_after(Duration::from_secs(1)),
             &["n1 is blocked or spins"],
@@ -193,7 +194,13 @@ fn nodes_can_write_under_a_lock_that_they_share() {
 #[test]
 fn a_service_with_workers_repeats_under_faults() {
     let client = async |_| Ok(tokio::net::TcpStream::connect("n0:7").await.map(drop)?);
-    fresh().workers(2).nodes(1, super::sockets::echo).clients(1, client).recovers().runs(16).run();
+    fresh()
+        .workers(2)
+        .nodes(1, super::sockets::echo)
+        .clients(1, client)
+        .recovers()
+        .runs(size(3, 16))
+        .run();
 }
 
 #[test]
@@ -221,5 +228,5 @@ fn an_answer_can_come_before_its_write_has_returned() {
             .always("asked first", |seen: &[i32]| seen.iter().sum::<i32>() >= 0)
     };
     fails(test().faults("pause"), &["`asked first` is violated", "stalls for"]);
-    test().faults("none").runs(4).run();
+    test().faults("none").runs(size(1, 4)).run();
 }

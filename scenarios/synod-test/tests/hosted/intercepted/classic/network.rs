@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io;
 use std::time::Duration;
 
-use sampling::size;
+use sampling::{is_whole_range, size};
 use socket2::{SockRef, TcpKeepalive};
 use synod_test::{Op, TaskResult, Test, record};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -54,6 +54,7 @@ fn truncated_answer() {
             }
             Ok(())
         };
+        let test = if is_whole_range() { test } else { test.faults("kill").set("requests=8") };
         test.nodes(1, async |_| serve(answer).await)
             .clients(2, client)
             .always("whole answer", all_true)
@@ -82,6 +83,7 @@ fn short_read() {
         };
         test.nodes(1, async |_| serve(answer).await)
             .clients(2, client)
+            .set(size("requests=6", ""))
             .always("whole frame", all_true)
     });
 }
@@ -115,6 +117,7 @@ fn short_write() {
             .always("all arrives", all_true)
             // Uploads are slow. The search for the bug sets its own runs.
             .runs(size(1, 40))
+            .set(size("requests=2", ""))
     });
 }
 
@@ -217,6 +220,9 @@ fn never_recovers() {
             File::open(".")?.sync_all()?;
             serve(echo).await
         };
-        test.nodes(1, server).clients(2, async |op| timeout(SECOND, ask(op)).await?).recovers()
+        test.nodes(1, server)
+            .clients(2, async |op| timeout(SECOND, ask(op)).await?)
+            .set(size("requests=6", ""))
+            .recovers()
     });
 }

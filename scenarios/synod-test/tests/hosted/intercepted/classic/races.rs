@@ -40,7 +40,7 @@ fn check_then_act() {
         };
         test.nodes(1, node).always("sold once", all_true)
     };
-    program(crate::unshrunk(), Buggy).runs(size(16, 256)).run();
+    program(crate::unshrunk(), Buggy).runs(size(4, 256)).run();
     program(crate::passing(), Fixed).run();
 }
 
