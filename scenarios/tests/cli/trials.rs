@@ -33,7 +33,7 @@ const NEW: &[&str] = &[
     "s-cut-min-replicas",
     "s-quick-restart-empty",
     "s-primary-mute",
-    "p-sync-standby-crash",
+    "p-only-standby-crash",
     "p-replication-cut",
     "p-sync-replication-cut",
     "p-short-pause",
