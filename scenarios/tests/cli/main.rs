@@ -65,11 +65,13 @@ mod presets;
 mod processes;
 #[cfg(target_os = "linux")]
 mod programs;
+mod provenance;
 mod providers;
 mod questions;
 mod readers;
 mod records;
 mod relations;
+mod repeating;
 mod replay;
 mod report;
 mod round_trip;

@@ -238,7 +238,7 @@ fn the_saved_test_notices_asynchronous_replication() {
     // A layout never overrides the file's number of copies.
     desk.put("k.properties", "min.insync.replicas=2\ndefault.replication.factor=2");
     desk.says("test k.toml", 3, "it has 3 copies, but the settings have 2");
-    desk.says(line, 2, "has 3 copies");
+    desk.says(&line.replace("k.toml", "other.toml"), 2, "has 3 copies");
     desk.says(
         "review k.properties failures=node rto<60s seeds=1 --no-figures",
         12,

@@ -1,0 +1,78 @@
+//! A command can be run again: its folder then describes the last sweep, and a printed command does not fail.
+
+use crate::driver::Desk;
+use crate::trials::rows;
+
+const DRAWN: [&str; 3] = ["report.html", "points.csv", "figures/fig-verdicts.svg"];
+
+fn has(desk: &Desk, file: &str) -> bool {
+    desk.path("results/latest").join(file).exists()
+}
+
+#[test]
+fn a_folder_describes_one_sweep() {
+    let desk = Desk::with_vote("one-sweep").verbatim();
+    desk.says("vote.toml --seeds 0..6", 0, "report.html");
+    desk.put("results/latest/figures/notes.txt", "the user's");
+
+    // The same sweep outdates nothing.
+    desk.says("vote.toml --seeds 0..6 --no-figures", 0, "PASS");
+    assert!(DRAWN.iter().all(|file| has(&desk, file)));
+
+    desk.says("vote.toml --seeds 0..3 --no-figures", 0, "PASS");
+    assert_eq!(rows(&desk.text("results/latest/runs.csv")).len(), 3);
+    assert!(DRAWN.iter().all(|file| !has(&desk, file)));
+    assert!(!has(&desk, "figures/narrow/fig-verdicts.svg") && has(&desk, "figures/notes.txt"));
+
+    // No run is lost.
+    desk.says("vote.toml --seeds 0..6 --no-figures", 0, "6 of 6 runs were already stored");
+}
+
+#[test]
+fn other_limits_outdate_the_page() {
+    let desk = Desk::with_vote("other-limits");
+    desk.says("vote.toml --seeds 0..3", 0, "PASS");
+    desk.put("results/latest/report.html", "PASS");
+    desk.says("vote.toml --seeds 0..3 latency<1ms", 12, "FAIL");
+    assert_eq!(std::fs::read_dir(desk.path("results/vote")).unwrap().count(), 1);
+    assert!(!has(&desk, "report.html"));
+}
+
+#[test]
+fn a_shard_of_other_seeds_leaves_no_table() {
+    let desk = Desk::with_vote("other-shard");
+    desk.says("vote.toml --seeds 0..4", 0, "PASS");
+    desk.says("vote.toml --seeds 0..4 --shard 0/2", 0, "shard");
+    assert!(has(&desk, "runs.csv"));
+
+    desk.says("vote.toml --seeds 0..8 --shard 0/2", 0, "shard");
+    for entry in std::fs::read_dir(desk.path("results/latest")).unwrap() {
+        let path = entry.unwrap().path();
+        assert!(path.extension().is_none_or(|ending| ending != "csv"), "{}", path.display());
+    }
+}
+
+#[test]
+fn the_command_on_the_page_of_a_review_saves_nothing() {
+    const REVIEW: &str = "review raft-kv layouts=east:3 failures=node seeds=1";
+    let desk = Desk::new("review-saves-once").verbatim();
+    desk.says(&format!("{REVIEW} --save r.toml"), 0, "saved");
+    let page = desk.text("results/review/report.html");
+    assert!(page.contains(REVIEW) && !page.contains("--save"));
+
+    // A name that is taken stops the review before its runs.
+    let said = desk.says(&format!("{REVIEW} --save r.toml"), 2, "r.toml exists");
+    assert_eq!(said.out, "");
+}
+
+#[test]
+fn a_cheaper_command_saves_nothing() {
+    let desk = Desk::new("cheaper-saves-once");
+    for (save, file) in [("--save a.toml", "a.toml"), ("--save=b.toml", "b.toml")] {
+        let said =
+            desk.says(&format!("voting --seeds 0..100000000 --dry-run {save}"), 0, "cheaper:");
+        let text = said.out + &said.err;
+        let (_, cheaper) = text.split_once("cheaper:").unwrap();
+        assert!(!cheaper.lines().next().unwrap().contains(file), "{text}");
+    }
+}
