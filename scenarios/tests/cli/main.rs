@@ -23,6 +23,7 @@ mod codec;
 mod compare;
 mod conclusions;
 mod corrected;
+mod counts;
 mod diagnostics;
 mod driver;
 mod durable;
