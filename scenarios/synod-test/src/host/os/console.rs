@@ -2,74 +2,96 @@
 
 use std::collections::VecDeque;
 
+use super::panic_lines::{self, Sign};
+
 /// A longer line is cut into several.
 const LONGEST_LINE: usize = 1 << 16;
 
-/// How much of the output a failure quotes.
+/// How much of the output a failure quotes. After an error of Node.js come its stack and its fields.
 const QUOTED_LINES: usize = 12;
+const QUOTED_LINES_OF_EXCEPTION: usize = 24;
 const QUOTED_WIDTH: usize = 400;
+
+/// The standard output, or the standard error.
+#[derive(Default)]
+struct Stream {
+    unfinished: Vec<u8>,
+    /// Whether that line has begun with a write. A logger writes a traceback together with its own message.
+    begins_write: bool,
+    follows_heading: bool,
+}
 
 #[derive(Default)]
 pub(super) struct Console {
-    /// The unfinished line of the standard output, and that of the standard error.
-    unfinished: [Vec<u8>; 2],
+    streams: [Stream; 2],
     last: VecDeque<String>,
-    /// The first lines of the latest panic. A dump of all stacks may follow them.
-    panic: Vec<String>,
-}
-
-/// Whether a line begins a panic of Go or of Rust.
-pub(super) fn is_panic(line: &str) -> bool {
-    line.starts_with("panic: ")
-        || line.starts_with("fatal error: ")
-        || line.starts_with("thread '") && line.contains(" panicked at ")
+    /// The latest panic, and its first lines. A dump of all stacks may follow them.
+    panic: Option<(Sign, Vec<String>)>,
+    /// The line by which the first was recognised.
+    pub(super) first_panic: Option<String>,
 }
 
 impl Console {
     /// Returns the lines that are now complete.
     pub(super) fn write(&mut self, stream: usize, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
+        self.streams[stream].begins_write |= self.streams[stream].unfinished.is_empty();
         for &byte in bytes {
-            if byte == b'\n' || self.unfinished[stream].len() == LONGEST_LINE {
+            if byte == b'\n' || self.streams[stream].unfinished.len() == LONGEST_LINE {
                 lines.extend(self.end_line(stream));
             }
             if byte != b'\n' {
-                self.unfinished[stream].push(byte);
+                self.streams[stream].unfinished.push(byte);
             }
         }
         lines
     }
 
     fn end_line(&mut self, stream: usize) -> Option<String> {
-        let line = plain(&String::from_utf8_lossy(&std::mem::take(&mut self.unfinished[stream])));
+        let ended = std::mem::take(&mut self.streams[stream]);
+        let line = plain(&String::from_utf8_lossy(&ended.unfinished));
         if line.is_empty() {
             return None;
         }
+        self.streams[stream].follows_heading =
+            ended.begins_write && panic_lines::begins_traceback(&line);
 
         let quote = String::from_iter(line.chars().take(QUOTED_WIDTH));
-        if is_panic(&line) {
-            self.panic = vec![quote.clone()];
-        } else if (1..QUOTED_LINES).contains(&self.panic.len()) {
-            self.panic.push(quote.clone());
+        match (panic_lines::sign(&line, ended.follows_heading), &mut self.panic) {
+            // Other threads may fail while the process goes down.
+            (Some(sign), earlier) if !sign.statuses.is_empty() || earlier.is_none() => {
+                self.first_panic.get_or_insert_with(|| quote.trim().to_owned());
+                *earlier = Some((sign, vec![quote.clone()]));
+            }
+            (_, Some((_, lines))) if lines.len() < QUOTED_LINES => lines.push(quote.clone()),
+            _ => {}
         }
-        if self.last.len() == QUOTED_LINES {
+
+        if self.last.len() == QUOTED_LINES_OF_EXCEPTION {
             self.last.pop_front();
         }
         self.last.push_back(quote);
         Some(line)
     }
 
-    pub(super) const fn has_panic(&self) -> bool {
-        !self.panic.is_empty()
+    /// Whether an exit with this status is the end of a panic.
+    pub(super) fn is_of_panic(&self, status: u8) -> bool {
+        self.panic.as_ref().is_some_and(|(sign, _)| sign.statuses.contains(&status))
     }
 
     /// The lines that follow the sentence of a failure.
     pub(super) fn quote(&self, of_panic: bool) -> String {
-        let lines = if of_panic { self.panic.clone() } else { self.last.clone().into() };
+        let last = |count: usize| {
+            Vec::from_iter(self.last.range(self.last.len().saturating_sub(count)..).cloned())
+        };
+        let (title, lines) = match self.panic.as_ref().filter(|_| of_panic) {
+            Some((sign, lines)) if sign.is_first_line => ("Its output", lines.clone()),
+            Some(_) => ("Its last output", last(QUOTED_LINES_OF_EXCEPTION)),
+            None => ("Its last output", last(QUOTED_LINES)),
+        };
         if lines.is_empty() {
             return String::new();
         }
-        let title = if of_panic { "Its output" } else { "Its last output" };
         format!("\n{title}:\n    {}", lines.join("\n    "))
     }
 }
@@ -93,6 +115,32 @@ mod tests {
     use proptest::test_runner::RngSeed;
 
     use super::Console;
+
+    fn ends_in_panic(writes: &[&str], status: u8) -> bool {
+        let mut console = Console::default();
+        for text in writes {
+            console.write(1, text.as_bytes());
+        }
+        console.is_of_panic(status)
+    }
+
+    #[test]
+    fn uncaught_exceptions_are_told_from_logged_ones() {
+        let [heading, script] =
+            ["Traceback (most recent call last):\n", "  File \"a.py\", line 3, in <module>\n"];
+        assert!(ends_in_panic(&[heading, script, "OSError\n"], 1));
+        assert!(!ends_in_panic(&[heading, script, "OSError\n"], 3));
+        assert!(!ends_in_panic(&[heading, "  File \"a.py\", line 3, in main\n", script], 1));
+        assert!(!ends_in_panic(&[&format!("ERROR:root:giving up\n{heading}{script}")], 1));
+
+        assert!(ends_in_panic(&["Error: read ECONNRESET\n\nNode.js v20.20.2\n"], 1));
+        assert!(!ends_in_panic(&["Node.js version 20 is needed\n"], 1));
+
+        let [main, other] = ["main", "pool-1"]
+            .map(|thread| format!("Exception in thread \"{thread}\" java.io.IOException\n"));
+        assert!(ends_in_panic(&[&main, &other], 1));
+        assert!(!ends_in_panic(&[&other], 1));
+    }
 
     proptest! {
         #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]

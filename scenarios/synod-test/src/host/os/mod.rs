@@ -21,6 +21,7 @@ mod paths;
 mod files;
 mod locks;
 mod refusal;
+mod panic_lines;
 mod console;
 mod program;
 #[cfg(target_arch = "x86_64")]

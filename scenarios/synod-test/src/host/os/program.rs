@@ -9,16 +9,13 @@ use synod_libc::Error::Errno;
 use synod_libc::libc::*;
 use synod_libc::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 
-use super::console::{Console, is_panic};
+use super::console::Console;
 use super::futex::Futexes;
 use super::paths::Entry;
 use super::threads::Thread;
 use crate::host::lock;
 use crate::host::supervisor::Cause;
 use crate::{Line, record};
-
-/// The exit statuses after a panic of Go and of Rust.
-const PANIC_STATUSES: [u8; 2] = [2, 101];
 
 #[derive(Default)]
 pub(super) struct Own {
@@ -40,15 +37,13 @@ impl Thread {
 
     pub(super) fn print(&self, stream: usize, bytes: &[u8]) {
         let node = self.machine().lock().id.index();
-        for text in lock(&self.program().console).write(stream, bytes) {
-            if is_panic(&text) {
-                self.machine()
-                    .system()
-                    .seen()
-                    .first_printed_panic
-                    .get_or_insert_with(|| format!("n{node}: {text}"));
-            }
+        let mut console = lock(&self.program().console);
+        for text in console.write(stream, bytes) {
             record(Line { node, text });
+        }
+        if let Some(line) = &console.first_panic {
+            let first = &mut self.machine().system().seen().first_printed_panic;
+            first.get_or_insert_with(|| format!("n{node}: {line}"));
         }
     }
 
@@ -60,7 +55,7 @@ impl Thread {
         let console = lock(&self.program().console);
         let quote = match cause {
             Cause::Success => String::new(),
-            _ => console.quote(cause == Cause::Panic && console.has_panic()),
+            _ => console.quote(cause == Cause::Panic),
         };
         self.machine().end(cause, format!("{sentence}{quote}"));
         self.process.scheduler.is_halted.store(true, Relaxed);
@@ -89,10 +84,10 @@ impl Programs for Thread {
 
     fn terminate(&self, ending: Ending) {
         self.stop_if_given_up();
-        let has_panic = lock(&self.program().console).has_panic();
+        let is_of_panic = |status| lock(&self.program().console).is_of_panic(status);
         match ending {
             Ending::Exit(0) => self.halt(Cause::Success, "exited with status 0"),
-            Ending::Exit(status) if has_panic && PANIC_STATUSES.contains(&status) => {
+            Ending::Exit(status) if is_of_panic(status) => {
                 self.halt(Cause::Panic, &format!("panicked and exited with status {status}"));
             }
             Ending::Exit(status) => {
