@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::host::invariant::{Invariant, Mode};
+use crate::host::read_back::{self, Reader};
 use crate::host::{self, Hosted, Node, Op, System, TaskResult, linearizable, logs};
 use crate::program::Program;
 use crate::test::Test;
@@ -137,6 +138,8 @@ impl Test {
 
     /// The [calls](crate::call) with operations of type `O` must be linearizable. `apply` is the sequential model: it
     /// changes the state, and returns the right result.
+    ///
+    /// The test also fails if no call of the whole search observes a write that has succeeded.
     pub fn linearizable<S, O, R>(
         self,
         initial: S,
@@ -147,11 +150,42 @@ impl Test {
         O: Clone + Debug + Send + 'static,
         R: Clone + Debug + PartialEq + Send + 'static,
     {
-        self.check(linearizable::invariant(initial, apply))
+        self.linearizable_by_key(|_| (), initial, apply)
     }
 
-    /// Each client must succeed again after the last fault. That finds a server which never comes back, and a client
-    /// which waits for ever.
+    /// The same for a store whose keys are independent. `initial` and `apply` are the model of one key, and `key` gives that
+    /// of an operation. Each key is checked alone, which is much quicker than a model of the whole store.
+    pub fn linearizable_by_key<K, S, O, R>(
+        self,
+        key: impl Fn(&O) -> K + Send + Sync + 'static,
+        initial: S,
+        apply: impl Fn(&mut S, &O) -> R + Send + Sync + 'static,
+    ) -> Self
+    where
+        K: Clone + Ord + Send + 'static,
+        S: Clone + Eq + Hash + Send + Sync + 'static,
+        O: Clone + Debug + Send + 'static,
+        R: Clone + Debug + PartialEq + Send + 'static,
+    {
+        self.check(linearizable::invariant(key, initial, apply))
+    }
+
+    /// Each [record](crate::record) of type `W` is an acknowledged write, and each node must have it after the last fault.
+    ///
+    /// The first client calls `read` with the number of a node, and with the writes that it has not found there yet. `read`
+    /// returns those that the node has; others in its result are ignored. It is called again while it fails or misses some,
+    /// for at least ten times the [timescale](Self::timescale). So no later write may replace an earlier one.
+    pub fn no_lost_writes<W: Clone + Debug + Ord + Send + Sync + 'static>(
+        mut self,
+        read: impl AsyncFn(usize, Vec<W>) -> TaskResult<Vec<W>> + Send + Sync + 'static,
+    ) -> Self {
+        let earlier = self.system().reader.replace(Reader::new(read));
+        assert!(earlier.is_none(), "a test has one `no_lost_writes`; use an enum for its writes");
+        self.check(read_back::invariant::<W>())
+    }
+
+    /// After the last fault, each client must succeed again, and each node must run and serve the clients that ask it.
+    /// That finds a server which never comes back, and a client which waits for ever.
     ///
     /// Clients make operations in that calm phase until one returns `Ok`, for at least ten times the
     /// [timescale](Self::timescale). Without this method, a client that never succeeds is only a warning.

@@ -69,7 +69,7 @@ mod search;
 #[cfg(feature = "tokio")]
 pub use host::{Op, TaskResult};
 #[cfg(feature = "tokio")]
-pub use node::{call, me, random, record, recv, send, wall_clock};
+pub use node::{call, call_with, me, random, record, recv, send, wall_clock};
 /// The problems that a [`Protocol`](sim_core::protocol::Protocol) can solve.
 pub use problems::problem;
 #[cfg(feature = "tokio")]

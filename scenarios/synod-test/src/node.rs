@@ -36,12 +36,37 @@ where
     O: Debug + Send + Sync + 'static,
     R: Clone + Debug + Send + Sync + 'static,
 {
+    call_with(operation, result, |_| false).await
+}
+
+/// The same as [`call`], for a client that knows of some errors that the call had no effect, as after a refused
+/// connection. Such a call is left out of the history. That makes the check quicker, and fails it if the effect shows.
+///
+/// # Errors
+/// That of `result`.
+pub async fn call_with<O, R, E>(
+    operation: O,
+    result: impl Future<Output = Result<R, E>>,
+    had_no_effect: impl FnOnce(&E) -> bool,
+) -> Result<R, E>
+where
+    O: Debug + Send + Sync + 'static,
+    R: Clone + Debug + Send + Sync + 'static,
+{
     let (machine, operation) = (Machine::current(), Value::of(operation));
     machine.lock().outputs.push(Output::Note(Note::Call(operation.clone())));
-    let result = result.await?;
-    let note = Note::Return(operation, Value::of(result.clone()));
+
+    let result = result.await;
+    let note = match &result {
+        Ok(value) => {
+            machine.system().seen().returned.insert(std::any::type_name::<O>());
+            Note::Return(operation, Value::of(value.clone()))
+        }
+        Err(error) if had_no_effect(error) => Note::NoEffect(operation),
+        Err(_) => return result,
+    };
     machine.lock().outputs.push(Output::Note(note));
-    Ok(result)
+    result
 }
 
 /// Sends a message to the node or client with this number. It may be lost, duplicated or overtaken.

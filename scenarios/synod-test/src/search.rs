@@ -89,7 +89,7 @@ pub(crate) fn search(
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
     // A test that sets the number of its operations may count on it.
     let is_count = |word: &String| word.trim_start_matches("workload.").starts_with("requests=");
-    if task.settings.iter().any(is_count) && !system.must_recover {
+    if task.settings.iter().any(is_count) && !system.must_recover && system.reader.is_none() {
         task.settings.insert(0, "calm_phase=false".to_owned());
     }
     task.after_run = host::evidence::add_run;
@@ -101,7 +101,7 @@ pub(crate) fn search(
     let found = testing::search(&task)?;
     let first_failure = system.seen().first_failure.clone();
     if let Some(failure) = first_failure.filter(|_| found.is_first_run_special) {
-        let (causes, notes) = (causes(&system, SECOND_BOOT), system.notes());
+        let (causes, notes) = (causes(&system, SECOND_BOOT), system.notes_of_failure());
         return Err(format!(
             "{failure}\n\nThis did not happen in each run of the same seed. {causes}{notes}"
         ));
@@ -126,17 +126,20 @@ pub(crate) fn search(
         style.causes += &format!("\nAlso, {UNSEEDED}");
     }
     logs::enable();
-    let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes())?;
+    let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes_of_failure())?;
+    passed.warnings.extend(system.warnings());
     system.seen().evidence.complete(&mut passed, &found, &system);
     if let Some(line) = system.seen().first_printed_panic.as_ref() {
         passed.warnings.push(format!("a program printed a panic ({line}). An invariant over `&[Line]` makes that a failure with a story"));
     }
     match system.unchecked() {
         Some(reason) if passed.runs > 0 => {
-            Err(format!("in {} runs, {reason}{}", passed.runs, system.notes()))
+            Err(format!("in {} runs, {reason}{}", passed.runs, system.notes_of_failure()))
         }
         _ => {
-            system.notes().lines().skip(1).for_each(|note| println!("{note}"));
+            for note in system.notes() {
+                println!("note: {note}");
+            }
             if let Some(first) = &system.seen().first_restart {
                 println!("note: the first restart after an injected error: {first}");
             }

@@ -48,7 +48,8 @@ pub struct Passed {
     pub hung: u64,
     /// How often a node ended after an injected error, and was started again.
     pub restarts: u64,
-    /// Why the pass shows less than it seems to: a named fault had no effect, or a service did not recover.
+    /// Why the pass shows less than it seems to, such as undecided runs or a named fault without an effect.
+    /// [`Test::run`] prints them even under a plain `cargo test`.
     pub warnings: Vec<String>,
     /// The rest of the summary of a test of closures.
     pub(crate) evidence: String,
@@ -194,19 +195,26 @@ impl Test {
 /// The result of a search.
 pub(crate) fn conclude(found: &Found, style: &story::Style<'_>) -> Result<Passed, String> {
     let Found { runs, undecided, replayed, .. } = *found;
-    found.notes.iter().for_each(|note| println!("{note}"));
     if let Some(text) = story::failure(found, style) {
+        found.notes.iter().for_each(|note| println!("{note}"));
         return Err(text);
     }
-    if undecided * 2 > runs {
-        return Err(format!(
-            "{undecided} of {runs} runs were undecided: they had too many events or too many open calls. Shorten them, as with .set(\"requests=10\")"
+
+    let mut warnings = found.notes.clone();
+    if undecided > 0 {
+        warnings.push(format!(
+            "{undecided} of {runs} runs were undecided: they had too many events or too many open calls. Shorten them, as with \
+             .set(\"requests=10\"), or use `linearizable_by_key` and `call_with`"
         ));
+    }
+    if undecided * 2 > runs {
+        return Err(warnings.pop().expect("it was just added"));
     }
     Ok(Passed {
         runs,
         undecided,
         replayed,
+        warnings,
         simulated: Duration::from_nanos(found.simulated.as_nanos()),
         ..Passed::default()
     })

@@ -59,6 +59,10 @@ impl Default for Config {
 }
 
 impl Config {
+    pub(super) const fn has_calm_phase(&self) -> bool {
+        self.calm_phase && !self.is_of_old_case()
+    }
+
     /// Whether it is that of a case which 0.1.7 or an earlier release has saved; every test now sets `tearing`.
     ///
     /// Such a case aims its faults at the disk events and the messages of that release, and would miss among more of

@@ -43,8 +43,32 @@ pub(super) struct Counts {
 pub(crate) struct Evidence {
     pub(super) counts: Counts,
     injected: BTreeMap<Injected, u64>,
-    unrecovered_runs: u64,
-    first_unrecovered: Option<String>,
+    /// The runs in which a client gave up its calm phase, a node may not have served, or a duty was open at the end.
+    unrecovered: Occurrences,
+    doubted: Occurrences,
+    unsettled: Occurrences,
+}
+
+/// In how many runs something happened, and the first of them in words.
+#[derive(Default)]
+struct Occurrences {
+    runs: u64,
+    first: Option<String>,
+}
+
+impl Occurrences {
+    fn add(&mut self, text: Option<String>) {
+        self.runs += u64::from(text.is_some());
+        self.first = self.first.take().or(text);
+    }
+
+    fn warning(&self, all_runs: u64, what: &str, advice: &str) -> Option<String> {
+        let first = self.first.as_ref()?;
+        Some(format!(
+            "in {} of {all_runs} runs, {what}; in the first, {first}. {advice}",
+            self.runs
+        ))
+    }
 }
 
 /// Adds the run that has just ended.
@@ -61,13 +85,40 @@ pub(crate) fn add_run() {
     for error in run.injected {
         *evidence.injected.entry(error).or_default() += 1;
     }
-    if let Some(trouble) = run.unrecovered {
-        evidence.unrecovered_runs += 1;
-        evidence.first_unrecovered.get_or_insert(trouble);
-    }
+
+    let mut doubts = run.members.doubts(&system).into_iter();
+    evidence.doubted.add(doubts.find(|(node, _)| run.sound.contains(*node)).map(|it| it.1));
+    evidence.unrecovered.add(run.unrecovered);
+    evidence.unsettled.add(run.open_duties.into_values().flatten().next());
 }
 
 impl Evidence {
+    fn warnings(&self, runs: u64, system: &System) -> Vec<String> {
+        let calm = system.timescale() * LONGEST_CALM;
+        let Counts { succeeded, failed, hung, .. } = self.counts;
+        let all = succeeded + failed + hung;
+
+        let warnings = [
+            self.unrecovered.warning(
+                runs,
+                &format!("a client had no success within {calm} after the last fault"),
+                "Add .recovers() to make that a failure with a story",
+            ),
+            self.doubted.warning(
+                runs,
+                "a node did not serve after the last fault",
+                "That is right for a follower or a standby. Otherwise let each client keep to one node, so that `recovers` fails",
+            ),
+            self.unsettled.warning(
+                runs,
+                "the run ended before a check was decided",
+                "Make the runs longer, as with .set(\"duration=5m\")",
+            ),
+            (succeeded * 2 < all).then(|| format!("only {succeeded} of {all} operations succeeded")),
+        ];
+        warnings.into_iter().flatten().collect()
+    }
+
     pub(crate) fn complete(&self, passed: &mut Passed, found: &Found, system: &System) {
         let Counts { succeeded, failed, hung, restarts, recovered } = self.counts;
         (passed.succeeded, passed.failed, passed.hung, passed.restarts) =
@@ -90,13 +141,7 @@ impl Evidence {
                 passed.runs
             ));
         }
-        if let Some(trouble) = &self.first_unrecovered {
-            passed.warnings.push(format!(
-                "in {} of {} runs, a client had no success within {} after the last fault; in the first, {trouble}. \
-                 Add .recovers() to make that a failure with a story",
-                self.unrecovered_runs, passed.runs, system.timescale() * LONGEST_CALM
-            ));
-        }
+        passed.warnings.extend(self.warnings(passed.runs, system));
 
         let has_clients = !system.clients.is_empty();
         if has_clients {
@@ -108,7 +153,7 @@ impl Evidence {
             list(reached, found),
             list(untried, found)
         );
-        if has_clients && recovered + self.unrecovered_runs == 0 {
+        if has_clients && recovered + self.unrecovered.runs == 0 {
             passed.evidence += "; no calm phase";
         }
         if let Some(time) = system.start_up {

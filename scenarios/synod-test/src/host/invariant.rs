@@ -1,23 +1,20 @@
 //! Closures over the records of a run, as checkers.
 
 use std::any::type_name;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use sim_core::checker::{Checker, Class, Property, Witness};
 use sim_core::history::{Entry, Event};
-use sim_core::id::NodeId;
 use sim_core::obligations::Obligations;
 use sim_core::time::Time;
 
 use super::problem::Note;
+use super::system::Seen;
 
 /// The property that no task panics, and no node returns an error.
 pub(super) const NO_PANIC: &str = "no panic";
-/// The property that each client succeeds again after the last fault.
-pub(super) const RECOVERY: &str = "recovery";
 /// The records that a witness quotes.
 const QUOTED: usize = 8;
 
@@ -27,9 +24,11 @@ pub(crate) enum Mode {
     Eventually,
     Sometimes,
     Linearizable,
+    ReadBack,
 }
 
 type Check = Box<dyn Checker<u32, Note>>;
+pub(super) type Predicate = Box<dyn Fn(&Note) -> bool + Send + Sync>;
 
 pub(crate) struct Invariant {
     pub(super) name: &'static str,
@@ -39,6 +38,8 @@ pub(crate) struct Invariant {
     /// Makes the checker of a run, which sets the flag once it has had something to check; for `sometimes`, once it holds.
     pub(super) checker: Box<dyn Fn(Arc<AtomicBool>) -> Check + Send + Sync>,
     pub(super) is_reached: Arc<AtomicBool>,
+    /// Whether a note says that a write has succeeded, if this invariant knows of writes.
+    pub(super) is_acknowledgement: Option<Predicate>,
 }
 
 impl Invariant {
@@ -63,22 +64,36 @@ impl Invariant {
             subject: type_name::<T>(),
             checker: Box::new(checker),
             is_reached: Arc::default(),
+            is_acknowledgement: None,
         }
     }
 
     pub(super) fn property(&self) -> Property<u32, Note> {
-        let class = if self.mode == Mode::Eventually { Class::Liveness } else { Class::Safety };
+        let class = match self.mode {
+            Mode::Eventually | Mode::ReadBack => Class::Liveness,
+            Mode::Always | Mode::Sometimes | Mode::Linearizable => Class::Safety,
+        };
         Property { name: self.name, class, checker: (self.checker)(Arc::clone(&self.is_reached)) }
     }
 
-    /// Why it has not passed, after a search with records of these types.
-    pub(super) fn unchecked(&self, recorded: &BTreeSet<&str>) -> Option<String> {
-        let Self { name, subject, .. } = self;
+    /// Why it has not passed, after a search that has seen this.
+    pub(super) fn unchecked(&self, seen: &Seen) -> Option<String> {
+        let (Self { name, subject, .. }, recorded) = (self, &seen.recorded);
         match self.mode {
             _ if self.is_reached.load(Relaxed) => None,
-            Mode::Linearizable => {
+            Mode::Linearizable if !seen.returned.contains(subject) => {
                 Some(format!("`{name}` was never checked: no `call` of a `{subject}` returned"))
             }
+            Mode::Linearizable => Some(format!(
+                "`{name}` was never checked: no call observed a write that had succeeded{}",
+                match &seen.first_error {
+                    Some(error) => format!("; the first error of an operation: {error}"),
+                    None => ". Let the clients read what they write, or raise `runs`".to_owned(),
+                }
+            )),
+            Mode::ReadBack if recorded.contains(subject) => Some(format!(
+                "`{name}` was never checked: it needs clients, and a calm phase after the last fault"
+            )),
             _ if recorded.contains(subject) => Some(format!("`{name}` never happened")),
             _ => Some(format!(
                 "`{name}` was never checked: no `{subject}` was recorded; the recorded types are {recorded:?}"
@@ -159,43 +174,4 @@ impl Checker<u32, Note> for NoPanic {
 
 pub(super) fn no_panic() -> Property<u32, Note> {
     Property { name: NO_PANIC, class: Class::Safety, checker: Box::new(NoPanic) }
-}
-
-/// Keeps a run going while some client is in its calm phase.
-struct Recovery {
-    is_required: bool,
-    troubles: BTreeMap<NodeId, String>,
-}
-
-impl Checker<u32, Note> for Recovery {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
-        match note(entry)? {
-            Note::Calm(Some(trouble)) => _ = self.troubles.insert(entry.node, trouble.0.clone()),
-            Note::Calm(None) => _ = self.troubles.remove(&entry.node),
-            _ => {}
-        }
-        None
-    }
-
-    fn report(&self, obligations: &mut Obligations<'_>) -> bool {
-        // What is missing only since now is never overdue.
-        let since = if self.is_required { Time::ZERO } else { obligations.now() };
-        match self.troubles.values().next() {
-            Some(trouble) => {
-                obligations.missing(since, || format!("long after the last fault, {trouble}"));
-            }
-            None => obligations.fulfilled(1),
-        }
-        true
-    }
-}
-
-pub(super) fn recovery(is_required: bool) -> Property<u32, Note> {
-    let checker = Box::new(Recovery { is_required, troubles: BTreeMap::new() });
-    // An invariant of a test without `recovers` may have that name.
-    Property {
-        name: if is_required { RECOVERY } else { "calm phase" },
-        class: Class::Liveness,
-        checker,
-    }
 }

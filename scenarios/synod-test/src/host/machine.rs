@@ -54,6 +54,22 @@ impl fmt::Debug for Packet {
     }
 }
 
+impl Packet {
+    /// Whether it has something that a program has sent.
+    pub(super) fn has_data(&self) -> bool {
+        match self {
+            Self::Segment(segment) => segment.payload() > 0,
+            Self::Message(_) | Self::Datagram(_) => true,
+            Self::Unreachable(_) | Self::Wake => false,
+        }
+    }
+
+    /// Whether it opens a connection.
+    pub(super) const fn is_dial(&self) -> bool {
+        matches!(self, Self::Segment(segment) if segment.is_syn())
+    }
+}
+
 impl Message for Packet {
     fn bytes(&self) -> u32 {
         64 + match self {
@@ -70,6 +86,8 @@ pub(crate) enum Output {
     Log(String),
     /// The oldest operation of a client has ended.
     Ended(Result<(), String>),
+    /// The first client has looked for writes at this node, and says of each whether it is there.
+    ReadBack(NodeId, Result<Vec<bool>, String>),
 }
 
 #[derive(Default)]

@@ -1,16 +1,18 @@
 //! The operations of a client: those that the search asks for, and those of the calm phase.
 //!
 //! The search may put all its operations before the last fault, and shrinking removes most. So once the faults have ended,
-//! each client makes operations of its own until one succeeds.
+//! each client makes operations of its own until one succeeds, and for as long as some node is suspected of not serving.
 
 use std::collections::VecDeque;
 
 use sim_core::digest::Digest;
-use sim_core::id::OpId;
+use sim_core::id::{NodeId, OpId};
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
-use super::Uncompared;
+use super::duties::Duty;
+use super::machine::Packet;
+use super::members::Contacts;
 use super::problem::{Note, Op};
 use super::protocol::{Hosted, Timer};
 use super::system::System;
@@ -32,7 +34,9 @@ pub(super) struct Operations {
     /// When the calm phase began, while it lasts.
     calm_since: Option<Time>,
     calm_made: u64,
+    is_calm_timer_set: bool,
     last_error: String,
+    contacts: Contacts,
 }
 
 impl Operations {
@@ -43,7 +47,7 @@ impl Operations {
         ctx: &mut Context<'_, Hosted>,
     ) -> Op {
         if self.queue.is_empty() {
-            self.began = ctx.elapsed();
+            (self.began, self.contacts) = (ctx.elapsed(), Contacts::default());
         }
         if self.queue.iter().all(Option::is_none) {
             wait_for_client(ctx);
@@ -62,16 +66,23 @@ impl Operations {
         }
         wait_for_client(ctx);
 
+        let began = std::mem::replace(&mut self.began, ctx.elapsed());
+        let (contacts, error) = (std::mem::take(&mut self.contacts), result.as_ref().err());
+        let times = [began, ctx.elapsed()];
+        system.run().members.note_operation(times, &contacts, error.map(String::as_str));
+        if review_members(ctx) {
+            self.set_calm_timer(Duration::ZERO, ctx);
+        }
+
         let counts = &mut system.run().counts;
         counts.hung -= u64::from(std::mem::take(&mut self.is_hung));
-        let began = std::mem::replace(&mut self.began, ctx.elapsed());
         match result {
             Ok(()) => {
                 counts.succeeded += 1;
                 // A success right after a fault says little: the timeouts that the fault has started are still to come.
                 if self.calm_since.take_if(|since| began >= *since + system.timescale()).is_some() {
                     counts.recovered += 1;
-                    ctx.indicate(Note::Calm(None));
+                    Duty::Succeed.fulfil(ctx.me(), ctx);
                 }
             }
             Err(error) => {
@@ -79,6 +90,20 @@ impl Operations {
                 system.seen().first_error.get_or_insert_with(|| error.clone());
                 self.last_error = error;
             }
+        }
+    }
+
+    pub(super) fn note_sent(&mut self, node: NodeId, packet: &Packet) {
+        if packet.has_data() || packet.is_dial() {
+            self.contacts.asked.insert(node);
+            self.contacts.dialled.extend(matches!(packet, Packet::Segment(_)).then_some(node));
+        }
+    }
+
+    pub(super) fn note_received(&mut self, node: NodeId, packet: &Packet) {
+        if packet.has_data() {
+            self.contacts.answered.insert(node);
+            System::current().run().members.note_answer(node);
         }
     }
 
@@ -92,18 +117,26 @@ impl Operations {
         }
     }
 
-    pub(super) fn begin_calm(&mut self, ctx: &mut Context<'_, Hosted>) {
-        let since = ctx.elapsed().max(Time::ZERO + ctx.config().start_up.unwrap_or_default());
+    pub(super) fn begin_calm(&mut self, since: Time, ctx: &mut Context<'_, Hosted>) {
+        let system = System::current();
         self.calm_since = Some(since);
-        ctx.indicate(Note::Calm(Some(Uncompared(
-            "a client has had no time for an operation".to_owned(),
-        ))));
-        ctx.set_timer(Timer::Calm, since.since(ctx.elapsed()) + calm_interval());
+        system.run().members.calm_since = system.must_recover.then_some(since);
+
+        let why = "a client has had no time for an operation".to_owned();
+        Duty::Succeed.owe(ctx.me(), since, why, ctx);
+        self.set_calm_timer(since.since(ctx.elapsed()), ctx);
     }
 
-    /// Returns the next operation of the calm phase, if one is due.
-    pub(super) fn continue_calm(&mut self, ctx: &mut Context<'_, Hosted>) -> Option<Op> {
-        let (since, system) = (self.calm_since?, System::current());
+    fn set_calm_timer(&mut self, delay: Duration, ctx: &mut Context<'_, Hosted>) {
+        if !std::mem::replace(&mut self.is_calm_timer_set, true) {
+            ctx.set_timer(Timer::Calm, delay + calm_interval());
+        }
+    }
+
+    /// Says why this client has not succeeded yet. Returns false if it has, or if it gives up now.
+    fn report_on_calm(&mut self, ctx: &mut Context<'_, Hosted>) -> bool {
+        let Some(since) = self.calm_since else { return false };
+        let system = System::current();
         let client = system.label(ctx.me());
         let trouble = if self.is_hung || self.last_error.is_empty() {
             format!(
@@ -117,11 +150,22 @@ impl Operations {
         if !system.must_recover && ctx.elapsed() >= since + system.timescale() * LONGEST_CALM {
             self.calm_since = None;
             system.run().unrecovered.get_or_insert(trouble);
-            ctx.indicate(Note::Calm(None));
+            Duty::Succeed.fulfil(ctx.me(), ctx);
+            return false;
+        }
+        Duty::Succeed.owe(ctx.me(), since, trouble, ctx);
+        true
+    }
+
+    /// Returns the next operation of the calm phase, if one is due.
+    pub(super) fn continue_calm(&mut self, ctx: &mut Context<'_, Hosted>) -> Option<Op> {
+        self.is_calm_timer_set = false;
+        let has_suspects = review_members(ctx);
+        if !self.report_on_calm(ctx) && !has_suspects {
             return None;
         }
-        ctx.indicate(Note::Calm(Some(Uncompared(trouble))));
-        ctx.set_timer(Timer::Calm, calm_interval());
+
+        self.set_calm_timer(Duration::ZERO, ctx);
         if !self.queue.is_empty() {
             return None;
         }
@@ -130,6 +174,23 @@ impl Operations {
         let seed = Digest::of(&(ctx.extras().seed(), ctx.me(), self.calm_made));
         Some(self.add(None, seed as u32, ctx))
     }
+}
+
+/// Tells the checker which nodes are suspected of not serving, and returns whether there are any.
+fn review_members(ctx: &mut Context<'_, Hosted>) -> bool {
+    let system = System::current();
+    let mut run = system.run();
+    let suspects = run.members.suspects(ctx.elapsed(), &system);
+
+    for node in std::mem::replace(&mut run.suspects, suspects.keys().copied().collect()) {
+        if !suspects.contains_key(&node) {
+            Duty::Serve.fulfil(node, ctx);
+        }
+    }
+    for (node, (since, why)) in suspects {
+        Duty::Serve.owe(node, since, why, ctx);
+    }
+    !run.suspects.is_empty()
 }
 
 fn calm_interval() -> Duration {

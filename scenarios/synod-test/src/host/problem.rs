@@ -7,12 +7,14 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use sim_core::checker::Property;
-use sim_core::id::{ClientId, Cluster, OpId};
+use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::About;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Draw, Random as _};
+use sim_core::time::Time;
 use sim_core::workload::{GivenOperation, Retry, Workload};
 
+use super::duties::{self, Duty};
 use super::machine::draw;
 use super::system::Run;
 use super::{System, Uncompared, invariant};
@@ -109,11 +111,15 @@ pub(crate) enum Note {
     Call(Value),
     /// The operation of a call, and its result.
     Return(Value, Value),
+    /// A call has failed, and certainly had no effect.
+    NoEffect(Value),
     /// A panic, or an error of a node.
     Failure(String),
     Ended,
-    /// Why the calm phase of a client goes on; `None` at its end.
-    Calm(Option<Uncompared<String>>),
+    /// A host has not done its duty since this time, and why.
+    Owes(Duty, NodeId, Time, Uncompared<String>),
+    /// It has done that now.
+    Fulfils(Duty, NodeId),
 }
 
 impl Debug for Note {
@@ -125,9 +131,10 @@ impl Debug for Note {
             Self::Record(value) => write!(f, "records {value:?}"),
             Self::Call(operation) => write!(f, "calls {operation:?}"),
             Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
+            Self::NoEffect(operation) => write!(f, "{operation:?} fails without an effect"),
             Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
             Self::Ended => f.write_str(ENDED),
-            Self::Calm(_) => f.write_str(CALM),
+            Self::Owes(..) | Self::Fulfils(..) => f.write_str(CALM),
         }
     }
 }
@@ -188,7 +195,7 @@ impl Problem for Tested {
             .invariants
             .iter()
             .map(invariant::Invariant::property)
-            .chain([invariant::no_panic(), invariant::recovery(system.must_recover)])
+            .chain([invariant::no_panic(), duties::recovery(system.must_recover)])
             .collect()
     }
 }

@@ -1,6 +1,7 @@
 //! The state machine that the kernel sees: each input lets the tasks of a node run until all of them wait.
 
 mod life;
+mod client;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,17 +18,17 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 use sim_core::trace::{Step, StepKind, UNSYNCED};
-use tokio::task::spawn_local;
 
 use super::config::Config;
 use super::disk::Receipt;
-use super::invariant::{NO_PANIC, RECOVERY};
+use super::duties::RECOVERY;
+use super::invariant::NO_PANIC;
 use super::machine::{Machine, Output, Packet};
 use super::operations::Operations;
-use super::problem::{CALM, ENDED, Note, Op, Tested};
+use super::problem::{CALM, ENDED, Note, Tested};
 use super::runtime::{Input, Runtime};
 use super::system::{Node, System};
-use super::{logs, span, tcp};
+use super::{span, tcp};
 use crate::story::RESETS;
 
 /// Where the search aims its crashes.
@@ -40,6 +41,9 @@ const DISK: CoverageMark = CoverageMark {
 /// Those of them at which a power failure has most to choose from. A fault can wait only for a whole kind of event.
 const BEFORE_SYNC: ProtocolEvent = ProtocolEvent::Prepared { term: 0, index: 0 };
 
+/// A client has been told that its write has succeeded.
+const ACKNOWLEDGED: ProtocolEvent = ProtocolEvent::Learned;
+
 // These are not `Send`. A thread has one run at a time, and a run one process of each node.
 thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
 
@@ -50,6 +54,10 @@ pub(crate) enum Timer {
     Calm,
     /// The supervisor starts a process that has ended itself.
     Restart,
+    /// A process that had ended itself has run for a timescale.
+    Steady,
+    /// The first client reads the acknowledged writes back.
+    ReadBack,
 }
 
 #[derive(Debug)]
@@ -63,6 +71,8 @@ pub(crate) struct Hosted {
     /// The faults that keep the process from starting.
     kills: u32,
     is_wiped: bool,
+    /// How its process has ended with success, while it stays down after that.
+    exit: Option<String>,
 }
 
 impl Hosted {
@@ -126,7 +136,8 @@ impl Hosted {
     fn flush(&mut self, ctx: &mut Context<'_, Self>) -> Option<Time> {
         // The kernel's barrier would make up for a missing sync.
         ctx.wait_for(DiskMark::PAST_DISK);
-        let mut state = self.machine.lock();
+        let machine = self.machine.clone();
+        let mut state = machine.lock();
         if std::mem::take(&mut state.disk.has_event) {
             self.announce(DISK.reached(), ctx);
         }
@@ -138,14 +149,17 @@ impl Hosted {
         }
         for output in state.outputs.drain(..) {
             match output {
-                Output::Send(to, packet) => ctx.send(to, packet),
-                Output::Note(note) => ctx.indicate(note),
+                Output::Send(to, packet) => self.send(to, packet, ctx),
+                Output::Note(note) => self.indicate(note, ctx),
                 Output::Log(line) => ctx.log(line),
-                Output::Ended(result) => self.operations.end(result, ctx),
+                Output::Ended(result) => self.end_operation(result, ctx),
+                Output::ReadBack(node, result) => {
+                    machine.system().run().read_back.end_reading(node, result, ctx);
+                }
             }
         }
 
-        let next = state.tcp.flush(|to, segment| ctx.send(to, Packet::Segment(segment)));
+        let next = state.tcp.flush(|to, segment| self.send(to, Packet::Segment(segment), ctx));
         for (peer, reason) in state.tcp.reset_peers.drain(..) {
             ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
         }
@@ -162,19 +176,31 @@ impl Hosted {
         }
     }
 
-    fn operate(&mut self, op: Op, ctx: &mut Context<'_, Self>) {
-        let (system, machine) = (System::current(), self.machine.clone());
-        let start = move |client: &mut Option<_>| {
-            let task = client.get_or_insert_with(&system.clients[op.client()])(op);
-            spawn_local(async move {
-                let result = task.await.map_err(|error| with_causes(&*error));
-                if let Err(error) = &result {
-                    logs::tell(|| format!("ends its operation with an error: {error}"));
-                }
-                machine.lock().outputs.push(Output::Ended(result));
-            });
-        };
-        self.step(ctx, Input::Job(Box::new(start)));
+    fn send(&mut self, to: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        let system = self.machine.system();
+        if packet.is_dial() && to != ctx.me() {
+            system.run().diallers.insert(ctx.me());
+        }
+        if !system.is_node(ctx.me()) && system.is_node(to) {
+            self.operations.note_sent(to, &packet);
+        }
+        ctx.send(to, packet);
+    }
+
+    fn indicate(&self, note: Note, ctx: &mut Context<'_, Self>) {
+        let system = self.machine.system();
+        if let Note::Record(value) = &note
+            && ctx.config().has_calm_phase()
+            && !system.clients.is_empty()
+        {
+            system.run().read_back.add(value, system, ctx);
+        }
+
+        let is_acknowledgement = system.judges_of_writes().any(|judge| judge(&note));
+        ctx.indicate(note);
+        if is_acknowledgement {
+            self.announce(ACKNOWLEDGED, ctx);
+        }
     }
 }
 
@@ -263,19 +289,19 @@ impl Protocol for Hosted {
             operations: Operations::default(),
             kills: 0,
             is_wiped: false,
+            exit: None,
         }
     }
 
     fn on_machine(&mut self, event: MachineEvent, ctx: &mut Context<'_, Self>) {
-        let has_calm_phase = ctx.config().calm_phase && !ctx.config().is_of_old_case();
         match event {
             MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),
             MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
             MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
             MachineEvent::Wiped => self.is_wiped = true,
             MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
-            MachineEvent::Calm if has_calm_phase && has_closure(ctx.me()) => {
-                self.operations.begin_calm(ctx);
+            MachineEvent::Calm if ctx.config().has_calm_phase() && has_closure(ctx.me()) => {
+                self.begin_calm(ctx);
             }
             _ => {}
         }
@@ -291,6 +317,13 @@ impl Protocol for Hosted {
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
         let machine = self.machine.clone();
+        let system = machine.system();
+        if !system.is_node(ctx.me()) && system.is_node(from) {
+            self.operations.note_received(from, &packet);
+        }
+        if packet.is_dial() && from != ctx.me() && system.run().dialled.insert(ctx.me()) {
+            self.review_exit(ctx);
+        }
         self.step(ctx, Input::Event(&mut || machine.receive(from, packet.clone())));
     }
 
@@ -308,6 +341,8 @@ impl Protocol for Hosted {
                 }
             }
             Timer::Restart => self.restart(ctx),
+            Timer::Steady => self.become_steady(ctx),
+            Timer::ReadBack => self.read_back(ctx),
         }
     }
 

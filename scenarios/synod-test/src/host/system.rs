@@ -9,13 +9,16 @@ use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use sim_core::id::NodeId;
+use sim_core::id::{NodeId, NodeSet};
 use sim_core::time::{Duration, Time};
 
 use super::disk::Disk;
+use super::duties::Duty;
 use super::evidence::{Counts, Evidence};
-use super::invariant::Invariant;
+use super::invariant::{Invariant, Predicate};
+use super::members::Members;
 use super::problem::Op;
+use super::read_back::{ReadBack, Reader};
 use super::supervisor::Injected;
 use super::tcp::Link;
 use crate::Program;
@@ -45,6 +48,7 @@ pub(crate) struct System {
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) clients: Vec<Box<dyn Fn() -> Client + Send + Sync>>,
     pub(crate) invariants: Vec<Invariant>,
+    pub(crate) reader: Option<Reader>,
     pub(crate) timescale: Option<Duration>,
     pub(crate) start_up: Option<Duration>,
     /// What a correct wall clock shows at the start of a run, if not the kernel's time.
@@ -53,7 +57,7 @@ pub(crate) struct System {
     pub(crate) is_portable: bool,
     /// Whether a name needs a sync of its directory under `synod_test::fs` too.
     pub(crate) has_strict_directories: bool,
-    /// Whether each client has to succeed in the calm phase.
+    /// Whether each client has to succeed in the calm phase, and each node has to run and serve.
     pub(crate) must_recover: bool,
     /// Whether the test allows pauses, and so those of single threads.
     pub(crate) has_stalls: bool,
@@ -84,6 +88,21 @@ pub(super) struct Run {
     pub(super) injected: BTreeSet<Injected>,
     /// Why the first client has given up its calm phase.
     pub(super) unrecovered: Option<String>,
+
+    /// The nodes that no permanent fault holds down.
+    pub(super) sound: NodeSet,
+    /// Those whose process a kill keeps from starting. To the kernel, they are up.
+    pub(super) killed: NodeSet,
+    /// The hosts that have dialled another, and those that another has dialled.
+    pub(super) diallers: NodeSet,
+    pub(super) dialled: NodeSet,
+    /// Since when a node has been ending itself, until it has stayed up again.
+    pub(super) unsteady: BTreeMap<NodeId, Time>,
+    pub(super) members: Members,
+    pub(super) suspects: Vec<NodeId>,
+    pub(super) read_back: ReadBack,
+    /// For the first duty of each checker, what that checker last found open.
+    pub(super) open_duties: BTreeMap<Duty, Option<String>>,
 }
 
 /// What has happened in any run of a search.
@@ -91,6 +110,8 @@ pub(super) struct Run {
 pub(crate) struct Seen {
     /// The types of its records.
     pub(crate) recorded: BTreeSet<&'static str>,
+    /// The types of the operations whose calls have returned.
+    pub(crate) returned: BTreeSet<&'static str>,
     /// The types of its messages, and whether `recv` was called for each.
     pub(crate) is_awaited: BTreeMap<&'static str, bool>,
     pub(crate) evidence: Evidence,
@@ -135,6 +156,16 @@ impl System {
             Node::Program(program) => Some((index, program)),
             Node::Closure(_) => None,
         })
+    }
+
+    /// Whether a host is a node, and no client.
+    pub(super) const fn is_node(&self, host: NodeId) -> bool {
+        host.index() < self.nodes.len()
+    }
+
+    /// Each says of a note whether it acknowledges a write.
+    pub(super) fn judges_of_writes(&self) -> impl Iterator<Item = &Predicate> {
+        self.invariants.iter().filter_map(|invariant| invariant.is_acknowledgement.as_ref())
     }
 
     pub(crate) const fn intercepts(&self) -> bool {
@@ -199,17 +230,34 @@ impl System {
         lines.into_iter().take(MOST).map(|(_, _, line)| line).collect()
     }
 
-    /// Lines on what may explain a result, or limits it.
-    pub(crate) fn notes(&self) -> String {
+    /// What the nodes have done that may explain a failure, and that weakens a pass.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let (seen, mut warnings) = (self.seen(), Vec::new());
+        if let Some(first) = &seen.first_exit {
+            warnings.push(format!("{first}, after which only a fault starts it again"));
+        }
+        if let Some([one, other]) = seen.sharing.map(|pair| pair.map(|id| self.label(id))) {
+            warnings.push(format!(
+                "{one} and {other} share memory, such as a channel, a lock or a pool of connections; real hosts do not"
+            ));
+        }
+        warnings
+    }
+
+    /// Those lines and all other [notes](Self::notes), for the end of a failure.
+    pub(crate) fn notes_of_failure(&self) -> String {
+        let all = [self.warnings(), self.notes()].concat();
+        all.iter().map(|note| format!("\nnote: {note}")).collect()
+    }
+
+    /// What else may explain a result.
+    pub(crate) fn notes(&self) -> Vec<String> {
         const MOST_FILES: usize = 20;
         let (seen, mut notes) = (self.seen(), Vec::new());
 
         // A literal may have become an `i32`.
         for (name, _) in seen.is_awaited.iter().filter(|(_, is_awaited)| !**is_awaited) {
             notes.push(format!("`{name}` was sent, but no `recv` has that type"));
-        }
-        if let Some(first) = &seen.first_exit {
-            notes.push(format!("{first}, after which only a fault starts it again"));
         }
         if !seen.real_files.is_empty() {
             let mut files = Vec::from_iter(
@@ -232,11 +280,6 @@ impl System {
                 self.label(node)
             ));
         }
-        if let Some([one, other]) = seen.sharing.map(|pair| pair.map(|id| self.label(id))) {
-            notes.push(format!(
-                "{one} and {other} share memory, such as a channel, a lock or a pool of connections; real hosts do not"
-            ));
-        }
         if seen.has_global_thread {
             let note = "a node needs a thread that ended with an earlier boot or run. A static keeps it, as with the global pool \
                         of rayon: let each node start its own";
@@ -247,7 +290,7 @@ impl System {
                 seen.abandoned_threads
             ));
         }
-        notes.iter().map(|note| format!("\nnote: {note}")).collect()
+        notes
     }
 
     /// Why a search without a violation has shown nothing.
@@ -267,6 +310,6 @@ impl System {
         if self.must_recover && seen.evidence.counts.recovered == 0 {
             return Some("`recovery` was never checked: it needs clients, and a calm phase after the last fault".to_owned());
         }
-        self.invariants.iter().find_map(|it| it.unchecked(&seen.recorded))
+        self.invariants.iter().find_map(|it| it.unchecked(&seen))
     }
 }

@@ -9,6 +9,7 @@ use sim_core::time::Duration;
 use tokio::task::spawn_local;
 
 use super::{Hosted, RUNTIMES, Timer, real, with_causes};
+use crate::host::duties::Duty;
 use crate::host::machine::Machine;
 use crate::host::problem::Note;
 use crate::host::runtime::{self, Input};
@@ -21,6 +22,12 @@ impl Hosted {
         machine.lock().inboxes.clear();
         machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
         self.now = ctx.elapsed();
+
+        self.exit = None;
+        system.run().killed.remove(id);
+        if system.run().unsteady.contains_key(&id) {
+            ctx.set_timer(Timer::Steady, system.timescale());
+        }
 
         let runtime = match system.nodes.get(id.index()) {
             Some(Node::Program(program)) => match runtime::execute(&machine, program) {
@@ -61,6 +68,7 @@ impl Hosted {
         let successor = self.machine.successor(ctx.random().next_u64());
         drop_runtime(&std::mem::replace(&mut self.machine, successor));
         ctx.cancel_timer(Timer::Restart);
+        ctx.cancel_timer(Timer::Steady);
         self.step(ctx, Input::Event(&mut || {}));
     }
 
@@ -70,8 +78,7 @@ impl Hosted {
         let waited = self.machine.lock().tcp.time_without_answer();
         self.machine.give_up_after(waited);
 
-        let has_supervisor =
-            ctx.me().index() < system.nodes.len() && !ctx.config().is_of_old_case();
+        let has_supervisor = system.is_node(ctx.me()) && !ctx.config().is_of_old_case();
         let sentence = format!("{} {text}", self.machine.label());
         if !has_supervisor || !self.machine.fate().excuses(cause) {
             system.seen().first_failure.get_or_insert_with(|| sentence.clone());
@@ -79,15 +86,48 @@ impl Hosted {
             return ctx.indicate(Note::Failure(sentence));
         }
 
-        ctx.log(format!("ends: it {}", text.lines().next().unwrap_or_default()));
+        let first_line = text.lines().next().unwrap_or_default();
+        ctx.log(format!("ends: it {first_line}"));
         self.end_process(ctx);
         if cause == Cause::Success {
+            self.exit = Some(sentence.clone());
             system.seen().first_exit.get_or_insert(sentence);
-        } else {
-            system.run().counts.restarts += 1;
-            system.seen().first_restart.get_or_insert(sentence);
-            // With the default timescale, that is the delay of systemd.
-            ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+            return self.review_exit(ctx);
+        }
+
+        system.run().counts.restarts += 1;
+        system.seen().first_restart.get_or_insert(sentence);
+        self.owe(Duty::StayUp, &format!("does not stay up: it {first_line}"), ctx);
+        // With the default timescale, that is the delay of systemd.
+        ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+    }
+
+    /// A node that has exited with success owes a process, unless it was a job: it has dialled others, and nobody it.
+    pub(super) fn review_exit(&self, ctx: &mut Context<'_, Self>) {
+        let Some(sentence) = &self.exit else { return };
+        let run = self.machine.system().run();
+        let is_job = run.diallers.contains(ctx.me()) && !run.dialled.contains(ctx.me());
+        drop(run);
+
+        if !is_job {
+            self.owe(Duty::Run, &format!("does not run: {sentence}"), ctx);
+        }
+    }
+
+    fn owe(&self, duty: Duty, why: &str, ctx: &mut Context<'_, Self>) {
+        let system = self.machine.system();
+        if system.must_recover {
+            let since = *system.run().unsteady.entry(ctx.me()).or_insert(ctx.elapsed());
+            duty.owe(ctx.me(), since, format!("{} {why}", self.machine.label()), ctx);
+        }
+    }
+
+    pub(super) fn become_steady(&self, ctx: &mut Context<'_, Self>) {
+        // A pause may have held back the timer, so that the end of the process came too late to cancel it.
+        if RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+            self.machine.system().run().unsteady.remove(&ctx.me());
+            Duty::Run.fulfil(ctx.me(), ctx);
+            Duty::StayUp.fulfil(ctx.me(), ctx);
         }
     }
 
@@ -109,6 +149,7 @@ impl Hosted {
         match fault {
             MachineFault::Kill if begins => {
                 self.kills += 1;
+                machine.system().run().killed.insert(ctx.me());
                 self.end_process(ctx);
             }
             MachineFault::Kill => {

@@ -80,6 +80,10 @@ pub(crate) struct Segment {
 }
 
 impl Segment {
+    pub(crate) const fn is_syn(&self) -> bool {
+        matches!(self.body, Body::Syn)
+    }
+
     pub(crate) fn payload(&self) -> u32 {
         match &self.body {
             Body::Part(_, Part::Data(bytes)) => bytes.len() as u32,

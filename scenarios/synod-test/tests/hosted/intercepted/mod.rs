@@ -8,7 +8,9 @@
 
 mod classic;
 mod files;
+mod histories;
 mod isolation;
+mod members;
 mod disk_faults;
 mod processes;
 mod summary;

@@ -1,0 +1,120 @@
+//! `recovers` holds each node to account, and not only the clients.
+
+use sampling::size;
+use synod_test::prelude::*;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{sleep, timeout};
+
+use crate::{fails, unshrunk};
+
+/// Answers each connection with one letter.
+async fn answer(letter: u8) -> TaskResult {
+    let listener = TcpListener::bind("0.0.0.0:7").await?;
+    loop {
+        _ = listener.accept().await?.0.write_all(&[letter]).await;
+    }
+}
+
+async fn ask(node: u64) -> TaskResult {
+    let letter = async { TcpStream::connect(format!("n{node}:7")).await?.read_u8().await };
+    match timeout(Duration::from_millis(200), letter).await?? {
+        b'y' => Ok(()),
+        _ => Err("rejected".into()),
+    }
+}
+
+async fn ask_any(op: Op) -> TaskResult {
+    ask(op.below(3)).await
+}
+
+async fn fail_over(op: Op) -> TaskResult {
+    let first = op.below(3);
+    for step in 0..3 {
+        if ask((first + step) % 3).await.is_ok() {
+            return Ok(());
+        }
+    }
+    Err("nobody serves".into())
+}
+
+/// Two good nodes, and a third that does this after a kill.
+fn with_third(later: impl AsyncFn() -> TaskResult + Send + Sync + 'static) -> Test {
+    let third = async move |_| match std::fs::File::create_new("lock") {
+        Ok(_) => answer(b'y').await,
+        Err(_) => later().await,
+    };
+    let test = unshrunk().nodes(2, async |_| answer(b'y').await).nodes(1, third);
+    test.faults("kill=n2 at=500ms for=100ms").set("requests=4").recovers().runs(4)
+}
+
+#[test]
+fn a_node_that_refuses_its_clients_fails() {
+    let stuck = || with_third(async || Ok(()));
+    let words = ["`recovery` is violated", "n2 answers none of the clients that ask it"];
+    fails(stuck().clients(2, ask_any), &[words[0], words[1], "refused"]);
+    fails(stuck().clients(2, fail_over), &words);
+}
+
+#[test]
+fn a_node_that_only_rejects_fails_while_others_serve() {
+    let test = with_third(async || answer(b'n').await).clients(2, ask_any);
+    fails(test, &["n2 serves none of the clients that ask it: rejected"]);
+}
+
+#[test]
+fn a_slow_recovery_passes_also_if_clients_move_on() {
+    let slow = async || {
+        sleep(Duration::from_secs(3)).await;
+        answer(b'y').await
+    };
+    with_third(slow).clients(2, ask_any).runs(size(1, 20)).run();
+
+    let mut node = 2;
+    let sticky = async move |_| ask(node).await.inspect_err(|_| node = 0);
+    with_third(slow).clients(1, sticky).runs(size(1, 20)).run();
+}
+
+#[test]
+fn followers_and_standbys_pass_with_a_warning() {
+    let leader = || unshrunk().nodes(1, async |_| answer(b'y').await).faults("none").recovers();
+    let rejecting = leader().nodes(2, async |_| answer(b'n').await).clients(2, ask_any);
+    let silent = leader().nodes(2, async |_| Ok(())).clients(2, fail_over);
+    for test in [rejecting, silent] {
+        let warnings = test.set("requests=20").runs(1).try_run().unwrap().warnings;
+        assert!(warnings[0].contains("a node did not serve after the last fault"), "{warnings:?}");
+    }
+}
+
+#[test]
+fn a_permanent_fault_excuses_its_node() {
+    for fault in ["crash=n2", "kill=n2", "pause=n2", "partition=n2"] {
+        let test = unshrunk().nodes(3, async |_| answer(b'y').await).clients(2, ask_any).recovers();
+        let test = test.faults(&format!("{fault} at=200ms")).set("requests=4").runs(1);
+        let warnings = test.try_run().unwrap().warnings;
+        assert!(warnings.iter().all(|it| it.starts_with("only ")), "{fault}: {warnings:?}");
+    }
+}
+
+#[test]
+fn a_node_that_exits_fails_even_if_nobody_asks_it() {
+    let test = with_third(async || std::process::exit(0)).clients(1, async |_| ask(0).await);
+    fails(test, &["`recovery` is violated", "n2 does not run", "called `exit(0)`"]);
+}
+
+#[test]
+fn a_job_may_exit() {
+    let job = async || {
+        ask(0).await?;
+        std::process::exit(0)
+    };
+    let passed = with_third(job).clients(1, async |_| ask(0).await).runs(1).try_run().unwrap();
+    assert!(passed.warnings[0].starts_with("n2 called `exit(0)`"), "{:?}", passed.warnings);
+}
+
+#[test]
+fn a_node_that_keeps_restarting_fails() {
+    let dial_nobody = async || Ok(TcpStream::connect("n0:8").await.map(drop)?);
+    let test = with_third(dial_nobody).clients(1, async |_| ask(0).await);
+    fails(test, &["n2 does not stay up: it returned an error", "refused"]);
+}
