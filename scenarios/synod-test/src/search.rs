@@ -110,6 +110,7 @@ pub(crate) fn search(
     let mut style = Style {
         is_shown: host::is_shown,
         after_stall: System::idle_connections,
+        explain: host::strictness::explain,
         triggers: &[
             ["on marked number", "at disk event"],
             ["on prepared number", "at the start of sync"],

@@ -25,6 +25,7 @@ pub(crate) const READS: &str = "reads from";
 pub(crate) const WRITES: &str = "writes to";
 pub(crate) const RESETS: &str = "resets a connection with";
 pub(crate) const PRINTS: &str = "prints:";
+pub(crate) const LOSES: &str = "has lost";
 pub(crate) const BEGINS: &str = "begins operation";
 
 /// So many like reads or writes in a row become one line.
@@ -39,6 +40,8 @@ pub(crate) struct Style<'a> {
     pub(crate) is_shown: fn(&Step) -> bool,
     /// The lines that end the story of a liveness violation at this time.
     pub(crate) after_stall: fn(Time) -> Vec<String>,
+    /// What further runs of a case show about its cause.
+    pub(crate) explain: fn(&Counterexample) -> Option<String>,
     /// The nodes that have names of their own.
     pub(crate) names: Vec<(String, usize)>,
     pub(crate) has_clients: bool,
@@ -54,6 +57,7 @@ impl<'a> Style<'a> {
             test,
             is_shown: |_| true,
             after_stall: |_| Vec::new(),
+            explain: |_| None,
             names: Vec::new(),
             has_clients: true,
             triggers: &[],
@@ -112,6 +116,7 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     if again.verdict == Verdict::Stalled {
         lines.extend((style.after_stall)(end));
     }
+    lines.extend((style.explain)(case).map(|text| format!("\n{text}")));
     match &case.file {
         Ok(file) => lines.push(format!(
             "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}",

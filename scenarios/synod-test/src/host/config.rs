@@ -14,6 +14,14 @@ pub(crate) struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) tearing: Option<Tearing>,
+    /// Which guarantees the file system gives beyond those of POSIX.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) file_system: Option<FileSystem>,
+    /// Whether a power failure loses all that it may, and not a drawn part of that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) loses_all: Option<bool>,
     /// Whether the pages that a failed sync has dropped can still be read after a restart of the process.
     #[schemars(extend("x-drawn" = false))]
     pub(super) stale_pages: bool,
@@ -44,11 +52,22 @@ pub(crate) enum Tearing {
     Prefix,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum FileSystem {
+    /// None.
+    Posix,
+    /// Those of ext4 and Btrfs with their default options.
+    Common,
+}
+
 impl Default for Config {
     fn default() -> Self {
         Self {
             tick: Duration::ZERO,
             tearing: None,
+            file_system: None,
+            loses_all: None,
             stale_pages: false,
             split_writes: true,
             calm_phase: true,

@@ -5,13 +5,17 @@
 
 mod contents;
 mod image;
+mod rules;
+mod syncs;
 mod sectors;
 mod power;
 mod errors;
 mod mirrors;
+mod write_back;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::task::{Context, Poll, Waker};
 
@@ -23,13 +27,17 @@ use sim_core::time::Time;
 use self::errors::Errors;
 use self::image::Image;
 pub(crate) use self::image::{Change, DIRECTORY, Inode};
-use super::config::{Config, Tearing};
-use super::logs::MOST_QUOTED_BYTES;
+pub(crate) use self::rules::{Guarantee, Rules};
+pub(super) use self::write_back::WRITE_BACK_INTERVAL;
+use super::config::Config;
+use super::logs::{LOSES, MOST_QUOTED_BYTES};
 use super::machine::{draw, wait};
 
 /// Files are kept in memory, but for their holes.
 const MOST_STORED: u64 = 1 << 28;
 pub(super) const CAPACITY: u64 = 1 << 40;
+
+pub(super) const ALL_BYTES: Range<u64> = 0..u64::MAX;
 
 /// Of a series of writes to one file, so many are disk events, and then ever fewer.
 const FIRST_WRITES: u64 = 4;
@@ -80,6 +88,7 @@ pub(super) fn identity(path: &Path, inode: Inode) -> u64 {
 
 pub(crate) struct Disk {
     config: Config,
+    pub(super) rules: Rules,
     random: Draw,
     pub(super) wall_clock: Time,
     /// Whether any sync makes all names durable, as `synod_test::fs` promises.
@@ -96,6 +105,8 @@ pub(crate) struct Disk {
     /// For each dirty file, the place of its first unsynced change.
     dirty: BTreeMap<Inode, usize>,
     dirty_directories: BTreeSet<PathBuf>,
+    /// The length of the log at each of the last rounds of write-back.
+    ages: VecDeque<usize>,
 
     /// What the kernel has not got yet.
     pub(super) receipts: Vec<Receipt>,
@@ -115,6 +126,7 @@ impl Disk {
     pub(super) fn new(config: Config, seed: u64) -> Self {
         Self {
             config,
+            rules: Rules::of(&config),
             random: draw(Digest::of(&(seed, "disk"))),
             wall_clock: Time::ZERO,
             syncs_all_names: false,
@@ -127,6 +139,7 @@ impl Disk {
             log: Vec::new(),
             dirty: BTreeMap::new(),
             dirty_directories: BTreeSet::new(),
+            ages: VecDeque::new(),
             receipts: Vec::new(),
             written: 0,
             durable: 0,
@@ -160,19 +173,16 @@ impl Disk {
         let (mut changes, mut losses) = (Vec::new(), Vec::new());
         for (place, change) in earlier.log.iter().enumerate() {
             if !self.needs_receipt(change) || confirmed.contains(&place) {
-                changes.push(change);
+                changes.push((place, change));
             } else if !change.is_sync() {
-                losses = vec!["has lost its latest unsynced writes".to_owned()];
+                losses = vec![format!("{LOSES} its latest unsynced writes")];
             }
         }
 
         let boot = if self.config.is_of_old_case() { stored_boots } else { earlier.boots };
         self.at_boot = earlier.at_boot;
-        losses.extend(self.at_boot.survive(
-            &changes,
-            self.config.tearing.unwrap_or(Tearing::Prefix),
-            [seed, boot],
-        ));
+        let changes = syncs::resolve(&changes, &self.rules);
+        losses.extend(self.at_boot.survive(&changes, &self.rules, [seed, boot]));
 
         self.image = self.at_boot.clone();
         (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
@@ -208,6 +218,14 @@ impl Disk {
     }
 
     pub(crate) fn change(&mut self, change: Change) {
+        if let Change::Rename(from, Some(to)) = &change
+            && let (Ok(moved), Ok(_)) = (self.image.find(from), self.image.find(to))
+            && moved != DIRECTORY
+            && !self.config.is_of_old_case()
+        {
+            self.append(Change::Replace(moved));
+        }
+
         let goes_on = matches!((self.log.last(), &change), (Some(Change::Write(one, ..)), Change::Write(other, ..)) if one == other);
         self.writes_in_series = if goes_on { self.writes_in_series + 1 } else { 1 };
         self.has_event |= self.writes_in_series <= FIRST_WRITES
@@ -282,21 +300,28 @@ impl Disk {
     }
 
     /// Begins to sync the file or the directory that was opened at this path. `None` if that fails.
-    pub(super) fn sync(&mut self, inode: Inode, path: &Path) -> Option<DiskMark> {
+    pub(super) fn sync(
+        &mut self,
+        inode: Inode,
+        path: &Path,
+        bytes: Range<u64>,
+    ) -> Option<DiskMark> {
         let is_useful = self.is_dirty(inode, path);
-        let dirty_since = self.dirty.remove(&inode);
         self.dirty_directories.remove(path);
         if is_useful && self.draws_failure() {
-            if let Some(since) = dirty_since {
+            if let Some(since) = self.dirty.remove(&inode) {
                 self.drop_pages(inode, since);
             }
             return None;
+        }
+        if bytes.start == 0 && bytes.end >= self.image.contents(inode).length() {
+            self.dirty.remove(&inode);
         }
 
         self.append(match inode {
             _ if self.syncs_all_names => Change::Sync(inode),
             DIRECTORY => Change::SyncDirectory(path.to_owned()),
-            _ => Change::SyncFile(inode),
+            _ => Change::SyncBytes(inode, path.to_owned(), bytes),
         });
         if is_useful {
             self.last_useful_sync = self.written;
@@ -307,7 +332,7 @@ impl Disk {
     /// The same for everything.
     pub(super) fn sync_all(&mut self) -> Option<DiskMark> {
         for inode in Vec::from_iter(self.dirty.keys().copied()) {
-            self.sync(inode, Path::new(""))?;
+            self.sync(inode, Path::new(""), ALL_BYTES)?;
         }
         self.append(Change::Sync(DIRECTORY));
         Some(DiskMark(self.written))

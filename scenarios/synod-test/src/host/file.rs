@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use sim_core::message::DiskMark;
 
-use super::disk::{Change, DIRECTORY, Inode, shown, size};
+use super::disk::{ALL_BYTES, Change, DIRECTORY, Inode, shown, size};
 use super::logs::{READS, WRITES, quoted, tell};
 use super::machine::Machine;
 use super::supervisor::Injected;
@@ -108,7 +108,11 @@ impl OpenFile {
 
     /// Returns the mark to wait for. As since Linux 4.13, it also fails for pages that another descriptor's sync has dropped.
     pub(crate) fn begin_sync(&self) -> io::Result<DiskMark> {
-        let mark = self.machine.lock().disk.sync(self.inode, &self.path);
+        self.begin_sync_of(ALL_BYTES)
+    }
+
+    pub(super) fn begin_sync_of(&self, bytes: Range<u64>) -> io::Result<DiskMark> {
+        let mark = self.machine.lock().disk.sync(self.inode, &self.path, bytes);
         let failures = self.machine.lock().disk.failures(self.inode);
         let has_news = self.known_failures.swap(failures, Relaxed) < failures;
         mark.filter(|_| !has_news)

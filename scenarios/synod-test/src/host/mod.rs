@@ -10,6 +10,7 @@ mod members;
 mod operations;
 pub(crate) mod read_back;
 pub(crate) mod evidence;
+pub(crate) mod strictness;
 pub(crate) mod invariant;
 pub(crate) mod linearizable;
 pub(crate) mod logs;

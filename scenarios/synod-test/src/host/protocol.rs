@@ -20,7 +20,7 @@ use sim_core::time::{Duration, Time};
 use sim_core::trace::{Step, StepKind, UNSYNCED};
 
 use super::config::Config;
-use super::disk::Receipt;
+use super::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
 use super::duties::RECOVERY;
 use super::invariant::NO_PANIC;
 use super::machine::{Machine, Output, Packet};
@@ -29,7 +29,7 @@ use super::problem::{CALM, ENDED, Note, Tested};
 use super::runtime::{Input, Runtime};
 use super::system::{Node, System};
 use super::{span, tcp};
-use crate::story::RESETS;
+use crate::story::{LOSES, RESETS};
 
 /// Where the search aims its crashes.
 const DISK: CoverageMark = CoverageMark {
@@ -58,6 +58,8 @@ pub(crate) enum Timer {
     Steady,
     /// The first client reads the acknowledged writes back.
     ReadBack,
+    /// Linux writes old changes back to the disk.
+    WriteBack,
 }
 
 #[derive(Debug)]
@@ -136,17 +138,10 @@ impl Hosted {
     fn flush(&mut self, ctx: &mut Context<'_, Self>) -> Option<Time> {
         // The kernel's barrier would make up for a missing sync.
         ctx.wait_for(DiskMark::PAST_DISK);
+        self.flush_disk(ctx);
+
         let machine = self.machine.clone();
         let mut state = machine.lock();
-        if std::mem::take(&mut state.disk.has_event) {
-            self.announce(DISK.reached(), ctx);
-        }
-        if std::mem::take(&mut state.disk.is_before_sync) {
-            self.announce(BEFORE_SYNC, ctx);
-        }
-        for receipt in state.disk.receipts.drain(..) {
-            ctx.persist(receipt);
-        }
         for output in state.outputs.drain(..) {
             match output {
                 Output::Send(to, packet) => self.send(to, packet, ctx),
@@ -164,6 +159,19 @@ impl Hosted {
             ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
         }
         next
+    }
+
+    fn flush_disk(&self, ctx: &mut Context<'_, Self>) {
+        let disk = &mut self.machine.lock().disk;
+        if std::mem::take(&mut disk.has_event) {
+            self.announce(DISK.reached(), ctx);
+        }
+        if std::mem::take(&mut disk.is_before_sync) {
+            self.announce(BEFORE_SYNC, ctx);
+        }
+        for receipt in disk.receipts.drain(..) {
+            ctx.persist(receipt);
+        }
     }
 
     /// Tells the kernel of a moment at which a fault can be aimed. The start-up has none.
@@ -273,11 +281,22 @@ impl Protocol for Hosted {
         let machine = Machine::new(*ctx.config(), id, ctx.random().next_u64());
         machine.system().run().seed = seed;
 
+        let rules = machine.system().seen().trial_rules.unwrap_or_else(|| Rules::of(ctx.config()));
+        machine.lock().disk.rules = rules;
+        if rules.has(Guarantee::WriteBack) && machine.system().is_node(id) {
+            ctx.set_timer(Timer::WriteBack, WRITE_BACK_INTERVAL);
+        }
+
         let earlier = machine.system().run().disks.remove(&id);
         if let Some(earlier) = earlier {
-            for loss in
-                machine.lock().disk.recover(earlier, stored, ctx.written(), Digest::of(&(seed, id)))
-            {
+            let seed = Digest::of(&(seed, id));
+            let losses = machine.lock().disk.recover(earlier, stored, ctx.written(), seed);
+            if losses.is_empty() {
+                ctx.log(format!("{LOSES} nothing from its disk"));
+            } else {
+                machine.system().run().lossy_rules = Some(rules);
+            }
+            for loss in losses {
                 ctx.log(loss);
             }
         }
@@ -343,6 +362,11 @@ impl Protocol for Hosted {
             Timer::Restart => self.restart(ctx),
             Timer::Steady => self.become_steady(ctx),
             Timer::ReadBack => self.read_back(ctx),
+            Timer::WriteBack => {
+                self.machine.lock().disk.write_back();
+                self.flush_disk(ctx);
+                ctx.set_timer(Timer::WriteBack, WRITE_BACK_INTERVAL);
+            }
         }
     }
 

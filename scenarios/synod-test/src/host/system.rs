@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::time::{Duration, Time};
 
-use super::disk::Disk;
+use super::disk::{Disk, Rules};
 use super::duties::Duty;
 use super::evidence::{Counts, Evidence};
 use super::invariant::{Invariant, Predicate};
@@ -82,6 +82,8 @@ pub(super) struct Run {
     pub(super) has_failed: bool,
     /// The disks of the machines that have no power.
     pub(super) disks: BTreeMap<NodeId, Disk>,
+    /// The rules of those disks, if some power failure has lost anything.
+    pub(super) lossy_rules: Option<Rules>,
     /// The connections that each machine had last, in a run with a story.
     pub(super) open_ends: BTreeMap<NodeId, Vec<(Time, Link, String)>>,
     pub(super) counts: Counts,
@@ -115,6 +117,8 @@ pub(crate) struct Seen {
     /// The types of its messages, and whether `recv` was called for each.
     pub(crate) is_awaited: BTreeMap<&'static str, bool>,
     pub(crate) evidence: Evidence,
+    /// Replaces the rules of the disks while a failure is tried under milder ones.
+    pub(super) trial_rules: Option<Rules>,
     /// The first end of a process that has failed its run, the first that was restarted, and the first `exit(0)`.
     pub(crate) first_failure: Option<String>,
     pub(crate) first_restart: Option<String>,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -23,7 +24,15 @@ pub(crate) enum Change {
     /// Of a file and of all names.
     Sync(Inode),
     SyncFile(Inode),
+    /// Of some bytes of the file that was opened at this path.
+    SyncBytes(Inode, PathBuf, Range<u64>),
+    /// Of one name, and of those above it.
+    SyncName(PathBuf),
     SyncDirectory(PathBuf),
+    /// The next rename lets this file replace another.
+    Replace(Inode),
+    /// Linux syncs all changes before this place in the log, because of their age.
+    WriteBack(usize),
     /// A real file or directory is replaced by a copy, which is as durable as it was.
     Adopt(PathBuf, Inode, Arc<[u8]>),
 }
@@ -39,8 +48,12 @@ impl Change {
         }
     }
 
+    /// Whether it is one of the syncs that a log can have.
     pub(super) const fn is_sync(&self) -> bool {
-        matches!(self, Self::Sync(_) | Self::SyncFile(_) | Self::SyncDirectory(_))
+        matches!(
+            self,
+            Self::Sync(_) | Self::SyncBytes(..) | Self::SyncDirectory(_) | Self::WriteBack(_)
+        )
     }
 
     pub(super) fn apply_to(&self, file: &mut Contents) {
@@ -111,6 +124,11 @@ impl Image {
 
     pub(crate) fn links(&self, inode: Inode) -> u32 {
         self.links.get(&inode).copied().unwrap_or(0)
+    }
+
+    /// The first of the names of a file.
+    pub(crate) fn path_of(&self, inode: Inode) -> Option<&PathBuf> {
+        self.names.iter().find(|it| *it.1 == inode).map(|(path, _)| path)
     }
 
     pub(crate) fn hides(&self, path: &Path) -> bool {

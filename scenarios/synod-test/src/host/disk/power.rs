@@ -7,8 +7,10 @@ use sim_core::digest::Digest;
 use sim_core::rng::Random as _;
 
 use super::image::{Change, DIRECTORY, Image, Inode};
+use super::rules::Rules;
 use super::{MOST_QUOTED_BYTES, sectors, shown};
 use crate::host::config::Tearing;
+use crate::host::logs::LOSES;
 use crate::host::machine::draw;
 
 /// Takes the changes of names that the sync of a directory makes durable: those within it, and the earlier ones that
@@ -45,16 +47,17 @@ impl Image {
     /// Applies what was synced, and some of the rest. Returns the losses in words.
     pub(super) fn survive(
         &mut self,
-        changes: &[&Change],
-        tearing: Tearing,
+        changes: &[Change],
+        rules: &Rules,
         [seed, boot]: [u64; 2],
     ) -> Vec<String> {
+        let tearing = rules.tearing;
         let is_strict =
             changes.iter().any(|it| matches!(it, Change::SyncFile(_) | Change::SyncDirectory(_)));
         let mut losses = Vec::new();
         for (inode, mut unsynced) in self.apply_synced(changes) {
-            let seed = Digest::of(&(seed, boot, inode));
-            if inode == DIRECTORY && is_strict {
+            let seed = Digest::of(&(seed.wrapping_add(rules.draw), boot, inode));
+            if inode == DIRECTORY && is_strict && !rules.loses_all {
                 self.apply_one_directory(&mut unsynced, !seed);
                 if tearing != Tearing::Prefix {
                     self.apply_one_name(&mut unsynced, Digest::of(&seed));
@@ -62,26 +65,23 @@ impl Image {
             }
 
             if inode == DIRECTORY || tearing == Tearing::Prefix {
-                losses.extend(self.apply_some(inode, &unsynced, seed));
-            } else if let Some(loss) = sectors::survive(
-                self.files.entry(inode).or_default(),
-                &unsynced,
-                tearing,
-                draw(seed),
-            ) && let Some(name) = self.name_of(inode)
+                losses.extend(self.apply_some(inode, &unsynced, rules, seed));
+            } else if let Some(loss) =
+                sectors::survive(self.files.entry(inode).or_default(), &unsynced, rules, draw(seed))
+                && let Some(name) = self.name_of(inode)
             {
-                losses.push(format!("has lost unsynced writes to {name}: {loss}"));
+                losses.push(format!("{LOSES} unsynced writes to {name}: {loss}"));
             }
         }
         losses
     }
 
     fn name_of(&self, inode: Inode) -> Option<String> {
-        self.names.iter().find(|it| *it.1 == inode).map(|(name, _)| shown(name))
+        self.path_of(inode).map(|path| shown(path))
     }
 
     /// Returns the other changes, by inode.
-    fn apply_synced<'a>(&mut self, changes: &[&'a Change]) -> BTreeMap<Inode, Vec<&'a Change>> {
+    fn apply_synced<'a>(&mut self, changes: &'a [Change]) -> BTreeMap<Inode, Vec<&'a Change>> {
         let mut unsynced: BTreeMap<Inode, Vec<&Change>> = BTreeMap::new();
         for change in changes {
             // The inode of a lost file is not used again, since its writes may have survived.
@@ -95,7 +95,14 @@ impl Image {
                 Change::SyncDirectory(path) => {
                     take_synced(unsynced.entry(DIRECTORY).or_default(), path)
                 }
-                Change::Adopt(..) => vec![*change],
+                Change::SyncName(name) => {
+                    let names = unsynced.entry(DIRECTORY).or_default();
+                    take_with_earlier(names, |_, path| name.starts_with(path))
+                }
+                Change::SyncBytes(..) | Change::Replace(_) | Change::WriteBack(_) => {
+                    unreachable!("these have become plain syncs")
+                }
+                Change::Adopt(..) => vec![change],
                 Change::Write(inode, ..) | Change::Resize(inode, _) => {
                     unsynced.entry(*inode).or_default().push(change);
                     continue;
@@ -134,12 +141,19 @@ impl Image {
     }
 
     /// Applies none, all, or the first few with the next one torn. Returns the loss in words.
-    fn apply_some(&mut self, inode: Inode, unsynced: &[&Change], seed: u64) -> Option<String> {
+    fn apply_some(
+        &mut self,
+        inode: Inode,
+        unsynced: &[&Change],
+        rules: &Rules,
+        seed: u64,
+    ) -> Option<String> {
         if unsynced.is_empty() {
             return None;
         }
         let mut random = draw(seed);
         let (kept, is_torn) = match random.below(3) {
+            _ if rules.loses_all => (0, false),
             0 => (0, false),
             1 => (unsynced.len(), false),
             _ => (random.below(unsynced.len() as u64) as usize, true),
@@ -169,6 +183,6 @@ impl Image {
             }
             _ => format!("writes to {}", self.name_of(inode)?),
         };
-        Some(format!("has lost unsynced {what}{torn}"))
+        Some(format!("{LOSES} unsynced {what}{torn}"))
     }
 }

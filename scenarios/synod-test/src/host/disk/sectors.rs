@@ -11,6 +11,7 @@ use sim_core::rng::{Draw, Random as _};
 
 use super::contents::{Contents, cut, from};
 use super::image::Change;
+use super::rules::{Guarantee, Rules};
 use crate::host::config::Tearing;
 
 const SECTOR: u64 = 512;
@@ -38,17 +39,26 @@ enum Step<'a> {
 pub(super) fn survive(
     disk: &mut Contents,
     unsynced: &[&Change],
-    tearing: Tearing,
+    rules: &Rules,
     mut random: Draw,
 ) -> Option<String> {
     let steps = steps(unsynced);
-    let (pattern, steps_of_length) = draw_pattern(steps.len(), &mut random);
+    let (pattern, steps_of_length) = if rules.loses_all {
+        (Pattern::Before(0), 0)
+    } else {
+        draw_pattern(steps.len(), &mut random)
+    };
+    let may_tear = rules.tearing == Tearing::Bytes && !rules.loses_all;
+    let has_prefix_appends = rules.has(Guarantee::PrefixAppend);
 
     let (mut cache, mut length) = (disk.clone(), disk.length());
     let (mut dirty, mut is_kept) = (BTreeSet::new(), false);
+    // What is written after a truncation goes to new blocks, which the file does not have if that truncation is lost.
+    let mut has_lost_truncation = false;
     for (place, step) in steps.iter().enumerate() {
         match *step {
             Step::Resize(length) => {
+                has_lost_truncation |= place >= steps_of_length && length < cache.length();
                 cache.resize(length);
                 if place < steps_of_length {
                     disk.resize(length);
@@ -56,6 +66,7 @@ pub(super) fn survive(
             }
             Step::Write { start, bytes, is_first } => {
                 let sector = start - start % SECTOR;
+                let is_append = start + bytes.len() as u64 > cache.length();
                 cache.write(start, bytes);
                 dirty.insert(sector);
 
@@ -65,11 +76,14 @@ pub(super) fn survive(
                     Pattern::WholeWrites if !is_first => is_kept,
                     Pattern::WholeWrites | Pattern::AnySectors => random.below(2) == 0,
                 };
-                if is_kept {
+                if has_prefix_appends && has_lost_truncation {
+                    continue;
+                }
+                if is_kept || has_prefix_appends && is_append && place < steps_of_length {
                     let mut version = cache.read(sector, SECTOR as usize);
                     version.resize(SECTOR as usize, 0);
                     disk.write(sector, &version);
-                } else if tearing == Tearing::Bytes && random.below(2) == 0 {
+                } else if may_tear && random.below(2) == 0 {
                     let part = &bytes[..random.below(bytes.len() as u64) as usize];
                     disk.write(start, part);
                     if place == steps_of_length {

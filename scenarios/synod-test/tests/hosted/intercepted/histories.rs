@@ -117,38 +117,33 @@ fn a_call_without_an_effect_must_not_show() {
     fails(test, &["returned true, which fits no order", "fails without an effect"]);
 }
 
-/// Forty open writes to one set, each of which the last read may or may not have.
-fn with_open_writes(had_no_effect: bool) -> Test {
-    let client = async move |op: Op| {
-        let done = async |set: BTreeSet<u64>| Ok::<_, ()>(set);
-        for number in 1..=40 {
-            _ = call_with(Some(number), async { Err::<BTreeSet<u64>, _>(()) }, |()| had_no_effect)
-                .await;
+/// Twelve failed appends to a list, and a read that no order of them explains.
+fn with_failed_appends(had_no_effect: bool) -> Test {
+    let client = async move |_| {
+        for number in 1..=12_u64 {
+            let fails = async { Err::<Vec<u64>, _>(()) };
+            _ = call_with(Some(number), fails, |()| had_no_effect).await;
         }
-        _ = call(Some(100 + op.id()), done(BTreeSet::new())).await;
-        _ = call(None::<u64>, done(BTreeSet::from([0]))).await;
+        _ = call(None::<u64>, async { Ok::<Vec<u64>, ()>(vec![0]) }).await;
         Ok(())
     };
-    let model = |set: &mut BTreeSet<u64>, added: &Option<u64>| match added {
-        Some(number) => {
-            set.insert(*number);
-            BTreeSet::new()
-        }
-        None => set.clone(),
+    let model = |list: &mut Vec<u64>, added: &Option<u64>| {
+        list.extend(added);
+        list.clone()
     };
     let test = unshrunk().nodes(1, async |_| Ok(())).clients(1, client);
-    test.linearizable(BTreeSet::new(), model).faults("none").set("requests=1").runs(1)
+    test.linearizable(Vec::new(), model).faults("none").set("requests=1").runs(1)
 }
 
 #[test]
 fn calls_without_an_effect_leave_the_search() {
-    fails(with_open_writes(true), &["None returned {0}, which fits no order"]);
+    fails(with_failed_appends(true), &["None returned [0], which fits no order"]);
 }
 
 #[test]
 #[ignore = "long: a search up to its budget"]
 fn open_calls_leave_a_history_undecided() {
-    fails(with_open_writes(false), &["1 of 1 runs were undecided", "`call_with`"]);
+    fails(with_failed_appends(false), &["1 of 1 runs were undecided", "`call_with`"]);
 }
 
 /// The client writes to both nodes itself.

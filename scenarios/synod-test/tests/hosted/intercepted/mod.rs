@@ -8,6 +8,7 @@
 
 mod classic;
 mod files;
+mod file_systems;
 mod histories;
 mod isolation;
 mod members;
