@@ -1,5 +1,6 @@
 //! The search as `synod-test` uses it.
 
+mod progress;
 pub(crate) mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,12 +12,13 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 use sim_core::trace::Step;
 
+use self::progress::Progress;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
 use crate::debug::explanation::{self, Explanation, Record};
 use crate::debug::policy::Policy;
 use crate::debug::search::{
-    Budget, Corpus, FIRST_RUN, Finding, Observer, Report, Request, Search, TestModel,
+    Budget, Corpus, FIRST_RUN, Finding, Observer, Report, Request, Search, Tally, TestModel,
 };
 use crate::debug::shrink;
 use crate::load::point::Point;
@@ -38,10 +40,20 @@ pub struct Task {
     pub first_seed: u64,
     /// The real time after which shrinking ends, whatever is left of its budget.
     pub shrink_for: std::time::Duration,
-    /// Hears of a failure as soon as it is saved.
+    /// Hears of a failure as soon as it is saved, and of the progress of a long search.
     pub announce: fn(&str),
     /// Called once after each run that [`Found::runs`] counts, before any other case is run.
     pub after_run: fn(),
+    /// How the lines of its progress begin.
+    pub name: String,
+    /// A failure with one of these texts in its message or its story does not end the search.
+    pub known: Vec<String>,
+    /// The work so far that events do not show, such as the system calls of programs. It must repeat.
+    pub work: fn() -> u64,
+    /// So much of that ends shrinking.
+    pub shrinking_work: u64,
+    /// The digests of the real files that have been read so far, by their paths. A saved case records them.
+    pub files: fn() -> BTreeMap<String, String>,
 }
 
 impl Task {
@@ -54,9 +66,14 @@ impl Task {
             folder: PathBuf::new(),
             runs: 256,
             first_seed: 0,
-            shrink_for: std::time::Duration::from_mins(1),
+            shrink_for: std::time::Duration::MAX,
             announce: |_| {},
             after_run: || {},
+            name: String::new(),
+            known: Vec::new(),
+            work: || 0,
+            shrinking_work: u64::MAX,
+            files: BTreeMap::new,
         }
     }
 }
@@ -77,8 +94,12 @@ pub struct Found {
     pub named: BTreeSet<&'static str>,
     /// The kept cases that were run.
     pub replayed: usize,
-    /// Why others were not.
+    /// Why others were not, and the failures that are known.
     pub notes: Vec<String>,
+    /// The runs that ended in a known failure.
+    pub known: u64,
+    /// Each kept case that was run, with the digests that it has recorded; see [`Task::files`].
+    pub files: Vec<(PathBuf, BTreeMap<String, String>)>,
     /// A run that fails.
     pub counterexample: Option<Counterexample>,
     /// Where two runs of one seed differ first.
@@ -164,7 +185,12 @@ fn run(task: &Task) -> Result<Found, String> {
         corpus: Corpus::exclusive(&task.folder),
         first: task.first_seed,
         budget: Budget::Cases(task.runs),
-        test: Some(TestModel { kinds: kinds.as_deref(), words }),
+        test: Some(TestModel {
+            kinds: kinds.as_deref(),
+            words,
+            known: &task.known,
+            files: task.files,
+        }),
     };
     let search = Search::new(&request);
     if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(kind)) {
@@ -179,7 +205,7 @@ fn run(task: &Task) -> Result<Found, String> {
     named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
 
     let faults = policy.names().map(|name| (name, 0)).collect();
-    let mut client = Client { task, faults, shrinking: None };
+    let mut client = Client { task, faults, shrinking: None, progress: Progress::new(task) };
     let Report { replayed, tally, finding, difference } = search.run(&mut client);
     if let Some((file, reason)) = replayed.invalid.first() {
         return Err(format!(
@@ -192,7 +218,12 @@ fn run(task: &Task) -> Result<Found, String> {
     let mut counterexample = finding.map(|finding| client.counterexample(finding));
     for saved in replayed.failing {
         if saved.is_known {
-            notes.push(format!("{} still fails, which is known", saved.file.display()));
+            notes.push(format!(
+                "{} still fails, which is known; so were {} runs that violate `{}`",
+                saved.file.display(),
+                tally.skipped.get(&saved.reason).unwrap_or(&0),
+                saved.reason
+            ));
         } else if counterexample.is_none() {
             counterexample = Some(Counterexample::new(
                 saved.point,
@@ -202,7 +233,12 @@ fn run(task: &Task) -> Result<Found, String> {
             ));
         }
     }
+    for (text, count) in &tally.known {
+        notes.push(format!("{count} of {} runs failed with {text:?}, which is known", tally.runs));
+    }
     Ok(Found {
+        known: tally.known.values().chain(tally.skipped.values()).sum(),
+        files: replayed.files,
         runs: tally.runs,
         undecided: tally.undecided,
         simulated: tally.simulated,
@@ -219,11 +255,17 @@ fn run(task: &Task) -> Result<Found, String> {
 struct Client<'a> {
     task: &'a Task,
     faults: BTreeMap<&'static str, u64>,
-    /// Runs from the moment of a finding.
-    shrinking: Option<Stopwatch>,
+    /// The real time since a finding, and the work that had been done before it.
+    shrinking: Option<(Stopwatch, u64)>,
+    progress: Progress<'a>,
 }
 
 impl Observer for Client<'_> {
+    fn goes_on(&mut self, tally: &Tally) -> bool {
+        self.progress.report(|| format!("{} of {} runs", tally.runs, self.task.runs));
+        true
+    }
+
     fn ran(&mut self, point: &Point, outcome: &Outcome) {
         let (policy, specs) = (Policy::of(point.entry), &point.simulation.setup().faults);
         let effective = outcome.strikes.iter().filter(|strike| strike.changed > 0);
@@ -236,27 +278,40 @@ impl Observer for Client<'_> {
     }
 
     fn found(&mut self, finding: &Finding) {
-        self.shrinking = Some(Stopwatch::start());
+        self.shrinking = Some((Stopwatch::start(), (self.task.work)()));
         if let Some(kept) = &finding.kept
             && let Ok(file) = &kept.file
         {
+            let limit = match self.task.shrink_for {
+                std::time::Duration::MAX => String::new(),
+                time => format!(" for up to {time:?}"),
+            };
             (self.task.announce)(&format!(
-                "run {} fails ({}); saved as {}, and shrinking for up to {:?}",
+                "run {} fails ({}); saved as {}, and shrinking{limit}",
                 finding.runs,
                 kept.shrunk.failure.reason,
                 file.display(),
-                self.task.shrink_for
             ));
         }
     }
 
-    /// Events say little of the time that hosted code takes: a node may compute for a second in one of them.
     fn is_stopped(&self) -> bool {
-        self.shrinking.is_some_and(|watch| watch.seconds() >= self.task.shrink_for.as_secs_f64())
+        self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
+        self.is_out_of_time() || self.is_out_of_work()
     }
 }
 
 impl Client<'_> {
+    fn is_out_of_time(&self) -> bool {
+        let limit = self.task.shrink_for.as_secs_f64();
+        self.shrinking.is_some_and(|(watch, _)| watch.seconds() >= limit)
+    }
+
+    fn is_out_of_work(&self) -> bool {
+        let Task { work, shrinking_work, .. } = self.task;
+        self.shrinking.is_some_and(|(_, before)| work() - before >= *shrinking_work)
+    }
+
     fn counterexample(&self, Finding { run, runs, kept }: Finding) -> Counterexample {
         let mut origin = format!("Found in run {runs}");
         let small = kept.as_ref().and_then(|kept| shrink::kept_point(&kept.shrunk));
@@ -269,7 +324,7 @@ impl Client<'_> {
             );
         };
 
-        if self.is_stopped() && !kept.shrunk.is_finished {
+        if self.is_out_of_time() && !kept.shrunk.is_finished {
             origin += &format!(
                 ", and partly shrunk; the clock stopped shrinking after {:?} (`shrink_for`), at",
                 self.task.shrink_for

@@ -39,6 +39,7 @@ pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Res
         work: None,
         fixed: &shrink::of_system(&point, false),
         expected: &shrink::expected_at(&scenario.expectations, place),
+        is_known: &|_, _| false,
         progress: &|shrunk| terminal.note(&told(&shrunk.after, shrunk.tries)),
         is_stopped: &|| stopped.load(std::sync::atomic::Ordering::Relaxed),
     };

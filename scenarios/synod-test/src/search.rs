@@ -93,6 +93,10 @@ pub(crate) fn search(
         task.settings.insert(0, "calm_phase=false".to_owned());
     }
     task.after_run = host::evidence::add_run;
+    (task.work, task.shrinking_work) = (host::work::done, host::work::OF_SHRINKING);
+    task.files = host::real_files::digests;
+    // A known failure is recognised by the lines of its story.
+    system.has_logs = (!task.known.is_empty()).into();
     task.settings.splice(0..0, system.settings());
     task.settings.extend(system.start_up.map(|time| format!("protocol.start_up={time}")));
     task.settings.extend(system.programs().next().map(|_| "protocol.programs=true".to_owned()));
@@ -114,6 +118,7 @@ pub(crate) fn search(
         triggers: &[
             ["on marked number", "at disk event"],
             ["on prepared number", "at the start of sync"],
+            ["on learned number", "at acknowledgement"],
             ["after at ", "after "],
         ],
         names: system.names.clone(),
@@ -127,7 +132,15 @@ pub(crate) fn search(
         style.causes += &format!("\nAlso, {UNSEEDED}");
     }
     logs::enable();
-    let mut passed = conclude(&found, &style).map_err(|text| text + &system.notes_of_failure())?;
+    let mut changes = String::new();
+    for (case, digests) in &found.files {
+        changes.extend(
+            host::real_files::changes_since(case, digests).map(|it| format!("\nnote: {it}")),
+        );
+    }
+    let mut passed =
+        conclude(&found, &style).map_err(|text| text + &system.notes_of_failure() + &changes)?;
+    changes.lines().skip(1).for_each(|note| println!("{note}"));
     passed.warnings.extend(system.warnings());
     system.seen().evidence.complete(&mut passed, &found, &system);
     if let Some(line) = system.seen().first_printed_panic.as_ref() {

@@ -20,6 +20,10 @@ const FILE_CALLS: [&str; 7] =
     [WRITES, "renames", "has synced", "creates", "removes", "sets the length", "cannot open"];
 const WIDEST: usize = 160;
 
+/// Of the losses of one crash, so many get a line each. One more line, which may be wider, names the files of the others.
+const MOST_LOSSES: usize = 3;
+const WIDEST_LOSS: usize = 600;
+
 /// How the lines of hosted code begin that a story counts, joins or leaves out first.
 pub(crate) const READS: &str = "reads from";
 pub(crate) const WRITES: &str = "writes to";
@@ -119,7 +123,8 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     lines.extend((style.explain)(case).map(|text| format!("\n{text}")));
     match &case.file {
         Ok(file) => lines.push(format!(
-            "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}",
+            "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}\n\
+             go on   .known(\"TEXT\") searches past each failure with that text in its message or its story",
             file.display(),
             style.test
         )),
@@ -157,7 +162,7 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     };
     let merged = with_misses(steps);
     let told = Vec::from_iter(merged.iter().filter(is_told));
-    let joined = with_series_joined(&told);
+    let joined = with_losses_joined(&with_series_joined(&told));
     if is_whole {
         return told.iter().map(|step| line(step, nodes)).collect();
     }
@@ -166,7 +171,8 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     for (step, place) in joined.iter().zip(places(&joined)) {
         match place {
             Place::Shown => {
-                lines.push(clipped(line(step, nodes), WIDEST));
+                let widest = if logged(step, LOSES).is_some() { WIDEST_LOSS } else { WIDEST };
+                lines.push(clipped(line(step, nodes), widest));
                 is_in_gap = false;
             }
             Place::Gap if !is_in_gap => {
@@ -233,7 +239,7 @@ fn places(steps: &[Step]) -> Vec<Place> {
     }
 
     for at in shown(&places).into_iter().skip(MOST_LINES / 2).rev().skip(MOST_LINES / 2) {
-        if steps[at].kind != StepKind::Fault {
+        if steps[at].kind != StepKind::Fault && logged(&steps[at], LOSES).is_none() {
             places[at] = Place::Gap;
         }
     }
@@ -274,6 +280,36 @@ fn with_series_joined(steps: &[&Step]) -> Vec<Step> {
             first.what += &format!(" … {last}");
         }
         joined.push(first);
+    }
+    joined
+}
+
+fn with_losses_joined(steps: &[Step]) -> Vec<Step> {
+    let is_loss = |step: &Step| logged(step, LOSES).is_some();
+    let are_of_one_boot =
+        |one: &Step, other: &Step| one.node == other.node && is_loss(one) && is_loss(other);
+
+    let mut joined = Vec::new();
+    for losses in steps.chunk_by(are_of_one_boot) {
+        if losses.len() <= MOST_LOSSES + 1 {
+            joined.extend_from_slice(losses);
+            continue;
+        }
+
+        // The loss of names comes first, so the others are all of files.
+        let (first, others) = losses.split_at(MOST_LOSSES);
+        let mut files = Vec::new();
+        for loss in others {
+            let rest = loss.what.split_once(" writes to ").map_or("", |(_, rest)| rest);
+            files.extend(rest.split([':', ',']).next());
+        }
+        let what = format!(
+            "log: {LOSES} unsynced writes to {} more files: {}",
+            others.len(),
+            files.join(", ")
+        );
+        joined.extend_from_slice(first);
+        joined.push(Step { what, ..others[0].clone() });
     }
     joined
 }

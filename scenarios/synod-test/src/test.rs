@@ -117,7 +117,20 @@ impl Test {
         self
     }
 
-    /// Ends shrinking after this much real time, by default a minute. The failure then says so.
+    /// Lets the search go on past each failure that has this text in its message, or in a line of its story. The test then
+    /// passes with a warning that counts those runs. Choose a text that only this bug causes, since it hides all that have it.
+    ///
+    /// # Panics
+    /// If the text is empty.
+    #[track_caller]
+    pub fn known(mut self, text: &str) -> Self {
+        assert!(!text.trim().is_empty(), "an empty text would mark every failure as known");
+        self.task.known.push(text.to_owned());
+        self
+    }
+
+    /// Ends shrinking after this much real time, and the failure then says so. By default only a budget of work ends it, so
+    /// that a busy machine finds the same case.
     pub const fn shrink_for(mut self, time: Duration) -> Self {
         self.task.shrink_for = time;
         self
@@ -161,6 +174,7 @@ impl Test {
         let name = thread::current().name().unwrap_or("main").to_owned();
         let beside = beside(Location::caller().file(), &name);
         self.task.folder = self.folder.take().unwrap_or(beside);
+        self.task.name.clone_from(&name);
         self.task.runs = number(RUNS_VARIABLE)?.unwrap_or(self.task.runs);
         self.task.first_seed = number(SEED_VARIABLE)?.unwrap_or(0);
 
@@ -201,6 +215,9 @@ pub(crate) fn conclude(found: &Found, style: &story::Style<'_>) -> Result<Passed
     }
 
     let mut warnings = found.notes.clone();
+    if runs > 0 && found.known == runs {
+        return Err(format!("no run was without a known failure: {}", warnings.join("; ")));
+    }
     if undecided > 0 {
         warnings.push(format!(
             "{undecided} of {runs} runs were undecided: they had too many events or too many open calls. Shorten them, as with \

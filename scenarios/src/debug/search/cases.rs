@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use records::guard::{guarded, shielded};
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
+use sim_core::fault::FaultKind;
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::setup::Setup;
 use sim_core::simulation::Simulation;
@@ -27,6 +28,12 @@ const FEATURES: &str = "x-features";
 
 /// The setting by which a protocol chooses among its own attacks.
 const ATTACK: &str = "protocol.attack";
+
+/// The setting by which a power failure of hosted code loses all that was not synced.
+const LOSES_ALL: &str = "protocol.loses_all";
+
+/// The places among the cases of a test at which all nodes lose their power. One of them may be the scenario itself.
+const BLACKOUTS: [u64; 2] = [1, 4];
 
 /// The way of a case that is the scenario itself.
 const AS_WRITTEN: &str = "as the scenario is";
@@ -79,6 +86,8 @@ struct Base<'a> {
     only: Option<&'a [&'a str]>,
     /// Whether every case has the faults and the load of the scenario.
     is_whole: bool,
+    /// The number of the first case of a test.
+    first_of_test: Option<u64>,
     /// The most writes and syncs of a run so far, if faults are aimed at those.
     disk_events: AtomicU64,
     /// Times are drawn from 0, and then postponed by this.
@@ -142,10 +151,10 @@ impl<'a> Swarm<'a> {
     }
 
     /// The cases of a test, which keep the faults and the load that it has written.
-    pub(crate) fn of_test(scenario: &'a Scenario, only: Option<&'a [&'a str]>) -> Self {
+    pub(crate) fn of_test(scenario: &'a Scenario, only: Option<&'a [&'a str]>, first: u64) -> Self {
         let mut swarm = Self::new(scenario);
         for base in &mut swarm.bases {
-            base.only = only;
+            (base.only, base.first_of_test) = (only, Some(first));
             base.is_whole =
                 ["fault", "horizon", "workload.rate", "workload.start", "workload.until"]
                     .into_iter()
@@ -307,6 +316,7 @@ impl<'a> Base<'a> {
             is_set: Box::new(is_set),
             only: None,
             is_whole: false,
+            first_of_test: None,
             disk_events: AtomicU64::new(0),
             start_up: Policy::of(point.entry).start_up(point),
             changes_members: point::build("", point::settings(&with_member), Vec::new()).is_ok(),
@@ -326,6 +336,15 @@ impl<'a> Base<'a> {
         if is_written { 5 } else { 59 }
     }
 
+    /// Whether this case is one of the first, in which all nodes of a test lose their power; see [`Stage::blackout`].
+    fn is_blackout(&self, turn: u64) -> bool {
+        let is_early =
+            self.first_of_test.is_some_and(|first| BLACKOUTS.contains(&turn.wrapping_sub(first)));
+        is_early
+            && Policy::of(self.point.entry).aims_at_disk
+            && self.stage(self.point.simulation.as_ref()).allows(FaultKind::Crash)
+    }
+
     fn can_be_shortened(&self) -> bool {
         let simulation = &self.point.simulation;
         !self.is_whole
@@ -340,12 +359,13 @@ impl<'a> Base<'a> {
         if place == 0 {
             return (self.document.clone(), AS_WRITTEN, Vec::new());
         }
-        let is_short = place != 3 && self.can_be_shortened();
+        let is_blackout = self.is_blackout(turn);
+        let is_short = (place != 3 || is_blackout) && self.can_be_shortened();
         let (mut document, mut drawn, simulation) = self.settings(is_short, dice);
         let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
         let window = if is_short {
             document["fault"] = json!([]);
-            self.shorten(&mut document, &mut drawn, dice)
+            self.shorten(&mut document, &mut drawn, is_blackout, dice)
         } else {
             [
                 workload.start.saturating_sub(self.start_up),
@@ -373,7 +393,11 @@ impl<'a> Base<'a> {
             ..self.stage(simulation)
         };
         let own = document["fault"].as_array().cloned().unwrap_or_default();
-        let mut schedule = stage.schedule(turn, dice);
+        let mut schedule = if is_blackout { stage.blackout() } else { stage.schedule(turn, dice) };
+        if is_blackout && !(self.is_set)(LOSES_ALL) {
+            set(&mut document, LOSES_ALL, json!(true));
+            drawn.push(LOSES_ALL.to_owned());
+        }
         for fault in &mut schedule {
             self.postpone(fault, ["at", "until"]);
         }
@@ -521,11 +545,14 @@ impl<'a> Base<'a> {
         &self,
         document: &mut Json,
         drawn: &mut Vec<String>,
+        is_blackout: bool,
         dice: &mut Dice,
     ) -> [Duration; 2] {
         let (workload, timeout) = (self.point.simulation.workload(), self.timeout);
         let is_once = workload.rate.is_none() && workload.requests.is_some();
         let span = match is_once {
+            // A cluster has to recover between its power failures.
+            _ if is_blackout => timeout * 12,
             true => dice.pick(&[
                 part(timeout, 50),
                 part(timeout, 50),
@@ -546,7 +573,7 @@ impl<'a> Base<'a> {
             if is_once { workload.start } else { dice.pick(&[Duration::ZERO, part(timeout, 5)]) };
         let mut load = Vec::new();
         if !is_once {
-            let requests = dice.pick(&[3, 6, 12, 24, 60]);
+            let requests = if is_blackout { 24 } else { dice.pick(&[3, 6, 12, 24, 60]) };
             let rate = requests as f64 * 1e3 / span.as_millis_f64();
             let keys = [
                 ("start", json!(start)),

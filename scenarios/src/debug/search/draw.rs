@@ -30,6 +30,8 @@ pub(crate) struct Run {
     pub(crate) case: Case,
     pub(crate) outcome: Outcome,
     pub(super) events: u64,
+    /// The text by which its failure is known.
+    known: Option<String>,
 }
 
 /// The reasons to end a search that one batch has given.
@@ -100,6 +102,9 @@ impl Search<'_> {
             tally.add(&run.case, &run.outcome, &self.swarm);
             self.swarm.learn(&run.case, &run.outcome);
             observer.ran(&run.case.point, &run.outcome);
+            if let Some(text) = &run.known {
+                *tally.known.entry(text.clone()).or_default() += 1;
+            }
 
             if let Some(failure) = self.failure_of(&run) {
                 if let Some(count) = tally.skipped.get_mut(&failure.reason) {
@@ -122,12 +127,14 @@ impl Search<'_> {
 
     pub(super) fn run_case(&self, case: Case) -> Run {
         let (outcome, events) = counted(case.point.simulation.as_ref(), case.seed);
-        Run { outcome: judged(outcome, self.swarm.unguaranteed(&case)), case, events }
+        let outcome = judged(outcome, self.swarm.unguaranteed(&case));
+        let known = self.known(&case.point, &outcome).map(str::to_owned);
+        Run { case, outcome, events, known }
     }
 
-    /// The failure of a run, if it is within the fault model.
+    /// The failure of a run, if it is within the fault model and not known.
     pub(super) fn failure_of(&self, run: &Run) -> Option<Failure> {
-        let failure = Failure::of(&run.outcome)?;
+        let failure = Failure::of(&run.outcome).filter(|_| run.known.is_none())?;
 
         // Drawn faults may exceed the contract. Written ones count as they do under `test`: whoever wrote them beside a
         // property has said that it holds under them.

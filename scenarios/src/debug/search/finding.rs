@@ -150,6 +150,7 @@ impl Search<'_> {
             work: Some(work),
             fixed: &self.fixed_paths(case),
             expected: self.swarm.unguaranteed(case),
+            is_known: &|point, outcome| self.known(point, outcome).is_some(),
             progress,
             is_stopped: &|| observer.is_stopped(),
         };

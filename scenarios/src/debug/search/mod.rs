@@ -17,12 +17,15 @@ mod cases;
 mod origin;
 mod corpus;
 mod determinism;
+mod known;
 mod replay;
 mod tally;
 mod draw;
 mod finding;
 #[cfg(feature = "command-line")]
 pub(crate) mod necessity;
+
+use std::collections::BTreeMap;
 
 use sim_core::outcome::Outcome;
 
@@ -53,6 +56,10 @@ pub(crate) struct TestModel<'a> {
     pub(crate) kinds: Option<&'a [&'a str]>,
     /// Its faults as they were typed.
     pub(crate) words: String,
+    /// A failure with one of these texts in its message or its story does not end the search.
+    pub(crate) known: &'a [String],
+    /// The digests of the real files that its runs have read so far, by their paths.
+    pub(crate) files: fn() -> BTreeMap<String, String>,
 }
 
 /// The client of a search.
@@ -90,7 +97,7 @@ impl<'a> Search<'a> {
     pub(crate) fn new(request: &'a Request<'a>) -> Self {
         assert!(!request.scenario.points.is_empty(), "cases are drawn around a point");
         let swarm = match &request.test {
-            Some(test) => Swarm::of_test(request.scenario, test.kinds),
+            Some(test) => Swarm::of_test(request.scenario, test.kinds, request.first),
             None => Swarm::new(request.scenario),
         };
         Self { request, swarm }

@@ -1,5 +1,7 @@
 //! The table `[found]` of a saved case: where it comes from, and what its scenario was like then.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use sim_core::digest::Digest;
@@ -32,6 +34,9 @@ pub(super) struct Origin {
     pub(super) faults: Option<String>,
     /// The settings that the scenario had written.
     settings: Option<Map<String, Json>>,
+    /// The digests of the real files that the nodes of a test had read, by their paths.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) files: BTreeMap<String, String>,
 }
 
 impl Origin {
@@ -41,6 +46,7 @@ impl Origin {
             failure: Some(failure.reason.clone()),
             faults: request.test.as_ref().map(|test| test.words.clone()),
             settings: Some(settings_of(written)),
+            files: request.test.as_ref().map(|test| (test.files)()).unwrap_or_default(),
         }
     }
 
@@ -68,6 +74,7 @@ impl Origin {
             faults: comment("# Faults of the test:").map(str::to_owned),
             settings: comment("# Settings of the scenario:")
                 .and_then(|line| serde_json::from_str(line).ok()),
+            files: BTreeMap::new(),
         })
     }
 
@@ -160,7 +167,8 @@ mod tests {
         #[test]
         fn the_table_is_read_as_it_was_written(text in "(?s).{0,20}", faults: Option<String>, number: i64) {
             let settings = json!({ "protocol.a": text, "protocol.b": { "c": [number] }, "workload.d": 1.0 });
-            let origin = Origin { scenario: Some(text.clone()), failure: Some(text), faults, settings: settings.as_object().cloned() };
+            let files = BTreeMap::from([(text.clone(), "0".to_owned())]);
+            let origin = Origin { scenario: Some(text.clone()), failure: Some(text), faults, settings: settings.as_object().cloned(), files };
             prop_assert_eq!(Origin::read(&format!("[expect]\n{}", origin.table())), Some(origin));
         }
     }

@@ -63,6 +63,26 @@ impl Stage<'_> {
         Some(vec![fault(name), second])
     }
 
+    /// The schedule that finds the most common bug, an answer before its sync: all nodes lose their power right after some
+    /// of the first acknowledged writes. Hosted code announces those as `learned`. Code without clients has none.
+    pub(super) fn blackout(&self) -> Vec<Json> {
+        let ([start, span], down) = (self.window, time(part(self.timeout, 10)));
+        let crash =
+            || json!({ "kind": Kind::Crash.name(), "target": "all", "restart_after": down });
+
+        let mut faults = Vec::new();
+        for nth in [1, 3, 5] {
+            let mut fault = crash();
+            (fault["on"], fault["nth"]) = (json!("learned"), json!(nth));
+            fault["until"] = time(start + span);
+            faults.push(fault);
+        }
+        let mut last = crash();
+        last["at"] = time(start + part(span, 4) * 3);
+        faults.push(last);
+        faults
+    }
+
     /// The target of a fault, and the kind and the number of the event that it waits for.
     fn aim(&self, name: &str, turn: u64, dice: &mut Dice) -> (String, &'static str, u64) {
         // A power failure at the start of a sync can leave whatever an earlier one could, so most come there. Hosted code

@@ -1,5 +1,6 @@
 //! Replays saved cases against today's code and settings.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use records::guard::guarded;
@@ -32,6 +33,8 @@ pub(crate) struct Replayed {
     /// The files that cannot be run, each with the reason.
     pub(crate) invalid: Vec<(PathBuf, String)>,
     pub(crate) notes: Vec<String>,
+    /// Each case that was run, with the digests of the real files that it has recorded.
+    pub(crate) files: Vec<(PathBuf, BTreeMap<String, String>)>,
 }
 
 /// A saved case that still fails.
@@ -71,12 +74,20 @@ impl Saved {
     }
 
     /// The first failure of a variant of the case, among so many of its seeds.
-    fn first_failure(&self, variant: &Point, most_seeds: u64) -> Option<(Failure, Outcome)> {
+    fn first_failure(
+        &self,
+        variant: &Point,
+        most_seeds: u64,
+        is_known: &mut impl FnMut(&Point, &Outcome) -> bool,
+    ) -> Option<(Failure, Outcome)> {
         let seeds = &self.scenario.seeds;
         for place in 0..seeds.len().min(most_seeds) {
             let outcome =
                 judged(guarded(variant.simulation.as_ref(), seeds.get(place)), &self.expected);
             let Some(failure) = Failure::of(&outcome) else { continue };
+            if is_known(variant, &outcome) {
+                continue;
+            }
 
             // So small a case may leave no time for progress that it was not shrunk for.
             if self.is_about(&failure)
@@ -136,11 +147,16 @@ impl Search<'_> {
 
     fn replay_case(&self, mut saved: Saved, replayed: &mut Replayed) {
         replayed.count += 1;
+        replayed.files.push((saved.file.clone(), saved.origin.files.clone()));
 
-        let mut found = saved.first_failure(&saved.point, u64::MAX);
+        let mut known = None;
+        let mut is_known = |point: &Point, outcome: &Outcome| {
+            self.known(point, outcome).inspect(|text| known = Some(*text)).is_some()
+        };
+        let mut found = saved.first_failure(&saved.point, u64::MAX, &mut is_known);
         if found.is_none() {
             for variant in self.aimed_anew(&saved).iter().filter_map(build) {
-                found = saved.first_failure(&variant, SEEDS_OF_A_MARK);
+                found = saved.first_failure(&variant, SEEDS_OF_A_MARK, &mut is_known);
                 if found.is_some() {
                     saved.point = variant;
                     break;
@@ -148,6 +164,10 @@ impl Search<'_> {
             }
         }
         let Some((Failure { reason, .. }, outcome)) = found else {
+            if let Some(text) = known {
+                let file = saved.file.display();
+                replayed.notes.push(format!("{file} still fails with {text:?}, which is known"));
+            }
             // The files of a test in Rust are run by nothing else, so they need no care.
             if self.request.test.is_none() {
                 replayed.notes.extend(saved.notes());

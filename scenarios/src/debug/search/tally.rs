@@ -50,6 +50,8 @@ pub(crate) struct Tally {
     pub(crate) permitted: BTreeMap<&'static str, u64>,
     /// The failures that saved cases show already, with how often they occurred again.
     pub(crate) skipped: BTreeMap<String, u64>,
+    /// In how many runs each text of a known failure was found.
+    pub(crate) known: BTreeMap<String, u64>,
     /// The first failure of the scenario as it is written that lies outside the fault model.
     pub(crate) outside: Option<String>,
     /// For each point whose own schedule was run: whether one of these runs came to its end.

@@ -135,6 +135,7 @@ pub fn shrink(
         work: None,
         fixed: &of_system(task.point, false),
         expected: &[],
+        is_known: &|_, _| false,
         progress: &|shrunk| progress(&shrunk.after, shrunk.tries),
         is_stopped: &|| false,
     };
@@ -161,6 +162,8 @@ pub(crate) struct Rules<'a> {
     pub(crate) fixed: &'a [String],
     /// The properties that count beside the guarantees.
     pub(crate) expected: &'a [String],
+    /// Whether a run shows a failure that is known, to which shrinking must not drift.
+    pub(crate) is_known: &'a (dyn Fn(&Point, &Outcome) -> bool + Sync),
     /// Hears of each smaller case.
     pub(crate) progress: &'a (dyn Fn(&Shrunk) + Sync),
     /// Ends it with the smallest case so far.
@@ -279,8 +282,14 @@ mod tests {
         let task = Task { point, seed: 0, others: OTHERS, most_tries: 9, limits };
         let progress = &|_: &Shrunk| {};
         let (task, limit) = (&task, None);
-        let rules =
-            Rules { work: None, fixed: &[], expected: &[], progress, is_stopped: &|| false };
+        let rules = Rules {
+            work: None,
+            fixed: &[],
+            expected: &[],
+            is_known: &|_, _| false,
+            progress,
+            is_stopped: &|| false,
+        };
         let mut shrinker = Shrinker {
             rules,
             policy: Policy::of(point.entry),

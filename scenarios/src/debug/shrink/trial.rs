@@ -192,9 +192,10 @@ impl Shrinker<'_> {
         );
 
         let limit = self.limit.as_ref();
-        let mut case = self
-            .fails_alike(&outcome)
-            .then(|| Case::new(document.clone(), point, &outcome, limit))?;
+        if !self.fails_alike(&outcome) || (self.rules.is_known)(point, &outcome) {
+            return None;
+        }
+        let mut case = Case::new(document.clone(), point, &outcome, limit);
 
         // Otherwise an earlier horizon would look like a smaller run.
         if case.failed_at > outcome.ended {

@@ -11,6 +11,8 @@ mod operations;
 pub(crate) mod read_back;
 pub(crate) mod evidence;
 pub(crate) mod strictness;
+pub(crate) mod work;
+pub(crate) mod real_files;
 pub(crate) mod invariant;
 pub(crate) mod linearizable;
 pub(crate) mod logs;

@@ -191,6 +191,7 @@ impl Problem for Tested {
         // The kernel asks once for each run, before its first boot.
         let system = System::current();
         *system.run() = Run::default();
+        system.work.begin_run();
         system
             .invariants
             .iter()

@@ -19,8 +19,10 @@ use super::invariant::{Invariant, Predicate};
 use super::members::Members;
 use super::problem::Op;
 use super::read_back::{ReadBack, Reader};
+use super::real_files::RealFiles;
 use super::supervisor::Injected;
 use super::tcp::Link;
+use super::work::Work;
 use crate::Program;
 use crate::watchdog::Watchdog;
 
@@ -67,7 +69,8 @@ pub(crate) struct System {
     pub(crate) directory: PathBuf,
     pub(crate) watchdog: Arc<Watchdog>,
     /// Whether runs make the lines of a story.
-    pub(super) has_logs: AtomicBool,
+    pub(crate) has_logs: AtomicBool,
+    pub(super) work: Work,
     seen: Mutex<Seen>,
     run: Mutex<Run>,
 }
@@ -125,7 +128,7 @@ pub(crate) struct Seen {
     pub(super) first_exit: Option<String>,
     /// The first error of an operation.
     pub(super) first_error: Option<String>,
-    pub(super) real_files: BTreeSet<PathBuf>,
+    pub(super) real_files: RealFiles,
     /// The first listener that only its own node can reach.
     pub(super) on_loopback: Option<(NodeId, SocketAddr)>,
     /// The first node that has woken another through memory, and that other.
@@ -256,22 +259,13 @@ impl System {
 
     /// What else may explain a result.
     pub(crate) fn notes(&self) -> Vec<String> {
-        const MOST_FILES: usize = 20;
         let (seen, mut notes) = (self.seen(), Vec::new());
 
         // A literal may have become an `i32`.
         for (name, _) in seen.is_awaited.iter().filter(|(_, is_awaited)| !**is_awaited) {
             notes.push(format!("`{name}` was sent, but no `recv` has that type"));
         }
-        if !seen.real_files.is_empty() {
-            let mut files = Vec::from_iter(
-                seen.real_files.iter().take(MOST_FILES).map(|it| it.display().to_string()),
-            );
-            if seen.real_files.len() > MOST_FILES {
-                files.push(format!("and {} more", seen.real_files.len() - MOST_FILES));
-            }
-            notes.push(format!("the nodes read these real files: {}", files.join(", ")));
-        }
+        notes.extend(seen.real_files.notes());
         if !seen.missing_features.is_empty() {
             let features = Vec::from_iter(seen.missing_features.iter().copied()).join(", ");
             notes.push(format!(

@@ -72,7 +72,7 @@ fn a_program_that_loses_a_closure_is_restarted() {
         }
     };
     let test =
-        fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(size(2, 20));
+        fresh(Test::new()).node("db", database).program("worker", case("worker")).runs(size(4, 20));
     let test = test.sometimes("it works", |lines: &[Line]| lines[0].text == "works");
     assert!(test.try_run().unwrap().restarts > 0);
 }
@@ -126,7 +126,10 @@ fn output_that_differs_between_runs_fails() {
     std::fs::write(&path, "+").unwrap();
     let test = alone(case("cat").arg(&path));
     let change = move |lines: &[Line]| std::fs::write(&path, format!("{}+", lines[0].text)).is_ok();
-    fails(test.always("it changes", change), &["nondeterminism", "changing"]);
+    fails(
+        test.always("it changes", change),
+        &["nondeterminism", "changed during the test: ", "changing"],
+    );
 }
 
 #[test]
@@ -142,4 +145,25 @@ fn a_failure_after_the_first_run_points_to_the_real_files() {
         test.always("it vanishes", remove),
         &["n0 exited with status 1", "same seed. A program differs between runs if a real file"],
     );
+}
+
+#[test]
+fn a_saved_case_names_the_files_that_have_changed() {
+    let path = folder().join("input");
+    let test = || {
+        let is_good = |lines: &[Line]| !lines[0].text.starts_with("bad");
+        alone(Program::new("/bin/cat").arg(&path))
+            .always("good", is_good)
+            .keep_in(folder().join("kept"))
+    };
+    let echo = |text: &str| std::fs::write(&path, format!("{text}\n")).unwrap();
+
+    echo("bad");
+    fails(test(), &["`good` is violated"]);
+    let replay = || test().try_run().unwrap_err().to_string();
+    assert!(!replay().contains("have changed"));
+
+    echo("bad too");
+    let text = replay();
+    assert!(text.ends_with(&format!("good.toml was saved: {}", path.display())), "{text}");
 }

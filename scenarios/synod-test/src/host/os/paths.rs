@@ -175,14 +175,16 @@ impl Thread {
 
     pub(super) fn open_real(&self, key: &Path) -> Result<fs::File> {
         let path = self.real(key).ok_or(Errno(ENOENT))?;
-        if !path.is_file() {
+        let metadata = path.metadata()?;
+        if !metadata.is_file() {
             return Err(Refused(format!(
                 "but {} is a real device, pipe or socket",
                 path.display()
             )));
         }
-        if !self.is_installed(key) {
-            self.machine().system().seen().real_files.insert(key.to_owned());
+        if !key.starts_with("/proc") && !key.starts_with("/sys") {
+            let is_installed = self.is_installed(key);
+            self.machine().system().seen().real_files.note_file(key, &metadata, is_installed);
         }
         Ok(fs::File::open(path)?)
     }
@@ -214,7 +216,9 @@ impl Thread {
     pub(super) fn names_in(&self, directory: &Path) -> BTreeSet<OsString> {
         let mut names = self.machine().lock().disk.image.list(directory).unwrap_or_default();
         if let Some(Ok(entries)) = self.real(directory).map(fs::read_dir) {
-            names.extend(entries.flatten().map(|entry| entry.file_name()));
+            let real = BTreeSet::from_iter(entries.flatten().map(|entry| entry.file_name()));
+            self.machine().system().seen().real_files.note_folder(directory, &real);
+            names.extend(real);
             names.retain(|name| self.entry(&directory.join(name)).is_ok());
         }
         names

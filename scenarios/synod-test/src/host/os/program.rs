@@ -66,6 +66,7 @@ impl Programs for Thread {
     fn resume(&self) -> Option<[Duration; 2]> {
         // Any loop of calls must let time pass.
         self.count_call();
+        self.machine().system().work.count_call();
         self.is_interrupted.store(false, Relaxed);
         if self.has_crashed() || self.machine().has_ended() {
             return None;

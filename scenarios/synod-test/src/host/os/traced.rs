@@ -66,6 +66,10 @@ fn check(program: &Program) -> io::Result<()> {
 
 fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
     let (traced, executable) = launch(program)?;
+    let system = machine.system();
+    let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
+    system.seen().real_files.note_file(key, &executable.metadata()?, true);
+
     let process =
         Process::new(machine.clone(), machine.life(), Some(Own { executable, ..Own::default() }));
 

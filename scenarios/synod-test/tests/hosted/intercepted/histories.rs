@@ -108,7 +108,7 @@ fn keys_are_checked_one_by_one() {
     let passed = by_key(Bug::None, is_refused).set(size("requests=4", "")).runs(size(2, 40));
     assert_eq!(passed.try_run().unwrap().undecided, 0);
     let test = by_key(Bug::NoSync, is_refused).faults("crash").set(size("requests=6", ""));
-    fails(test, &["Has(1) returned false"]);
+    fails(test, &["returned false, which fits no order; the earlier results fit [Add("]);
 }
 
 #[test]

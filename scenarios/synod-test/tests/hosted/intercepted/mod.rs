@@ -9,6 +9,7 @@
 mod classic;
 mod files;
 mod file_systems;
+mod findings;
 mod histories;
 mod isolation;
 mod members;
