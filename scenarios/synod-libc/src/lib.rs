@@ -22,6 +22,7 @@ mod real;
 mod context;
 mod turns;
 mod memory;
+mod maps;
 mod argument;
 mod calls;
 mod wrappers;
@@ -37,11 +38,12 @@ mod tracer;
 pub use libc;
 
 pub use self::current::enter;
+pub use self::maps::Mapping;
 pub use self::os::{
     At, Clock, Descriptors, Ending, Error, FIRST_FD, Fd, Files, MOST_DESCRIPTORS, Os, Programs,
     RangeLock, Result, Schedule, Sockets, Status, Threads,
 };
-pub use self::real::{Futex, memory_file};
+pub use self::real::{Futex, data_from, memory_file};
 #[cfg(target_arch = "x86_64")]
 pub use self::tracer::Traced;
 pub use self::trap::can_trap;

@@ -272,8 +272,10 @@ pub trait Files {
     fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>>;
     /// Takes or releases a lock, as `flock` does.
     fn lock(&self, fd: Fd, operation: i32) -> Result;
-    /// The real descriptor that can be mapped into memory in place of this one, perhaps to write to the file.
-    fn mappable(&self, fd: Fd, writes: bool) -> Result<Fd>;
+    /// The real descriptor that can be mapped into memory in place of this one, with this protection and these flags.
+    fn mappable(&self, fd: Fd, protection: i32, flags: i32) -> Result<Fd>;
+    /// Waits until the stores to the files that are mapped at these addresses are durable.
+    fn sync_mapped(&self, addresses: std::ops::Range<usize>) -> Result;
     /// The next name in a directory.
     fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>>;
     /// Makes a directory.

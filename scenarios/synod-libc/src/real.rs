@@ -57,6 +57,16 @@ pub fn memory_file() -> std::io::Result<std::fs::File> {
     }
 }
 
+/// The first bytes of a real file from this offset on that are no hole. It moves the position.
+pub fn data_from(file: &std::fs::File, offset: u64) -> Option<std::ops::Range<u64>> {
+    let fd = std::os::fd::AsRawFd::as_raw_fd(file);
+    // SAFETY: it takes no pointer.
+    let seek =
+        |from: u64, whence| u64::try_from(unsafe { libc::lseek(fd, from as i64, whence) }).ok();
+    let start = seek(offset, libc::SEEK_DATA)?;
+    Some(start..seek(start, libc::SEEK_HOLE)?)
+}
+
 /// The addresses of the code and the statics of the program itself.
 pub(crate) fn program() -> std::ops::Range<usize> {
     // The linker defines these.

@@ -58,6 +58,11 @@ impl Traced {
         std::fs::read_link(format!("/proc/{}/exe", self.child.id()))
     }
 
+    /// The number of the real process.
+    pub const fn id(&self) -> u32 {
+        self.child.id() as u32
+    }
+
     /// Adds its first thread to the process of `os`.
     ///
     /// # Errors

@@ -105,6 +105,7 @@ wrappers! {
     copy_file_range(fd: c_int, from: Pointer, to_fd: c_int, to: Pointer, count: usize, flags: c_int) -> isize = SYS_copy_file_range(fd, from, to_fd, to, count, flags);
     splice(fd: c_int, from: Pointer, to_fd: c_int, to: Pointer, count: usize, flags: c_int) -> isize = SYS_splice(fd, from, to_fd, to, count, flags);
     mmap, mmap64(address: Pointer, count: usize, protection: c_int, flags: c_int, fd: c_int, offset: off_t) -> Pointer = SYS_mmap(address, count, protection, flags, fd, offset);
+    msync(address: Pointer, count: usize, flags: c_int) -> c_int = SYS_msync(address, count, flags);
 
     open, open64(path: Pointer, flags: c_int, mode: mode_t) -> c_int = SYS_openat(AT_FDCWD, path, flags, mode);
     __open_2, __open64_2(path: Pointer, flags: c_int) -> c_int = SYS_openat(AT_FDCWD, path, flags);

@@ -10,6 +10,8 @@ use crate::argument::{Argument, Buffers};
 use crate::os::{Error, Fd, Os, RangeLock, Result};
 use crate::real;
 
+const PAGE_BYTES: usize = 4096;
+
 /// The crate `libc` lacks these two on AArch64.
 const SYS_fadvise: c_long = if cfg!(target_arch = "x86_64") { 221 } else { 223 };
 const SYS_sync_range: c_long = if cfg!(target_arch = "x86_64") { 277 } else { 84 };
@@ -68,11 +70,18 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 return Err(Error::Real);
             }
             (SYS_mmap, [_, _, access, flags, mapped, _]) => {
-                let writes = access.int() & PROT_WRITE != 0 && flags.int() & MAP_SHARED != 0;
                 let mut registers = arguments.map(|it| it.0);
-                registers[4] = os.mappable(mapped.int(), writes)? as usize;
+                registers[4] = os.mappable(mapped.int(), access.int(), flags.int())? as usize;
                 let address = real::syscall(number, registers);
                 return usize::try_from(address).map_err(|_| io::Error::last_os_error().into());
+            }
+            // Linux checks the arguments, and has nothing to write.
+            (SYS_msync, [start, length, flags, ..]) => {
+                if flags.int() & (MS_SYNC | MS_ASYNC) == MS_SYNC && start.0 % PAGE_BYTES == 0 {
+                    let length = length.0.checked_next_multiple_of(PAGE_BYTES).unwrap_or(0);
+                    os.sync_mapped(start.0..start.0.saturating_add(length))?;
+                }
+                return Err(Error::Real);
             }
             _ => return super::paths::call(os, number, arguments),
         }

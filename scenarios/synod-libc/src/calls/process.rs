@@ -95,7 +95,6 @@ pub(crate) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 | SYS_mlock
                 | SYS_munlock
                 | SYS_mincore
-                | SYS_msync
                 | SYS_membarrier
                 | SYS_getuid
                 | SYS_geteuid

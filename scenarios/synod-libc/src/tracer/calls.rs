@@ -89,6 +89,7 @@ impl Thread {
                     if new.get::<[u64; 4]>()? == [0; 4] => {}
 
                 (SYS_mmap, _) => return self.map_file(arguments),
+                (SYS_msync, _) => return calls::decode(os, number, arguments),
                 (SYS_dup2 | SYS_dup3, [fd, new, ..]) => {
                     os.duplicate_as(fd.int(), new.int())?;
                     return Ok(new.int() as usize);
@@ -182,11 +183,13 @@ impl Thread {
     /// The program has no real descriptors. So it is made to open one of the tracer's, to map that, and to close it.
     fn map_file(&self, arguments: [Argument; 6]) -> Result<usize> {
         let [_, _, access, flags, fd, _] = arguments;
-        let writes = access.int() & PROT_WRITE != 0 && flags.int() & MAP_SHARED != 0;
-        let path =
-            format!("/proc/{}/fd/{}\0", std::process::id(), self.os.mappable(fd.int(), writes)?);
+        let real = self.os.mappable(fd.int(), access.int(), flags.int())?;
+        let path = format!("/proc/{}/fd/{real}\0", std::process::id());
         self.tracee.write(SCRATCH, path.as_bytes())?;
-        let lent = self.tracee.call(SYS_open, &[SCRATCH, O_RDONLY as usize]);
+
+        // Only a simulated file can be open for writing, so no real one is lent for that.
+        let mode = self.os.flags(fd.int())? & O_ACCMODE;
+        let lent = self.tracee.call(SYS_open, &[SCRATCH, mode as usize]);
         let lent = lent.map_err(|_| {
             Refused("but it cannot open the test's descriptors in /proc".to_owned())
         })?;

@@ -8,13 +8,12 @@ use super::tracee::SYSCALL;
 use super::vdso::REAL_CALL;
 
 /// These concern only the memory and the signals of the caller, and their results repeat. So does an anonymous `mmap`.
-const UNTRACED: [c_long; 11] = [
+const UNTRACED: [c_long; 10] = [
     SYS_munmap,
     SYS_mprotect,
     SYS_madvise,
     SYS_mremap,
     SYS_brk,
-    SYS_msync,
     SYS_membarrier,
     SYS_arch_prctl,
     SYS_rt_sigprocmask,

@@ -32,6 +32,7 @@ macro_rules! probes {
 
 mod files;
 mod glibc;
+mod mappings;
 mod sockets;
 mod threads;
 mod waiting;
@@ -66,11 +67,6 @@ const DIFFERENCES: &[Difference] = &[
         reason: "new symbolic links are refused",
     },
     Difference {
-        probe: "file_mmap",
-        node_says: "called `",
-        reason: "maps of simulated files are refused",
-    },
-    Difference {
         probe: "tcp_two_addresses",
         node_says: "AddrInUse",
         reason: "a node has one loopback address for both families",
@@ -84,8 +80,15 @@ const DIFFERENCES: &[Difference] = &[
 
 #[test]
 fn each_difference_names_a_probe() {
-    let probes =
-        [files::PROBES, glibc::PROBES, sockets::PROBES, threads::PROBES, waiting::PROBES].concat();
+    let probes = [
+        files::PROBES,
+        glibc::PROBES,
+        mappings::PROBES,
+        sockets::PROBES,
+        threads::PROBES,
+        waiting::PROBES,
+    ]
+    .concat();
     for Difference { probe, .. } in DIFFERENCES {
         assert!(probes.contains(probe), "no probe is called `{probe}`");
     }

@@ -98,7 +98,7 @@ pub(crate) struct Disk {
     /// What processes see.
     pub(crate) image: Image,
     pub(super) attributes: BTreeMap<u64, Attributes>,
-    mirrors: BTreeMap<Inode, std::fs::File>,
+    mirrors: BTreeMap<Inode, mirrors::Mirror>,
     boots: u64,
     at_boot: Image,
     log: Vec<Change>,
@@ -196,6 +196,7 @@ impl Disk {
 
     /// Takes the disk from a process that has ended. Its threads are left with a copy, which nobody else sees.
     pub(super) fn detach(&mut self) -> Self {
+        self.collect_all_stores();
         let copy = Self { image: self.image.clone(), ..Self::new(self.config, 0) };
         self.waiting.clear();
         self.mirrors.clear();
@@ -223,7 +224,16 @@ impl Disk {
             && moved != DIRECTORY
             && !self.config.is_of_old_case()
         {
+            self.collect_stores(moved, ALL_BYTES);
             self.append(Change::Replace(moved));
+        }
+
+        match &change {
+            Change::Write(inode, start, bytes) => {
+                self.collect_stores(*inode, *start..start + bytes.len() as u64);
+            }
+            Change::Resize(inode, _) => self.collect_stores(*inode, ALL_BYTES),
+            _ => {}
         }
 
         let goes_on = matches!((self.log.last(), &change), (Some(Change::Write(one, ..)), Change::Write(other, ..)) if one == other);
@@ -232,12 +242,16 @@ impl Disk {
             || self.writes_in_series.is_power_of_two()
             || self.config.is_of_old_case();
 
+        self.update_mirror(&change);
+        self.cache(change);
+    }
+
+    fn cache(&mut self, change: Change) {
         self.stamp(&change);
         if let Change::Write(inode, start, bytes) = &change {
             self.revive_pages(*inode, *start..start + bytes.len() as u64);
         }
         self.image.apply(&change);
-        self.update_mirror(&change);
         self.append(change);
     }
 
@@ -289,6 +303,7 @@ impl Disk {
 
     /// The moment before a sync is a disk event, since the code may have answered after its last write.
     pub(crate) fn announce_sync(&mut self, inode: Inode, path: &Path) {
+        self.collect_stores(inode, ALL_BYTES);
         self.is_before_sync |= self.is_dirty(inode, path);
         self.has_event |= self.is_before_sync;
     }
@@ -306,6 +321,7 @@ impl Disk {
         path: &Path,
         bytes: Range<u64>,
     ) -> Option<DiskMark> {
+        self.collect_stores(inode, bytes.clone());
         let is_useful = self.is_dirty(inode, path);
         self.dirty_directories.remove(path);
         if is_useful && self.draws_failure() {
@@ -331,6 +347,7 @@ impl Disk {
 
     /// The same for everything.
     pub(super) fn sync_all(&mut self) -> Option<DiskMark> {
+        self.collect_all_stores();
         for inode in Vec::from_iter(self.dirty.keys().copied()) {
             self.sync(inode, Path::new(""), ALL_BYTES)?;
         }

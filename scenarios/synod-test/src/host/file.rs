@@ -57,6 +57,8 @@ impl OpenFile {
     }
 
     pub(crate) fn read(&self, start: u64, most: usize) -> Vec<u8> {
+        let end = start.saturating_add(most as u64);
+        self.machine.lock().disk.collect_stores(self.inode, start..end);
         let bytes = self.machine.lock().disk.image.contents(self.inode).read(start, most);
         // Each read of a whole file ends with an empty one, which says nothing. Nor do the files of the system.
         if (!bytes.is_empty() || start == 0)
@@ -111,7 +113,7 @@ impl OpenFile {
         self.begin_sync_of(ALL_BYTES)
     }
 
-    pub(super) fn begin_sync_of(&self, bytes: Range<u64>) -> io::Result<DiskMark> {
+    pub(crate) fn begin_sync_of(&self, bytes: Range<u64>) -> io::Result<DiskMark> {
         let mark = self.machine.lock().disk.sync(self.inode, &self.path, bytes);
         let failures = self.machine.lock().disk.failures(self.inode);
         let has_news = self.known_failures.swap(failures, Relaxed) < failures;

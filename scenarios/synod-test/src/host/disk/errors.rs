@@ -125,7 +125,9 @@ impl Disk {
     }
 
     pub(crate) fn evict(&mut self, inode: Inode) {
-        if self.errors.stale.remove(&inode).is_some() {
+        if self.errors.stale.contains_key(&inode) {
+            self.collect_stores(inode, super::ALL_BYTES);
+            self.errors.stale.remove(&inode);
             self.image.files.insert(inode, self.logged(inode, self.log.len()));
             self.refill_mirror(inode);
         }

@@ -13,6 +13,7 @@ const ROUNDS_UNTIL_EXPIRY: usize = 6;
 impl Disk {
     /// Makes one round.
     pub(crate) fn write_back(&mut self) {
+        self.collect_all_stores();
         self.ages.push_back(self.log.len());
         if self.ages.len() <= ROUNDS_UNTIL_EXPIRY {
             return;

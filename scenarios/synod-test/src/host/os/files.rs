@@ -14,9 +14,9 @@ use std::time::Duration;
 use sim_core::digest::Digest;
 use sim_core::message::DiskMark;
 use sim_core::time::Time;
-use synod_libc::Error::{Errno, Refused};
+use synod_libc::Error::Errno;
 use synod_libc::libc::*;
-use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status, memory_file};
+use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
 
 use super::descriptors::Kind;
 use super::locks::{Family, Held};
@@ -192,7 +192,7 @@ impl Thread {
     }
 
     /// After a crash this succeeds at once. Careful code exits when a sync fails, and that would leak its thread.
-    fn wait_until_durable(&self, mark: DiskMark) -> Result {
+    pub(super) fn wait_until_durable(&self, mark: DiskMark) -> Result {
         self.block(None, |cx| {
             if self.has_crashed() {
                 Poll::Ready(Ok(()))
@@ -412,25 +412,26 @@ impl Files for Thread {
         self.conflict(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
     }
 
-    fn mappable(&self, fd: Fd, writes: bool) -> Result<Fd> {
-        self.with_file(fd, |file, _| {
-            let refused = |how: &str| {
-                Refused(format!(
-                    "but the simulated file {} cannot be mapped {how}",
-                    shown(&file.open.path)
-                ))
-            };
-            match &file.real {
-                Some(real) => Ok(real.as_raw_fd()),
-                None if !self.is_of_program() => Err(refused("into memory")),
-                None if writes => {
-                    Err(refused("for writing, since a crash could not lose those writes"))
-                }
-                None => {
-                    Ok(self.machine().lock().disk.mirror(file.open.inode, memory_file)?.as_raw_fd())
-                }
+    fn mappable(&self, fd: Fd, protection: i32, flags: i32) -> Result<Fd> {
+        if !matches!(self.description(fd)?.kind, Kind::File(_)) {
+            return Err(Errno(ENODEV));
+        }
+        self.with_file(fd, |file, open_flags| {
+            let (is_shared, mode) = (flags & MAP_SHARED != 0, open_flags & O_ACCMODE);
+            if mode == O_WRONLY || mode == O_RDONLY && is_shared && protection & PROT_WRITE != 0 {
+                return Err(Errno(EACCES));
+            }
+            match (file.entry, &file.real) {
+                // `mprotect` can allow stores later, and is not seen.
+                (Entry::File(inode), _) => self.mirror_of(inode, is_shared && mode == O_RDWR),
+                (_, Some(real)) => Ok(real.as_raw_fd()),
+                (_, None) => Err(Errno(ENODEV)),
             }
         })
+    }
+
+    fn sync_mapped(&self, addresses: Range<usize>) -> Result {
+        self.sync_mappings(addresses)
     }
 
     fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>> {

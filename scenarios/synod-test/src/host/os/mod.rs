@@ -19,6 +19,7 @@ mod socket;
 mod sockets;
 mod paths;
 mod files;
+mod mappings;
 mod locks;
 mod refusal;
 mod panic_lines;

@@ -20,6 +20,8 @@ use crate::{Line, record};
 #[derive(Default)]
 pub(super) struct Own {
     pub(super) executable: PathBuf,
+    /// The number of the real process.
+    pub(super) real_id: u32,
     /// Its working directory, as a name on its disk.
     pub(super) directory: Mutex<PathBuf>,
     pub(super) futexes: Mutex<Futexes>,

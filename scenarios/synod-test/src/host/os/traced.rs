@@ -70,8 +70,8 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
     let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
     system.seen().real_files.note_file(key, &executable.metadata()?, true);
 
-    let process =
-        Process::new(machine.clone(), machine.life(), Some(Own { executable, ..Own::default() }));
+    let own = Own { executable, real_id: traced.id(), ..Own::default() };
+    let process = Process::new(machine.clone(), machine.life(), Some(own));
 
     let kernel = Thread::of_kernel(&process);
     let started = prepare(&kernel, program).and_then(|()| traced.start(&kernel));
