@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use records::guard::guarded;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
-use sim_core::time::Duration;
+use sim_core::time::{Duration, Time};
 use sim_core::trace::Step;
 
 use self::progress::Progress;
@@ -205,7 +205,8 @@ fn run(task: &Task) -> Result<Found, String> {
     named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
 
     let faults = policy.names().map(|name| (name, 0)).collect();
-    let mut client = Client { task, faults, shrinking: None, progress: Progress::new(task) };
+    let mut client =
+        Client { task, faults, shrinking: None, is_bare: false, progress: Progress::new(task) };
     let Report { replayed, tally, finding, difference } = search.run(&mut client);
     if let Some((file, reason)) = replayed.invalid.first() {
         return Err(format!(
@@ -257,6 +258,8 @@ struct Client<'a> {
     faults: BTreeMap<&'static str, u64>,
     /// The real time since a finding, and the work that had been done before it.
     shrinking: Option<(Stopwatch, u64)>,
+    /// Whether the finding came before any fault and operation, as when a program cannot start.
+    is_bare: bool,
     progress: Progress<'a>,
 }
 
@@ -279,8 +282,10 @@ impl Observer for Client<'_> {
 
     fn found(&mut self, finding: &Finding) {
         self.shrinking = Some((Stopwatch::start(), (self.task.work)()));
+        self.is_bare = is_bare(&finding.run.case.point, &finding.run.outcome);
         if let Some(kept) = &finding.kept
             && let Ok(file) = &kept.file
+            && !self.is_bare
         {
             let limit = match self.task.shrink_for {
                 std::time::Duration::MAX => String::new(),
@@ -297,7 +302,7 @@ impl Observer for Client<'_> {
 
     fn is_stopped(&self) -> bool {
         self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
-        self.is_out_of_time() || self.is_out_of_work()
+        self.is_bare || self.is_out_of_time() || self.is_out_of_work()
     }
 }
 
@@ -324,7 +329,9 @@ impl Client<'_> {
             );
         };
 
-        if self.is_out_of_time() && !kept.shrunk.is_finished {
+        if self.is_bare {
+            origin += ", before any fault or operation";
+        } else if self.is_out_of_time() && !kept.shrunk.is_finished {
             origin += &format!(
                 ", and partly shrunk; the clock stopped shrinking after {:?} (`shrink_for`), at",
                 self.task.shrink_for
@@ -336,4 +343,12 @@ impl Client<'_> {
             kept.shrunk.failure.judge(guarded(small.simulation.as_ref(), kept.shrunk.after.seed));
         Counterexample::new(small, outcome, origin, kept.file.map_err(|error| error.to_string()))
     }
+}
+
+/// Whether slow runs would be spent on a case that has nothing to shrink.
+fn is_bare(point: &Point, outcome: &Outcome) -> bool {
+    let first_operation = Time::ZERO + point.simulation.workload().start;
+    Policy::of(point.entry).is_slow(point)
+        && point.simulation.setup().faults.is_empty()
+        && outcome.first_violation().is_some_and(|it| it.at < first_operation)
 }

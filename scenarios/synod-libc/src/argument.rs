@@ -217,15 +217,21 @@ pub(crate) struct Buffers<'a>(Cow<'a, [iovec]>, Memory);
 
 impl Buffers<'_> {
     pub(crate) unsafe fn new(first: Argument, count: usize) -> Result<Self> {
+        if count > libc::UIO_MAXIOV as usize {
+            return Err(Errno(EINVAL));
+        }
         // SAFETY: by the contract, there are so many.
         Ok(Self(unsafe { first.slice(count) }?, first.1))
     }
 
     pub(crate) fn room(&self) -> usize {
-        self.0.iter().map(|buffer| buffer.iov_len).sum()
+        self.0.iter().fold(0, |sum: usize, buffer| sum.saturating_add(buffer.iov_len))
     }
 
     pub(crate) unsafe fn gather(&self) -> Result<Vec<u8>> {
+        if self.room() > MOST_BYTES {
+            return Err(Errno(EINVAL));
+        }
         let mut bytes = Vec::new();
         for buffer in self.0.iter() {
             // SAFETY: by the contract, each buffer can be read.

@@ -63,10 +63,7 @@ pub(crate) fn simulate<T>(
     let result = match call(os) {
         Ok(value) => Some(Ok(value)),
         Err(Error::Errno(number)) => Some(Err(number)),
-        Err(Error::Refused(reason)) => {
-            os.refuse(function, &reason);
-            Some(Err(libc::EPERM))
-        }
+        Err(Error::Refused(reason)) => Some(Err(os.refuse(function, &reason))),
         Err(Error::Real) => None,
     };
 

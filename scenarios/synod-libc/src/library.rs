@@ -98,18 +98,17 @@ functions! {
         }
         Ok(if out.is_null() { strdup(path.as_ptr()) } else { strcpy(out.cast(), path.as_ptr()) }.cast())
     };
-    // Callers then copy by reading and writing.
-    sendfile, sendfile64(to: c_int, from: c_int, offset: Pointer, count: usize) -> isize, else -1, |_| {
-        Err(Error::Errno(EINVAL))
+    sendfile, sendfile64(to: c_int, from: c_int, offset: Pointer, count: usize) -> isize, else -1, |os| {
+        Ok(call(os, crate::calls::SYS_sendfile, registers(&[to as usize, from as usize, offset as usize, count]))? as isize)
     };
     opendir(path: Pointer) -> Pointer, else NULL, needs_trap;
     fdopendir(fd: c_int) -> Pointer, else NULL, needs_trap;
+    getifaddrs(list: Pointer) -> c_int, else -1, needs_trap;
 
     // `fork` takes the locks of `malloc` before its call, and the others would ask the real machine.
     fork() -> pid_t, else -1, new_process;
     posix_spawn, posix_spawnp(id: Pointer, path: Pointer, actions: Pointer, how: Pointer, words: Pointer, env: Pointer)
         -> c_int, else errno(), new_process;
-    getifaddrs(list: Pointer) -> c_int, else -1, unsupported;
     gethostbyname(name: Pointer) -> Pointer, else NULL, unsupported;
     getnameinfo(address: Pointer, size: c_uint, host: Pointer, room: c_uint, port: Pointer, more: c_uint, flags: c_int)
         -> c_int, else EAI_FAIL, unsupported;

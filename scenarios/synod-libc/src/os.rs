@@ -112,6 +112,8 @@ pub struct Status {
     pub length: u64,
     /// Its permissions.
     pub mode: u32,
+    /// Its user and its group.
+    pub owner: [u32; 2],
     /// The number of its names.
     pub links: u32,
     /// When it was created, since 1970.
@@ -122,8 +124,8 @@ pub struct Status {
 
 /// The operating system, as one thread sees it. Its methods get the real functions of libc.
 pub trait Os: Threads + Descriptors + Sockets + Files + Programs + Send + Sync {
-    /// Hears of a call that was refused. Its caller gets `EPERM`, but may ignore that.
-    fn refuse(&self, function: &str, reason: &str);
+    /// Hears of a call that was refused. Returns the error number for its caller, which may ignore that.
+    fn refuse(&self, function: &str, reason: &str) -> i32;
 }
 
 /// Time, entropy and threads.
@@ -187,6 +189,8 @@ pub trait Descriptors {
     fn pair(&self, socket_type: Option<i32>, flags: i32) -> Result<[Fd; 2]>;
     /// The number of bytes that a read would find.
     fn readable(&self, fd: Fd) -> Result<usize>;
+    /// The capacity of a pipe, after it has been set to at least `new`.
+    fn pipe_size(&self, fd: Fd, new: Option<usize>) -> Result<usize>;
     /// Makes an `epoll` instance.
     fn epoll(&self) -> Result<Fd>;
     /// Adds, changes or removes its interest in a descriptor.
@@ -206,8 +210,8 @@ pub trait Sockets {
     fn bind(&self, fd: Fd, address: SocketAddr) -> Result;
     /// Lets it accept connections.
     fn listen(&self, fd: Fd, backlog: usize) -> Result;
-    /// Takes its next connection, with the address of the other end.
-    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, SocketAddr)>;
+    /// Takes its next connection, with the address of the other end unless that is a Unix socket.
+    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Option<SocketAddr>)>;
     /// Gives it a peer.
     fn connect(&self, fd: Fd, address: SocketAddr) -> Result;
     /// Sends some of the bytes, and returns their number.
@@ -224,6 +228,16 @@ pub trait Sockets {
     fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>>;
     /// Sets an option.
     fn set_option(&self, fd: Fd, key: [i32; 2], value: &[u8]) -> Result;
+    /// Gives a Unix socket a name, which is the bytes of a `sun_path`.
+    fn bind_name(&self, fd: Fd, name: &[u8]) -> Result;
+    /// Connects it to the listener with that name.
+    fn connect_name(&self, fd: Fd, name: &[u8]) -> Result;
+    /// Its own name and that of its peer, either of which may be empty.
+    fn names(&self, fd: Fd) -> Result<[Vec<u8>; 2]>;
+    /// Whether it is a socket of netlink, whose addresses are the number of the process and 0.
+    fn is_netlink(&self, fd: Fd) -> bool;
+    /// Answers a request of netdevice(7) with an `ifreq`. `SIOCGIFCONF` is given nothing, and gets one for each interface.
+    fn ask_interfaces(&self, fd: Fd, request: libc::Ioctl, given: &[u8]) -> Result<Vec<u8>>;
     /// The address of a host.
     fn resolve(&self, host: &str) -> Result<IpAddr>;
     /// The name of this host.
@@ -236,6 +250,8 @@ pub trait Files {
     fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd>;
     /// The metadata at a path.
     fn status_at(&self, at: At<'_>) -> Result<Status>;
+    /// The same without following a symbolic link at its end.
+    fn status_of_name(&self, at: At<'_>) -> Result<Status>;
     /// The metadata of a descriptor.
     fn status(&self, fd: Fd) -> Result<Status>;
     /// The absolute form of a path that exists.
@@ -264,6 +280,8 @@ pub trait Files {
     fn space(&self) -> [u64; 2];
     /// Sets the permissions.
     fn set_mode(&self, fd: Fd, mode: u32) -> Result;
+    /// Gives the file with this metadata another user and group. `u32::MAX` keeps one as it is.
+    fn set_owner(&self, status: Status, owner: [u32; 2]);
     /// Sets the time of the last write.
     fn set_modified(&self, fd: Fd, time: Duration) -> Result;
     /// Takes or releases a lock on some bytes.
@@ -284,6 +302,8 @@ pub trait Files {
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result;
     /// Moves a file or a directory.
     fn rename(&self, from: At<'_>, to: At<'_>, may_replace: bool) -> Result;
+    /// Makes a symbolic link.
+    fn symbolic_link(&self, target: &Path, at: At<'_>) -> Result;
     /// Gives a file another name.
     fn link(&self, from: At<'_>, to: At<'_>) -> Result;
 }
@@ -302,6 +322,14 @@ pub trait Programs {
     fn duplicate_as(&self, fd: Fd, new: Fd) -> Result;
     /// Sets the working directory.
     fn change_directory(&self, at: At<'_>) -> Result;
+    /// The real, the effective and the saved number of its user, and those of its group.
+    fn identity(&self) -> [[u32; 3]; 2];
+    /// Replaces them.
+    fn set_identity(&self, identity: [[u32; 3]; 2]);
+    /// The bytes of memory that its machine has.
+    fn memory(&self) -> u64;
+    /// Ends the process and the test, because it has used more.
+    fn exhaust_memory(&self);
     /// Hears that the program was told that its kernel lacks a feature.
     fn note_missing(&self, feature: &'static str);
 }

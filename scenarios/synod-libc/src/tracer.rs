@@ -14,8 +14,11 @@ mod filter;
 mod launch;
 mod thread;
 mod instructions;
+mod pages;
 mod spinning;
 mod signals;
+mod masks;
+mod identity;
 mod facts;
 mod select;
 mod calls;
@@ -35,8 +38,8 @@ use crate::os::{Os, Result};
 pub struct Traced {
     process: Arc<Process>,
     first: Tracee,
-    /// Where Linux has put the bytes from which libc and Go seed themselves.
-    random_bytes: usize,
+    /// Where Linux has put the auxiliary vector.
+    auxiliary: usize,
     child: Child,
     _pinned: Pinned,
 }
@@ -68,7 +71,7 @@ impl Traced {
     /// # Errors
     /// If the real machine has no thread left.
     pub fn start(&self, os: &dyn Os) -> Result {
-        self.first.write(self.random_bytes, &os.random(16))?;
+        launch::fill_auxiliary_vector(&self.first, self.auxiliary, os)?;
         Thread::spawn(os, &self.process, self.first, &[], 0).map(drop)
     }
 

@@ -241,6 +241,13 @@ impl Test {
         self
     }
 
+    /// Lets a call that cannot be simulated fail with an error, as on a machine that lacks the feature. Otherwise it fails
+    /// the test, with a message that has its name. Those uses of the call that are simulated still work.
+    pub fn decline(mut self, call: &str) -> Self {
+        self.system().declined.insert(call.to_owned());
+        self
+    }
+
     /// Makes a new or renamed file of [`fs`](crate::fs) durable only once its directory is synced, as with `std::fs`.
     pub fn strict_directories(mut self) -> Self {
         self.system().has_strict_directories = true;

@@ -33,6 +33,8 @@ pub struct Program {
     pub(crate) environment: BTreeMap<OsString, OsString>,
     /// A directory has no contents.
     pub(crate) files: BTreeMap<PathBuf, Option<Vec<u8>>>,
+    pub(crate) user: Option<String>,
+    pub(crate) memory: u64,
 }
 
 impl Program {
@@ -43,6 +45,8 @@ impl Program {
             arguments: Vec::new(),
             environment: ENVIRONMENT.map(|[name, value]| (name.into(), value.into())).into(),
             files: BTreeMap::new(),
+            user: None,
+            memory: 8 << 30,
         }
     }
 
@@ -73,6 +77,36 @@ impl Program {
     /// The same for an empty directory. It hides a real one of that name, such as the data of an installed server.
     pub fn directory(mut self, path: impl Into<PathBuf>) -> Self {
         self.files.insert(path.into(), None);
+        self
+    }
+
+    /// Runs it as this user, and not as root. The node gets the user if its `/etc/passwd` lacks it. The working directory,
+    /// the home directory and the files that the test has put on the disk belong to that user.
+    ///
+    /// # Panics
+    /// If the name could not stand in `/etc/passwd`.
+    #[track_caller]
+    pub fn user(mut self, name: &str) -> Self {
+        let is_allowed = |letter: char| letter.is_alphanumeric() || "._-".contains(letter);
+        assert!(
+            !name.is_empty() && name.chars().all(is_allowed),
+            "the user is {name:?}, but must be a name such as \"postgres\""
+        );
+        self.user = Some(name.to_owned());
+        self.env("USER", name).env("LOGNAME", name)
+    }
+
+    /// Sets the bytes of memory that its machine has, by default 8 GiB. The test fails if the program uses more.
+    ///
+    /// # Panics
+    /// Below 16 MiB.
+    #[track_caller]
+    pub fn memory(mut self, bytes: u64) -> Self {
+        assert!(
+            bytes >= 16 << 20,
+            "the memory is {bytes} bytes, but must be at least 16 MiB, as in `512 << 20`"
+        );
+        self.memory = bytes;
         self
     }
 }

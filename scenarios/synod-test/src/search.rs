@@ -103,6 +103,10 @@ pub(crate) fn search(
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
     let found = testing::search(&task)?;
+    let fatal = system.seen().fatal.clone();
+    if let Some(reason) = fatal {
+        return Err(reason);
+    }
     let first_failure = system.seen().first_failure.clone();
     if let Some(failure) = first_failure.filter(|_| found.is_first_run_special) {
         let (causes, notes) = (causes(&system, SECOND_BOOT), system.notes_of_failure());

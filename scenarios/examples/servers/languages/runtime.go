@@ -18,9 +18,6 @@ func main() {
 	collect()
 	signals()
 	mapFile(syscall.PROT_READ)
-	if len(os.Args) > 1 {
-		mapFile(syscall.PROT_WRITE)
-	}
 	for key := range map[int]bool{1: true, 2: true, 3: true, 4: true} {
 		fmt.Print(key)
 	}

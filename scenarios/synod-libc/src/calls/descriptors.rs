@@ -6,7 +6,7 @@ use libc::*;
 
 use crate::argument::{self, Argument, Buffers};
 use crate::memory::Memory;
-use crate::os::{Error, Fd, Os, Result, Schedule};
+use crate::os::{Error, Fd, MOST_DESCRIPTORS, Os, Result, Schedule};
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     let fd = arguments[0].int();
@@ -35,6 +35,9 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                     }
                     (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
                     (FIOCLEX | FIONCLEX, _) => Ok(0),
+                    (request @ SIOCGIFNAME..=SIOCETHTOOL, _) => {
+                        super::sockets::ask_interfaces(os, fd, request, value).map(|()| 0)
+                    }
                     _ => Err(Error::Errno(ENOTTY)),
                 }
             }
@@ -103,6 +106,9 @@ unsafe fn poll(
     count: usize,
     timeout: Option<Duration>,
 ) -> Result<usize> {
+    if count > MOST_DESCRIPTORS {
+        return Err(Error::Errno(EINVAL));
+    }
     // SAFETY: the call reads and writes so many entries.
     unsafe {
         let mut all = first.slice::<pollfd>(count)?.to_vec();
@@ -113,6 +119,9 @@ unsafe fn poll(
 }
 
 unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Result<usize> {
+    const F_SET_RW_HINT: c_int = 1036;
+    let refused =
+        |name: &str| Err(Error::Refused(format!("whose command {name} is not simulated")));
     match command {
         F_GETFD if value.1 == Memory::OWN => return Err(Error::Real),
         F_GETFD => return os.flags(fd).map(|_| FD_CLOEXEC as usize),
@@ -125,7 +134,18 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
             // SAFETY: these commands take a `flock`.
             unsafe { super::files::lock_range(os, fd, command, value) }?;
         }
-        _ => return Err(Error::Refused(format!("whose command {command} is not simulated"))),
+        F_GETPIPE_SZ => return os.pipe_size(fd, None),
+        F_SETPIPE_SZ => return os.pipe_size(fd, Some(value.0 as u32 as usize)),
+
+        // Nothing has an owner for signals, a lease or seals. A hint on the lifetime of data is accepted.
+        F_GETOWN | F_SET_RW_HINT => _ = os.flags(fd)?,
+        F_GETLEASE => return os.flags(fd).map(|_| F_UNLCK as usize),
+        F_GET_SEALS | F_ADD_SEALS | F_SETLEASE => {
+            return os.flags(fd).and(Err(Error::Errno(EINVAL)));
+        }
+        F_SETOWN => return refused("F_SETOWN, for signals on input,"),
+        F_NOTIFY => return refused("F_NOTIFY"),
+        _ => return refused(&command.to_string()),
     }
     Ok(0)
 }

@@ -12,9 +12,13 @@ use crate::real;
 
 const PAGE_BYTES: usize = 4096;
 
-/// The crate `libc` lacks these two on AArch64.
+/// The crate `libc` lacks these on AArch64.
 const SYS_fadvise: c_long = if cfg!(target_arch = "x86_64") { 221 } else { 223 };
 const SYS_sync_range: c_long = if cfg!(target_arch = "x86_64") { 277 } else { 84 };
+pub(crate) const SYS_sendfile: c_long = if cfg!(target_arch = "x86_64") { 40 } else { 71 };
+
+/// `sendfile` copies in parts of this size, as std does without it.
+const PART_BYTES: usize = 8192;
 
 pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
     let fd = arguments[0].int();
@@ -42,6 +46,17 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_getdents64, [_, buffer, room, ..]) => {
                 return buffer.fill(room.0, &entries(os, fd, room.0 as u32 as usize)?);
             }
+            // As on a file system that does not tell its holes, a file has only the one at its end.
+            (SYS_lseek, [_, offset, whence, ..])
+                if matches!(whence.int(), SEEK_DATA | SEEK_HOLE) =>
+            {
+                let (offset, length) = (offset.0 as u64, os.status(fd)?.length);
+                if offset >= length {
+                    return Err(Error::Errno(ENXIO));
+                }
+                let to = if whence.int() == SEEK_DATA { offset } else { length };
+                return Ok(os.seek(fd, SeekFrom::Start(to))? as usize);
+            }
             (SYS_lseek, [_, offset, whence, ..]) => {
                 return Ok(os.seek(fd, position(offset, whence)?)? as usize);
             }
@@ -60,8 +75,12 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_fstat, [_, out, ..]) => out.put(status::as_stat(os.status(fd)?))?,
             (SYS_fstatfs, [_, out, ..]) => out.put(status::as_statfs(os.space()))?,
             (SYS_fchmod, [_, mode, ..]) => os.set_mode(fd, mode.0 as u32)?,
-            // Files have no owners.
-            (SYS_fchown, _) => _ = os.flags(fd)?,
+            (SYS_fchown, [_, user, group, ..]) => {
+                os.set_owner(os.status(fd)?, [user.0 as u32, group.0 as u32]);
+            }
+            (SYS_sendfile, [_, from, offset, count, ..]) => {
+                return send_file(os, [from.int(), fd], offset, count.0);
+            }
             // Callers then copy by reading and writing.
             (SYS_copy_file_range | SYS_splice, _) => {
                 return Err(Error::Errno(if fd < 0 { EBADF } else { EINVAL }));
@@ -111,6 +130,46 @@ unsafe fn with_flags(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> R
     Ok(count)
 }
 
+/// `offset` points to the place in the file, or is null for its position.
+unsafe fn send_file(
+    os: &dyn Os,
+    [from, to]: [Fd; 2],
+    offset: Argument,
+    count: usize,
+) -> Result<usize> {
+    if os.status(from)?.kind != S_IFREG || os.flags(to)? & O_APPEND != 0 {
+        return Err(Error::Errno(EINVAL));
+    }
+    // SAFETY: it points to an offset.
+    let start = if offset.is_null() {
+        os.seek(from, SeekFrom::Current(0))?
+    } else {
+        unsafe { offset.get() }?
+    };
+
+    let mut sent = 0;
+    while sent < count {
+        let part = os.read_at(from, PART_BYTES.min(count - sent), start + sent as u64)?;
+        let written = match if part.is_empty() { Ok(0) } else { os.write(to, &part) } {
+            // The error is left for the next call.
+            Err(Error::Errno(_)) if sent > 0 => 0,
+            result => result?,
+        };
+        sent += written;
+        if written < PART_BYTES {
+            break;
+        }
+    }
+
+    if offset.is_null() {
+        os.seek(from, SeekFrom::Start(start + sent as u64))?;
+    } else {
+        // SAFETY: as above.
+        unsafe { offset.put(start + sent as u64) }?;
+    }
+    Ok(sent)
+}
+
 /// As many of the next names of a directory as fit, each as a `linux_dirent64`.
 fn entries(os: &dyn Os, fd: Fd, room: usize) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
@@ -125,7 +184,8 @@ fn entries(os: &dyn Os, fd: Fd, room: usize) -> Result<Vec<u8>> {
         bytes.extend(status.inode.to_ne_bytes());
         bytes.extend(os.seek(fd, SeekFrom::Current(0))?.to_ne_bytes());
         bytes.extend((length as u16).to_ne_bytes());
-        bytes.push(if status.kind == S_IFDIR { DT_DIR } else { DT_REG });
+        // Each `DT_…` is the upper part of its `S_IF…`.
+        bytes.push((status.kind >> 12) as u8);
         bytes.extend(name.as_bytes());
         bytes.resize(end, 0);
     }

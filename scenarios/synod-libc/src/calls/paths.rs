@@ -4,6 +4,7 @@ use libc::*;
 
 use super::status::{as_stat, as_statfs, as_statx};
 use crate::argument::Argument;
+use crate::memory::Memory;
 use crate::os::{At, Clock, Error, Fd, Os, Result, Status};
 
 /// `malloc` reads these while it holds its locks, and can do without them.
@@ -18,7 +19,10 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_openat, [_, _, flags, mode, ..]) => {
                 let path = path()?;
                 let at = path.at();
-                if at.1.has_root() && HIDDEN.iter().any(|hidden| at.1.starts_with(hidden)) {
+                if arguments[1].1 == Memory::OWN
+                    && at.1.has_root()
+                    && HIDDEN.iter().any(|hidden| at.1.starts_with(hidden))
+                {
                     return Err(Error::Errno(ENOENT));
                 }
                 return Ok(os.open(at, flags.int(), mode.0 as u32)? as usize);
@@ -33,8 +37,11 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 os.status_at(first()?.at())?;
                 out.put(as_statfs(os.space()))?;
             }
-            // A node is root, and its files have no owners.
-            (SYS_faccessat | SYS_faccessat2 | SYS_fchownat, _) => _ = os.status_at(path()?.at())?,
+            // Permissions are stored, but not enforced.
+            (SYS_faccessat | SYS_faccessat2, _) => _ = os.status_at(path()?.at())?,
+            (SYS_fchownat, [_, _, user, group, flags, _]) => {
+                os.set_owner(status(os, path()?.at(), flags)?, [user.0 as u32, group.0 as u32]);
+            }
             (SYS_readlinkat, [_, _, out, room, ..]) => {
                 return out
                     .fill(room.0, os.read_link(path()?.at())?.as_os_str().as_encoded_bytes());
@@ -57,6 +64,12 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             (SYS_unlinkat, [_, _, flags, ..]) => {
                 os.remove(path()?.at(), flags.int() & AT_REMOVEDIR != 0)?;
             }
+            (SYS_symlinkat, [target, directory, name, ..]) => {
+                os.symbolic_link(
+                    std::path::Path::new(&target.text()?),
+                    name.path_in(directory.int())?.at(),
+                )?;
+            }
             (SYS_linkat, [_, _, directory, to, ..]) => {
                 os.link(path()?.at(), to.path_in(directory.int())?.at())?;
             }
@@ -65,13 +78,31 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             {
                 os.rename(path()?.at(), to.path_in(directory.int())?.at(), flags.int() == 0)?;
             }
+            // So answers a file system that cannot exchange names, or has no extended attributes.
+            (SYS_renameat2, _) => return Err(Error::Errno(EINVAL)),
+            (
+                SYS_getxattr
+                | SYS_lgetxattr
+                | SYS_fgetxattr
+                | SYS_listxattr
+                | SYS_llistxattr
+                | SYS_flistxattr
+                | SYS_setxattr
+                | SYS_lsetxattr
+                | SYS_fsetxattr
+                | SYS_removexattr
+                | SYS_lremovexattr
+                | SYS_fremovexattr
+                | SYS_name_to_handle_at,
+                _,
+            ) => return Err(Error::Errno(EOPNOTSUPP)),
             _ => {
                 #[cfg(target_arch = "x86_64")]
                 if let Some(result) = super::older::call(os, number, arguments) {
                     return result;
                 }
                 return Err(Error::Refused(format!(
-                    "but the system call {number} is not simulated"
+                    "the system call {number}, which is not simulated"
                 )));
             }
         }
@@ -86,7 +117,13 @@ fn opened(os: &dyn Os, at: At<'_>, flags: c_int, action: impl FnOnce(Fd) -> Resu
 
 fn status(os: &dyn Os, at: At<'_>, flags: Argument) -> Result<Status> {
     let is_of_descriptor = flags.int() & AT_EMPTY_PATH != 0 && at.1.as_os_str().is_empty();
-    if is_of_descriptor { os.status(at.0) } else { os.status_at(at) }
+    if is_of_descriptor {
+        os.status(at.0)
+    } else if flags.int() & AT_SYMLINK_NOFOLLOW != 0 {
+        os.status_of_name(at)
+    } else {
+        os.status_at(at)
+    }
 }
 
 unsafe fn set_times(os: &dyn Os, fd: Fd, times: Argument) -> Result {

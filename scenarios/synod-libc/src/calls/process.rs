@@ -124,7 +124,7 @@ pub(crate) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
     Ok(0)
 }
 
-pub(super) const fn clock(id: Argument) -> Clock {
+pub(crate) const fn clock(id: Argument) -> Clock {
     match id.int() {
         CLOCK_REALTIME | CLOCK_REALTIME_COARSE | CLOCK_TAI => Clock::Wall,
         // A negative number names the clock of some thread.

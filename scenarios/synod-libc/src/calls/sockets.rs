@@ -1,5 +1,7 @@
 //! The system calls of sockets.
 
+use std::net::SocketAddr;
+
 use libc::*;
 
 use crate::argument::{Argument, Buffers};
@@ -10,6 +12,16 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
     // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
     unsafe {
         match (number, arguments) {
+            (SYS_socket, [family, _, protocol, ..])
+                if family.int() == AF_NETLINK && protocol.int() != NETLINK_ROUTE =>
+            {
+                return Err(Error::Errno(EPROTONOSUPPORT));
+            }
+            (SYS_bind | SYS_connect, _) if os.is_netlink(fd) => {}
+            (SYS_getsockname, [_, address, length, ..]) if os.is_netlink(fd) => {
+                put_netlink_address(address, length, os.process_id())?;
+            }
+
             (SYS_socket, [family, kind, ..]) => {
                 return Ok(os.socket(family.int(), kind.int())? as usize);
             }
@@ -17,11 +29,23 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 let flags = kind.int() & (SOCK_NONBLOCK | SOCK_CLOEXEC);
                 ends.put(os.pair(Some(kind.int() & !flags), flags)?)?;
             }
+            (SYS_bind | SYS_connect, [_, address, length, ..])
+                if address.get::<sa_family_t>() == Ok(AF_UNIX as sa_family_t) =>
+            {
+                let bytes = address
+                    .slice::<u8>((length.0 as u32 as usize).min(size_of::<sockaddr_un>()))?;
+                let name = bytes.get(size_of::<sa_family_t>()..).ok_or(Error::Errno(EINVAL))?;
+                if number == SYS_bind {
+                    os.bind_name(fd, name)
+                } else {
+                    os.connect_name(fd, name)
+                }?;
+            }
             (SYS_bind, [_, address, ..]) => os.bind(fd, address.address()?)?,
             (SYS_listen, [_, backlog, ..]) => os.listen(fd, backlog.0 as u32 as usize)?,
             (SYS_accept4, [_, address, length, flags, ..]) => {
                 let (accepted, peer) = os.accept(fd, flags.int())?;
-                address.put_address(length, peer)?;
+                put_end(os, accepted, [address, length], peer, true)?;
                 return Ok(accepted as usize);
             }
             (SYS_connect, [_, address, ..]) => os.connect(fd, address.address()?)?,
@@ -32,21 +56,15 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 } else {
                     os.peer_address(fd)?
                 };
-                if name.is_some() {
-                    address.put_address(length, name)?;
-                } else {
-                    let family = (AF_UNIX as sa_family_t).to_ne_bytes();
-                    address.fill(length.get::<socklen_t>()? as usize, &family)?;
-                    length.put(family.len() as socklen_t)?;
-                }
+                put_end(os, fd, [address, length], name, number == SYS_getpeername)?;
             }
             (SYS_setsockopt, [_, level, name, value, length, _]) => {
                 os.set_option(fd, [level.int(), name.int()], &value.slice(length.int() as usize)?)?;
             }
             (SYS_getsockopt, [_, level, name, value, length, _]) => {
-                let mut bytes = os.option(fd, [level.int(), name.int()])?;
-                bytes.resize(length.get::<socklen_t>()? as usize, 0);
-                value.fill(bytes.len(), &bytes)?;
+                let bytes = os.option(fd, [level.int(), name.int()])?;
+                let count = value.fill(length.get::<socklen_t>()? as usize, &bytes)?;
+                length.put(count as socklen_t)?;
             }
 
             (SYS_sendto, [_, buffer, count, flags, to, _]) => {
@@ -54,7 +72,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
             (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
                 let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
-                from.put_address(length, sender)?;
+                put_sender(os, fd, [from, length], sender)?;
                 let taken = buffer.fill(count.0, &bytes)?;
                 return Ok(if flags.int() & MSG_TRUNC == 0 { taken } else { bytes.len() });
             }
@@ -102,12 +120,80 @@ unsafe fn receive(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result
         let mut message: msghdr = header.get()?;
         let buffers = Buffers::new(header.with(message.msg_iov as usize), message.msg_iovlen)?;
         let (bytes, sender) = os.receive(fd, buffers.room(), flags)?;
-        header
-            .with(message.msg_name as usize)
-            .put_address(Argument::own(&raw mut message.msg_namelen as usize), sender)?;
+        let length = Argument::own(&raw mut message.msg_namelen as usize);
+        put_sender(os, fd, [header.with(message.msg_name as usize), length], sender)?;
         message.msg_controllen = 0;
         message.msg_flags = if bytes.len() > buffers.room() { MSG_TRUNC } else { 0 };
         header.put(message)?;
-        buffers.scatter(&bytes)
+        let taken = buffers.scatter(&bytes)?;
+        Ok(if flags & MSG_TRUNC == 0 { taken } else { bytes.len() })
+    }
+}
+
+/// Writes the address of one end of a connection. Without one, it is a Unix socket.
+unsafe fn put_end(
+    os: &dyn Os,
+    fd: Fd,
+    [address, length]: [Argument; 2],
+    end: Option<SocketAddr>,
+    is_peer: bool,
+) -> Result {
+    // SAFETY: the address is null, or has the room that `length` tells.
+    unsafe {
+        if end.is_some() || address.is_null() {
+            return address.put_address(length, end);
+        }
+        let bytes =
+            [&(AF_UNIX as sa_family_t).to_ne_bytes()[..], &os.names(fd)?[usize::from(is_peer)]]
+                .concat();
+        address.fill(length.get::<socklen_t>()? as usize, &bytes)?;
+        length.put(bytes.len() as socklen_t)
+    }
+}
+
+unsafe fn put_sender(
+    os: &dyn Os,
+    fd: Fd,
+    [address, length]: [Argument; 2],
+    sender: Option<SocketAddr>,
+) -> Result {
+    // SAFETY: the address is null, or has the room that `length` tells.
+    unsafe {
+        if sender.is_none() && !address.is_null() && os.is_netlink(fd) {
+            put_netlink_address(address, length, 0)
+        } else {
+            address.put_address(length, sender)
+        }
+    }
+}
+
+unsafe fn put_netlink_address(address: Argument, length: Argument, port: u32) -> Result {
+    let bytes = [AF_NETLINK as u32, port, 0].map(u32::to_ne_bytes).concat();
+    // SAFETY: the address has the room that `length` tells.
+    unsafe {
+        address.fill(length.get::<socklen_t>()? as usize, &bytes)?;
+        length.put(bytes.len() as socklen_t)
+    }
+}
+
+/// The requests of `ioctl` that netdevice(7) lists.
+pub(super) unsafe fn ask_interfaces(
+    os: &dyn Os,
+    fd: Fd,
+    request: Ioctl,
+    value: Argument,
+) -> Result {
+    // SAFETY: the value is an `ifconf`, whose buffer is null or has the room that it tells, or else an `ifreq`.
+    unsafe {
+        if request != SIOCGIFCONF {
+            let answer = os.ask_interfaces(fd, request, &value.slice(size_of::<ifreq>())?)?;
+            return value.fill(answer.len(), &answer).map(drop);
+        }
+
+        let all = os.ask_interfaces(fd, request, &[])?;
+        let room = value.get::<c_int>()?.max(0) as usize / size_of::<ifreq>() * size_of::<ifreq>();
+        let buffer = value.with(value.plus(std::mem::offset_of!(ifconf, ifc_ifcu)).get()?);
+        let count = if buffer.is_null() { all.len() } else { buffer.fill(room, &all)? };
+        value.put(count as c_int)
     }
 }

@@ -14,6 +14,7 @@ pub(super) fn as_stat(status: Status) -> stat {
     (out.st_mode, out.st_ino, out.st_nlink) =
         (status.kind | status.mode, status.inode, status.links as nlink_t);
     (out.st_size, out.st_blocks) = (status.length as i64, status.length.div_ceil(512) as i64);
+    [out.st_uid, out.st_gid] = status.owner;
     out.st_blksize = BLOCK_BYTES as blksize_t;
     if status.kind == S_IFCHR {
         // For the numbers of terminals, glibc writes each line at once, so that a story has it at the right time.
@@ -32,6 +33,7 @@ pub(super) fn as_statx(status: Status) -> statx {
     (out.stx_mode, out.stx_ino, out.stx_nlink) =
         ((status.kind | status.mode) as u16, status.inode, status.links);
     (out.stx_size, out.stx_blocks) = (status.length, status.length.div_ceil(512));
+    [out.stx_uid, out.stx_gid] = status.owner;
     (out.stx_mask, out.stx_blksize) = (STATX_BASIC_STATS | STATX_BTIME, BLOCK_BYTES);
 
     for (stamp, time) in

@@ -8,7 +8,7 @@ use libc::*;
 
 use super::thread::{Thread, child_process};
 use super::tracee::SYSCALL;
-use super::vdso::SCRATCH;
+use super::vdso::{PAGE, SCRATCH};
 use crate::argument::Argument;
 use crate::calls::{self, name};
 use crate::os::Error::{Errno, Real, Refused};
@@ -23,7 +23,9 @@ impl Thread {
             return self.exit(arguments[0].0 as u8);
         }
 
-        self.tracee.registers.rax = match self.perform(number, arguments) {
+        let result =
+            self.under_mask_of(number, arguments, |thread| thread.perform(number, arguments));
+        self.tracee.registers.rax = match result {
             Ok(value) => value as u64,
             Err(Errno(EINTR)) if can_restart(number, arguments) && self.handler_restarts() => {
                 self.tracee.registers.rip -= SYSCALL.len() as u64;
@@ -35,10 +37,7 @@ impl Thread {
                 }
                 -i64::from(error) as u64
             }
-            Err(Refused(reason)) => {
-                self.os.refuse(name(number), &reason);
-                -i64::from(EPERM) as u64
-            }
+            Err(Refused(reason)) => -i64::from(self.os.refuse(name(number), &reason)) as u64,
             Err(Real) => return,
         };
         self.tracee.store();
@@ -71,7 +70,7 @@ impl Thread {
                 (SYS_rt_sigtimedwait, [set, info, timeout, ..]) => {
                     return self.wait_for_signal(set, info, timeout.time()?);
                 }
-                (SYS_pause, _) => os.sleep(Duration::MAX)?,
+                (SYS_pause | SYS_rt_sigsuspend, _) => os.sleep(Duration::MAX)?,
                 (SYS_kill, [process, signal, ..]) if is_own(process) || process.int() == 0 => {
                     self.send(None, signal.int())?;
                 }
@@ -88,6 +87,10 @@ impl Thread {
                 (SYS_setitimer, [_, new, Argument(0, _), ..])
                     if new.get::<[u64; 4]>()? == [0; 4] => {}
 
+                // The real machine may or may not have huge pages, so a node has none.
+                (SYS_mmap, [_, _, _, flags, ..]) if flags.int() & MAP_HUGETLB != 0 => {
+                    return Err(Errno(ENOMEM));
+                }
                 (SYS_mmap, _) => return self.map_file(arguments),
                 (SYS_msync, _) => return calls::decode(os, number, arguments),
                 (SYS_dup2 | SYS_dup3, [fd, new, ..]) => {
@@ -112,18 +115,16 @@ impl Thread {
 
                 // These concern only the caller.
                 (
-                    SYS_mincore
-                    | SYS_rt_sigpending
-                    | SYS_sched_get_priority_min
-                    | SYS_sched_get_priority_max,
+                    SYS_rt_sigpending | SYS_sched_get_priority_min | SYS_sched_get_priority_max,
                     _,
-                ) => return Err(Real),
-                (SYS_prctl, [option, ..]) => match option.int() {
-                    PR_SET_NAME | PR_GET_NAME => return Err(Real),
-                    PR_SET_DUMPABLE | PR_SET_PDEATHSIG | PR_SET_KEEPCAPS | PR_SET_NO_NEW_PRIVS => {}
-                    _ => return Err(Errno(EINVAL)),
-                },
+                ) => {
+                    return Err(Real);
+                }
+                (SYS_mincore, [start, length, pages, ..]) => {
+                    self.tell_resident([start, length, pages])?
+                }
 
+                _ if let Some(result) = self.identify(number, arguments) => return result,
                 _ if let Some(result) = self.fact(number, arguments) => return result,
                 _ if let Some(error) = self.decline(number, arguments) => return Err(Errno(error)),
                 _ => {
@@ -139,20 +140,34 @@ impl Thread {
     }
 
     /// The error for a feature that a real kernel may lack too. Runtimes try these, and do without.
-    fn decline(&self, number: c_long, [family, _, protocol, ..]: [Argument; 6]) -> Option<c_int> {
+    fn decline(&self, number: c_long, [_, _, protocol, ..]: [Argument; 6]) -> Option<c_int> {
         let (error, noted) = match number {
-            SYS_clone3 | SYS_rseq | SYS_pkey_alloc | SYS_close_range | SYS_openat2
-            | SYS_fchmodat2 | SYS_pidfd_open | SYS_get_mempolicy | SYS_set_mempolicy
-            | SYS_mbind | SYS_sched_getattr => (ENOSYS, None),
-            SYS_getxattr | SYS_lgetxattr | SYS_fgetxattr | SYS_listxattr | SYS_llistxattr
-            | SYS_flistxattr => (EOPNOTSUPP, None),
+            SYS_clone3
+            | SYS_rseq
+            | SYS_pkey_alloc
+            | SYS_close_range
+            | SYS_openat2
+            | SYS_fchmodat2
+            | SYS_pidfd_open
+            | SYS_get_mempolicy
+            | SYS_set_mempolicy
+            | SYS_mbind
+            | SYS_sched_getattr
+            | SYS_get_robust_list
+            | SYS_move_pages
+            | SYS_userfaultfd
+            | SYS_keyctl
+            | SYS_landlock_create_ruleset
+            | SYS_futex_waitv => (ENOSYS, None),
+            // A container is not allowed these.
+            SYS_perf_event_open | SYS_bpf | SYS_syslog | SYS_settimeofday | SYS_clock_settime => {
+                (EPERM, None)
+            }
             SYS_socket if protocol.int() == IPPROTO_MPTCP => (EPROTONOSUPPORT, None),
 
             // A program may not work without these, so the test tells of them.
             SYS_io_uring_setup | SYS_io_setup | SYS_inotify_init | SYS_inotify_init1
-            | SYS_memfd_create | SYS_sendfile => (ENOSYS, Some(name(number))),
-            SYS_socket if family.int() == AF_NETLINK => (EAFNOSUPPORT, Some("netlink sockets")),
-            SYS_socket if family.int() == AF_UNIX => (EAFNOSUPPORT, Some("named Unix sockets")),
+            | SYS_memfd_create | SYS_seccomp => (ENOSYS, Some(name(number))),
             _ => return None,
         };
         if let Some(feature) = noted {
@@ -178,6 +193,12 @@ impl Thread {
             FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => self.os.wake(word.0, usize::MAX),
             other => Err(Refused(format!("whose operation {other} is not simulated"))),
         }
+    }
+
+    /// The call `mincore`. Linux checks the range, and each page counts as resident.
+    fn tell_resident(&self, arguments @ [_, length, pages]: [Argument; 3]) -> Result {
+        self.tracee.call(SYS_mincore, &arguments.map(|it| it.0))?;
+        self.tracee.write(pages.0, &vec![1_u8; length.0.div_ceil(PAGE)])
     }
 
     /// The program has no real descriptors. So it is made to open one of the tracer's, to map that, and to close it.

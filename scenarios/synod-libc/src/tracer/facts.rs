@@ -1,4 +1,4 @@
-//! What a program learns about its machine and its user. It is the same everywhere: root, in a container with 8 GiB.
+//! What a program learns about its machine, which is the same on any real one, and the hints that change nothing there.
 
 use std::mem;
 
@@ -6,11 +6,11 @@ use libc::*;
 
 use super::thread::Thread;
 use crate::argument::Argument;
-use crate::os::Error::Errno;
+use crate::calls;
+use crate::os::Error::{Errno, Real};
 use crate::os::{Clock, MOST_DESCRIPTORS, Result};
 
 pub(super) const STACK_BYTES: u64 = 8 << 20;
-const MEMORY_BYTES: u64 = 8 << 30;
 
 /// The unit of `times`.
 const CLOCK_TICK_MILLIS: u128 = 10;
@@ -19,10 +19,7 @@ impl Thread {
     /// `None` if the call is about something else.
     pub(super) fn fact(&self, number: c_long, arguments: [Argument; 6]) -> Option<Result<usize>> {
         Some(match (number, arguments) {
-            (SYS_getuid | SYS_geteuid | SYS_getgid | SYS_getegid | SYS_getgroups, _) => Ok(0),
-            (SYS_getresuid | SYS_getresgid, [real, effective, saved, ..]) => {
-                self.put(real, 0_u32).and(self.put(effective, 0_u32)).and(self.put(saved, 0_u32))
-            }
+            (SYS_getgroups, _) => Ok(0),
             (SYS_capget, [_, sets, ..]) => self.put(sets, [0_u32; 6]),
             (SYS_getppid, _) => Ok(1),
             (SYS_getpgrp | SYS_getpgid | SYS_getsid | SYS_setsid, _) => {
@@ -42,7 +39,8 @@ impl Thread {
             (SYS_sysinfo, [out, ..]) => {
                 // SAFETY: it has only integers.
                 let mut info: sysinfo = unsafe { mem::zeroed() };
-                (info.totalram, info.freeram, info.mem_unit) = (MEMORY_BYTES, MEMORY_BYTES / 2, 1);
+                let memory = self.os.memory();
+                (info.totalram, info.freeram, info.mem_unit) = (memory, memory / 2, 1);
                 info.uptime = self.os.now(Clock::Monotonic).as_secs() as i64;
                 self.put(out, info)
             }
@@ -62,16 +60,70 @@ impl Thread {
             (SYS_sched_getscheduler, _) => Ok(SCHED_OTHER as usize),
             // Linux returns 20 minus the niceness.
             (SYS_getpriority, _) => Ok(20),
+            // Computing takes no time, so the timers of watchdogs and profilers never expire. Only these can be made.
+            (SYS_timer_create, [clock, _, id, ..])
+                if matches!(calls::clock(clock), Clock::Processor) =>
+            {
+                self.put(id, 0_u32)
+            }
+            (SYS_timer_settime, [_, _, _, old, ..]) | (SYS_timer_gettime, [_, old, ..]) => {
+                self.put(old, [0_u64; 4])
+            }
+            (SYS_timer_delete | SYS_timer_getoverrun, _) => Ok(0),
+            (SYS_setitimer, [which, _, old, ..]) if which.int() != ITIMER_REAL => {
+                self.put(old, [0_u64; 4])
+            }
+            (SYS_getitimer, [_, old, ..]) => self.put(old, [0_u64; 4]),
+            (SYS_sched_rr_get_interval, [_, out, ..]) => {
+                self.put(out, timespec { tv_sec: 0, tv_nsec: 0 })
+            }
+            (SYS_ioprio_get, _) => Ok(0),
+            (SYS_personality, [wanted, ..]) if wanted.int() == -1 => Ok(ADDR_NO_RANDOMIZE as usize),
+            // No daemon has told the kernel that its clock is synchronised.
+            (SYS_adjtimex, [clock, ..]) | (SYS_clock_adjtime, [_, clock, ..]) => {
+                self.adjust_clock(clock)
+            }
+            (SYS_prctl, [option, ..]) => match option.int() {
+                PR_SET_NAME | PR_GET_NAME => Err(Real),
+                PR_SET_DUMPABLE
+                | PR_SET_PDEATHSIG
+                | PR_SET_KEEPCAPS
+                | PR_SET_NO_NEW_PRIVS
+                | PR_SET_THP_DISABLE
+                | PR_SET_TIMERSLACK
+                | PR_SET_CHILD_SUBREAPER
+                | PR_CAPBSET_DROP
+                | PR_CAPBSET_READ
+                | PR_GET_KEEPCAPS
+                | PR_GET_SECCOMP => Ok(0),
+                PR_GET_DUMPABLE | PR_GET_THP_DISABLE | PR_GET_NO_NEW_PRIVS => Ok(1),
+                _ => Err(Errno(EINVAL)),
+            },
 
             // Nothing in a node checks permissions or limits, swaps, or outlives a thread that holds a lock.
             (
-                SYS_setuid | SYS_setgid | SYS_setreuid | SYS_setregid | SYS_setresuid
-                | SYS_setresgid | SYS_setgroups | SYS_setpgid | SYS_setrlimit | SYS_mlock
-                | SYS_mlock2 | SYS_munlock | SYS_mlockall | SYS_munlockall | SYS_set_robust_list,
+                SYS_setgroups | SYS_capset | SYS_setpgid | SYS_setrlimit | SYS_sched_setattr
+                | SYS_mlock | SYS_mlock2 | SYS_munlock | SYS_mlockall | SYS_munlockall
+                | SYS_set_robust_list,
                 _,
             ) => Ok(0),
             _ => return None,
         })
+    }
+
+    fn adjust_clock(&self, request: Argument) -> Result<usize> {
+        const LARGEST_ERROR_MICROS: i64 = 16_000_000;
+        if self.tracee.words::<1>(request.0)?[0] as u32 != 0 {
+            return Err(Errno(EPERM));
+        }
+
+        // SAFETY: it has only integers.
+        let mut state: timex = unsafe { mem::zeroed() };
+        let now = self.os.now(Clock::Wall);
+        state.time = timeval { tv_sec: now.as_secs() as i64, tv_usec: now.subsec_micros().into() };
+        (state.status, state.maxerror, state.esterror) =
+            (STA_UNSYNC, LARGEST_ERROR_MICROS, LARGEST_ERROR_MICROS);
+        self.put(request, state).and(Ok(TIME_ERROR as usize))
     }
 
     /// Writes a result, if the caller wants it.

@@ -7,7 +7,8 @@ use libc::*;
 use super::tracee::SYSCALL;
 use super::vdso::REAL_CALL;
 
-/// These concern only the memory and the signals of the caller, and their results repeat. So does an anonymous `mmap`.
+/// These concern only the memory and the signals of the caller, and their results repeat. So does an anonymous `mmap` of
+/// ordinary pages.
 const UNTRACED: [c_long; 10] = [
     SYS_munmap,
     SYS_mprotect,
@@ -38,8 +39,9 @@ pub(super) fn instructions() -> Vec<sock_filter> {
         filter.extend([skip_unless(BPF_JEQ, number as u32, 1), allow]);
     }
     filter.extend([
-        skip_unless(BPF_JEQ, SYS_mmap as u32, 3),
+        skip_unless(BPF_JEQ, SYS_mmap as u32, 4),
         load(offset_of!(seccomp_data, args) + 3 * size_of::<u64>()),
+        sock_filter { jt: 2, ..skip_unless(BPF_JSET, MAP_HUGETLB as u32, 0) },
         skip_unless(BPF_JSET, MAP_ANONYMOUS as u32, 1),
         allow,
     ]);

@@ -17,12 +17,14 @@ use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
 use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES, Vdso};
 use super::{Traced, filter};
 use crate::os::Error::Errno;
-use crate::os::Result;
+use crate::os::{Os, Result};
 use crate::wrappers::registers;
 use crate::{argument, real};
 
 /// The processor time after which a running thread is looked at.
 const TICK_TIME: Duration = Duration::from_millis(4);
+
+const WORD: usize = size_of::<usize>();
 
 const ARCH_SET_CPUID: usize = 0x1012;
 
@@ -66,19 +68,13 @@ pub(super) fn launch(mut command: Command) -> io::Result<Traced> {
     }
     let pinned = Pinned::with(child.id());
     confine(&first).and_then(|()| start_ticks(&first)).map_err(failed)?;
-    let random_bytes = replace_vdso(&first).map_err(failed)?;
+    let auxiliary = auxiliary_vector(&first).map_err(failed)?;
 
     // Not all processors can trap `cpuid`. A program then sees the real features, and the number of its core.
     _ = first.call(SYS_arch_prctl, &[ARCH_SET_CPUID, 0]);
     first.store();
     first.set_mask(0);
-    Ok(Traced {
-        process: Arc::new(Process::new(vdso)),
-        first,
-        random_bytes,
-        child,
-        _pinned: pinned,
-    })
+    Ok(Traced { process: Arc::new(Process::new(vdso)), first, auxiliary, child, _pinned: pinned })
 }
 
 /// Runs in the new process, which is still a copy of the test.
@@ -164,25 +160,28 @@ fn start_ticks(tracee: &Tracee) -> Result {
     tracee.call(SYS_timer_settime, &[timer, 0, SCRATCH]).map(drop)
 }
 
-/// Changes the auxiliary vector, which follows the arguments and the environment on the stack. Returns the address of its
-/// random bytes.
-fn replace_vdso(tracee: &Tracee) -> Result<usize> {
-    const WORD: usize = size_of::<usize>();
+/// The address of the auxiliary vector, which follows the arguments and the environment on the stack.
+fn auxiliary_vector(tracee: &Tracee) -> Result<usize> {
     let stack = tracee.registers.rsp as usize;
     let [arguments] = tracee.words(stack)?;
     let mut place = stack + (arguments + 2) * WORD;
     while tracee.words(place)? != [0] {
         place += WORD;
     }
-    place += WORD;
+    Ok(place + WORD)
+}
 
-    let mut random_bytes = Err(Errno(ENOEXEC));
+/// Replaces what that vector has of the real machine: its vDSO, its user, and the bytes from which libc and Go seed themselves.
+pub(super) fn fill_auxiliary_vector(tracee: &Tracee, mut place: usize, os: &dyn Os) -> Result {
+    let [[user, ..], [group, ..]] = os.identity();
     loop {
         let [key, value] = tracee.words(place)?;
         match key as c_ulong {
-            AT_NULL => return random_bytes,
-            AT_RANDOM => random_bytes = Ok(value),
+            AT_NULL => return Ok(()),
+            AT_RANDOM => tracee.write(value, &os.random(16))?,
             AT_SYSINFO_EHDR => tracee.write(place, &[key, CODE])?,
+            AT_UID | AT_EUID => tracee.write(place, &[key, user as usize])?,
+            AT_GID | AT_EGID => tracee.write(place, &[key, group as usize])?,
             _ => {}
         }
         place += 2 * WORD;

@@ -47,12 +47,12 @@ impl Signals {
 
 impl Member {
     fn accepts(&self, signal: c_int) -> bool {
-        (self.awaited | !self.tracee.mask()) & bit(signal) != 0
+        (self.awaited | !self.mask_of_wait.unwrap_or_else(|| self.tracee.mask())) & bit(signal) != 0
     }
 }
 
 impl Thread {
-    fn as_member<T>(&self, action: impl FnOnce(&mut Member) -> T) -> T {
+    pub(super) fn as_member<T>(&self, action: impl FnOnce(&mut Member) -> T) -> T {
         action(
             lock(&self.process.threads).get_mut(&self.os.thread_id()).expect("it has not exited"),
         )

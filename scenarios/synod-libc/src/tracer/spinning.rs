@@ -4,18 +4,25 @@
 //! leads back to the same state, that number leaves no mark. So the thread is run by single steps until its state recurs,
 //! and is then left at the least state of that cycle, wherever it was entered.
 //!
-//! A computation has no cycle, and is never stopped, however long it takes. Nor is a loop that counts its rounds.
+//! A computation has no cycle, and must never be stopped, since real time would decide where. Yet its registers and its stack
+//! may recur, as in an interpreter that keeps its counter on the heap. So one round must also leave all memory as it was.
+//! Only a thread that has made no call for seconds is taken to spin without that, since runtimes count rounds for statistics.
 
 use std::mem;
 
 use libc::{PTRACE_GETFPREGS, SIGTRAP, user_fpregs_struct, user_regs_struct};
 
+use super::pages;
 use super::signals::bit;
 use super::tracee::{SYSCALL, Stop, Tracee};
 use super::vdso::Vdso;
 
 /// The longest cycle that the first probe finds.
 const FIRST_STEPS: usize = 400;
+
+/// About half a second, and two seconds.
+const TICKS_OF_A_HANG: u64 = 128;
+const TICKS_OF_A_COUNTING_LOOP: u64 = 512;
 
 /// The part of the stack that counts as state: the red zone below its pointer, and the nearest frames.
 const RED_ZONE: usize = 128;
@@ -36,30 +43,52 @@ pub(super) enum Probe {
     Stopped(Stop),
 }
 
-/// The steps of the probe that is due after so many ticks without a call. Twice as many follow after four times as long,
-/// so they take an ever smaller share of a computation. The first tick may come at once.
-pub(super) fn steps_after(ticks: u64) -> Option<usize> {
-    let power = ticks.ilog2();
-    (ticks.is_power_of_two() && power % 2 == 1).then_some(FIRST_STEPS << (power / 2))
+/// How a thread is probed.
+#[derive(Clone, Copy)]
+pub(super) struct Plan {
+    most_steps: usize,
+    compares_memory: bool,
 }
 
-pub(super) fn probe(tracee: &mut Tracee, vdso: &Vdso, most_steps: usize) -> Probe {
+impl Plan {
+    /// The probe that is due after so many ticks without a call. Twice as many steps follow after four times as long, so
+    /// they take an ever smaller share of a computation. The first tick may come at once.
+    pub(super) fn after(ticks: u64, is_alone: bool) -> Option<Self> {
+        let power = ticks.ilog2();
+        let is_due = ticks.is_power_of_two() && power % 2 == 1;
+        // A single thread has none to wait for, and spins only if it hangs for good.
+        (is_due && (!is_alone || ticks >= TICKS_OF_A_HANG)).then(|| Self {
+            most_steps: FIRST_STEPS << (power / 2),
+            compares_memory: ticks < TICKS_OF_A_COUNTING_LOOP || is_alone,
+        })
+    }
+
+    /// The probe of a thread that was left in a loop of so many steps. It begins at a point that repeats, and so does its result.
+    pub(super) const fn again(steps: usize) -> Self {
+        Self { most_steps: 2 * steps, compares_memory: false }
+    }
+}
+
+pub(super) fn probe(tracee: &mut Tracee, vdso: &Vdso, plan: Plan) -> Probe {
     // Each step ends with this signal. Linux would reset its handler if it were blocked.
     let mask = tracee.mask();
     tracee.set_mask(mask & !bit(SIGTRAP));
-    let result = find_cycle(tracee, vdso, most_steps);
+    let result = find_cycle(tracee, vdso, plan);
     tracee.set_mask(mask);
     result.map_or_else(|other| other, Probe::Spins)
 }
 
-fn find_cycle(tracee: &mut Tracee, vdso: &Vdso, most_steps: usize) -> Result<usize, Probe> {
+fn find_cycle(tracee: &mut Tracee, vdso: &Vdso, plan: Plan) -> Result<usize, Probe> {
     let (first, first_rest) = (registers(tracee), rest(tracee, vdso));
     let (mut least, mut steps_to_least) = ((first, first_rest.clone()), 0);
 
-    for steps in 1..=most_steps {
+    for steps in 1..=plan.most_steps {
         step(tracee)?;
         let now = registers(tracee);
         if now == first && rest(tracee, vdso) == first_rest {
+            if plan.compares_memory && !is_idle_round(tracee, steps)? {
+                return Err(Probe::Works);
+            }
             for _ in 0..steps_to_least {
                 step(tracee)?;
             }
@@ -74,6 +103,16 @@ fn find_cycle(tracee: &mut Tracee, vdso: &Vdso, most_steps: usize) -> Result<usi
         }
     }
     Err(Probe::Works)
+}
+
+/// Makes one more round, and returns whether that has changed nothing.
+fn is_idle_round(tracee: &mut Tracee, steps: usize) -> Result<bool, Probe> {
+    let (first, before) = (registers(tracee), pages::written(tracee));
+    for _ in 0..steps {
+        step(tracee)?;
+    }
+    Ok(registers(tracee) == first
+        && before.is_ok_and(|before| pages::written(tracee).is_ok_and(|after| after == before)))
 }
 
 fn step(tracee: &mut Tracee) -> Result<(), Probe> {

@@ -8,11 +8,11 @@ use std::time::Duration;
 use libc::*;
 
 use super::instructions::Emulated;
-use super::lock;
 use super::signals::Signals;
-use super::spinning::{self, Probe};
+use super::spinning::{self, Plan, Probe};
 use super::tracee::{Stop, TICK, Tracee};
 use super::vdso::Vdso;
+use super::{lock, pages};
 use crate::argument::Argument;
 use crate::os::{Ending, Error, Os, Result};
 
@@ -52,6 +52,8 @@ pub(super) struct Member {
     pub(super) pending: Vec<c_int>,
     /// The set for which it waits in `sigwait`.
     pub(super) awaited: u64,
+    /// The mask that replaces its own while it waits.
+    pub(super) mask_of_wait: Option<u64>,
 }
 
 pub(super) struct Thread {
@@ -60,6 +62,8 @@ pub(super) struct Thread {
     pub(super) tracee: Tracee,
     /// The word that becomes 0 at its end, on which `pthread_join` waits.
     pub(super) join_word: usize,
+    /// The signal that it is about to get, after a real call that the tracer has made for that.
+    pub(super) stopped_at: Option<c_int>,
     has_exited: bool,
     nap: Duration,
     /// The instructions of the loop in which it was last left.
@@ -71,6 +75,7 @@ enum Reason {
     Calls,
     Spins,
     Killed(c_int),
+    OutOfMemory,
 }
 
 impl Thread {
@@ -88,7 +93,13 @@ impl Thread {
             for word in id_words {
                 _ = tracee.write(*word, &[id]);
             }
-            let member = Member { os: Arc::clone(&os), tracee, pending: Vec::new(), awaited: 0 };
+            let member = Member {
+                os: Arc::clone(&os),
+                tracee,
+                pending: Vec::new(),
+                awaited: 0,
+                mask_of_wait: None,
+            };
             lock(&process.threads).insert(id, member);
 
             let process = Arc::clone(process);
@@ -97,6 +108,7 @@ impl Thread {
                 process,
                 tracee,
                 join_word,
+                stopped_at: None,
                 has_exited: false,
                 nap: SHORTEST_NAP,
                 loop_steps: None,
@@ -122,6 +134,7 @@ impl Thread {
                 }
                 Reason::Spins => self.take_nap(),
                 Reason::Killed(signal) => self.os.terminate(Ending::Signal(signal)),
+                Reason::OutOfMemory => self.os.exhaust_memory(),
             }
         }
     }
@@ -134,14 +147,15 @@ impl Thread {
     /// Runs the real thread for as long as it needs nothing from the simulation.
     fn run(&mut self, now: Duration) -> Reason {
         self.raise_pending();
-        let (mut ticks, mut counter_reads, mut signal) = (0, 0, 0);
+        let (mut ticks, mut counter_reads) = (0, 0);
+        let mut signal = self.stopped_at.take().map_or(0, |number| self.admit(number));
 
         // A thread that has been spinning probably still is.
-        let mut probe = self.loop_steps.take().map(|steps| 2 * steps);
+        let mut probe = self.loop_steps.take().map(Plan::again);
         loop {
             let stop = match probe
                 .take()
-                .map(|steps| spinning::probe(&mut self.tracee, &self.process.vdso, steps))
+                .map(|plan| spinning::probe(&mut self.tracee, &self.process.vdso, plan))
             {
                 Some(Probe::Spins(steps)) => {
                     self.loop_steps = Some(steps);
@@ -154,9 +168,14 @@ impl Thread {
             match stop {
                 Stop::Call => return Reason::Calls,
                 Stop::Dead(signal) => return Reason::Killed(signal),
+                Stop::Signal(TICK)
+                    if pages::resident_bytes(self.tracee.process) > self.os.memory() =>
+                {
+                    return Reason::OutOfMemory;
+                }
                 Stop::Signal(TICK) => {
                     ticks += 1;
-                    probe = spinning::steps_after(ticks);
+                    probe = Plan::after(ticks, lock(&self.process.threads).len() == 1);
                 }
                 Stop::Signal(SIGSEGV) if let Some(instruction) = self.emulate(now) => {
                     counter_reads += u32::from(instruction == Emulated::Counter);

@@ -9,6 +9,7 @@ use std::mem;
 use libc::*;
 
 use super::child;
+use super::signals::bit;
 use super::vdso::REAL_CALL;
 use crate::argument::Argument;
 use crate::memory::Memory;
@@ -161,15 +162,47 @@ impl Tracee {
 
     /// Makes a real call in it. [`store`](Self::store) must follow before it resumes.
     pub(super) fn call(&self, number: c_long, arguments: &[usize]) -> Result<usize> {
+        let (mut helper, mut held) = (self.helper(number, arguments), 0);
+        let result = loop {
+            match helper.run_call() {
+                Stop::Call => break result_of(helper.registers.rdi),
+                // Only its own code could handle these, and it would fail at the same instruction again.
+                Stop::Signal(SIGSEGV | SIGBUS | SIGILL | SIGSYS) | Stop::Dead(_) => {
+                    break Err(Errno(ESRCH));
+                }
+                Stop::Signal(signal) => held |= bit(signal),
+                Stop::Cloned => {}
+            }
+        };
+
+        for signal in (1..=64).filter(|signal| held & bit(*signal) != 0) {
+            self.raise(signal);
+        }
+        result
+    }
+
+    /// The same for a call that lets a pending signal in. Returns the signal at which it has stopped.
+    pub(super) fn call_until_signal(&self, number: c_long, arguments: &[usize]) -> Option<c_int> {
+        if let Stop::Signal(signal) = self.helper(number, arguments).run_call() {
+            Some(signal)
+        } else {
+            None
+        }
+    }
+
+    fn helper(&self, number: c_long, arguments: &[usize]) -> Self {
         let mut helper = *self;
         helper.registers.rip = REAL_CALL as u64;
         helper.prepare_call(number, arguments);
+        helper
+    }
+
+    fn run_call(&mut self) -> Stop {
         loop {
             // The first stop of a new thread is left for that thread.
-            match helper.go(PTRACE_CONT, 0, self.thread) {
-                Stop::Call => return result_of(helper.registers.rdi),
-                Stop::Signal(TICK) | Stop::Cloned => {}
-                Stop::Signal(_) | Stop::Dead(_) => return Err(Errno(ESRCH)),
+            match self.go(PTRACE_CONT, 0, self.thread) {
+                Stop::Signal(TICK) => {}
+                stop => return stop,
             }
         }
     }

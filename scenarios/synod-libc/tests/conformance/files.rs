@@ -323,7 +323,22 @@ fn file_close_twice(dir: &Path) -> io::Result<impl Debug> {
 }
 
 fn file_symlink(dir: &Path) -> io::Result<impl Debug> {
-    symlink("target", dir.join("link"))
+    let [folder, link, dangling, cycle] =
+        ["folder", "link", "dangling", "cycle"].map(|it| dir.join(it));
+    fs::create_dir(&folder)?;
+    symlink("folder", &link)?;
+    symlink("link/../missing", &dangling)?;
+    symlink(&cycle, &cycle)?;
+    fs::write(link.join("file"), "text")?;
+
+    let kinds = [fs::metadata(&link)?.is_dir(), fs::symlink_metadata(&link)?.is_symlink()];
+    let errors = [fs::read(&dangling).err(), fs::read(&cycle).err(), symlink("other", &link).err()];
+    let resolved = fs::canonicalize(link.join("file"))? == fs::canonicalize(folder.join("file"))?;
+    fs::write(&dangling, "through")?;
+    fs::rename(&link, dir.join("moved"))?;
+    let target = fs::read_link(dir.join("moved"))?;
+    fs::remove_file(dir.join("moved"))?;
+    Ok((kinds, errors, resolved, target, names_in(dir)?, fs::read(folder.join("file"))?))
 }
 
 fn file_free_space(dir: &Path) -> io::Result<impl Debug> {

@@ -32,6 +32,7 @@ macro_rules! probes {
 
 mod files;
 mod glibc;
+mod machine;
 mod mappings;
 mod sockets;
 mod threads;
@@ -62,11 +63,6 @@ const DIFFERENCES: &[Difference] = &[
         reason: "any panic fails a test, because tokio would swallow those of tasks",
     },
     Difference {
-        probe: "file_symlink",
-        node_says: "called `",
-        reason: "new symbolic links are refused",
-    },
-    Difference {
         probe: "tcp_two_addresses",
         node_says: "AddrInUse",
         reason: "a node has one loopback address for both families",
@@ -83,6 +79,7 @@ fn each_difference_names_a_probe() {
     let probes = [
         files::PROBES,
         glibc::PROBES,
+        machine::PROBES,
         mappings::PROBES,
         sockets::PROBES,
         threads::PROBES,

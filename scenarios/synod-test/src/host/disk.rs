@@ -26,7 +26,7 @@ use sim_core::time::Time;
 
 use self::errors::Errors;
 use self::image::Image;
-pub(crate) use self::image::{Change, DIRECTORY, Inode};
+pub(crate) use self::image::{Change, DIRECTORY, Inode, is_within};
 pub(crate) use self::rules::{Guarantee, Rules};
 pub(super) use self::write_back::WRITE_BACK_INTERVAL;
 use super::config::Config;
@@ -74,7 +74,10 @@ impl Record for Receipt {
 /// Metadata, which no crash loses. `None` stands for the default.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Attributes {
+    /// One of the constants `S_IF…`, for a name that is neither a file nor a directory.
+    pub(super) kind: Option<u32>,
     pub(super) mode: Option<u32>,
+    pub(super) owner: Option<[u32; 2]>,
     pub(super) created: Option<Time>,
     pub(super) modified: Option<Time>,
     /// The bytes up to here have room on the disk.
@@ -98,8 +101,10 @@ pub(crate) struct Disk {
     /// What processes see.
     pub(crate) image: Image,
     pub(super) attributes: BTreeMap<u64, Attributes>,
+    /// Where each symbolic link leads. That is as durable as its name.
+    pub(super) link_targets: BTreeMap<Inode, PathBuf>,
     mirrors: BTreeMap<Inode, mirrors::Mirror>,
-    boots: u64,
+    pub(super) boots: u64,
     at_boot: Image,
     log: Vec<Change>,
     /// For each dirty file, the place of its first unsynced change.
@@ -133,6 +138,7 @@ impl Disk {
             errors: Errors::default(),
             image: Image::default(),
             attributes: BTreeMap::new(),
+            link_targets: BTreeMap::new(),
             mirrors: BTreeMap::new(),
             boots: 0,
             at_boot: Image::default(),
@@ -186,6 +192,7 @@ impl Disk {
 
         self.image = self.at_boot.clone();
         (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
+        self.link_targets = earlier.link_targets;
         (self.written, self.durable) = (written.0, written.0);
         if self.config.is_of_old_case() && !stored.is_empty() {
             self.receipts.push(Receipt::Boot);

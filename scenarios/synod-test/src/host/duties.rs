@@ -82,7 +82,8 @@ impl Checker<u32, Note> for Duties {
                 Duty::StayUp => (sound.len() as usize) < system.nodes.len(),
                 Duty::Run | Duty::Serve | Duty::Keep => !sound.contains(*host),
             };
-            if !is_excused {
+            // Once the end of a process has failed the run, there is nothing to wait for.
+            if !is_excused && !system.run().has_failed {
                 // What is missing only since now is never overdue.
                 let since = if self.is_required { *since } else { obligations.now() };
                 obligations.missing(since, || format!("long after the last fault, {why}"));

@@ -327,7 +327,7 @@ impl Protocol for Hosted {
     }
 
     fn on_request(&mut self, request: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
-        if !has_closure(ctx.me()) {
+        if !has_closure(ctx.me()) || self.machine.system().run().has_failed {
             return ctx.answer(request, Note::Ended);
         }
         let op = self.operations.add(Some(request), seed, ctx);

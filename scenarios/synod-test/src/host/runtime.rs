@@ -69,6 +69,9 @@ pub(crate) fn check(program: &Program) -> Result<(), String> {
 }
 
 pub(super) fn execute(machine: &Machine, program: &Program) -> Result<Box<dyn Runtime>, String> {
+    if machine.system().seen().fatal.is_some() {
+        return Err("is not started again".to_owned());
+    }
     trace(program, |tracer| (tracer.boot)(machine, program))
 }
 

@@ -61,6 +61,8 @@ pub(crate) struct System {
     pub(crate) has_strict_directories: bool,
     /// Whether each client has to succeed in the calm phase, and each node has to run and serve.
     pub(crate) must_recover: bool,
+    /// The calls that fail with an error where they cannot be simulated, and do not fail the test.
+    pub(crate) declined: BTreeSet<String>,
     /// Whether the test allows pauses, and so those of single threads.
     pub(crate) has_stalls: bool,
     /// The workers of the runtime of each node, unless that has only one thread.
@@ -137,6 +139,10 @@ pub(crate) struct Seen {
     /// Whether a later boot has tried to wake one of those.
     pub(super) has_global_thread: bool,
     pub(super) has_deadlocked: bool,
+    /// The first use of each declined call, in words.
+    pub(super) declined: BTreeMap<String, String>,
+    /// Why no further run is made. Such a reason is noticed by real time, so its run would not repeat.
+    pub(crate) fatal: Option<String>,
     /// What programs have asked for in vain.
     pub(super) missing_features: BTreeSet<&'static str>,
     /// A program may go on after a panic of one task.
@@ -242,6 +248,10 @@ impl System {
         let (seen, mut warnings) = (self.seen(), Vec::new());
         if let Some(first) = &seen.first_exit {
             warnings.push(format!("{first}, after which only a fault starts it again"));
+        }
+        for first in seen.declined.values() {
+            warnings
+                .push(format!("a declined call failed, so what it does was not tested: {first}"));
         }
         if let Some([one, other]) = seen.sharing.map(|pair| pair.map(|id| self.label(id))) {
             warnings.push(format!(

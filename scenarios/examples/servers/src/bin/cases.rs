@@ -30,6 +30,28 @@ fn main() -> io::Result<()> {
         ["cat", path] => println!("{}", fs::read_to_string(path)?),
         #[cfg(unix)]
         ["reach", address, path, other] => reach_out(address, path, other),
+        #[cfg(unix)]
+        ["user"] => show_user()?,
+        #[cfg(unix)]
+        ["dial", folder] => {
+            use std::os::unix::{fs::symlink, net};
+            let connected = net::UnixStream::connect(format!("{folder}/socket")).is_ok();
+            let bound = net::UnixListener::bind(format!("{folder}/own")).is_ok();
+            let linked = symlink("own", format!("{folder}/link")).is_ok();
+            println!("connected {connected}, bound {bound}, linked {linked}");
+        }
+        ["grow"] => {
+            let mut blocks = Vec::new();
+            loop {
+                blocks.push(black_box(vec![1_u8; 1 << 20]));
+            }
+        }
+        ["threads", ..] => {
+            for _ in 0..100 {
+                thread::spawn(|| {}).join().expect("it does nothing");
+            }
+            println!("joined");
+        }
         ["child"] => _ = process::Command::new("true").status(),
         ["panic"] => panic!("out of luck"),
         ["abort"] => process::abort(),
@@ -114,4 +136,21 @@ fn reach_out(address: &str, path: &str, other: &str) {
     let id = other.parse().ok().and_then(rustix::process::Pid::from_raw).expect("a number");
     let killed = rustix::process::kill_process(id, rustix::process::Signal::KILL).is_ok();
     println!("connected {connected}, written {written}, killed {killed}");
+}
+
+/// The owners of a given file, a new one and one of the system.
+#[cfg(unix)]
+fn show_user() -> io::Result<()> {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let (name, id) = (env::var("USER").unwrap_or_default(), rustix::process::geteuid().as_raw());
+    let is_listed = fs::read_to_string("/etc/passwd")?.contains(&format!("{name}:x:{id}:"));
+    fs::write("/new", "")?;
+    let owns = |path: &str| fs::metadata(path).is_ok_and(|it| it.uid() == id);
+    println!(
+        "{name} root {}, listed {is_listed}, owns {:?}",
+        id == 0,
+        ["/data", "/new", "/etc/passwd"].map(owns)
+    );
+    Ok(())
 }

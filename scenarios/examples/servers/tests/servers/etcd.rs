@@ -63,3 +63,14 @@ fn etcd_without_fsync_is_damaged_by_a_power_failure() {
         &["has lost unsynced writes to /data/member"],
     );
 }
+
+#[test]
+#[ignore = "long: needs etcd"]
+fn etcd_with_a_member_that_never_runs_fails() {
+    let test = Test::new().programs(2, member).programs(1, |index| member(index).arg("--version"));
+    let client = async |op: synod_test::Op| {
+        Client { member: op.below(2), timeout: Duration::from_secs(1) }.put(1).await.map(drop)
+    };
+    let test = test.clients(1, client).recovers().start_up(Duration::from_secs(3));
+    fails(test.shrink_for(Duration::ZERO), &["`recovery` is violated", "n2 does not run"]);
+}

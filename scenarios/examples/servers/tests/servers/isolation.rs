@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 use std::{env, fs, thread};
 
@@ -28,10 +29,19 @@ fn own_process() -> Option<Command> {
 }
 
 /// The living processes that have this mark as an argument.
+fn processes(mark: &str) -> Vec<Pid> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir("/proc").unwrap().flatten() {
+        let command = fs::read_to_string(entry.path().join("cmdline")).unwrap_or_default();
+        if command.contains(&format!("\0--mark\0{mark}\0")) {
+            found.extend(entry.file_name().to_str().and_then(|id| Pid::from_raw(id.parse().ok()?)));
+        }
+    }
+    found
+}
+
 fn marked(mark: &str) -> usize {
-    let processes = fs::read_dir("/proc").unwrap().flatten();
-    let commands = processes.filter_map(|it| fs::read_to_string(it.path().join("cmdline")).ok());
-    commands.filter(|text| text.contains(&format!("\0--mark\0{mark}\0"))).count()
+    processes(mark).len()
 }
 
 #[track_caller]
@@ -110,6 +120,39 @@ fn no_process_outlives_a_signal_to_its_test() {
         assert!(!test.wait().unwrap().success());
         wait_until(|| marked(&mark) == 0);
     }
+}
+
+/// The tracer makes a real call for each new thread, and a signal may arrive within that.
+#[test]
+fn a_real_signal_does_not_fail_a_call() {
+    let (mark, is_done) = (format!("signalled-{}", std::process::id()), AtomicBool::new(false));
+    let result = thread::scope(|scope| {
+        scope.spawn(|| {
+            while !is_done.load(Relaxed) {
+                for process in processes(&mark) {
+                    (0..200).for_each(|_| _ = kill_process(process, Signal::CHILD));
+                }
+            }
+        });
+        let result = fresh(alone(case("threads").args(["--mark", &mark]))).runs(1).try_run();
+        is_done.store(true, Relaxed);
+        result
+    });
+    result.unwrap();
+}
+
+#[test]
+fn unix_sockets_and_links_stay_within_the_node() {
+    let folder = env::temp_dir().join(format!("synod-isolation-{}", std::process::id()));
+    fs::create_dir_all(&folder).unwrap();
+    let listener = std::os::unix::net::UnixListener::bind(folder.join("socket")).unwrap();
+    listener.set_nonblocking(true).unwrap();
+
+    let lines = output(alone(case("dial").arg(&folder)).runs(1));
+    assert_eq!(lines[0], "connected false, bound true, linked true");
+    assert_eq!(listener.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+    fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]

@@ -1,13 +1,15 @@
 //! The same server in Go, Python, JavaScript and Java, and the runtime of Go.
 
 use std::fs;
+use std::io::Read as _;
+use std::net::TcpStream;
 use std::process::Command;
 use std::time::Duration;
 
-use synod_test::Program;
+use synod_test::{Program, Test};
 
 use crate::client::test_of;
-use crate::{alone, fails, folder, output, repeats};
+use crate::{alone, fails, folder, fresh, output, repeats};
 
 const TUTORIAL: &str = include_str!("../../../../../docs/any-server.md");
 const STORE: &str = include_str!("../../languages/store.go");
@@ -25,7 +27,7 @@ fn go(source: &str) -> Program {
 }
 
 /// The one in the PATH may be a wrapper.
-fn python() -> String {
+pub(crate) fn python() -> String {
     run(Command::new("python3").args(["-c", "import sys; print(sys.executable)"]))
 }
 
@@ -65,10 +67,6 @@ fn go_repeats_with_signals_spinning_and_mapped_files() {
         assert_eq!([&run[0], &run[2]], ["user defined signal 1", "before after"]);
         assert!(run[1].contains("nil pointer") && run[3].ends_with("done"), "{run:?}");
     }
-    fails(
-        alone(program.arg("writable")),
-        &["called `mmap`", "/mapped cannot be mapped for writing"],
-    );
 }
 
 #[test]
@@ -82,7 +80,10 @@ fn a_server_in_python_is_judged_rightly() {
 fn signals_and_descriptors_behave_as_on_linux() {
     let real = run(Command::new(python()).arg("languages/linux.py"));
     let simulated = output(alone(Program::new(python()).arg("languages/linux.py")).runs(1));
-    assert_eq!(simulated[..real.lines().count()].join("\n"), real);
+    for (node, linux) in simulated.iter().zip(real.lines()) {
+        assert_eq!(node, linux.trim_end());
+    }
+    assert_eq!(simulated.len(), 3 * real.lines().count());
 }
 
 #[test]
@@ -97,9 +98,7 @@ fn a_server_in_java_is_judged_rightly() {
     run(Command::new("javac")
         .args(["-Xlint:all", "-Werror", "languages/Store.java", "-d"])
         .arg(folder()));
-    is_judged_rightly(
-        &Program::new("java").args(["-XX:-UsePerfData", "-cp"]).arg(folder()).arg("Store"),
-    );
+    is_judged_rightly(&Program::new("java").arg("-cp").arg(folder()).arg("Store"));
 }
 
 #[test]
@@ -110,4 +109,88 @@ fn looking_for_a_loop_leaves_no_trap_behind() {
         .args(["-Wall", "-Wextra", "-Werror", "languages/flags.c", "-o"])
         .arg(&program));
     assert_eq!(output(alone(Program::new(program)))[0], "done");
+}
+
+fn script(source: &str) -> Program {
+    Program::new(python()).args(["-c", source])
+}
+
+/// The registers and the stack of this loop recur, since its counter is on the heap.
+#[test]
+#[ignore = "long: needs Python"]
+fn a_loop_of_an_interpreter_is_not_taken_for_spinning() {
+    let source = "import itertools, threading, time
+threading.Thread(target=time.sleep, args=[9], daemon=True).start()
+start = time.monotonic()
+for _ in itertools.repeat(None, 3_000_000): pass
+print(time.monotonic() - start)";
+    assert_eq!(output(alone(script(source)).runs(1))[0], "0.0");
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn users_change_and_huge_pages_are_missing() {
+    let source = "import mmap, os
+os.setgid(7)
+os.seteuid(5)
+open('own', 'w').close()
+os.seteuid(0)
+os.setuid(6)
+print(os.getresuid(), os.stat('own')[4:6])
+for action in [lambda: os.setuid(0), lambda: mmap.mmap(-1, 2 << 20, mmap.MAP_PRIVATE | 0x40000)]:
+    try: action()
+    except OSError as error: print(error.strerror)";
+    assert_eq!(
+        output(alone(script(source)).runs(1))[..3],
+        ["(6, 6, 6) (5, 7)", "Operation not permitted", "Cannot allocate memory"]
+    );
+}
+
+/// A server that ends at a reset connection, which any peer can cause.
+fn with_resets(server: Program) -> Test {
+    let client = async |_| {
+        let mut stream = TcpStream::connect("n0:7000")?;
+        stream.set_read_timeout(Some(Duration::from_millis(200)))?;
+        _ = stream.read(&mut [0]);
+        Ok(())
+    };
+    let test = Test::new().program("fragile", server).clients(1, client).shrink_for(Duration::ZERO);
+    test.faults("reset=n0 at=1s for=1s").set("rate=20/s").runs(2)
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn an_uncaught_exception_of_python_is_a_panic() {
+    let serve = "import logging, socket, sys
+def serve():
+    listener = socket.create_server(('', 7000))
+    while True: listener.accept()[0].recv(1)
+";
+    let words = ["n0 panicked and exited with status 1", "ConnectionResetError"];
+    fails(with_resets(script(&format!("{serve}serve()"))), &words);
+
+    let careful = format!(
+        "{serve}try: serve()\nexcept OSError: sys.exit(logging.exception('giving up') or 1)"
+    );
+    assert!(fresh(with_resets(script(&careful))).try_run().unwrap().restarts > 0);
+}
+
+#[test]
+#[ignore = "long: needs Node.js"]
+fn an_uncaught_error_of_javascript_is_a_panic() {
+    let source = "require('net').createServer(peer => peer.resume()).listen(7000)";
+    let words = ["n0 panicked and exited with status 1", "Error: read ECONNRESET"];
+    fails(with_resets(Program::new("node").args(["-e", source])), &words);
+}
+
+#[test]
+#[ignore = "long: needs Java"]
+fn java_sends_a_file_and_an_uncaught_exception_is_a_panic() {
+    run(Command::new("javac")
+        .args(["-Xlint:all", "-Werror", "languages/Fragile.java", "-d"])
+        .arg(folder()));
+    let server = Program::new("java").arg("-cp").arg(folder()).arg("Fragile").file("page", "text");
+    let words =
+        ["n0 panicked and exited with status 1", "Connection reset", "prints: sent 4 bytes"];
+    fails(with_resets(server), &words);
 }

@@ -6,6 +6,7 @@ mod client;
 mod etcd;
 mod isolation;
 mod languages;
+mod packaged;
 mod rust;
 
 use std::path::{Path, PathBuf};

@@ -107,7 +107,7 @@ fn an_end_without_a_fault_fails_with_the_output() {
         return;
     }
     fails(alone(case("abort")), &["n0 died of SIGABRT"]);
-    fails(alone(case("overflow")), &["n0 died of SIGSEGV"]);
+    fails(alone(case("overflow")), &["n0 died of SIGABRT", "has overflowed its stack"]);
     fails(alone(case("deadlock")), &["n0 is deadlocked"]);
 }
 
@@ -166,4 +166,28 @@ fn a_saved_case_names_the_files_that_have_changed() {
     echo("bad too");
     let text = replay();
     assert!(text.ends_with(&format!("good.toml was saved: {}", path.display())), "{text}");
+}
+
+#[test]
+fn a_program_runs_as_the_user_that_the_test_names() {
+    let as_user = |name| output(alone(case("user").user(name).directory("/data")).runs(1));
+    assert_eq!(
+        as_user("some-store")[0],
+        "some-store root false, listed true, owns [true, true, false]"
+    );
+    assert_eq!(as_user("root")[0], "root root true, listed true, owns [true, true, true]");
+}
+
+#[test]
+fn a_program_that_outgrows_its_memory_fails() {
+    fails(
+        alone(case("grow").memory(32 << 20)),
+        &["n0 has used more than the 32 MiB", "`Program::memory`"],
+    );
+}
+
+#[test]
+fn a_declined_child_is_an_error_of_the_program() {
+    let warnings = fresh(alone(case("child"))).decline("clone").runs(1).try_run().unwrap().warnings;
+    assert!(warnings.iter().any(|it| it.contains("n0 called `clone`")), "{warnings:?}");
 }

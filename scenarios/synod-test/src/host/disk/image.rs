@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{self, ErrorKind};
+use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -74,13 +75,25 @@ impl Change {
     }
 }
 
+/// The same as `Path::starts_with` for the normalised names of a disk, whose bytes can be compared without parsing them.
+pub(crate) fn is_within(path: &Path, above: &Path) -> bool {
+    let [path, above] = [path, above].map(|it| it.as_os_str().as_encoded_bytes());
+    match (path.strip_prefix(above), above) {
+        (None, _) => false,
+        (Some(rest), b"") => !rest.starts_with(b"/"),
+        (Some(rest), _) => {
+            above == b"/" || rest.first().is_none_or(|byte| std::path::is_separator((*byte).into()))
+        }
+    }
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Image {
     pub(super) names: BTreeMap<PathBuf, Inode>,
     pub(super) files: BTreeMap<Inode, Contents>,
     links: BTreeMap<Inode, u32>,
     pub(super) last_inode: Inode,
-    /// The real paths that it has adopted.
+    /// The real paths that it has adopted. None is below another, so the one above a path sorts right before that.
     hidden: BTreeSet<PathBuf>,
 }
 
@@ -91,7 +104,14 @@ impl Image {
         }
         match change {
             Change::Adopt(path, inode, _) => {
-                self.hidden.insert(path.clone());
+                if !self.hides(path) {
+                    let later = self.hidden.range::<Path, _>((Included(&**path), Unbounded));
+                    for below in Vec::from_iter(later.take_while(|it| is_within(it, path)).cloned())
+                    {
+                        self.hidden.remove(&below);
+                    }
+                    self.hidden.insert(path.clone());
+                }
                 self.link(path.clone(), *inode);
             }
             Change::Create(path, inode) => self.link(path.clone(), *inode),
@@ -132,19 +152,30 @@ impl Image {
     }
 
     pub(crate) fn hides(&self, path: &Path) -> bool {
-        path.ancestors().any(|path| self.hidden.contains(path))
+        let before = self.hidden.range::<Path, _>((Unbounded, Included(path))).next_back();
+        before.is_some_and(|above| is_within(path, above))
+    }
+
+    /// Whether a file stands where the path needs a directory. No name is below a file, so that one sorts right before it.
+    pub(crate) fn is_below_file(&self, path: &Path) -> bool {
+        let before = self.names.range::<Path, _>((Unbounded, Excluded(path))).next_back();
+        before.is_some_and(|(above, inode)| *inode != DIRECTORY && is_within(path, above))
+    }
+
+    /// The same as [`find`](Self::find), without the cost of a message.
+    pub(crate) fn get(&self, path: &Path) -> Option<Inode> {
+        match self.names.range::<Path, _>((Included(path), Unbounded)).next() {
+            _ if path.as_os_str().is_empty() => Some(DIRECTORY),
+            Some((name, inode)) if name.as_os_str() == path.as_os_str() => Some(*inode),
+            Some((name, _)) if is_within(name, path) => Some(DIRECTORY),
+            _ => None,
+        }
     }
 
     pub(crate) fn find(&self, path: &Path) -> io::Result<Inode> {
-        match self.names.range(path.to_owned()..).next() {
-            _ if path.as_os_str().is_empty() => Ok(DIRECTORY),
-            Some((name, inode)) if name == path => Ok(*inode),
-            Some((name, _)) if name.starts_with(path) => Ok(DIRECTORY),
-            _ => Err(io::Error::new(
-                ErrorKind::NotFound,
-                format!("/{} does not exist", path.display()),
-            )),
-        }
+        self.get(path).ok_or_else(|| {
+            io::Error::new(ErrorKind::NotFound, format!("/{} does not exist", path.display()))
+        })
     }
 
     pub(crate) fn list(&self, path: &Path) -> io::Result<BTreeSet<OsString>> {

@@ -17,10 +17,11 @@ use synod_libc::{
 use super::counter::Counter;
 use super::epoll::Epoll;
 use super::files::File;
+use super::interfaces::Netlink;
 use super::pipes::End;
 use super::process::Process;
 use super::socket::Socket;
-use super::threads::Thread;
+use super::threads::{MOST_GENERATED_BYTES, Thread};
 use crate::host::lock;
 
 /// What one or more descriptors stand for.
@@ -35,10 +36,13 @@ pub(super) enum Kind {
     Epoll(Epoll),
     Counter(Arc<Mutex<Counter>>),
     Pipe(End),
+    Netlink(Mutex<Netlink>),
     /// `/dev/urandom`.
     Random,
     /// `/dev/null`.
     Null,
+    /// `/dev/zero`.
+    Zero,
     /// The standard output of a program, or with 1 its standard error.
     Output(usize),
     /// A duplicate of a real descriptor, such as tokio's pipe for signals. It is never ready.
@@ -60,7 +64,8 @@ impl Description {
             Kind::Socket(socket) => lock(socket).watch(cx),
             Kind::Counter(counter) => lock(counter).watch(cx),
             Kind::Pipe(end) => end.watch(cx),
-            Kind::File(_) | Kind::Random | Kind::Null => EPOLLIN | EPOLLOUT,
+            Kind::Netlink(socket) => lock(socket).watch(cx),
+            Kind::File(_) | Kind::Random | Kind::Null | Kind::Zero => EPOLLIN | EPOLLOUT,
             Kind::Output(_) => EPOLLOUT,
             Kind::Epoll(_) | Kind::Real(_) => 0,
         }
@@ -120,6 +125,10 @@ impl Table {
 
     pub(super) fn descriptions(&self) -> impl Iterator<Item = &Arc<Description>> {
         self.open.iter().flatten()
+    }
+
+    pub(super) fn numbers(&self) -> impl Iterator<Item = usize> {
+        (0..self.open.len()).filter(|place| self.open[*place].is_some())
     }
 
     /// After an exit, what is open belongs to a thread that never runs again, and a repetition needs the same numbers.
@@ -208,12 +217,13 @@ impl Descriptors for Thread {
     fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
         let description = self.description(fd)?;
         match &description.kind {
-            Kind::Socket(_) | Kind::Pipe(_) => Ok(self.receive(fd, most, 0)?.0),
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => Ok(self.receive(fd, most, 0)?.0),
             Kind::File(_) => self.read_file(fd, most, None),
             Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
                 lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
             }),
             Kind::Random => Ok(self.random(most)),
+            Kind::Zero => Ok(vec![0; most.min(MOST_GENERATED_BYTES)]),
             Kind::Null | Kind::Real(_) => Ok(Vec::new()),
             Kind::Output(_) => Err(Errno(EBADF)),
             Kind::Epoll(_) => Err(Errno(EINVAL)),
@@ -229,14 +239,16 @@ impl Descriptors for Thread {
             found => found?,
         };
         match &description.kind {
-            Kind::Socket(_) | Kind::Pipe(_) => return self.send(fd, bytes, 0, None),
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => {
+                return self.send(fd, bytes, 0, None);
+            }
             Kind::File(_) => return self.write_file(fd, bytes, None),
             Kind::Counter(counter) => {
                 lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
             }
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
             Kind::Output(stream) => self.print(*stream, bytes),
-            Kind::Random | Kind::Null => {}
+            Kind::Random | Kind::Null | Kind::Zero => {}
             Kind::Epoll(_) => return Err(Errno(EINVAL)),
         }
         Ok(bytes.len())
@@ -314,6 +326,13 @@ impl Descriptors for Thread {
                 .saturating_sub(self.seek(fd, std::io::SeekFrom::Current(0))?)
                 as usize),
             _ => Err(Errno(ENOTTY)),
+        }
+    }
+
+    fn pipe_size(&self, fd: Fd, new: Option<usize>) -> Result<usize> {
+        match &self.description(fd)?.kind {
+            Kind::Pipe(end) if end.socket_type.is_none() => end.pipe_size(new),
+            _ => Err(Errno(EBADF)),
         }
     }
 

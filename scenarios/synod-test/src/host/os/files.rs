@@ -30,6 +30,12 @@ use crate::host::logs::tell;
 /// `O_DIRECT` transfers only whole sectors.
 const DIRECT_ALIGNMENT: u64 = 512;
 
+/// Linux returns no more from one read (`MAX_RW_COUNT`).
+const MOST_READ_BYTES: usize = 0x7fff_f000;
+
+/// So much is read beyond the length of a real file, which may have grown. Those of `/proc` have the length 0.
+const SPARE_BYTES: u64 = 4096;
+
 const UMASK: u32 = 0o022;
 
 pub(super) struct File {
@@ -51,6 +57,10 @@ impl File {
         }
     }
 
+    pub(super) fn path(&self) -> &Path {
+        &self.open.path
+    }
+
     pub(super) fn identity(&self) -> u64 {
         identity(&self.open.path, self.open.inode)
     }
@@ -59,6 +69,15 @@ impl File {
 const fn check_alignment(flags: i32, start: u64, count: usize) -> Result {
     let is_aligned = (start | count as u64).is_multiple_of(DIRECT_ALIGNMENT);
     if flags & O_DIRECT == 0 || is_aligned { Ok(()) } else { Err(Errno(EINVAL)) }
+}
+
+/// The caller chooses `most`, so that must not decide the size of the buffer.
+fn read_real(file: &fs::File, entry: Entry, start: u64, most: usize) -> Result<Vec<u8>> {
+    let Entry::RealFile { length, .. } = entry else { unreachable!("no other is real") };
+    let mut bytes = vec![0; most.min((length.saturating_sub(start) + SPARE_BYTES) as usize)];
+    let count = file.read_at(&mut bytes, start)?;
+    bytes.truncate(count);
+    Ok(bytes)
 }
 
 impl Thread {
@@ -101,12 +120,23 @@ impl Thread {
 
     /// Lets other threads run before a call that involves the node's disk. Reading a real file does not, because a static
     /// may keep what it has read, and the first run must schedule like the others.
-    fn key_in_turn(&self, at: At<'_>) -> Result<PathBuf> {
-        let key = self.key(at)?;
-        if !matches!(self.entry(&key), Ok(Entry::RealFile { .. })) && !is_of_system(&key) {
+    fn in_turn(&self, key: PathBuf) -> Result<PathBuf> {
+        if !is_of_system(&key) && !matches!(self.entry(&key), Ok(Entry::RealFile { .. })) {
             self.preempt()?;
         }
         Ok(key)
+    }
+
+    /// Makes a name that has no contents: a symbolic link, or a socket.
+    pub(super) fn create_special(&self, at: At<'_>, kind: u32) -> Result<(PathBuf, Inode)> {
+        let path = self.in_turn(self.key_of_name(at)?)?;
+        self.check_free(&path)?;
+        self.machine().check_room(&path)?;
+
+        let inode = self.machine().lock().disk.create(&path);
+        self.set_attributes_of_new(inode, 0o777);
+        self.set_attribute(inode, |own| own.kind = Some(kind));
+        Ok((path, inode))
     }
 
     /// Reads at an offset, or at the position.
@@ -118,15 +148,11 @@ impl Thread {
         self.with_file(fd, |file, flags| {
             let start = offset.unwrap_or(file.position);
             check_alignment(flags, start, most)?;
+            let most = most.min(MOST_READ_BYTES);
             let bytes = match (file.entry, &file.real) {
                 _ if flags & O_ACCMODE == O_WRONLY => return Err(Errno(EBADF)),
                 (Entry::File(_), _) => file.open.read(start, most),
-                (_, Some(real)) => {
-                    let mut bytes = vec![0; most];
-                    let count = real.read_at(&mut bytes, start)?;
-                    bytes.truncate(count);
-                    bytes
-                }
+                (entry, Some(real)) => read_real(real, entry, start, most)?,
                 (_, None) => return Err(Errno(EISDIR)),
             };
             if offset.is_none() {
@@ -180,7 +206,7 @@ impl Thread {
                 self.machine().check_room(path)?;
                 tell(|| format!("creates {}", shown(path)));
                 let inode = self.machine().lock().disk.create(path);
-                self.set_attribute(inode, |own| own.mode = Some(mode & !S_IFMT & !UMASK));
+                self.set_attributes_of_new(inode, mode);
                 Ok(Entry::File(inode))
             }
             found => found,
@@ -189,6 +215,13 @@ impl Thread {
 
     fn set_attribute(&self, identity: u64, set: impl FnOnce(&mut Attributes)) {
         set(self.machine().lock().disk.attributes.entry(identity).or_default());
+    }
+
+    fn set_attributes_of_new(&self, identity: u64, mode: u32) {
+        let owner = self.process.program.as_ref().map(|it| lock(&it.identity).map(|ids| ids[1]));
+        self.set_attribute(identity, |own| {
+            (own.mode, own.owner) = (Some(mode & !S_IFMT & !UMASK), owner);
+        });
     }
 
     /// After a crash this succeeds at once. Careful code exits when a sync fails, and that would leak its thread.
@@ -205,10 +238,16 @@ impl Thread {
 
 impl Files for Thread {
     fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd> {
-        let path = self.key_in_turn(at)?;
-        match self.absolute(&path).to_str() {
+        let follows = flags & O_NOFOLLOW == 0 && flags & (O_CREAT | O_EXCL) != O_CREAT | O_EXCL;
+        let path = self.in_turn(if follows { self.key(at) } else { self.key_of_name(at) }?)?;
+        if flags & (O_NOFOLLOW | O_EXCL) == O_NOFOLLOW && self.own_link(&path).is_some() {
+            return Err(Errno(ELOOP));
+        }
+
+        match self.machine().system().directory.join(&path).to_str() {
             Some("/dev/urandom" | "/dev/random") => return self.add(Kind::Random, flags),
             Some("/dev/null") => return self.add(Kind::Null, flags),
+            Some("/dev/zero") => return self.add(Kind::Zero, flags),
             Some("/dev/stdout") if self.is_of_program() => return self.duplicate(STDOUT_FILENO, 0),
             Some("/dev/stderr") if self.is_of_program() => return self.duplicate(STDERR_FILENO, 0),
             Some("/dev/tty") if self.is_of_program() => return Err(Errno(ENXIO)),
@@ -255,6 +294,12 @@ impl Files for Thread {
         Ok(self.status_of(&key, self.entry(&key)?))
     }
 
+    fn status_of_name(&self, at: At<'_>) -> Result<Status> {
+        self.count_call();
+        let key = self.key_of_name(at)?;
+        self.status_of_link(&key).map_or_else(|| Ok(self.status_of(&key, self.entry(&key)?)), Ok)
+    }
+
     fn status(&self, fd: Fd) -> Result<Status> {
         self.pass_real(fd)?;
         self.count_call();
@@ -264,7 +309,7 @@ impl Files for Thread {
                     .with_file(fd, |file, _| Ok(self.status_of(&file.open.path, file.entry)));
             }
             Kind::Pipe(end) if end.socket_type.is_none() => S_IFIFO,
-            Kind::Socket(_) | Kind::Pipe(_) => S_IFSOCK,
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => S_IFSOCK,
             _ => S_IFCHR,
         };
         Ok(Status { kind, mode: 0o600, links: 1, ..Status::default() })
@@ -276,7 +321,7 @@ impl Files for Thread {
     }
 
     fn read_link(&self, at: At<'_>) -> Result<PathBuf> {
-        self.target_of(&self.key(at)?)
+        self.target_of(&self.key_of_name(at)?)
     }
 
     fn read_at(&self, fd: Fd, most: usize, offset: u64) -> Result<Vec<u8>> {
@@ -378,6 +423,11 @@ impl Files for Thread {
         Ok(())
     }
 
+    fn set_owner(&self, status: Status, owner: [u32; 2]) {
+        let new = [0, 1].map(|at| if owner[at] == u32::MAX { status.owner[at] } else { owner[at] });
+        self.set_attribute(status.inode, |own| own.owner = Some(new));
+    }
+
     fn set_modified(&self, fd: Fd, time: Duration) -> Result {
         let identity = self.with_file(fd, |file, _| Ok(file.identity()))?;
         let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
@@ -438,7 +488,7 @@ impl Files for Thread {
         self.with_file(fd, |file, _| {
             if file.position == 0 {
                 // A real listing has no order either.
-                file.names = Vec::from_iter(self.names_in(&file.open.path));
+                file.names = Vec::from_iter(self.possible_names_in(&file.open.path));
                 file.names.sort_by_cached_key(|name| Digest::of(&(self.process.seed, name)));
                 file.names.splice(0..0, [".".into(), "..".into()]);
             }
@@ -458,20 +508,18 @@ impl Files for Thread {
     }
 
     fn create_directory(&self, at: At<'_>, mode: u32) -> Result {
-        let path = self.key_in_turn(at)?;
+        let path = self.in_turn(self.key_of_name(at)?)?;
         self.check_free(&path)?;
         self.machine().check_room(&path)?;
         tell(|| format!("creates the directory {}", shown(&path)));
         self.machine().lock().disk.change(Change::Create(path.clone(), DIRECTORY));
-        self.set_attribute(identity(&path, DIRECTORY), |own| {
-            own.mode = Some(mode & !S_IFMT & !UMASK);
-        });
+        self.set_attributes_of_new(identity(&path, DIRECTORY), mode);
         self.pay_for_change();
         Ok(())
     }
 
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result {
-        let path = self.key_in_turn(at)?;
+        let path = self.in_turn(self.key_of_name(at)?)?;
         self.release(&path, is_directory)?;
         tell(|| format!("removes {}", shown(&path)));
         self.machine().lock().disk.change(Change::Rename(path, None));
@@ -480,11 +528,26 @@ impl Files for Thread {
     }
 
     fn rename(&self, from: At<'_>, to: At<'_>, may_replace: bool) -> Result {
-        self.move_entry(&self.key_in_turn(from)?, &self.key(to)?, may_replace)
+        self.move_entry(
+            &self.in_turn(self.key_of_name(from)?)?,
+            &self.key_of_name(to)?,
+            may_replace,
+        )
+    }
+
+    fn symbolic_link(&self, target: &Path, at: At<'_>) -> Result {
+        if target.as_os_str().is_empty() {
+            return Err(Errno(ENOENT));
+        }
+        let (path, inode) = self.create_special(at, S_IFLNK)?;
+        self.machine().lock().disk.link_targets.insert(inode, target.to_owned());
+        tell(|| format!("creates {} as a link to {}", shown(&path), target.display()));
+        self.pay_for_change();
+        Ok(())
     }
 
     fn link(&self, from: At<'_>, to: At<'_>) -> Result {
-        let (from, to) = (self.key_in_turn(from)?, self.key(to)?);
+        let (from, to) = (self.in_turn(self.key_of_name(from)?)?, self.key_of_name(to)?);
         if self.entry(&from)? == Entry::Directory {
             return Err(Errno(EPERM));
         }

@@ -14,6 +14,9 @@ use crate::host::udp::BUFFER_BYTES;
 /// A level and a name.
 type Key = [i32; 2];
 
+const CONGESTION: Key = [SOL_TCP, TCP_CONGESTION];
+const DEVICE: Key = [SOL_SOCKET, SO_BINDTODEVICE];
+
 /// Its default on Linux; `None` for an option that is not supported.
 const fn default_of(key: Key) -> Option<i32> {
     Some(match key {
@@ -26,33 +29,95 @@ const fn default_of(key: Key) -> Option<i32> {
         [SOL_TCP, TCP_KEEPCNT] => 9,
 
         // What these allow is refused when it is tried.
-        [SOL_SOCKET, SO_REUSEPORT | SO_BROADCAST] => 0,
-        // No segment is ever held back, and a host has one address and no router, queue or smaller MTU on its way.
-        [SOL_TCP, TCP_NODELAY | TCP_QUICKACK | TCP_FASTOPEN]
-        | [SOL_SOCKET, SO_PRIORITY | SO_MARK]
-        | [SOL_IP, IP_TOS | IP_RECVTOS | IP_PKTINFO | IP_MTU_DISCOVER]
+        [SOL_SOCKET, SO_REUSEPORT | SO_BROADCAST | SO_OOBINLINE | SO_PASSCRED]
+        | [SOL_IP, IP_MULTICAST_IF]
+        | [SOL_IPV6, IPV6_MULTICAST_IF] => 0,
+        [SOL_IP, IP_MULTICAST_TTL | IP_MULTICAST_LOOP | IP_MULTICAST_ALL]
+        | [SOL_IPV6, IPV6_MULTICAST_HOPS | IPV6_MULTICAST_LOOP | IPV6_MULTICAST_ALL] => 1,
+
+        // No segment or connection is ever held back, and there is no congestion.
+        [
+            SOL_TCP,
+            TCP_NODELAY
+            | TCP_CORK
+            | TCP_QUICKACK
+            | TCP_FASTOPEN
+            | TCP_FASTOPEN_CONNECT
+            | TCP_DEFER_ACCEPT
+            | TCP_NOTSENT_LOWAT
+            | TCP_WINDOW_CLAMP
+            | TCP_THIN_LINEAR_TIMEOUTS
+            | TCP_CONGESTION,
+        ]
+        | [SOL_SOCKET, SO_BUSY_POLL | SO_INCOMING_CPU] => 0,
+        [SOL_SOCKET, SO_MAX_PACING_RATE] => -1,
+        [SOL_TCP, TCP_MAXSEG] => 536,
+        [SOL_TCP, TCP_SYNCNT] => 6,
+        [SOL_TCP, TCP_LINGER2] => 60,
+
+        // A host has one address, and no router, queue or smaller MTU on its way.
+        [SOL_SOCKET, SO_PRIORITY | SO_MARK | SO_DONTROUTE | SO_DEBUG | SO_BINDTODEVICE]
+        | [
+            SOL_IP,
+            IP_TOS
+            | IP_RECVTOS
+            | IP_RECVTTL
+            | IP_PKTINFO
+            | IP_MTU_DISCOVER
+            | IP_FREEBIND
+            | IP_TRANSPARENT
+            | IP_BIND_ADDRESS_NO_PORT
+            | IP_OPTIONS,
+        ]
         | [
             SOL_IPV6,
-            IPV6_TCLASS | IPV6_RECVTCLASS | IPV6_RECVPKTINFO | IPV6_MTU_DISCOVER | IPV6_DONTFRAG,
+            IPV6_TCLASS | IPV6_RECVTCLASS | IPV6_RECVHOPLIMIT | IPV6_RECVPKTINFO
+            | IPV6_MTU_DISCOVER | IPV6_MTU | IPV6_DONTFRAG | IPV6_FREEBIND | IPV6_TRANSPARENT,
         ] => 0,
         [SOL_IP, IP_TTL] | [SOL_IPV6, IPV6_UNICAST_HOPS] => 64,
+        [SOL_IP, IP_MTU] => 1500,
         _ => return None,
+    })
+}
+
+/// The same in the bytes that `getsockopt` returns. Some options can be read, but have no other value.
+fn default_bytes(key: Key) -> Option<Vec<u8>> {
+    Some(match key {
+        [SOL_SOCKET, SO_RCVTIMEO | SO_SNDTIMEO] => vec![0; size_of::<timeval>()],
+        [SOL_SOCKET, SO_LINGER] => vec![0; size_of::<linger>()],
+        [SOL_SOCKET, SO_RCVLOWAT | SO_SNDLOWAT] => 1_i32.to_ne_bytes().to_vec(),
+        [SOL_IP, IP_OPTIONS] | DEVICE => Vec::new(),
+        CONGESTION => b"cubic\0\0\0\0\0\0\0\0\0\0\0".to_vec(),
+        _ => default_of(key)?.to_ne_bytes().to_vec(),
     })
 }
 
 fn unsupported(key: Key) -> Error {
     let name = match key {
-        // Callers probe for offloading, time stamps and queued errors, and do without.
+        // Callers probe for offloading, time stamps, queued errors and address translation, and do without.
         [SOL_UDP, _]
-        | [SOL_SOCKET, SO_TIMESTAMPNS | SO_INCOMING_NAPI_ID]
-        | [SOL_IP, IP_RECVERR]
-        | [SOL_IPV6, IPV6_RECVERR] => return Errno(ENOPROTOOPT),
-        [SOL_IP, IP_ADD_MEMBERSHIP] | [SOL_IPV6, IPV6_ADD_MEMBERSHIP] => "multicast",
+        | [
+            SOL_SOCKET,
+            SO_TIMESTAMP | SO_TIMESTAMPNS | SO_TIMESTAMPING | SO_INCOMING_NAPI_ID | SO_ZEROCOPY
+            | SO_RXQ_OVFL | SO_MEMINFO | SO_COOKIE | SO_PEERSEC,
+        ]
+        | [SOL_TCP, TCP_ULP | TCP_INQ | TCP_CC_INFO | TCP_SAVE_SYN]
+        | [SOL_IP, IP_RECVERR | SO_ORIGINAL_DST]
+        | [SOL_IPV6, IPV6_RECVERR | IP6T_SO_ORIGINAL_DST] => return Errno(ENOPROTOOPT),
 
-        [SOL_SOCKET, SO_RCVLOWAT] => "SO_RCVLOWAT",
-        [SOL_TCP, TCP_CORK] => "TCP_CORK",
-        [SOL_TCP, TCP_INFO] => "TCP_INFO",
-        [level, name] => &format!("the option {name} of level {level}"),
+        [SOL_IP, IP_ADD_MEMBERSHIP | IP_ADD_SOURCE_MEMBERSHIP | MCAST_JOIN_GROUP]
+        | [SOL_IPV6, IPV6_ADD_MEMBERSHIP | MCAST_JOIN_GROUP] => "multicast",
+        [SOL_SOCKET, SO_RCVLOWAT] => "SO_RCVLOWAT above 1",
+        [SOL_SOCKET, SO_ATTACH_FILTER | SO_ATTACH_BPF] => "a filter of packets",
+        [SOL_SOCKET, SO_PEEK_OFF] => "SO_PEEK_OFF",
+        [SOL_SOCKET, SO_PEERCRED] => "SO_PEERCRED",
+        [SOL_TCP, TCP_REPAIR] => "TCP_REPAIR",
+        [SOL_TCP, TCP_MD5SIG] => "TCP_MD5SIG",
+        [SOL_SOCKET, name] => &format!("the option {name} of socket(7)"),
+        [SOL_TCP, name] => &format!("the option {name} of tcp(7)"),
+        [SOL_IP, name] => &format!("the option {name} of ip(7)"),
+        [SOL_IPV6, name] => &format!("the option {name} of ipv6(7)"),
+        _ => return Errno(ENOPROTOOPT),
     };
     Refused(format!("but {name} is not simulated"))
 }
@@ -62,6 +127,13 @@ pub(super) struct Options(BTreeMap<Key, Vec<u8>>);
 
 impl Options {
     pub(super) fn set(&mut self, key: Key, value: &[u8]) -> Result {
+        let key = match key {
+            [SOL_SOCKET, SO_SNDBUFFORCE] => [SOL_SOCKET, SO_SNDBUF],
+            [SOL_SOCKET, SO_RCVBUFFORCE] => [SOL_SOCKET, SO_RCVBUF],
+            [SOL_SOCKET, SO_RCVLOWAT] if value == 1_i32.to_ne_bytes() => return Ok(()),
+            [SOL_SOCKET, SO_SNDLOWAT] => return Err(Errno(ENOPROTOOPT)),
+            _ => key,
+        };
         let is_off = value.iter().all(|byte| *byte == 0) && key[0] != SOL_UDP;
         if default_of(key).is_none() && !is_off {
             return Err(unsupported(key));
@@ -85,9 +157,7 @@ impl Options {
     }
 
     pub(super) fn get(&self, key: Key) -> Result<Vec<u8>> {
-        let value =
-            self.0.get(&key).cloned().or_else(|| Some(default_of(key)?.to_ne_bytes().to_vec()));
-        value.ok_or_else(|| unsupported(key))
+        self.0.get(&key).cloned().or_else(|| default_bytes(key)).ok_or_else(|| unsupported(key))
     }
 
     /// `None` if it has not been set, or is zero.

@@ -5,31 +5,33 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use sim_core::time::Time;
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
-use synod_libc::{At, Result, Status};
+use synod_libc::{At, Result, Status, memory_file};
 
+use super::system_files::is_described;
 use super::threads::Thread;
-use crate::host::disk::{Change, DIRECTORY, Inode, identity, shown};
+use crate::host::disk::{Change, DIRECTORY, Inode, identity, is_within, shown};
 use crate::host::lock;
 use crate::host::logs::tell;
 
 /// The most bytes of one name (`NAME_MAX`).
 const LONGEST_NAME: usize = 255;
 
+/// The most symbolic links on the way to one file (path_resolution(7)).
+const MOST_LINKS: u32 = 40;
+
 /// std reads the processors of a container from this, which would differ between machines.
 const CGROUPS: &str = "/proc/self/cgroup";
 
-const EXECUTABLE: &str = "/proc/self/exe";
-
 /// Where libraries look for their configuration, mostly once in a program.
 pub(super) fn is_of_system(path: &Path) -> bool {
-    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| path.starts_with(root))
+    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| is_within(path, Path::new(root)))
 }
 
 /// What is at a path.
@@ -49,22 +51,48 @@ impl Entry {
 impl Thread {
     /// The one name of a path on the disk. Within the working directory it is relative, so that stories are the same in
     /// every checkout, and `synod_test::fs` means the same file.
-    pub(super) fn key(&self, At(directory, path): At<'_>) -> Result<PathBuf> {
+    pub(super) fn key(&self, at: At<'_>) -> Result<PathBuf> {
+        self.resolve_path(at, true)
+    }
+
+    /// The same for a call that means a symbolic link itself, and not its target.
+    pub(super) fn key_of_name(&self, at: At<'_>) -> Result<PathBuf> {
+        self.resolve_path(at, false)
+    }
+
+    fn resolve_path(&self, At(directory, path): At<'_>, follows_last: bool) -> Result<PathBuf> {
         if path.as_os_str().is_empty() {
             return Err(Errno(ENOENT));
         }
-        let working = &self.machine().system().directory;
-        let mut whole = working.clone();
+        let mut whole = self.machine().system().directory.clone();
         if directory != AT_FDCWD && path.is_relative() {
             whole.push(self.path_of(directory)?);
         } else if let Some(program) = &self.process.program {
             whole.push(&*lock(&program.directory));
         }
 
-        let key_of = |whole: &Path| whole.strip_prefix(working).unwrap_or(whole).to_owned();
-        for part in path.components() {
+        let must_be_directory = path.as_os_str().as_encoded_bytes().ends_with(b"/");
+        self.walk(&mut whole, path, follows_last || must_be_directory, &mut 0)?;
+        let key = self.key_of(&whole);
+        if must_be_directory && self.entry(&key).is_ok_and(|entry| entry != Entry::Directory) {
+            return Err(Errno(ENOTDIR));
+        }
+        Ok(key)
+    }
+
+    /// Moves an absolute path along another. `links` counts the symbolic links that have been followed.
+    fn walk(
+        &self,
+        whole: &mut PathBuf,
+        path: &Path,
+        follows_last: bool,
+        links: &mut u32,
+    ) -> Result {
+        let has_links = !self.machine().lock().disk.link_targets.is_empty();
+        let mut parts = path.components().peekable();
+        while let Some(part) = parts.next() {
             match part {
-                Component::ParentDir if self.entry(&key_of(&whole))? != Entry::Directory => {
+                Component::ParentDir if self.entry(&self.key_of(whole))? != Entry::Directory => {
                     return Err(Errno(ENOTDIR));
                 }
                 Component::ParentDir => _ = whole.pop(),
@@ -74,14 +102,37 @@ impl Thread {
                 }
                 part => whole.push(part),
             }
-        }
 
-        let key = key_of(&whole);
-        let must_be_directory = path.as_os_str().as_encoded_bytes().ends_with(b"/");
-        if must_be_directory && self.entry(&key).is_ok_and(|entry| entry != Entry::Directory) {
-            return Err(Errno(ENOTDIR));
+            if has_links
+                && (follows_last || parts.peek().is_some())
+                && let Some(target) = self.own_link(&self.key_of(whole))
+            {
+                *links += 1;
+                if *links > MOST_LINKS {
+                    return Err(Errno(ELOOP));
+                }
+                whole.pop();
+                self.walk(whole, &target, true, links)?;
+            }
         }
-        Ok(key)
+        Ok(())
+    }
+
+    fn key_of(&self, whole: &Path) -> PathBuf {
+        let working = &self.machine().system().directory;
+        if is_within(whole, working) {
+            whole.strip_prefix(working).unwrap_or(whole).to_owned()
+        } else if whole.as_os_str().as_encoded_bytes().ends_with(b"/") {
+            whole.components().collect()
+        } else {
+            whole.to_owned()
+        }
+    }
+
+    /// The target of a symbolic link that the node has made.
+    pub(super) fn own_link(&self, key: &Path) -> Option<PathBuf> {
+        let disk = &self.machine().lock().disk;
+        disk.link_targets.get(&disk.image.get(key)?).cloned()
     }
 
     pub(super) fn absolute(&self, key: &Path) -> PathBuf {
@@ -90,21 +141,28 @@ impl Thread {
 
     /// The real path, unless the node has replaced it.
     fn real(&self, key: &Path) -> Option<PathBuf> {
+        let is_hidden = self.machine().lock().disk.image.hides(key);
         match &self.process.program {
-            _ if key == CGROUPS || self.machine().lock().disk.image.hides(key) => None,
-            Some(program) if key == EXECUTABLE => Some(program.executable.clone()),
-            // These tell of the test's process and of the real machine, and change all the time.
-            Some(_) if key.starts_with("/proc") || key.starts_with("/sys") => None,
+            _ if key == CGROUPS || is_hidden => None,
+            // The real files there tell of the test's process and of the real machine, and change all the time.
+            Some(program) if is_described(key) => {
+                self.system_link(key).filter(|target| *target == program.executable)
+            }
             _ => Some(self.absolute(key)),
         }
     }
 
-    /// Whether a path belongs to the system or to the runtime of a program. Stories and notes leave those out.
+    /// Whether a path belongs to the system, or to the runtime or the libraries of a program. Stories and notes leave those out.
     fn is_installed(&self, key: &Path) -> bool {
         let Some(program) = &self.process.program else { return false };
         let bin = program.executable.parent().filter(|folder| folder.ends_with("bin"));
         let prefix = bin.and_then(Path::parent).filter(|prefix| prefix.parent().is_some());
-        is_of_system(key) || prefix.is_some_and(|prefix| key.starts_with(prefix))
+        let is_of_library = |text: &str| {
+            ["site-packages/", "node_modules/", ".so."].iter().any(|it| text.contains(it))
+        };
+        is_of_system(key)
+            || prefix.is_some_and(|prefix| is_within(key, prefix))
+            || key.to_str().is_some_and(is_of_library)
     }
 
     /// Whether a missing file is one of the many for which a runtime looks, in its own folders or above the project.
@@ -116,36 +174,69 @@ impl Thread {
         self.is_installed(key) || self.is_of_program() && is_above
     }
 
-    /// Where a symbolic link leads. Only the real disk has any.
+    /// Whether a path is one of `/proc` or `/sys` that the machine of a program makes up.
+    fn is_made_up(&self, key: &Path) -> bool {
+        self.is_of_program() && is_described(key) && !self.machine().lock().disk.image.hides(key)
+    }
+
+    fn made_up_entry(&self, key: &Path) -> Result<Entry> {
+        if !self.system_names(key).is_empty() {
+            Ok(Entry::Directory)
+        } else if self.is_system_file(key) || self.system_link(key).is_some() {
+            Ok(Entry::RealFile { length: 0, mode: 0o444, modified: None })
+        } else {
+            Err(Errno(ENOENT))
+        }
+    }
+
+    /// The metadata of a symbolic link that the node has made, or that its `/proc` has. Real ones are always followed.
+    pub(super) fn status_of_link(&self, key: &Path) -> Option<Status> {
+        let made_up = || if self.is_made_up(key) { self.system_link(key) } else { None };
+        let length = self.own_link(key).or_else(made_up)?.as_os_str().len() as u64;
+        Some(Status {
+            kind: S_IFLNK,
+            mode: 0o777,
+            length,
+            ..self.status_of(key, self.entry(key).ok()?)
+        })
+    }
+
+    /// Where a symbolic link leads.
     pub(super) fn target_of(&self, key: &Path) -> Result<PathBuf> {
         self.entry(key)?;
-        let real = self.real(key).ok_or(Errno(EINVAL))?;
-        if key == EXECUTABLE && self.is_of_program() {
-            return Ok(real);
+        if let Some(target) = self.own_link(key) {
+            return Ok(target);
         }
-        fs::read_link(real).map_err(|_| Errno(EINVAL))
+        if self.is_made_up(key) {
+            return self.system_link(key).ok_or(Errno(EINVAL));
+        }
+        fs::read_link(self.real(key).ok_or(Errno(EINVAL))?).map_err(|_| Errno(EINVAL))
     }
 
     pub(super) fn entry(&self, key: &Path) -> Result<Entry> {
-        match self.machine().lock().disk.image.find(key) {
-            Ok(DIRECTORY) => return Ok(Entry::Directory),
-            Ok(inode) => return Ok(Entry::File(inode)),
-            Err(_) => {}
-        }
-        let is_own_file = |path: &Path| {
-            self.machine().lock().disk.image.find(path).is_ok_and(|inode| inode != DIRECTORY)
-        };
-        if key.ancestors().skip(1).any(is_own_file) {
-            return Err(Errno(ENOTDIR));
+        let state = self.machine().lock();
+        match state.disk.image.get(key) {
+            Some(DIRECTORY) => return Ok(Entry::Directory),
+            Some(inode) => return Ok(Entry::File(inode)),
+            None if state.disk.image.is_below_file(key) => return Err(Errno(ENOTDIR)),
+            None => drop(state),
         }
 
-        let real = fs::metadata(self.real(key).ok_or(Errno(ENOENT))?)?;
+        let real = match self.real(key) {
+            Some(path) => fs::metadata(path)?,
+            None if self.is_made_up(key) => return self.made_up_entry(key),
+            None => return Err(Errno(ENOENT)),
+        };
         if real.is_dir() {
             return Ok(Entry::Directory);
         }
 
-        // True times differ between checkouts. But without those of its library, Python would compile that at each boot.
-        let has_time = self.is_of_program() && key.has_root();
+        // True times differ between checkouts. But without those of its sources, Python would compile them at each boot.
+        let is_compiled = || {
+            key.extension().is_some_and(|it| it == "py")
+                && self.absolute(key).with_file_name("__pycache__").is_dir()
+        };
+        let has_time = self.is_of_program() && (key.has_root() || is_compiled());
         let modified =
             has_time.then(|| Time::from_nanos(u64::from(real.mtime() as u32) * 1_000_000_000));
         let mode = if self.is_of_program() && real.mode() & S_IXUSR != 0 { 0o755 } else { 0o644 };
@@ -170,10 +261,30 @@ impl Thread {
         let start = self.machine().system().dated(crate::host::system::START);
         let [created, modified] = [own.created, own.modified]
             .map(|time| Duration::from_nanos(time.unwrap_or(start).as_nanos()));
-        Status { kind, inode, length, mode: own.mode.unwrap_or(mode), links, created, modified }
+        let is_of_user = !key.has_root() || !is_of_system(key) && disk.image.hides(key);
+        let user = self.process.program.as_ref().filter(|_| is_of_user).map(|it| it.user);
+        let (mode, owner) = (own.mode.unwrap_or(mode), own.owner.or(user).unwrap_or_default());
+        Status {
+            kind: own.kind.unwrap_or(kind),
+            inode,
+            length,
+            mode,
+            owner,
+            links,
+            created,
+            modified,
+        }
     }
 
     pub(super) fn open_real(&self, key: &Path) -> Result<fs::File> {
+        if self.is_made_up(key)
+            && let Some(text) = self.system_file(key)
+        {
+            let file = memory_file()?;
+            file.write_all_at(text.as_bytes(), 0)?;
+            return Ok(file);
+        }
+
         let path = self.real(key).ok_or(Errno(ENOENT))?;
         let metadata = path.metadata()?;
         if !metadata.is_file() {
@@ -182,7 +293,7 @@ impl Thread {
                 path.display()
             )));
         }
-        if !key.starts_with("/proc") && !key.starts_with("/sys") {
+        if !is_described(key) {
             let is_installed = self.is_installed(key);
             self.machine().system().seen().real_files.note_file(key, &metadata, is_installed);
         }
@@ -214,12 +325,21 @@ impl Thread {
     }
 
     pub(super) fn names_in(&self, directory: &Path) -> BTreeSet<OsString> {
+        let mut names = self.possible_names_in(directory);
+        names.retain(|name| self.entry(&directory.join(name)).is_ok());
+        names
+    }
+
+    /// The same with those of the real names that the node has removed, or that lead nowhere.
+    pub(super) fn possible_names_in(&self, directory: &Path) -> BTreeSet<OsString> {
         let mut names = self.machine().lock().disk.image.list(directory).unwrap_or_default();
+        if self.is_made_up(directory) {
+            names.extend(self.system_names(directory));
+        }
         if let Some(Ok(entries)) = self.real(directory).map(fs::read_dir) {
             let real = BTreeSet::from_iter(entries.flatten().map(|entry| entry.file_name()));
             self.machine().system().seen().real_files.note_folder(directory, &real);
             names.extend(real);
-            names.retain(|name| self.entry(&directory.join(name)).is_ok());
         }
         names
     }

@@ -8,6 +8,7 @@ use synod_libc::Error::Errno;
 use synod_libc::Result;
 use synod_libc::libc::*;
 
+use super::named::Naming;
 use super::options::Options;
 use crate::host::lock;
 use crate::host::machine::{wait, wake};
@@ -15,6 +16,7 @@ use crate::host::udp::BUFFER_BYTES;
 
 /// The capacity of a pipe (pipe(7)).
 const PIPE_BYTES: usize = 65_536;
+const LARGEST_PIPE: usize = 1 << 20;
 
 /// One direction.
 #[derive(Default)]
@@ -22,6 +24,8 @@ struct Buffer {
     bytes: VecDeque<u8>,
     /// The lengths of its datagrams.
     lengths: VecDeque<usize>,
+    /// That of a pipe, if it has been set.
+    capacity: Option<usize>,
     /// Whether either end has closed it, or shut it down.
     has_ended: bool,
     waiting: Vec<Waker>,
@@ -44,6 +48,7 @@ pub(super) struct End {
     /// `None` for a pipe.
     pub(super) socket_type: Option<i32>,
     pub(super) options: Mutex<Options>,
+    pub(super) naming: Arc<Mutex<Naming>>,
 }
 
 impl End {
@@ -54,6 +59,7 @@ impl End {
             outgoing,
             socket_type,
             options: Mutex::default(),
+            naming: Arc::default(),
         })
     }
 
@@ -61,9 +67,25 @@ impl End {
         matches!(self.socket_type, Some(SOCK_DGRAM | SOCK_SEQPACKET))
     }
 
-    fn capacity(&self) -> usize {
+    fn capacity(&self, buffer: &Buffer) -> usize {
         let default = if self.socket_type.is_some() { BUFFER_BYTES } else { PIPE_BYTES };
-        lock(&self.options).number([SOL_SOCKET, SO_SNDBUF]).unwrap_or(default)
+        buffer.capacity.or(lock(&self.options).number([SOL_SOCKET, SO_SNDBUF])).unwrap_or(default)
+    }
+
+    /// Returns the capacity of a pipe, after it has been set to at least `new`.
+    pub(super) fn pipe_size(&self, new: Option<usize>) -> Result<usize> {
+        let mut buffer =
+            lock(self.incoming.as_ref().or(self.outgoing.as_ref()).expect("it is an end"));
+        match new.map(|bytes| bytes.max(PIPE_BUF).next_power_of_two()) {
+            Some(bytes) if bytes > LARGEST_PIPE => return Err(Errno(EPERM)),
+            Some(bytes) if bytes < buffer.bytes.len() => return Err(Errno(EBUSY)),
+            Some(bytes) => {
+                buffer.capacity = Some(bytes);
+                wake(&mut buffer.waiting);
+            }
+            None => {}
+        }
+        Ok(self.capacity(&buffer))
     }
 
     pub(super) fn readable(&self) -> usize {
@@ -77,6 +99,9 @@ impl End {
         peeks: bool,
         cx: &Context<'_>,
     ) -> Poll<Result<Vec<u8>>> {
+        if lock(&self.naming).is_unconnected() && !self.has_datagrams() {
+            return Poll::Ready(Err(Errno(EINVAL)));
+        }
         let mut buffer = lock(self.incoming.as_ref().ok_or(Errno(EBADF))?);
         // Plain datagrams have no connection, and so no end.
         if buffer.is_empty()
@@ -97,6 +122,9 @@ impl End {
     }
 
     pub(super) fn poll_write(&self, bytes: &[u8], cx: &Context<'_>) -> Poll<Result<usize>> {
+        if lock(&self.naming).is_unconnected() {
+            return Poll::Ready(Err(Errno(ENOTCONN)));
+        }
         let outgoing = self.outgoing.as_ref().ok_or(Errno(EBADF))?;
         let mut buffer = lock(outgoing);
         if buffer.has_ended {
@@ -104,11 +132,11 @@ impl End {
                 self.socket_type == Some(SOCK_DGRAM) && Arc::strong_count(outgoing) == 1;
             return Poll::Ready(Err(Errno(if is_refused { ECONNREFUSED } else { EPIPE })));
         }
-        if self.has_datagrams() && bytes.len() > self.capacity() {
+        if self.has_datagrams() && bytes.len() > self.capacity(&buffer) {
             return Poll::Ready(Err(Errno(EMSGSIZE)));
         }
 
-        let count = bytes.len().min(self.capacity().saturating_sub(buffer.bytes.len()));
+        let count = bytes.len().min(self.capacity(&buffer).saturating_sub(buffer.bytes.len()));
         let is_atomic = self.has_datagrams() || bytes.len() <= PIPE_BUF;
         if count < bytes.len() && (is_atomic || count == 0) {
             return wait(&mut buffer.waiting, cx);
@@ -127,6 +155,9 @@ impl End {
     }
 
     pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+        if let Some(events) = lock(&self.naming).watch(cx) {
+            return events;
+        }
         let (mut events, mut has_ended) = (0, [false; 2]);
         if let Some(mut buffer) = self.incoming.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
@@ -135,7 +166,7 @@ impl End {
         }
         if let Some(mut buffer) = self.outgoing.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
-            let has_room = buffer.bytes.len() + PIPE_BUF <= self.capacity();
+            let has_room = buffer.bytes.len() + PIPE_BUF <= self.capacity(&buffer);
             events |= if has_room || buffer.has_ended { EPOLLOUT } else { 0 };
             has_ended[1] = buffer.has_ended;
         }

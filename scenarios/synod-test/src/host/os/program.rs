@@ -22,8 +22,13 @@ pub(super) struct Own {
     pub(super) executable: PathBuf,
     /// The number of the real process.
     pub(super) real_id: u32,
+    /// The user and the group as which it has started, and the numbers that it has now.
+    pub(super) user: [u32; 2],
+    pub(super) identity: Mutex<[[u32; 3]; 2]>,
+    pub(super) memory: u64,
     /// Its working directory, as a name on its disk.
     pub(super) directory: Mutex<PathBuf>,
+    pub(super) bound: Mutex<super::named::Bound>,
     pub(super) futexes: Mutex<Futexes>,
     pub(super) console: Mutex<Console>,
 }
@@ -33,7 +38,7 @@ impl Thread {
         self.process.program.is_some()
     }
 
-    fn program(&self) -> &Own {
+    pub(super) fn program(&self) -> &Own {
         self.process.program.as_ref().expect("only a program makes this call")
     }
 
@@ -118,6 +123,30 @@ impl Programs for Thread {
         }
         *lock(&self.program().directory) = key;
         Ok(())
+    }
+
+    fn identity(&self) -> [[u32; 3]; 2] {
+        *lock(&self.program().identity)
+    }
+
+    fn set_identity(&self, identity: [[u32; 3]; 2]) {
+        *lock(&self.program().identity) = identity;
+    }
+
+    fn memory(&self) -> u64 {
+        self.program().memory
+    }
+
+    fn exhaust_memory(&self) {
+        let sentence = format!(
+            "has used more than the {} MiB of memory that its machine has; `Program::memory` sets that",
+            self.memory() >> 20
+        );
+        let (machine, quote) = (self.machine(), lock(&self.program().console).quote(false));
+        let seed = machine.system().run().seed;
+        let reason = format!("in the run with seed {seed}, {} {sentence}{quote}", machine.label());
+        machine.system().seen().fatal.get_or_insert(reason);
+        self.halt(Cause::Unsupported, &sentence);
     }
 
     fn note_missing(&self, feature: &'static str) {

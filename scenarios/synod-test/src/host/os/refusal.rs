@@ -3,6 +3,7 @@
 use std::backtrace::Backtrace;
 
 use synod_libc::Os;
+use synod_libc::libc::*;
 
 use super::threads::Thread;
 use crate::host::supervisor::Cause;
@@ -21,9 +22,42 @@ const LIBRARIES: [&str; 10] = [
     "synod_test",
 ];
 
+/// The error of a declined call: that of a machine which lacks the feature, or has no room for it.
+fn error_of(function: &str) -> (i32, &'static str) {
+    match function {
+        "getsockopt" | "setsockopt" => (ENOPROTOOPT, "ENOPROTOOPT"),
+        "connect" | "send" | "sendto" | "sendmsg" | "sendmmsg" | "write" => {
+            (ENETUNREACH, "ENETUNREACH")
+        }
+        "socket" | "socketpair" => (EAFNOSUPPORT, "EAFNOSUPPORT"),
+        "bind" | "listen" => (EADDRINUSE, "EADDRINUSE"),
+        "clone" | "fork" | "vfork" | "posix_spawn" | "posix_spawnp" => (EAGAIN, "EAGAIN"),
+        "execve" | "execveat" | "getaddrinfo" | "open" | "open64" | "openat" => (ENOENT, "ENOENT"),
+        "mknod" | "mknodat" | "mount" | "chroot" => (EPERM, "EPERM"),
+        "fcntl" | "fcntl64" | "epoll_ctl" | "timerfd_settime" | "pipe2" => (EINVAL, "EINVAL"),
+        _ => (ENOSYS, "ENOSYS"),
+    }
+}
+
 impl Os for Thread {
-    fn refuse(&self, function: &str, reason: &str) {
-        self.fail_with_caller(&format!("called `{function}`, {reason}"));
+    fn refuse(&self, function: &str, reason: &str) -> i32 {
+        let (system, (number, error)) = (self.machine().system(), error_of(function));
+        if !system.declined.contains(function) {
+            self.fail_with_caller(&format!(
+                "called `{function}`, {reason}. If it can do without, add .decline({function:?}) to the test, and that call fails with {error}"
+            ));
+            return EPERM;
+        }
+
+        let what = format!("called `{function}`, {reason}");
+        crate::host::logs::tell(|| format!("gets {error}, because the test declines `{function}`"));
+        let label = self.machine().label();
+        system
+            .seen()
+            .declined
+            .entry(function.to_owned())
+            .or_insert_with(|| format!("{label} {what}"));
+        number
     }
 }
 

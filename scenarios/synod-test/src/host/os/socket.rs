@@ -13,7 +13,7 @@ use crate::host::hosts;
 use crate::host::machine::{Machine, Output, Packet, wait, wake};
 use crate::host::stream::Stream;
 use crate::host::supervisor::Injected;
-use crate::host::tcp::Link;
+use crate::host::tcp::{Link, SEGMENT_BYTES};
 use crate::host::udp::Datagram;
 
 /// The most bytes of a datagram over IPv4.
@@ -365,9 +365,37 @@ impl Socket {
             [SOL_SOCKET, SO_DOMAIN] if self.local.is_ipv4() => AF_INET,
             [SOL_SOCKET, SO_DOMAIN] => AF_INET6,
             [SOL_SOCKET, SO_ACCEPTCONN] => (self.role == Role::Listener).into(),
+            [SOL_SOCKET, SO_PROTOCOL] if self.role == Role::Datagrams => IPPROTO_UDP,
+            [SOL_SOCKET, SO_PROTOCOL] => IPPROTO_TCP,
+            [SOL_TCP, _] if self.role == Role::Datagrams => return Err(Errno(EOPNOTSUPP)),
+            [SOL_TCP, TCP_MAXSEG] if self.link().is_some() => SEGMENT_BYTES as i32,
+            [SOL_TCP, TCP_INFO] => return Ok(self.information()),
             _ => return self.options.get(key),
         };
         Ok(number.to_ne_bytes().to_vec())
+    }
+
+    /// A `tcp_info` with its state and the size of its segments. The simulated TCP keeps no statistics.
+    fn information(&self) -> Vec<u8> {
+        const BYTES: usize = 232;
+        const SEGMENT_SIZES: [usize; 2] = [16, 20];
+        let [established, syn_sent, closed, close_wait, listening] = [1, 2, 7, 8, 10];
+
+        let mut bytes = vec![0; BYTES];
+        bytes[0] = match self.role {
+            Role::Listener | Role::Unreachable => listening,
+            Role::Undecided | Role::Datagrams => closed,
+            Role::Stream(link) => match self.machine.lock().tcp.connection(link) {
+                connection if connection.is_dead => closed,
+                connection if !connection.is_connected() => syn_sent,
+                connection if connection.has_peer_ended => close_wait,
+                _ => established,
+            },
+        };
+        for place in SEGMENT_SIZES {
+            bytes[place..place + 4].copy_from_slice(&(SEGMENT_BYTES as u32).to_ne_bytes());
+        }
+        bytes
     }
 
     /// Hands its options to the machine, after they or its role have changed.

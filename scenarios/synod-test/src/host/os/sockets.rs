@@ -2,11 +2,11 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Mutex;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 use synod_libc::Error::{Errno, Refused};
 use synod_libc::libc::*;
-use synod_libc::{Fd, Result, Sockets};
+use synod_libc::{Fd, Result, Sockets, Threads as _};
 
 use super::descriptors::{Description, Kind};
 use super::socket::{Role, Socket};
@@ -66,6 +66,10 @@ impl Thread {
         Ok((bytes, sender))
     }
 
+    fn netlink(&self, kind: i32) -> Result<Fd> {
+        self.add(Kind::Netlink(Mutex::default()), O_RDWR | kind & SOCK_NONBLOCK)
+    }
+
     /// Under `SO_LINGER` this waits, even if the socket does not block.
     pub(super) fn close_socket(&self, socket: Mutex<Socket>) {
         let link = lock(&socket).link();
@@ -84,6 +88,10 @@ impl Sockets for Thread {
         let role = match (family, kind & !(SOCK_NONBLOCK | SOCK_CLOEXEC)) {
             (AF_INET | AF_INET6, SOCK_STREAM) => Role::Undecided,
             (AF_INET | AF_INET6, SOCK_DGRAM) => Role::Datagrams,
+            (AF_UNIX, socket_type) if self.is_of_program() => {
+                return self.unix_socket(socket_type, kind);
+            }
+            (AF_NETLINK, _) => return self.netlink(kind),
             _ => {
                 return Err(Refused("but only TCP, UDP and `socketpair` are simulated".to_owned()));
             }
@@ -103,15 +111,26 @@ impl Sockets for Thread {
     }
 
     fn listen(&self, fd: Fd, backlog: usize) -> Result {
-        self.description(fd)?.socket()?.listen(backlog)
+        let description = self.description(fd)?;
+        match &description.kind {
+            Kind::Pipe(end) if end.socket_type.is_some() => lock(&end.naming).listen(),
+            _ => description.socket()?.listen(backlog),
+        }
     }
 
-    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, SocketAddr)> {
+    fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Option<SocketAddr>)> {
         let description = self.description(fd)?;
+        if let Kind::Pipe(end) = &description.kind {
+            let accepted = self.poll_socket(&description, 0, SO_RCVTIMEO, |cx| {
+                lock(&end.naming).poll_accept(cx)
+            })?;
+            return Ok((self.add(Kind::Pipe(accepted), O_RDWR | flags & SOCK_NONBLOCK)?, None));
+        }
+
         let accepted = self.poll_socket(&description, 0, SO_RCVTIMEO, |cx| {
             description.socket()?.poll_accept(cx)
         })?;
-        let peer = accepted.peer.expect("it has been dialled");
+        let peer = accepted.peer;
         Ok((self.add(Kind::Socket(Mutex::new(accepted)), O_RDWR | flags & SOCK_NONBLOCK)?, peer))
     }
 
@@ -129,6 +148,10 @@ impl Sockets for Thread {
     /// It takes all bytes, unless it must not wait, or a timeout or an error comes first.
     fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize> {
         let (description, mut count) = (self.description(fd)?, 0);
+        if let Kind::Netlink(socket) = &description.kind {
+            lock(socket).send(bytes, &self.interfaces(), self.process_id())?;
+            return Ok(bytes.len());
+        }
         let result = self.poll_socket(&description, flags, SO_SNDTIMEO, |cx| {
             loop {
                 count += std::task::ready!(match &description.kind {
@@ -157,6 +180,19 @@ impl Sockets for Thread {
 
     fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)> {
         let (description, peeks) = (self.description(fd)?, flags & MSG_PEEK != 0);
+        if let Kind::Netlink(socket) = &description.kind {
+            // An answer passes no turn on, because a static may keep it, and the first run must schedule like the others.
+            let poll =
+                |cx: &Context<'_>| lock(socket).poll_receive(peeks, cx).map(|it| Ok((it, None)));
+            return match poll(&Context::from_waker(Waker::noop())) {
+                Poll::Ready(result) => result,
+                Poll::Pending => self.transfer(
+                    description.is_blocking() && flags & MSG_DONTWAIT == 0,
+                    None,
+                    poll,
+                ),
+            };
+        }
         if flags & MSG_WAITALL != 0
             && !peeks
             && self.option(fd, [SOL_SOCKET, SO_TYPE])? == SOCK_STREAM.to_ne_bytes()
@@ -199,20 +235,40 @@ impl Sockets for Thread {
     fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>> {
         self.count_call();
         let description = self.description(fd)?;
+        if matches!(description.kind, Kind::Netlink(_)) {
+            return super::options::Options::default().get(key);
+        }
         let Kind::Pipe(end) = &description.kind else { return description.socket()?.option(key) };
         match (key, end.socket_type.ok_or(Errno(ENOTSOCK))?) {
             ([SOL_SOCKET, SO_TYPE], kind) => Ok(kind.to_ne_bytes().to_vec()),
             ([SOL_SOCKET, SO_ERROR], _) => Ok(0_i32.to_ne_bytes().to_vec()),
+            ([SOL_SOCKET, SO_DOMAIN], _) => Ok(AF_UNIX.to_ne_bytes().to_vec()),
+            ([SOL_SOCKET, SO_PROTOCOL], _) => Ok(0_i32.to_ne_bytes().to_vec()),
+            ([SOL_SOCKET, SO_ACCEPTCONN], _) => {
+                Ok(i32::from(lock(&end.naming).listens()).to_ne_bytes().to_vec())
+            }
+            ([SOL_SOCKET, SO_PEERCRED], _) if self.is_of_program() => {
+                let [[_, user, _], [_, group, _]] = *lock(&self.program().identity);
+                Ok([self.process_id(), user, group].map(u32::to_ne_bytes).concat())
+            }
+            ([SOL_TCP | SOL_IP | SOL_IPV6, _], _) => Err(Errno(EOPNOTSUPP)),
             _ => lock(&end.options).get(key),
         }
     }
 
     fn set_option(&self, fd: Fd, key: [i32; 2], value: &[u8]) -> Result {
         let description = self.description(fd)?;
+        if matches!(description.kind, Kind::Netlink(_)) {
+            return Ok(());
+        }
         if let Kind::Pipe(end) = &description.kind
             && end.socket_type.is_some()
         {
-            return lock(&end.options).set(key, value);
+            return if key[0] == SOL_SOCKET {
+                lock(&end.options).set(key, value)
+            } else {
+                Err(Errno(EOPNOTSUPP))
+            };
         }
         let mut socket = description.socket()?;
         if key[0] == SOL_IPV6 && socket.local.is_ipv4() {
@@ -221,6 +277,30 @@ impl Sockets for Thread {
         socket.options.set(key, value)?;
         socket.apply_options();
         Ok(())
+    }
+
+    fn bind_name(&self, fd: Fd, name: &[u8]) -> Result {
+        if self.is_of_program() { self.bind_to_name(fd, name) } else { Err(Errno(EAFNOSUPPORT)) }
+    }
+
+    fn connect_name(&self, fd: Fd, name: &[u8]) -> Result {
+        if self.is_of_program() { self.connect_to_name(fd, name) } else { Err(Errno(EAFNOSUPPORT)) }
+    }
+
+    fn names(&self, fd: Fd) -> Result<[Vec<u8>; 2]> {
+        let Kind::Pipe(end) = &self.description(fd)?.kind else { return Err(Errno(ENOTSOCK)) };
+        Ok(lock(&end.naming).names.clone())
+    }
+
+    fn is_netlink(&self, fd: Fd) -> bool {
+        self.description(fd).is_ok_and(|it| matches!(it.kind, Kind::Netlink(_)))
+    }
+
+    fn ask_interfaces(&self, fd: Fd, request: Ioctl, given: &[u8]) -> Result<Vec<u8>> {
+        match self.description(fd)?.kind {
+            Kind::Socket(_) | Kind::Netlink(_) => self.answer_of_interfaces(request, given),
+            _ => Err(Errno(ENOTTY)),
+        }
     }
 
     fn resolve(&self, host: &str) -> Result<IpAddr> {

@@ -33,6 +33,9 @@ const FAILURES_AFTER_CRASH: u32 = 32;
 /// A loop that only reads the clock is taken for endless after so many turns.
 const CLOCK_READS_AFTER_CRASH: u32 = 10_000;
 
+/// One read of entropy or zeros returns no more, so that its caller cannot fill the memory of the test.
+pub(super) const MOST_GENERATED_BYTES: usize = 32 << 20;
+
 /// The number of the kernel's thread, which never waits in virtual time.
 const KERNEL: u64 = 0;
 const MAIN: u64 = 1;
@@ -251,7 +254,7 @@ impl Threads for Thread {
         let generator = entropy.entry(count).or_insert_with(|| draw(seed));
         std::iter::repeat_with(|| generator.next_u64().to_le_bytes())
             .flatten()
-            .take(count)
+            .take(count.min(MOST_GENERATED_BYTES))
             .collect()
     }
 

@@ -70,11 +70,19 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
     let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
     system.seen().real_files.note_file(key, &executable.metadata()?, true);
 
-    let own = Own { executable, real_id: traced.id(), ..Own::default() };
+    let (user, program) = super::users::with_user(program);
+    let own = Own {
+        executable,
+        real_id: traced.id(),
+        user,
+        identity: user.map(|id| [id; 3]).into(),
+        memory: program.memory,
+        ..Own::default()
+    };
     let process = Process::new(machine.clone(), machine.life(), Some(own));
 
     let kernel = Thread::of_kernel(&process);
-    let started = prepare(&kernel, program).and_then(|()| traced.start(&kernel));
+    let started = prepare(&kernel, &program).and_then(|()| traced.start(&kernel));
     let executed = Executed { process, _traced: traced };
     match started {
         Ok(()) => Ok(Box::new(executed)),
@@ -94,13 +102,13 @@ fn prepare(kernel: &Thread, program: &Program) -> Result {
         return Ok(());
     }
 
+    // The losses of a file are drawn by its inode, so saved cases count on the number of these.
     let of_system = Program::new("")
         .file(HOSTS, machine.system().hosts_file())
         .file("/etc/hostname", format!("{}\n", machine.label()))
         .file("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n")
         .file("/etc/resolv.conf", "")
-        // Node.js throws if it cannot read its use of memory here.
-        .file("/proc/self/stat", format!("1 (program) R{}\n", " 0".repeat(49)))
+        .file("/etc/machine-id", format!("{:032x}\n", machine.lock().id.0 + 1))
         .directory(HOME);
     for (path, contents) in of_system.files.iter().chain(&program.files) {
         let key = kernel.key(At(AT_FDCWD, path))?;

@@ -45,7 +45,7 @@ pub(crate) struct Connection {
     bytes_read: usize,
     /// How many had been read when the peer was last told.
     bytes_announced: usize,
-    has_peer_ended: bool,
+    pub(crate) has_peer_ended: bool,
 
     is_shut_down: bool,
     /// The end of the stream, until it follows the writes of this step.

@@ -11,7 +11,7 @@ pub(super) use crate::host::Uncompared;
 pub(crate) const PREFIX: &str = "TCP segment";
 
 /// The payload of a segment on Ethernet.
-pub(super) const SEGMENT_BYTES: usize = 1460;
+pub(crate) const SEGMENT_BYTES: usize = 1460;
 
 /// A connection, as one of its ends names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -69,6 +69,33 @@ fn calls_that_bypass_libc_are_simulated_too() {
     assert!(!path.exists());
 }
 
+fn join_multicast() -> std::io::Result<()> {
+    let socket = std::net::UdpSocket::bind("0.0.0.0:0")?;
+    socket.join_multicast_v4(&[224, 0, 0, 251].into(), &[0, 0, 0, 0].into())
+}
+
+#[test]
+fn a_declined_call_returns_an_error() {
+    let node = async |_| {
+        record(join_multicast().unwrap_err().raw_os_error());
+        Ok(socket2::SockRef::from(&TcpListener::bind("0.0.0.0:0")?).set_tcp_cork(true)?)
+    };
+    let is_missing =
+        |errors: &[Option<i32>]| errors == [Some(rustix::io::Errno::NOPROTOOPT.raw_os_error())];
+    let test =
+        || failing().faults("none").runs(1).nodes(1, node).always("it is missing", is_missing);
+    fails(
+        test(),
+        &["add .decline(\"setsockopt\") to the test, and that call fails with ENOPROTOOPT"],
+    );
+
+    let warnings = test().decline("setsockopt").try_run().unwrap().warnings;
+    assert!(
+        warnings[0].ends_with("n0 called `setsockopt`, but multicast is not simulated"),
+        "{warnings:?}"
+    );
+}
+
 #[test]
 fn a_refused_call_fails_the_test_even_if_its_error_is_ignored() {
     fn refused(name: &str, call: impl Fn() + Send + Sync + 'static) {
@@ -86,9 +113,7 @@ fn a_refused_call_fails_the_test_even_if_its_error_is_ignored() {
     refused("getaddrinfo`, but \"db.invalid\"", || _ = TcpStream::connect("db.invalid:80"));
     refused("posix_spawn", || _ = Command::new("true").status());
     refused("socket", || _ = std::os::unix::net::UnixDatagram::unbound());
-    refused("setsockopt`, but TCP_CORK", || {
-        _ = socket2::SockRef::from(&TcpListener::bind("0.0.0.0:0").unwrap()).set_tcp_cork(true);
-    });
+    refused("setsockopt`, but multicast", || _ = join_multicast());
 
     let path = folder().with_extension("opened");
     let file = std::fs::File::create(&path).unwrap();
